@@ -8,7 +8,7 @@ import { basename, dirname } from 'node:path';
 import { Command, CommanderError } from 'commander';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { stopSignal } from '../../impl/server/stopSignals.ts';
-import { wholeNumber } from '../commands/cli/wholeNumber.ts';
+import { wholeNumber } from '../commands/cli/keyValueArguments.ts';
 import { requireFree } from '../commands/local/ports.ts';
 import { buildSite, SITE } from './buildSite.ts';
 

@@ -5,9 +5,9 @@ import { type LoadSummaryRequest, loadSummary } from '../commands/load/summary.t
 import { rslSummary } from '../services/rsl/load/program.ts';
 import { shtSummary as shtRows } from '../services/sht/load/program.ts';
 
+export * from '../commands/load/load.ts';
 export * from '../commands/load/options.ts';
 export * from '../commands/load/summary.ts';
-export * from '../commands/load/workload.ts';
 export * from '../services/rsl/load/workload.ts';
 
 export interface SummaryRequest<Counters = RslClientCounters>

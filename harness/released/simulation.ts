@@ -3,6 +3,6 @@
 export {
   EventQueue as Happenings,
   type QueuedEvent as Happening,
-} from '../simulation/eventQueue.ts';
+} from '../simulation/simulation.ts';
 export * from '../simulation/strangers.ts';
 export { malformedBytes as rubbish } from '../simulation/strangers.ts';

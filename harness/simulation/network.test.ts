@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type FaultPlan, NO_FAULTS, noFaultsYet } from './faults.ts';
-import { Links } from './links.ts';
-import { Network } from './network.ts';
+import { Links, Network } from './network.ts';
 import { Random } from './random.ts';
 import type { Parcel } from './world.ts';
 

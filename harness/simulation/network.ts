@@ -6,7 +6,6 @@
  * cross the network: it may be late, but it is not lost.
  */
 import type { FaultCounts, FaultPlan } from './faults.ts';
-import { Links } from './links.ts';
 import type { Random } from './random.ts';
 import type { Parcel } from './world.ts';
 
@@ -96,5 +95,88 @@ export class Network<P extends Parcel<unknown>> {
     if (sentAt < (this.#latestSent[link] as number)) this.#faults['a packet overtook another']++;
     else this.#latestSent[link] = sentAt;
     return true;
+  }
+}
+
+/**
+ * Which host can reach which. Each direction of each link may be cut until some time. A cut may leak: then it lets a
+ * share of what it meets through.
+ */
+export class Links {
+  readonly #count: number;
+  readonly #cutUntil: number[];
+  readonly #leak: number[];
+  #anyCut = false;
+
+  constructor(count: number) {
+    this.#count = count;
+    this.#cutUntil = new Array<number>(count * count).fill(0);
+    this.#leak = new Array<number>(count * count).fill(0);
+  }
+
+  isCut(from: number, to: number): boolean {
+    return this.#anyCut && (this.#cutUntil[from * this.#count + to] as number) > 0;
+  }
+
+  /** The share of packets that gets through where this direction of this link is cut. */
+  leak(from: number, to: number): number {
+    return this.#leak[from * this.#count + to] as number;
+  }
+
+  /** Cuts one direction of one link. */
+  cut(from: number, to: number, until: number, leak = 0): void {
+    this.#anyCut = true;
+    this.#cutUntil[from * this.#count + to] = until;
+    this.#leak[from * this.#count + to] = leak;
+  }
+
+  /** Cuts a host off from all others, both ways. */
+  cutOff(host: number, until: number, leak = 0): void {
+    for (let other = 0; other < this.#count; other++) {
+      if (other === host) continue;
+      this.cut(host, other, until, leak);
+      this.cut(other, host, until, leak);
+    }
+  }
+
+  /** Mends the links whose time is over. */
+  mendExpired(now: number): void {
+    if (!this.#anyCut) return;
+    this.#anyCut = false;
+    for (let link = 0; link < this.#cutUntil.length; link++) {
+      if ((this.#cutUntil[link] as number) <= now) this.#cutUntil[link] = 0;
+      else this.#anyCut = true;
+    }
+  }
+
+  mend(): void {
+    this.#anyCut = false;
+    this.#cutUntil.fill(0);
+  }
+}
+
+/** A packet takes less than so long, in milliseconds. */
+const LATENCY = 10;
+const SLOW_LATENCY = 100;
+/** How many networks are slow. */
+const SLOW = 0.2;
+
+/**
+ * A network that works. It loses nothing, and delivers in time. Some are slow: there every packet takes as long as it
+ * may, which leaves less to luck than packets that are now fast and now slow.
+ */
+export class HealedNetwork {
+  /** A packet takes less than so long, in milliseconds. */
+  readonly bound: number;
+  readonly #random: Random;
+
+  constructor(random: Random) {
+    this.bound = random.happens(SLOW) ? SLOW_LATENCY : LATENCY;
+    this.#random = random;
+  }
+
+  /** How long a packet takes: some time, for a storm of messages must not make time stand still. */
+  latency(): number {
+    return this.bound === SLOW_LATENCY ? SLOW_LATENCY - 1 : 1 + this.#random.below(LATENCY - 1);
   }
 }

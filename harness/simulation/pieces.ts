@@ -6,9 +6,12 @@
  * must arrive as it was sent (B0).
  */
 import type { MessageInPieces } from '../../impl/framework/io.ts';
-import { PieceReceiver } from '../../impl/framework/pieceReceiver.ts';
-import { PieceSender } from '../../impl/framework/pieceSender.ts';
-import { decodePiece, joinPieces } from '../../impl/framework/pieces.ts';
+import {
+  decodePiece,
+  joinPieces,
+  PieceReceiver,
+  PieceSender,
+} from '../../impl/framework/pieces.ts';
 import { WireRefusal } from '../../refinement/framework/refusal.ts';
 import { Random } from './random.ts';
 

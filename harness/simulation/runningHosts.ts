@@ -6,11 +6,10 @@
  */
 import type { Host } from '../../impl/framework/io.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
-import { atLimits as messageAtLimits } from './atLimits.ts';
+import { atLimits as messageAtLimits, tampered } from './atLimits.ts';
 import type { Client } from './client.ts';
 import type { Expectation } from './expectation.ts';
 import type { SimulatedService, SimulatedSystem } from './service.ts';
-import { tampered } from './tampering.ts';
 
 interface Codec<Message> {
   encode(msg: Message): Uint8Array;

@@ -9,16 +9,15 @@
  * progress, a network that works, in which the promise must be kept within its bound. What is on its
  * way when the chaos ends is lost, but for what is being written to disk, and time begins anew.
  */
+import TinyQueue from 'tinyqueue';
 import { Adversary } from './adversary.ts';
 import type { Client } from './client.ts';
 import { Clocks, TURN } from './clocks.ts';
 import { Stopped } from './endless.ts';
-import { EventQueue, type QueuedEvent } from './eventQueue.ts';
 import { broken, type Expectation } from './expectation.ts';
 import { type FaultCounts, noFaultsYet } from './faults.ts';
-import { HealedNetwork } from './healedNetwork.ts';
 import { drawDiskLatency, drawFault, type MachineFault } from './machine.ts';
-import { Network } from './network.ts';
+import { HealedNetwork, Network } from './network.ts';
 import { drawFairness, type Fairness, type Plan } from './plan.ts';
 import { Random } from './random.ts';
 import type { Parcel, World } from './world.ts';
@@ -396,5 +395,47 @@ export class Simulation<Said, P extends Parcel<Said>> {
   #wake(host: number, time: number): void {
     this.#wakeAt[host] = time;
     if (time < Number.POSITIVE_INFINITY) this.#queue.put(time, { type: 'wake', host });
+  }
+}
+
+export type QueuedEvent<P> =
+  | { readonly type: 'deliver'; readonly host: number; readonly parcel: P; readonly sentAt: number }
+  | { readonly type: 'wake'; readonly host: number }
+  | { readonly type: 'disk'; readonly host: number }
+  | { readonly type: 'reply'; readonly client: number; readonly parcel: P }
+  | { readonly type: 'client'; readonly client: number }
+  | { readonly type: 'turn' };
+
+interface Due<P> {
+  readonly time: number;
+  readonly order: number;
+  readonly event: QueuedEvent<P>;
+}
+
+const compare = (a: Due<unknown>, b: Due<unknown>): number => a.time - b.time || a.order - b.order;
+
+/** The event queue: the earliest event comes first, and of several the one that was put first. */
+export class EventQueue<P> {
+  readonly #queue = new TinyQueue<Due<P>>([], compare);
+  /** The adversary's next turn. Every second event is one, and the heap would be sorted anew for each. */
+  #turn: Due<P> | undefined;
+  #order = 0;
+
+  /** At most one turn may be in the queue. */
+  put(time: number, event: QueuedEvent<P>): void {
+    const due = { time, order: this.#order++, event };
+    if (event.type === 'turn') this.#turn = due;
+    else this.#queue.push(due);
+  }
+
+  /** Takes the next event out; nothing if the queue is empty. */
+  take(): Due<P> | undefined {
+    const turn = this.#turn;
+    const next = this.#queue.peek();
+    if (turn === undefined || (next !== undefined && compare(next, turn) < 0)) {
+      return this.#queue.pop();
+    }
+    this.#turn = undefined;
+    return turn;
   }
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { tampered } from './atLimits.ts';
 import { Random } from './random.ts';
 import { malformedBytes } from './strangers.ts';
-import { tampered } from './tampering.ts';
 
 test.each([
   ['malformed bytes', malformedBytes],

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Clocks } from './clocks.ts';
 import { NO_FAULTS } from './faults.ts';
-import { Links } from './links.ts';
+import { Links } from './network.ts';
 import { Random } from './random.ts';
 import { malformedBytes } from './strangers.ts';
 

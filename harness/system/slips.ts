@@ -4,7 +4,6 @@
  * The compiler finds these mistakes, too. But Node runs TypeScript without it, and then they would show late and far
  * from their place, or never.
  */
-
 import { closest } from '../../impl/commandLine/spelling.ts';
 import { notPlainIn } from '../../impl/framework/json.ts';
 import { placeOf, tellThrown } from '../../protocol/framework/handlerRunner.ts';
@@ -15,11 +14,11 @@ import {
   type Names,
 } from '../../protocol/framework/handlers.ts';
 import { show } from '../../spec/framework/difference.ts';
+import { fieldKind, namedFields, PLAIN_KINDS } from '../../spec/framework/fieldKind.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
+import type { Field, Messages } from '../../spec/framework/messages.ts';
 import { namesOf } from '../simulation/names.ts';
 import { type AnyDescription, valuesOf } from './description.ts';
-import { slipInMessages } from './fieldSlips.ts';
-import { slipInNumbers, slipInSettings } from './numberSlips.ts';
 
 /** Throws a TypeError that says what is wrong in a description, if something is. */
 export function requireWhole(system: AnyDescription): void {
@@ -249,4 +248,144 @@ function slipAtStart(system: AnyDescription): string | undefined {
   const meant = closest(unknown, fields);
   const question = meant === undefined ? '' : `; did you mean \`${meant}\`?`;
   return `\`durable\` has \`${unknown}\`, which \`initial\` does not give a host${question}`;
+}
+
+// Slips in a table of messages.
+
+/** Names that other languages and tools have for kinds of fields. */
+const OTHER_NAMES: Readonly<Record<string, string>> = {
+  int: 'number',
+  integer: 'number',
+  float: 'number',
+  double: 'number',
+  bigint: 'number',
+  text: 'string',
+  buffer: 'bytes',
+  uint8array: 'bytes',
+};
+
+/** What is wrong in a table of messages, with the message and the field; nothing if it is right. */
+export function slipInMessages(messages: Messages): string | undefined {
+  for (const [type, fields] of Object.entries(messages)) {
+    if (kindOf(fields) !== 'record') {
+      return `\`messages.${type}\` is an object with the message's fields, and not ${show(fields, 40)}`;
+    }
+    if (Object.hasOwn(fields, 'type')) {
+      return `\`messages.${type}\` has a field \`type\`, and each message has one already; rename it`;
+    }
+    for (const { name, field } of namedFields(fields)) {
+      const slip = slipInField(`messages.${type}.${name}`, field);
+      if (slip !== undefined) return slip;
+    }
+  }
+  return undefined;
+}
+
+function slipInField(place: string, field: Field): string | undefined {
+  if (Array.isArray(field) && field.length === 1 && kindNear(field[0]) === field[0]) {
+    const [of] = field;
+    return `\`${place}\` is the word "${of}" and nothing else; a list is \`{ list: '${of}' }\``;
+  }
+  try {
+    const kind = fieldKind(field);
+    switch (kind.kind) {
+      case 'list':
+      case 'set':
+        return slipInField(`${place}.${kind.kind}`, kind.of);
+      case 'map':
+        return slipInField(`${place}.map[0]`, kind.key) ?? slipInField(`${place}.map[1]`, kind.of);
+      case 'record':
+        for (const each of kind.fields) {
+          const slip = slipInField(`${place}.${each.name}`, each.field);
+          if (slip !== undefined) return slip;
+        }
+    }
+    return undefined;
+  } catch (error) {
+    const near = kindNear(typeof field === 'function' ? (field as { name: string }).name : field);
+    const hint = near === undefined ? '' : `; did you mean '${near}'?`;
+    return `\`${place}\`: ${(error as Error).message}${hint}`;
+  }
+}
+
+/** The kind that was probably meant, also for `bool`, `Int` or the class `String`. */
+function kindNear(word: unknown): string | undefined {
+  if (typeof word !== 'string' || word === '') return undefined;
+  const small = word.toLowerCase();
+  return (
+    OTHER_NAMES[small]
+    ?? PLAIN_KINDS.find((kind) => kind.startsWith(small))
+    ?? closest(word, PLAIN_KINDS)
+  );
+}
+
+// Slips in the numbers and settings of a description.
+
+/** With more hosts a behaviour says little in a reasonable time. */
+export const MAX_HOSTS = 100;
+const MAX_CLIENTS = 100;
+
+/** The longest time, in milliseconds: about a month. */
+const MAX_TIME = 2 ** 31;
+
+type Slip = string | undefined;
+
+/** A number that is out of its range, or no number. */
+export function slipInNumbers(
+  system: Partial<Pick<AnyDescription, 'hosts' | 'within' | 'clients' | 'clocks' | 'actions'>>,
+): Slip {
+  const { hosts, within, clients, clocks, actions = {} } = system;
+  const counts = [hosts].flat();
+  if (counts.length === 0 || counts.some((each) => each !== undefined && !Number.isInteger(each))) {
+    return `\`hosts\` is how many there are, such as 3 or [3, 5], and not ${show(hosts, 40)}`;
+  }
+  const { drift, skew, jump, tick } = typeof clocks === 'object' ? clocks : {};
+  if (drift !== undefined && !(drift >= 0 && drift < 1)) {
+    return `\`clocks.drift\` is a share, such as 0.01 for one per cent, and not ${show(drift)}`;
+  }
+  const { count } = clients ?? {};
+  if (count !== undefined && !Number.isInteger(count)) {
+    return `\`clients.count\` is how many there are, and not ${show(count, 40)}`;
+  }
+  const waits = Object.entries(actions).map(
+    ([name, does]) => [`actions.${name}.after`, Object(does).after, 0, MAX_TIME] as const,
+  );
+  const ranges: readonly (readonly [string, unknown, number, number])[] = [
+    ...counts.map((each) => ['hosts', each, 1, MAX_HOSTS] as const),
+    ['clients.count', count, 1, MAX_CLIENTS],
+    ['within', within, 1, MAX_TIME],
+    ['clocks.skew', skew, 0, MAX_TIME],
+    ['clocks.jump', jump, 0, MAX_TIME],
+    ['clocks.tick', tick, 1, MAX_TIME],
+    ...waits,
+  ];
+  const wrong = ranges.find(
+    ([, value, least, most]) =>
+      value !== undefined && !(typeof value === 'number' && value >= least && value <= most),
+  );
+  if (wrong === undefined) return undefined;
+  const [name, value, least, most] = wrong;
+  return `\`${name}\` is a number from ${least} to ${most}, and not ${show(value, 40)}`;
+}
+
+/** A setting without values, or with some that no command line could give. */
+export function slipInSettings({ settings = {}, onlyIfAsked }: AnyDescription): Slip {
+  for (const [name, given] of Object.entries(settings as object)) {
+    const values = Array.isArray(given) ? given : Object.keys(Object(given));
+    const isRight =
+      typeof given === 'object'
+      && values.length > 0
+      && values.every(
+        (each) => ['string', 'boolean'].includes(typeof each) || Number.isFinite(each),
+      );
+    if (!isRight) {
+      return `\`settings.${name}\` is a list of the values that it can have, such as [1, 2], and not ${show(given, 40)}`;
+    }
+  }
+  if (onlyIfAsked === undefined) return undefined;
+  if (!Array.isArray(onlyIfAsked)) {
+    return `\`onlyIfAsked\` is a list of settings, and not ${show(onlyIfAsked, 40)}`;
+  }
+  const unknown = onlyIfAsked.find((name) => !Object.hasOwn(settings, name));
+  return unknown && `\`onlyIfAsked\` has \`${String(unknown)}\`, which is no setting`;
 }

@@ -2,9 +2,15 @@ import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { MessageInPieces } from './io.ts';
-import { PieceReceiver } from './pieceReceiver.ts';
-import { PieceSender } from './pieceSender.ts';
-import { decodePiece, encodePiece, isPieceFrame, joinPieces, type PieceFrame } from './pieces.ts';
+import {
+  decodePiece,
+  encodePiece,
+  isPieceFrame,
+  joinPieces,
+  type PieceFrame,
+  PieceReceiver,
+  PieceSender,
+} from './pieces.ts';
 
 const read = (frame: Uint8Array): PieceFrame => {
   expect(isPieceFrame(frame)).toBe(true);

@@ -13,7 +13,7 @@ import type { FrameReader } from './frame.ts';
 import { type Greeting, GreetingReader, isGreeting } from './greeting.ts';
 import type { Inbox, Inboxes, InboxOwner, Standing } from './inboxes.ts';
 import type { Opened } from './opening.ts';
-import { isRelayFrame } from './relayFrame.ts';
+import { isRelayFrame } from './relay.ts';
 import { SocketWriter } from './socketWriter.ts';
 import type { TransportCounters, TransportLimits } from './transportLimits.ts';
 

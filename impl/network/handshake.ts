@@ -12,7 +12,7 @@
  * refused.
  */
 import { constants, type X509Certificate } from 'node:crypto';
-import { connect as connectTcp, isIP, type Socket } from 'node:net';
+import { connect as connectTcp, isIP, type OnReadOpts, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, TLSSocket } from 'node:tls';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { UsageError } from '../commandLine/usageError.ts';
@@ -25,7 +25,6 @@ import {
 } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';
 import { Opening, type OpeningListener } from './opening.ts';
-import { connectWithSharedReads } from './sharedReads.ts';
 import type { RefusalReason, TransportLimits } from './transportLimits.ts';
 
 /** One of the two ways of opening connections. */
@@ -229,3 +228,26 @@ const addressOfServer = ({ host, port }: ServerIdentity) => ({
 });
 
 const addressOf = (socket: Socket): string => `${socket.remoteAddress}:${socket.remotePort}`;
+
+// Reading into one buffer. Node allocates 64 KiB for each read of a socket, however little comes. A socket that this
+// program dials reads into a buffer that all of them share. What has come is copied, because messages are kept for a
+// while. Node has no such option for sockets that it accepts.
+
+const shared = Buffer.allocUnsafeSlow(64 * 1024);
+
+/**
+ * Connects a socket, which emits `data` as any other does. Data that comes while there is no listener is lost, so one
+ * is needed as soon as the socket is connected.
+ */
+export function connectWithSharedReads<S extends Socket>(
+  connect: (options: { readonly onread: OnReadOpts }) => S,
+): S {
+  const callback = (length: number): true => {
+    const chunk = Buffer.allocUnsafe(length);
+    shared.copy(chunk, 0, 0, length);
+    socket.emit('data', chunk);
+    return true;
+  };
+  const socket = connect({ onread: { buffer: shared, callback } });
+  return socket;
+}

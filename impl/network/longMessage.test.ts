@@ -3,8 +3,7 @@ import { expect, test } from 'vitest';
 import { allocateAround, allocateRoomy, LONG_BYTES } from '../framework/allocate.ts';
 import { decodePiece, encodePiece, type PieceFrame } from '../framework/pieces.ts';
 import { Inboxes } from './inboxes.ts';
-import { LongSender } from './longMessage.ts';
-import { LongReceiver } from './longReceiver.ts';
+import { LongReceiver, LongSender } from './longMessage.ts';
 import { DEFAULT_LIMITS, newCounters } from './transportLimits.ts';
 
 const read = (frame: Uint8Array): PieceFrame => decodePiece(frame) as PieceFrame;

@@ -2,7 +2,7 @@
  * # What all peers of a transport share
  */
 
-import type { PieceReceiver } from '../framework/pieceReceiver.ts';
+import type { PieceReceiver } from '../framework/pieces.ts';
 import type { Greeter } from './greeter.ts';
 import type { Handshake } from './handshake.ts';
 import type { Inboxes } from './inboxes.ts';

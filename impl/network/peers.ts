@@ -12,7 +12,7 @@
 import type { Socket } from 'node:net';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
-import { PieceReceiver } from '../framework/pieceReceiver.ts';
+import { PieceReceiver } from '../framework/pieces.ts';
 import { describeEndPoint, type ServerIdentity } from '../identity/identity.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
 import { Farewells } from './farewell.ts';

@@ -12,7 +12,7 @@ import type { Received } from '../framework/io.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';
 import { encodeGreeting, isGreeting } from './greeting.ts';
-import { encodeRelayed } from './relayFrame.ts';
+import { encodeRelayed } from './relay.ts';
 import type { Transport } from './transport.ts';
 import type { TransportLimits } from './transportLimits.ts';
 

@@ -24,15 +24,14 @@ import { withAddressRotation } from './addressRotation.ts';
 import { Greeter, type ToldHost } from './greeter.ts';
 import type { Greeting, NamedParameters } from './greeting.ts';
 import { handshakeOf } from './handshake.ts';
-import { Inboxes } from './inboxes.ts';
+import { type Inbox, Inboxes } from './inboxes.ts';
 import { InnerClient, type InnerListener } from './innerClient.ts';
 import { KnownService } from './knownService.ts';
 import { Listener } from './listener.ts';
-import { Loopback } from './loopback.ts';
 import type { Peer } from './peer.ts';
 import { Peers } from './peers.ts';
-import { shareAhead } from './shareAhead.ts';
 import {
+  FRAME_OVERHEAD,
   limitsWith,
   newCounters,
   type TransportCounters,
@@ -370,4 +369,95 @@ export class Transport implements Omit<Io, 'readClock'>, Flow {
     this.#flushAll();
     await Promise.all([this.#listener?.close(), this.#peers.close()]);
   }
+}
+
+/**
+ * Messages to oneself. They stay within the process, but they wait for the flush and then for their turn to be
+ * received, like all others: a host must not be able to tell the difference.
+ */
+export class Loopback {
+  readonly #limits: TransportLimits;
+  readonly #counters: TransportCounters;
+  readonly #inboxes: Inboxes;
+  readonly #inbox: Inbox;
+  #outbox: Uint8Array[] = [];
+  /** What the messages in the outbox cost. */
+  #cost = 0;
+
+  constructor(
+    me: EndPoint,
+    limits: TransportLimits,
+    counters: TransportCounters,
+    inboxes: Inboxes,
+  ) {
+    this.#limits = limits;
+    this.#counters = counters;
+    this.#inboxes = inboxes;
+    this.#inbox = inboxes.open(me, 'self', { drained() {}, overdrawn() {} });
+  }
+
+  /**
+   * Queues a message. It is dropped if what is queued or not yet received reaches the limit; below
+   * that there is room for a message of any size.
+   */
+  send(bytes: Uint8Array): void {
+    const queued = this.#cost + this.#inbox.cost;
+    if (queued >= this.#limits.outboxBytes) {
+      this.#counters.droppedQueueFull++;
+      return;
+    }
+    this.#outbox.push(bytes);
+    this.#cost += bytes.length + FRAME_OVERHEAD;
+  }
+
+  flush(): void {
+    if (this.#outbox.length === 0) return;
+    const messages = this.#outbox;
+    this.#outbox = [];
+    this.#cost = 0;
+    this.#counters.framesOut += messages.length;
+    this.#inboxes.put(this.#inbox, messages, 0);
+  }
+}
+
+// Sharing what a client has sent. The host that gets a long request sends it to other servers, and all that comes
+// after it has to wait until they have it. So they get it first, while the host goes on with all other clients.
+
+/** For how long the bytes are kept for the host's message, in milliseconds. */
+const KEPT_MS = 1000;
+
+/**
+ * Sends these bytes to others; says whether it does. Calls back when all have them, or when most have and the
+ * others take twice as long.
+ */
+export function shareAhead(
+  bytes: Uint8Array,
+  peers: readonly Pick<Peer, 'sendAhead'>[],
+  onShared: () => void,
+): boolean {
+  const began = performance.now();
+  const forget: (() => void)[] = [];
+  let arrived = 0;
+  let isShared = false;
+  let timer: NodeJS.Timeout | undefined;
+  const share = (): void => {
+    if (isShared) return;
+    isShared = true;
+    clearTimeout(timer);
+    onShared();
+    setTimeout(() => {
+      for (const each of forget) each();
+    }, KEPT_MS).unref();
+  };
+  const onArrived = (): void => {
+    arrived++;
+    if (arrived === forget.length) share();
+    else if (arrived === Math.ceil(forget.length / 2))
+      timer = setTimeout(share, performance.now() - began);
+  };
+  for (const peer of peers) {
+    const each = peer.sendAhead(bytes, onArrived);
+    if (each !== undefined) forget.push(each);
+  }
+  return forget.length > 0;
 }

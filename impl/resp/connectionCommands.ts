@@ -35,7 +35,7 @@ export interface ClientState {
 }
 
 export interface ConnectionCommand {
-  /** As `syntax.ts` reads it. */
+  /** As `commands.ts` reads it. */
   readonly syntax: string;
   readonly summary: string;
   /** Whether it is answered before the client has given the password. */

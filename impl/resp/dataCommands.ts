@@ -24,7 +24,7 @@ import { NO_CURSOR, type Scans } from './scans.ts';
 type GivenWords = readonly [name: Buffer, first: Buffer, second: Buffer, ...others: Buffer[]];
 
 export interface DataCommand {
-  /** As `syntax.ts` reads it. */
+  /** As `commands.ts` reads it. */
   readonly syntax: string;
   readonly summary: string;
   readonly isWriting: boolean;

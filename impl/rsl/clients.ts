@@ -10,13 +10,13 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { allocate, keepOnly } from '../framework/allocate.ts';
 import type { Io } from '../framework/io.ts';
-import { REQUEST_COST } from './backPressure.ts';
 import type { Request } from './batch.ts';
 import type { Election } from './election.ts';
 import type { Executor } from './executor.ts';
 import type { Message } from './messages.ts';
 import type { Proposer } from './proposer.ts';
 import type { Knowing } from './role.ts';
+import { REQUEST_COST } from './waiting.ts';
 
 /** What is seen of a replica when it hears clients. */
 export interface Serving extends Knowing {

@@ -9,7 +9,6 @@
  * Follows Impl/RSL/ElectionModel.i.dfy of IronFleet.
  */
 import type { Flow, Io } from '../framework/io.ts';
-import type { BackPressure } from './backPressure.ts';
 import { FIRST_VIEW, isBelow, isSame } from './ballot.ts';
 import type { Batch, Request } from './batch.ts';
 import { boundedSum, type Constants } from './constants.ts';
@@ -18,6 +17,7 @@ import { havePromised, type Proposer } from './proposer.ts';
 import type { ReplicaState, Requests } from './replicaState.ts';
 import { BYTES_PER_MILLISECOND } from './retry.ts';
 import type { Knowing } from './role.ts';
+import type { BackPressure } from './waiting.ts';
 import { Waiting } from './waiting.ts';
 
 export class Election {

@@ -6,11 +6,11 @@
  * waits, a replica is late on purpose: so a service at rest needs little processor time.
  */
 import type { Io } from '../framework/io.ts';
-import { advertised, isNews } from './checkpoint.ts';
 import { boundedSum } from './constants.ts';
 import type { Election } from './election.ts';
 import { type Ballot, marshal } from './messages.ts';
 import { mayTellChosen, type Proposing } from './proposer.ts';
+import { advertised, isNews } from './wholeState.ts';
 
 /** How many periods pass between two heartbeats at rest: fewer than it takes others to think it silent. */
 export const PERIODS_AT_REST = 4;

@@ -15,11 +15,10 @@ import { type Accepting, truncateLog, voteFor } from './acceptor.ts';
 import { isBelow, isSame } from './ballot.ts';
 import { type Batch, batchOf, EMPTY_BATCH, type Request } from './batch.ts';
 import { boundedSum, type Constants } from './constants.ts';
-import { InFlight } from './inFlight.ts';
 import { countOwn, type Learning } from './learner.ts';
 import { type Ballot, type CachedReply, marshal, type Promise1b, type Vote } from './messages.ts';
 import { letOthersWait } from './quickest.ts';
-import { RequestQueue } from './requestQueue.ts';
+import { InFlight, RequestQueue } from './requestQueue.ts';
 import type { Act } from './role.ts';
 import type { Waiting } from './waiting.ts';
 

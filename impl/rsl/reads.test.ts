@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { BackPressure, MAX_CLIENT_LOAD } from './backPressure.ts';
 import type { Request } from './batch.ts';
 import { Reads } from './reads.ts';
+import { BackPressure, MAX_CLIENT_LOAD } from './waiting.ts';
 
 const read = (client: string, seqno: number): Request => ({
   client,

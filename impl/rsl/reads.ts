@@ -8,7 +8,6 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
 import type { Accepting } from './acceptor.ts';
-import { type BackPressure, type Load, REQUEST_COST } from './backPressure.ts';
 import { isBelow, isSame } from './ballot.ts';
 import type { Request } from './batch.ts';
 import { keepRequest, type Serving, worthKeeping } from './clients.ts';
@@ -17,6 +16,7 @@ import { type Executing, handle } from './executor.ts';
 import { type Ballot, type Message, marshal, marshalReply } from './messages.ts';
 import { havePromised, type Proposing } from './proposer.ts';
 import type { Act } from './role.ts';
+import { type BackPressure, type Load, REQUEST_COST } from './waiting.ts';
 
 interface Round {
   readonly ballot: Ballot;

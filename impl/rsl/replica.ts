@@ -21,8 +21,8 @@ import {
   type Wake,
 } from '../framework/io.ts';
 import { Acceptor, truncate } from './acceptor.ts';
-import { BackPressure } from './backPressure.ts';
-import { isNews, maySave, mayTakeCheckpoint, save, takeCheckpoint } from './checkpoint.ts';
+import { isSame } from './ballot.ts';
+import type { Configuration } from './configuration.ts';
 import { type Constants, constantsOf } from './constants.ts';
 import { EarlyVotes } from './earlyVotes.ts';
 import {
@@ -38,7 +38,6 @@ import {
   suspectEarly,
 } from './election.ts';
 import { decide, Executor, execute, mayDecide, mayExecute } from './executor.ts';
-import { Gathering } from './gathering.ts';
 import { type Beating, hasNews, heartbeatTime, sendHeartbeat } from './heartbeat.ts';
 import { Journal } from './journal.ts';
 import { Learner } from './learner.ts';
@@ -53,6 +52,7 @@ import {
   mayTellChosen,
   nextProposal,
   Proposer,
+  type Proposing,
   proposeBatch,
   startPhase1,
   startPhase2,
@@ -62,12 +62,21 @@ import { giveUpReads, nextForReads, Reads } from './reads.ts';
 import { type Receiving, receive } from './receiving.ts';
 import { isRemembered, Recovery, viewAfterRestart } from './recovery.ts';
 import type { ReplicaState } from './replicaState.ts';
+import { Gathering } from './requestQueue.ts';
 import { Retry, retry, retryTime } from './retry.ts';
 import type { Act } from './role.ts';
 import { isSupply, prepareState } from './stateTransfer.ts';
-import { type ReplicaStatus, statusOf } from './status.ts';
 import { type ReplicaSummary, summarize } from './summary.ts';
-import { restoreWholeState } from './wholeState.ts';
+import { BackPressure } from './waiting.ts';
+import {
+  advertised,
+  isNews,
+  maySave,
+  mayTakeCheckpoint,
+  restoreWholeState,
+  save,
+  takeCheckpoint,
+} from './wholeState.ts';
 
 /** A log of at most this size is sent and proposed again within a moment. */
 const SHORT_LOG_BYTES = 1024 * 1024;
@@ -333,3 +342,27 @@ export class Replica implements DurableHost, ReplicaState {
     return !compatible && now >= retryTime(this) ? retry(this, io, now) : 'idle';
   }
 }
+
+export type ReplicaStatus = ReturnType<typeof statusOf>;
+
+/** How a replica is doing. What administrators are told: by it they decide whether members may change. */
+export function statusOf(r: Proposing) {
+  const { constants, executor, election, proposer, membership } = r;
+  const { last } = membership;
+  return {
+    place: constants.index,
+    /** The next operation that it executes. */
+    operation: executor.operationsComplete,
+    /** All operations before this one are executed for good. */
+    checkpoint: advertised(r),
+    /** The place of the replica that leads the view. */
+    leader: election.view.proposer,
+    /** Whether it leads itself, and proposes. */
+    leads: proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a),
+    /** The last configuration that it knows; missing while it is joining, or if replicas are fixed. */
+    ...(last && { members: withoutFile(last) }),
+  };
+}
+
+const withoutFile = ({ file: _, ...members }: Configuration): Omit<Configuration, 'file'> =>
+  members;

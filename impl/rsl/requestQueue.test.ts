@@ -1,8 +1,12 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Request } from './batch.ts';
-import { DEFAULT } from './parameters.ts';
-import { RequestQueue } from './requestQueue.ts';
+import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import { CounterService } from '../apps/counter.ts';
+import { type Batch, batchOf, type Request } from './batch.ts';
+import type { Message } from './messages.ts';
+import { COMPATIBLE, DEFAULT } from './parameters.ts';
+import { InFlight, RequestQueue } from './requestQueue.ts';
 
 /** How many requests make the next batch, counted anew. */
 function sizeOf(requests: readonly Request[], maxSize: number, maxBytes: number): number {
@@ -68,4 +72,140 @@ test('what has been taken does not stay in the queue', () => {
   expect([...queue].map(({ seqno }) => seqno)).toEqual([
     4990, 4991, 4992, 4993, 4994, 4995, 4996, 4997, 4998, 4999,
   ]);
+});
+
+const request = (seqno: number): Message => ({
+  type: 'request',
+  seqno,
+  request: new Uint8Array(8),
+});
+
+/** Three replicas, of which the first leads and has just answered these clients together. */
+function answered(clients: readonly string[], parameters = DEFAULT): RunningReplicas {
+  const cluster = new RunningReplicas(3, parameters, CounterService);
+  cluster.settle();
+  for (const client of clients) cluster.send(client, 'a0', request(1));
+  for (const _ of clients) cluster.step(0);
+  cluster.settle();
+  cluster.pass(2 * parameters.maxBatchDelay);
+  return cluster;
+}
+
+test('a leader expects those that it has answered together to ask again together', () => {
+  const cluster = answered(['01', '02', '03']);
+  const leader = cluster.hosts[0];
+  expect(leader.expectsMore()).toBe(false);
+  const looks: boolean[] = [];
+  for (const client of ['01', '02', '03']) {
+    cluster.send(client, 'a0', request(2));
+    cluster.step(0);
+    looks.push(leader.expectsMore());
+  }
+  expect(looks).toEqual([true, true, false]);
+});
+
+test('it does not wait for long when they do not, nor with something in flight, nor for others', () => {
+  const cluster = answered(['01', '02', '03']);
+  const leader = cluster.hosts[0];
+  const countLooks = (): number => {
+    let looks = 0;
+    while (leader.expectsMore()) looks++;
+    return looks;
+  };
+  cluster.send('01', 'a0', request(2));
+  cluster.step(0);
+  expect(countLooks()).toBe(4);
+  expect(cluster.step(0)).toBe('proposeBatch');
+  cluster.send('02', 'a0', request(2));
+  cluster.step(0);
+  expect(countLooks()).toBe(0);
+
+  for (const alone of [answered(['01']), answered(['01', '02', '03'], COMPATIBLE)]) {
+    alone.send('01', 'a0', request(2));
+    alone.step(0);
+    expect(alone.hosts[0].expectsMore()).toBe(false);
+  }
+});
+
+test('a replica that is not needed for a quorum need not hear of a proposal at once', () => {
+  const waiting: EndPoint[] = [];
+  const flow = {
+    hold() {},
+    release() {},
+    takesChosen: () => true,
+    letWait: (server: EndPoint) => void waiting.push(server),
+  };
+  const cluster = new RunningReplicas(3, DEFAULT, CounterService, () => ({ flow }));
+  cluster.settle();
+  const ask = (seqno: number): readonly EndPoint[] => {
+    waiting.length = 0;
+    cluster.send('01', 'a0', request(seqno));
+    cluster.settle();
+    expect(cluster.replies().length).toBe(1);
+    return [...waiting];
+  };
+  expect(ask(1)).toEqual([]);
+  expect(ask(2)).toEqual(['c0']);
+  // The other one votes first as soon as this one does not.
+  cluster.isLost = ({ src, dst }) => src === 'b0' || dst === 'b0';
+  ask(3);
+  expect(ask(4)).toEqual(['b0']);
+});
+
+const requestOf = (client: string): Request => ({ client, seqno: 1, request: new Uint8Array(0) });
+const batchFrom = (...clients: readonly string[]): Batch => batchOf(clients.map(requestOf));
+
+const queueFrom = (...clients: readonly string[]): RequestQueue => {
+  const queue = new RequestQueue({ ...DEFAULT, maxBatchSize: 2 });
+  for (const client of clients) queue.push(requestOf(client));
+  return queue;
+};
+
+test('a request is in the way while an operation with another of its client is in flight', () => {
+  const inFlight = new InFlight();
+  inFlight.note(4, batchFrom('01', '02'), 4);
+  const queue = queueFrom('03', '02');
+  expect(inFlight.blocksNextBatch(queue, 4)).toBe(true);
+  inFlight.done(4, batchFrom('01', '02'));
+  expect(inFlight.blocksNextBatch(queue, 5)).toBe(false);
+});
+
+test('only the next batch is looked at', () => {
+  const inFlight = new InFlight();
+  inFlight.note(4, batchFrom('01'), 4);
+  expect(inFlight.blocksNextBatch(queueFrom('02', '03', '01'), 4)).toBe(false);
+});
+
+test('requests that join the batch later are looked at as well', () => {
+  const inFlight = new InFlight();
+  inFlight.note(4, batchFrom('01'), 4);
+  const queue = queueFrom('02');
+  expect(inFlight.blocksNextBatch(queue, 4)).toBe(false);
+  queue.push(requestOf('01'));
+  expect(inFlight.blocksNextBatch(queue, 4)).toBe(true);
+});
+
+test('a client waits for the last of its operations', () => {
+  const inFlight = new InFlight();
+  inFlight.note(4, batchFrom('01'), 4);
+  inFlight.note(5, batchFrom('01'), 4);
+  inFlight.done(4, batchFrom('01'));
+  expect(inFlight.blocksNextBatch(queueFrom('01'), 5)).toBe(true);
+  inFlight.done(5, batchFrom('01'));
+  expect(inFlight.blocksNextBatch(queueFrom('01'), 6)).toBe(false);
+});
+
+test.each([
+  ['what others have executed is not in flight', '01', false],
+  ['what they have not executed is', '02', true],
+  ['what was executed before it was proposed is not', '03', false],
+])('%s', (_, client, expected) => {
+  const inFlight = new InFlight();
+  inFlight.note(4, batchFrom('01'), 4);
+  inFlight.note(7, batchFrom('02'), 4);
+  inFlight.note(3, batchFrom('03'), 4);
+  inFlight.doneBefore(6);
+  expect(inFlight.blocksNextBatch(queueFrom(client), 6)).toBe(expected);
+  inFlight.clear();
+  expect(inFlight.blocksNextBatch(queueFrom(client), 6)).toBe(false);
 });

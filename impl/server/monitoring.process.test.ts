@@ -2,7 +2,7 @@ import { request } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
 import { vacantPorts } from '../../harness/testing/serverProcess.ts';
 import { portAddress } from './extraPort.ts';
-import { type Answers, openMonitoring } from './monitoring.ts';
+import { type Answers, openMonitoring } from './serverMonitor.ts';
 
 describe('an address for HTTP', () => {
   test.each([

@@ -19,18 +19,17 @@ import type { Io, Received, Wake } from '../framework/io.ts';
 import { type Configuration, Constants } from './configuration.ts';
 import { DelegationMap } from './delegationMap.ts';
 import type { HostState, Waiting } from './hostState.ts';
+import { type HostSummary, summarize } from './hostState.ts';
 import { recordOf, recordOfDelegation, redo, silently } from './journal.ts';
 import { type Content, type Key, type Order, type Value, valueBytes } from './messages.ts';
 import { delegate, mayDelegate, placeOfNext } from './moving.ts';
 import type { Parameters } from './parameters.ts';
 import { Peer } from './peer.ts';
-import { PeersAtOnce } from './peersAtOnce.ts';
 import { isStuck, type Processing, processWaiting } from './processing.ts';
 import { type Receiving, receive } from './receiving.ts';
 import { firstUnacked, hasUnacknowledged, resend } from './resending.ts';
-import { type HostSummary, summarize } from './summary.ts';
 import { ENTRY_BYTES, Table } from './table.ts';
-import { restoreWholeState, wholeStateOf } from './wholeState.ts';
+import { PeersAtOnce, restoreWholeState, wholeStateOf } from './wholeState.ts';
 
 /** What a host counts besides its actions, from its start. */
 class Counters implements Readonly<Record<string, number>> {

@@ -25,10 +25,19 @@ import type { Storage } from '../framework/durable.ts';
 import type { Io, Received } from '../framework/io.ts';
 import type { Store } from '../storage/store.ts';
 import { PayloadWriter } from './payloads.ts';
-import { requireJson } from './requireJson.ts';
-import { SealedLines } from './sealedLines.ts';
-import { StateWriter } from './stateWriter.ts';
-import { createTraceFile, cutEnd, messageOf, openTraceFile, writeOrCut } from './traceFile.ts';
+import { requireJson, StateWriter } from './stateWriter.ts';
+import {
+  createTraceFile,
+  cutEnd,
+  gapAfter,
+  hasLostBeginning,
+  headerOfSame,
+  messageOf,
+  openTraceFile,
+  readTraceSoFar,
+  SealedLines,
+  writeOrCut,
+} from './traceFile.ts';
 import {
   COMPACT_TRACE_VERSION,
   CONTINUED_TRACE_VERSION,
@@ -37,7 +46,6 @@ import {
   TRACE_FORMAT,
   type TraceHeader,
 } from './traceFormat.ts';
-import { gapAfter, hasLostBeginning, headerOfSame, readTraceSoFar } from './traceSoFar.ts';
 
 /** So many bytes of steps do not wait for the next flush. */
 const MAX_WAITING = 16 * 1024 * 1024;

@@ -7,19 +7,22 @@
  * - the implementation reads and writes bytes as the wire format defines (B0),
  * - the protocol's action of the same name does the same (B1).
  */
-import type { Action, Protocol, Step } from '../../protocol/framework/action.ts';
-import { IDLE, unchanged } from '../../protocol/framework/action.ts';
+import {
+  type Action,
+  IDLE,
+  type Protocol,
+  type Step,
+  unchanged,
+} from '../../protocol/framework/action.ts';
 import { choicesOf, guardOf, stepOf } from '../../protocol/framework/steps.ts';
 import { difference } from '../../spec/framework/difference.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
-import type { IoOperation } from '../../spec/framework/ioOrder.ts';
-import { isLegalOrder } from '../../spec/framework/ioOrder.ts';
+import { type IoOperation, isLegalOrder } from '../../spec/framework/ioOrder.ts';
 import type { Refusal } from '../../spec/framework/verdict.ts';
+import { endsIn } from './byteStrings.ts';
 import type { Comparison } from './comparison.ts';
-import { type Reading, Readings } from './readings.ts';
-import type { Place } from './refusal.ts';
-import { HostRefusal, IoOrderRefusal, WireRefusal } from './refusal.ts';
+import { HostRefusal, IoOrderRefusal, type Place, WireRefusal } from './refusal.ts';
 import { isFrameOf } from './wire.ts';
 
 /** One observed operation of a host. */
@@ -348,4 +351,79 @@ export function sameSends<Message>(
     same = [a.msg, b.msg];
   }
   return true;
+}
+
+/** The message of some bytes. */
+export interface Reading<Message> {
+  readonly msg: Message;
+  /** Whether the implementation is known to read the same message. */
+  agreed: boolean;
+  /** Whether this is known to be a message that a host may send. */
+  valid: boolean;
+}
+
+interface Kept<Message> extends Reading<Message> {
+  readonly bytes: Uint8Array;
+}
+
+/** Longer messages, in bytes, are read each time. */
+const LONGEST = 0x1_0000;
+/** The number of messages, and of bytes, after which all are forgotten. */
+const MOST = 2_048;
+const MOST_BYTES = 0x80_0000;
+
+/**
+ * Bytes that were read before. The same bytes are read several times: when they are sent, when they arrive, and when
+ * they are repeated. This remembers the message of each for a while. Equal bytes then give the same object, which is
+ * also faster to compare.
+ */
+export class Readings<Message> {
+  readonly #read: (bytes: Uint8Array) => Message;
+  /** By hash. Of two with the same hash, the latest. */
+  readonly #kept = new Map<number, Kept<Message>>();
+  #bytes = 0;
+
+  constructor(read: (bytes: Uint8Array) => Message) {
+    this.#read = read;
+  }
+
+  of(bytes: Uint8Array): Reading<Message> {
+    if (bytes.length > LONGEST) return { msg: this.#read(bytes), agreed: false, valid: false };
+    const hash = hashOf(bytes);
+    const known = this.#kept.get(hash);
+    if (known !== undefined && endsIn(known.bytes, 0, bytes)) return known;
+    // A copy, because the sender may use the memory again.
+    const reading = { bytes: bytes.slice(), msg: this.#read(bytes), agreed: false, valid: false };
+    if (this.#kept.size === MOST || this.#bytes > MOST_BYTES) {
+      this.#kept.clear();
+      this.#bytes = 0;
+    }
+    this.#kept.set(hash, reading);
+    this.#bytes += bytes.length;
+    return reading;
+  }
+}
+
+/** Of a long message, only this number of bytes is hashed at each end. */
+const HASHED = 256;
+
+/** A hash: equal for equal bytes. */
+function hashOf(bytes: Uint8Array): number {
+  const { length } = bytes;
+  if (length <= 2 * HASHED) return hashWithin(bytes, 0, length, length);
+  const start = hashWithin(bytes, 0, HASHED, length);
+  return hashWithin(bytes, length - HASHED, length, start);
+}
+
+function hashWithin(bytes: Uint8Array, from: number, to: number, start: number): number {
+  let hash = start;
+  let at = from;
+  for (; at + 4 <= to; at += 4) {
+    const upper = ((bytes[at] as number) << 24) | ((bytes[at + 1] as number) << 16);
+    const lower = ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number);
+    hash = Math.imul(hash ^ upper ^ lower, 0x9e3779b1);
+    hash ^= hash >>> 15;
+  }
+  for (; at < to; at++) hash = Math.imul(hash ^ (bytes[at] as number), 0x85ebca6b);
+  return hash;
 }

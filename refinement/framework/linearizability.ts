@@ -18,18 +18,16 @@
  * See Herlihy and Wing, "Linearizability: A Correctness Condition for Concurrent Objects" (1990).
  */
 import type { Bytes } from '../../spec/framework/bytes.ts';
+import { firstIndex } from './firstIndex.ts';
 import { withoutNames } from './linearizing/anonymous.ts';
 import { type Contradiction, contradiction, type Effort } from './linearizing/contradiction.ts';
-import type { ShownMachine } from './linearizing/machine.ts';
-import { firstObjection, type Objection } from './linearizing/objection.ts';
+import type { Machine, ShownMachine } from './linearizing/machine.ts';
 import { type Cause, refuse, type Stuck } from './linearizing/refuse.ts';
 import { findOrder, type SearchLimits } from './linearizing/search.ts';
-import { shortest, upTo } from './linearizing/shortest.ts';
+import { partUpTo, shortest, upTo } from './linearizing/shortest.ts';
 import { type SweepLimits, sweep } from './linearizing/sweep.ts';
 import { type CallTable, Timeline } from './linearizing/timeline.ts';
 import { HistoryRefusal } from './refusal.ts';
-
-export type { Objection } from './linearizing/objection.ts';
 
 /** A call as its client has seen it. All times are by the same clock, in any unit. */
 export interface Call {
@@ -379,4 +377,46 @@ function indexOf(indices: Map<string, number>, name: string): number {
   if (known !== undefined) return known;
   indices.set(name, indices.size);
   return indices.size - 1;
+}
+
+// The first reply that a model refuses. Some models can tell without a search whether calls have an order. This finds
+// the earliest reply that is refused, and the fewest calls that show why, because the first objection of a model need
+// not be about either.
+
+/** Why calls have no order. */
+export interface Objection {
+  readonly law: string;
+  /** The row of the call whose reply is refused. */
+  readonly row: number;
+  /** The rows of calls that show it, in the order in which they were made. */
+  readonly rows: readonly number[];
+}
+
+/** Whether calls have an order. Undecided if it would take more than the given effort. */
+type Judge = (table: CallTable, effort?: Effort) => Objection | 'undecided' | undefined;
+
+/** The first reply with which calls have no order, and the fewest calls that show it. */
+export function firstObjection(
+  table: CallTable,
+  machine: Machine,
+  judge: Judge,
+  found: Objection,
+): Cause {
+  const timeline = new Timeline(table);
+  const replies = [...timeline.events.keys()].filter(
+    (place) => (timeline.events[place] as number) < 0,
+  );
+  let first = found;
+  // With the last reply, calls have no order.
+  const index = firstIndex(replies.length - 1, (middle) => {
+    const objection = judge(partUpTo(timeline, table, machine, replies[middle] as number));
+    if (typeof objection !== 'object') return false;
+    first = objection;
+    return true;
+  });
+  const place = replies[index] as number;
+  const isRefused = (part: CallTable, effort: Effort): boolean =>
+    typeof judge(part, effort) === 'object';
+  const cause = contradiction(table, timeline, machine, place, { isRefused });
+  return { law: first.law, row: timeline.rowOfReply(place), rows: found.rows, ...cause };
 }

@@ -20,10 +20,14 @@ import type {
   Vote,
   Votes,
 } from '../../protocol/rsl/messages.ts';
-import type { Application } from '../../spec/apps/application.ts';
-import { MAX_REPLY_BYTES, MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
+import {
+  type Application,
+  MAX_REPLY_BYTES,
+  MAX_REQUEST_BYTES,
+} from '../../spec/apps/application.ts';
+import type { Bytes } from '../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { toBytes } from '../framework/byteStrings.ts';
+import { toBytes, toDigits } from '../framework/byteStrings.ts';
 import {
   as,
   bytes,
@@ -40,7 +44,6 @@ import {
   union,
 } from '../framework/formats.ts';
 import type { Grammar } from '../framework/wire.ts';
-import { KnownRequests } from './knownRequests.ts';
 
 /** How messages are written for an application, and whether replicas are compatible. */
 export interface Wire {
@@ -200,4 +203,46 @@ export function wireOf(application: Application, compatible: boolean): Wire {
     read: (content) => decode(format, content) ?? INVALID,
     write: (msg) => encode(format, msg),
   };
+}
+
+/** How many clients are known before all are forgotten, and how many requests of each. */
+const CLIENTS = 4_096;
+const REQUESTS = 8;
+
+interface Client {
+  readonly name: EndPoint;
+  /** The latest requests of the client. Each new one replaces the oldest. */
+  readonly requests: Request[];
+  next: number;
+}
+
+/**
+ * Known requests. The same request is in a proposal, in every vote for it, and in promises that report these votes.
+ * This makes equal requests one object for a while, which saves memory and makes them faster to compare.
+ */
+export class KnownRequests {
+  readonly #clients = new Map<Bytes, Client>();
+
+  /** The request with these fields. */
+  of(client: Uint8Array, seqno: number, request: Bytes): Request {
+    const known = this.#client(client);
+    for (const other of known.requests) {
+      if (other.seqno === seqno && other.request === request) return other;
+    }
+    const found = { client: known.name, seqno, request };
+    known.requests[known.next] = found;
+    known.next = (known.next + 1) % REQUESTS;
+    return found;
+  }
+
+  #client(bytes: Uint8Array): Client {
+    const key = toBytes(bytes);
+    let client = this.#clients.get(key);
+    if (client === undefined) {
+      if (this.#clients.size === CLIENTS) this.#clients.clear();
+      client = { name: toDigits(bytes), requests: [], next: 0 };
+      this.#clients.set(key, client);
+    }
+    return client;
+  }
 }

@@ -5,8 +5,9 @@
  * protocol, which gives the host's whole state, and compares each number with it. What a summary does not show is
  * found later, in what the host sends.
  */
+
+import type { HostSummary } from '../../impl/sht/hostState.ts';
 import type { Parameters } from '../../impl/sht/parameters.ts';
-import type { HostSummary } from '../../impl/sht/summary.ts';
 import type { Configuration } from '../../protocol/sht/configuration.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import type { Message } from '../../protocol/sht/messages.ts';

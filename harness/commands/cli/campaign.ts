@@ -3,9 +3,8 @@ import { byteCount, seconds } from '../../../impl/commandLine/quantity.ts';
 import type { DescribedSettings } from '../../search/campaign/settings.ts';
 import type { Level } from '../../search/campaign/simulatedLevel.ts';
 import type { System } from '../../system/system.ts';
-import { optionValue } from './optionValue.ts';
+import { optionValue, wholeNumber } from './keyValueArguments.ts';
 import { addSystemCommand } from './systemCommand.ts';
-import { wholeNumber } from './wholeNumber.ts';
 
 /** As campaigns have them, which are loaded only when one begins. */
 const LEVELS = ['impl', 'protocol'] as const satisfies readonly Level[];

@@ -1,7 +1,9 @@
 /** # `ironfleet campaign`: what it does once its options are known. */
 import { randomInt } from 'node:crypto';
 import { join, parse, resolve } from 'node:path';
+import { showCount } from '../../../impl/commandLine/counts.ts';
 import { prepareFile } from '../../../impl/commandLine/outputFile.ts';
+import { terminalText } from '../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { exitCodeOf, stopSignal } from '../../../impl/server/stopSignals.ts';
 import { historyOf } from '../../evidence/record/historyRecord.ts';
@@ -13,23 +15,26 @@ import {
   runCampaign,
   type Watch,
 } from '../../search/campaign/campaign.ts';
-import type { Corpus } from '../../search/campaign/corpus.ts';
+import { Corpus, type KeptFailure } from '../../search/campaign/corpus.ts';
 import { type Failure, nameOfRefusal, writeFailureFile } from '../../search/campaign/failure.ts';
 import { failuresIn } from '../../search/campaign/foundRefusals.ts';
+import { LiveCounts } from '../../search/campaign/liveCounts.ts';
 import { report, reportJson, verdictOf } from '../../search/campaign/report.ts';
 import { repeated, retell } from '../../search/campaign/retell.ts';
 import type { AnyCampaignService, CampaignOptions } from '../../search/campaign/services.ts';
 import { flagOf, type Settings } from '../../search/campaign/settings.ts';
 import type { Level } from '../../search/campaign/simulatedLevel.ts';
 import { hintAtNode } from '../../search/campaign/speed.ts';
+import { StopFlag } from '../../search/campaign/stopFlag.ts';
+import { ThreadPool } from '../../search/campaign/threadPool.ts';
+import type { FirstFound } from '../../search/explorer/firstStates.ts';
+import type { FirstStatesOrder } from '../../search/explorer/firstStatesThread.ts';
 import type { OpenQueue } from '../../search/queue/openQueue.ts';
 import { loadSystem } from '../../system/load.ts';
 import { isModule } from '../../system/registry.ts';
 import { campaignAt, type System } from '../../system/system.ts';
 import type { CampaignCommandOptions } from './campaign.ts';
 import { annotationOf, writeJunitFile } from './ciReport.ts';
-import { exploreFirst } from './exploreFirst.ts';
-import { openCorpus, replayFailures } from './openCorpus.ts';
 import { printReport, tellOfReport } from './printReport.ts';
 import { showProgress } from './progress.ts';
 import { writeResults } from './writeResults.ts';
@@ -283,5 +288,101 @@ async function runWithProgress(
     return await runCampaign(request, watch);
   } finally {
     progress.stop();
+  }
+}
+
+// The corpus of a campaign: what is in it, and whether what was found earlier still fails.
+
+/** How much room a corpus takes by default, in bytes. */
+const USUAL_BYTES = 16_000_000;
+
+/** Throws a UsageError if the folder cannot be used. */
+export function openCorpus(
+  folder: string,
+  service: AnyCampaignService,
+  options: CampaignOptions,
+  maxBytes = USUAL_BYTES,
+): Corpus {
+  const corpus = new Corpus(folder, service, options, maxBytes);
+  for (const remark of corpus.remarks) say(`NOTE - ${remark}`);
+  const { length } = corpus.behaviours;
+  if (length > 0) say(`Behaviours of earlier campaigns that are run again: ${length}`);
+  return corpus;
+}
+
+/** Replays the failures that earlier campaigns found, and gives those that are still refused. */
+export function replayFailures(
+  { failures }: Corpus,
+  service: AnyCampaignService,
+): readonly Failure[] {
+  const failing = failures.filter((each) => stillFails(each, service));
+  if (failures.length > 0) {
+    say(`Failures found earlier that are still refused: ${failing.length} of ${failures.length}`);
+  }
+  for (const { path, failure } of failing) say(`  ${path}: ${failure.refusal.clause}`);
+  return failing.map(({ failure }) => failure);
+}
+
+function stillFails({ path, failure }: KeptFailure, service: AnyCampaignService): boolean {
+  try {
+    return retell(service, failure).refusal !== undefined;
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    say(`NOTE - ${path} is not used: ${error.message}`);
+    return false;
+  }
+}
+
+const say = (line: string): void => void process.stderr.write(`${terminalText(line)}\n`);
+
+// The beginning of a campaign: the first states of the system are explored, in a thread.
+
+const NOTHING: FirstFound = { explored: [] };
+
+/** How much of a campaign's time it may take, if that has a limit. */
+const SHARE = 0.5;
+
+/** After how many milliseconds a thread hangs that shows no sign of life. The campaign names the step that never ends. */
+const HANGS_MS = 10_000;
+const LOOK_MS = 100;
+
+/** Finds nothing where there is nothing to explore, or where that does not come to its end. */
+export async function exploreFirst(
+  { service, module, options, seconds }: CampaignRequest,
+  shown: boolean,
+): Promise<FirstFound> {
+  if (module === undefined) return NOTHING;
+  const stop = new StopFlag();
+  const end = new AbortController();
+  const counts = new LiveCounts();
+  const pool = new ThreadPool<FirstStatesOrder, FirstFound>({
+    filename: new URL('../../search/explorer/firstStatesThread.js', import.meta.url).href,
+    name: 'exploreFirst',
+    threads: 1,
+  });
+  const progress = showProgress(`campaign ${service}`, 1, shown);
+  let [looks, since] = [0, performance.now()];
+  const timer = setInterval(() => {
+    const now = performance.now();
+    if (counts.looks !== looks) [looks, since] = [counts.looks, now];
+    if (stopSignal().aborted) stop.abort();
+    if (looks > 0 && now - since > HANGS_MS) end.abort();
+    progress.update(undefined, `first the shortest behaviours, ${showCount(counts.steps)} states`);
+  }, LOOK_MS);
+  const maxSeconds = seconds && SHARE * seconds;
+  const order = { system: module, options, maxSeconds, stop: stop.shared, live: counts.shared };
+  try {
+    return await pool.run(order, { signal: end.signal });
+  } catch (error) {
+    // Campaigns can run systems that the explorer cannot, such as one with a function in a state.
+    if (!end.signal.aborted && !stopSignal().aborted) {
+      const reason = (error as Error).message.split('\n')[0];
+      process.stderr.write(`NOTE - The shortest behaviours were not explored first: ${reason}\n`);
+    }
+    return NOTHING;
+  } finally {
+    clearInterval(timer);
+    progress.stop();
+    await pool.destroy();
   }
 }

@@ -5,7 +5,7 @@ import type {
   HistoryProgress,
   HistoryReport,
 } from '../../evidence/history/checkHistories.ts';
-import { optionValue } from './optionValue.ts';
+import { optionValue } from './keyValueArguments.ts';
 import { printReport, tellOfReport } from './printReport.ts';
 import type { Progress } from './progress.ts';
 import { inThread } from './thread.ts';

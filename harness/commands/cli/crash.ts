@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
 import { seconds } from '../../../impl/commandLine/quantity.ts';
-import { optionValue } from './optionValue.ts';
+import { optionValue, wholeNumber } from './keyValueArguments.ts';
 import type { Progress } from './progress.ts';
-import { wholeNumber } from './wholeNumber.ts';
 
 const HELP = `
 Runs the servers of a service on this machine, as \`ironfleet local\` does, with

@@ -1,10 +1,9 @@
 import { availableParallelism } from 'node:os';
 import type { Command } from 'commander';
 import { byteCount, seconds } from '../../../impl/commandLine/quantity.ts';
-import { optionValue } from './optionValue.ts';
+import { optionValue, wholeNumber } from './keyValueArguments.ts';
 import { addSystemCommand } from './systemCommand.ts';
 import { inThread, type Stop } from './thread.ts';
-import { wholeNumber } from './wholeNumber.ts';
 
 interface Options {
   readonly liveness: boolean;

@@ -10,9 +10,8 @@ import { jsonOfAll, summary } from '../../search/explorer/systemReport.ts';
 import { LIST } from '../../search/explorer/withMistakes.ts';
 import { loadExploration } from '../../system/load.ts';
 import type { ExploreCommandOptions } from './explore.ts';
-import { exploreAtOnce } from './exploreAtOnce.ts';
+import { exploreAtOnce, SharedTime } from './exploreAtOnce.ts';
 import { aloud } from './exploreProgress.ts';
-import { SharedTime } from './sharedTime.ts';
 import { writeResults } from './writeResults.ts';
 import { prepareViews, writeViews } from './writeViews.ts';
 

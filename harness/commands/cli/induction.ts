@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
+import { wholeNumber } from './keyValueArguments.ts';
 import { addSystemCommand } from './systemCommand.ts';
 import { inThread, type Stop } from './thread.ts';
-import { wholeNumber } from './wholeNumber.ts';
 
 interface Options {
   readonly states?: number;

@@ -1,4 +1,6 @@
-import type { Command } from 'commander';
+/** # Arguments of commands: `key=value` options, and parsers for the values of flags */
+import { type Command, InvalidArgumentError } from 'commander';
+import type { ValueKind } from '../../../impl/commandLine/keyValue.ts';
 import { isConfigured } from '../../../impl/server/optionSources.ts';
 
 /**
@@ -24,3 +26,22 @@ export function takesKeyValues<Flags extends object>(
       await run(command.args, command.opts<Flags>());
     });
 }
+
+/** A parser of options for one kind of value. */
+export const optionValue =
+  <Value>(kind: ValueKind<Value>) =>
+  (text: string): Value => {
+    const value = kind.read(text);
+    if (value === undefined) throw new InvalidArgumentError(`It ${kind.mustBe}.`);
+    return value;
+  };
+
+/** A parser of options for whole numbers from `min` to `max`. */
+export const wholeNumber =
+  (min: number, max: number = Number.MAX_SAFE_INTEGER) =>
+  (text: string): number => {
+    const value = Number(text);
+    if (/^-?\d+$/.test(text) && value >= min && value <= max) return value;
+    const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
+    throw new InvalidArgumentError(`It must be a whole number ${range}.`);
+  };

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { wholeNumber } from './wholeNumber.ts';
+import { wholeNumber } from './keyValueArguments.ts';
 
 const HELP = `
 Services:

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { seconds } from '../../../impl/commandLine/quantity.ts';
-import { optionValue } from './optionValue.ts';
+import { optionValue } from './keyValueArguments.ts';
 import type { Flags } from './statusCommand.ts';
 
 const HELP = `

@@ -1,8 +1,7 @@
 import { type Command, Option } from 'commander';
 import { seconds } from '../../../impl/commandLine/quantity.ts';
-import { optionValue } from './optionValue.ts';
+import { optionValue, wholeNumber } from './keyValueArguments.ts';
 import type { Expected, Request } from './storeCommand.ts';
-import { wholeNumber } from './wholeNumber.ts';
 
 const EXIT_CODES = `
 The exit code is 0, or 1 if the service was not reached, refused the request or did not answer: what

@@ -10,7 +10,7 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { type DescribedSettings, flagOf } from '../../search/campaign/settings.ts';
 import { builtInSystems, isModule, SYSTEMS } from '../../system/registry.ts';
 import type { System } from '../../system/system.ts';
-import { optionValue } from './optionValue.ts';
+import { optionValue } from './keyValueArguments.ts';
 import { isHandedOver } from './thread.ts';
 
 export interface SystemCommand {

@@ -10,8 +10,8 @@ import { Random } from '../../simulation/random.ts';
 import { openFolder } from '../local/folder.ts';
 import type { LocalService } from '../local/services.ts';
 import { type Checked, checkRound } from './check.ts';
+import type { Crash } from './round.ts';
 import { ProcessFailure, Round } from './round.ts';
-import type { Crash } from './schedule.ts';
 
 export interface CrashOptions {
   /** How many cycles, and how many of them in a round. */

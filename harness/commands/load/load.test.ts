@@ -4,8 +4,8 @@ import { RefusedError } from '../../../impl/sht/client/errors.ts';
 import { Random } from '../../simulation/random.ts';
 import { VirtualTimers } from '../../simulation/virtualTimers.ts';
 import { FakeReplicas } from '../../testing/fakeReplicas.ts';
+import type { Call } from './load.ts';
 import { Load, type LoadSettings } from './load.ts';
-import type { Call } from './workload.ts';
 
 /** How long a message takes, at most; a request takes one way and back. */
 const DELAY = 8;

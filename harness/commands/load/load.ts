@@ -11,7 +11,26 @@ import { RequestError } from '../../../impl/client/errors.ts';
 import type { Timers } from '../../../impl/framework/timers.ts';
 import { RefusedError } from '../../../impl/sht/client/errors.ts';
 import type { Random } from '../../simulation/random.ts';
-import type { Call, Workload } from './workload.ts';
+
+// The work of a load: requests, and what their replies should be.
+
+/** One request, and what its reply should be. */
+export interface Call {
+  readonly request: Uint8Array;
+  /** What is printed before it is made, if anything. */
+  readonly announcement?: string;
+  /** What is printed of its reply, a line each. */
+  describe(reply: Uint8Array): readonly string[];
+  /** Why a reply is wrong, if it is. */
+  judge(reply: Uint8Array): string | undefined;
+  /** Whether a reply says that the store is full. */
+  isRefused?(reply: Uint8Array): boolean;
+}
+
+export interface Workload {
+  /** The next call of a client, by its number. */
+  next(random: Random, thread: number): Call;
+}
 
 /** Submits a request; a history is written by what stands in between. */
 export type Submit = (request: Uint8Array) => Promise<Uint8Array>;

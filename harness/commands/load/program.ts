@@ -9,18 +9,18 @@
  */
 import { setMaxListeners } from 'node:events';
 import { ServiceUnreachableError } from '../../../impl/client/errors.ts';
+import { LineOutput } from '../../../impl/commandLine/lineOutput.ts';
 import { systemTimers } from '../../../impl/framework/timers.ts';
 import type { Credentials } from '../../../impl/identity/certificate.ts';
 import type { ServiceIdentity } from '../../../impl/identity/identity.ts';
 import type { Surroundings } from '../../../impl/server/serve.ts';
 import { HistoryWriter } from '../../evidence/history/writer.ts';
 import { Random } from '../../simulation/random.ts';
-import { connectEach } from './connecting.ts';
+import { Identities } from './identities.ts';
+import type { Workload } from './load.ts';
 import { Load, type LoadObserver, type Submit } from './load.ts';
 import type { LoadOptions } from './options.ts';
-import { ProgramOutput } from './programOutput.ts';
 import { loadSummary, type SummaryRow } from './summary.ts';
-import type { Workload } from './workload.ts';
 
 interface LoadClient<Counters> {
   readonly counters: Counters;
@@ -235,5 +235,82 @@ export class LoadProgram<Counters> {
   #fail(error: unknown): void {
     this.#failure ??= error;
     this.#end.abort();
+  }
+}
+
+// Connecting many clients. A server that is asked to open many connections at once is busy with nothing else
+// meanwhile, and closes those that have waited longest. So only a few clients connect at a time.
+
+/** How many clients connect at a time. */
+const AT_A_TIME = 8;
+
+/**
+ * Has so many clients connect, each under an identity of its own, and waits for them all. `connect`
+ * makes the client with this number, from 0. No more begin to connect once the signal is aborted or one
+ * has failed.
+ */
+export function connectEach(
+  service: Pick<ServiceIdentity, 'useSsl'>,
+  count: number,
+  connect: (thread: number, identity: Credentials) => Promise<void>,
+  signal?: AbortSignal,
+): Promise<void> {
+  const identities = new Identities(service);
+  const connectOne = async (thread: number) => connect(thread, await identities.next());
+  return forEachNumber(count, AT_A_TIME, connectOne, signal);
+}
+
+/** Does something for each number below `count`, some at a time, until the signal is aborted or one has failed. */
+export async function forEachNumber(
+  count: number,
+  atATime: number,
+  work: (number: number) => Promise<unknown>,
+  signal?: AbortSignal,
+): Promise<void> {
+  let next = 0;
+  let failed = false;
+  const workOnOthers = async (): Promise<void> => {
+    while (next < count && !failed && !signal?.aborted) {
+      try {
+        await work(next++);
+      } catch (error) {
+        failed = true;
+        throw error;
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(atATime, count) }, workOnOthers));
+}
+
+/** What a client program prints. Lines for whoever watches, all those of one turn at once; and complaints, at once. */
+export class ProgramOutput {
+  readonly #output: LineOutput;
+  readonly #errors: LineOutput;
+  #flushing = false;
+
+  constructor({ stdout, stderr }: Pick<Surroundings, 'stdout' | 'stderr'>) {
+    this.#output = new LineOutput(stdout);
+    this.#errors = new LineOutput(stderr);
+  }
+
+  /** Prints a line, together with all others of this turn. */
+  print(line: string): void {
+    this.#output.line(line);
+    if (this.#flushing) return;
+    this.#flushing = true;
+    setImmediate(() => {
+      this.#flushing = false;
+      this.#output.flush();
+    });
+  }
+
+  complain(line: string): void {
+    this.#errors.line(line);
+    this.#errors.flush();
+  }
+
+  /** Settled when all has been taken, or nobody takes it. */
+  async end(): Promise<void> {
+    await Promise.all([this.#output.end(), this.#errors.end()]);
   }
 }

@@ -4,17 +4,23 @@
  * Starts the servers, tells what becomes of them, does what users type, and stops them all when it is
  * told to. A server that ends leaves the others running.
  */
-import { ACTIONS, type Action, type Command, readCommand } from './commands.ts';
+
+import { join } from 'node:path';
+import { readCredentials, serversByPlace } from '../../../impl/identity/identity.ts';
+import { RslAdministrator } from '../../../impl/rsl/client/administrator.ts';
+import { newcomer } from '../../../impl/rsl/client/newcomer.ts';
 import {
   argsOf,
   canReplace,
+  filesOf,
   isLost,
+  KEY_BITS,
   lose,
   type ServerFiles,
   type ServiceFolder,
 } from './folder.ts';
 import { type End, GuardedProcess } from './guardedProcess.ts';
-import { replaceServer } from './replace.ts';
+import { freePorts, HOST } from './ports.ts';
 import type { LocalService } from './services.ts';
 
 /** How often the output of the servers is read, in milliseconds. */
@@ -237,3 +243,97 @@ const FIXED =
 const FORGETFUL =
   'these servers keep their state in memory only, so one that is started again has forgotten what it '
   + 'promised the others; stop them all with Ctrl-C, and begin anew';
+
+// What may be typed while servers run. Such as `kill 1`, to see what becomes of the service when a server crashes.
+
+/** What can be done to a server, as `help` explains it for the first one. */
+export const ACTIONS = {
+  kill: 'ends server1 at once, as a crash does',
+  stop: 'stops server1 in good order',
+  start: 'starts server1 again',
+  lose: 'kills server1 and deletes its disk',
+  replace: 'puts a new server in the place of server1',
+} as const;
+
+export type Action = keyof typeof ACTIONS;
+
+export interface Command {
+  readonly action: Action;
+  /** Names of servers, such as `server1`. */
+  readonly servers: readonly string[];
+}
+
+/** Commands that are not about a server. */
+const OTHERS = { help: 'help', '?': 'help', exit: 'exit', quit: 'exit' } as const;
+
+const isIn = <Names extends object>(names: Names, word: string): word is keyof Names & string =>
+  Object.hasOwn(names, word);
+
+/** A command on some of these servers or on all, or why it is none; nothing for a blank line. */
+export function readCommand(
+  line: string,
+  servers: readonly string[],
+): Command | 'help' | 'exit' | { readonly reason: string } | undefined {
+  const [first = '', ...rest] = line
+    .trim()
+    .toLowerCase()
+    .split(/[\s,]+/);
+  if (first === '') return undefined;
+  if (isIn(OTHERS, first)) return OTHERS[first];
+  if (!isIn(ACTIONS, first)) {
+    return { reason: `there is no command ${first}; type help to see all commands` };
+  }
+  const unknown = rest.find((name) => !servers.some((server) => isMeant(server, name)));
+  if (unknown !== undefined) {
+    return { reason: `there is no server ${unknown}; there are ${servers.join(', ')}` };
+  }
+  const chosen = servers.filter((server) => rest.some((name) => isMeant(server, name)));
+  return chosen.length > 0
+    ? { action: first, servers: chosen }
+    : { reason: `${first} needs the number of a server, or all, such as: ${first} 1` };
+}
+
+const isMeant = (server: string, name: string): boolean =>
+  ['all', server, server.replace('server', '')].includes(name);
+
+// A new server in the place of another. What `ironfleet rsl-admin replace` does, on this machine, where the new
+// server is started at once.
+
+/**
+ * Gives the files of the new server once it is a member and the old one is none. `start` is called before,
+ * when they are there.
+ */
+export async function replaceServer(
+  folder: ServiceFolder,
+  old: ServerFiles,
+  start: (server: ServerFiles) => void,
+  signal: AbortSignal | undefined,
+): Promise<ServerFiles> {
+  const key = readCredentials(folder.administrator);
+  const administrator = await RslAdministrator.connect(folder.service, { key, signal });
+  try {
+    const survey = await administrator.survey();
+    const leaving = Number(old.name.replace('server', '')) - 1;
+    // One that an earlier attempt has let in is used again. A fresh one gets the port of the old one if that
+    // is gone, so that old service files still lead there.
+    const begun = serversByPlace(survey.service).get(survey.members?.learners[0] ?? -1);
+    const [port = 0] = begun ? [begun.port] : await freePorts(old.port, 1);
+    const joining = await newcomer(administrator, survey, {
+      address: { host: HOST, port },
+      leaving,
+      outputDir: folder.path,
+      now: new Date(),
+      keyBits: KEY_BITS,
+    });
+    const files = {
+      ...filesOf(folder.path, joining.number ?? 0, joining),
+      service: join(folder.path, `${joining.friendlyName}.service.txt`),
+    };
+    start(files);
+    await administrator.change({ joining, leaving }, { signal });
+    await administrator.saveService(folder.service);
+    return files;
+  } finally {
+    administrator.close();
+  }
+}

@@ -10,9 +10,8 @@ import { z } from 'zod';
 import { firstIssue } from '../../../impl/commandLine/firstIssue.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { MAX_LINE } from '../../../impl/trace/traceFormat.ts';
-import { FileReader, readerOf } from '../trace/fileReader.ts';
+import { FileReader, readerOf, requireFormat } from '../trace/fileReader.ts';
 import { LineReader } from '../trace/lines.ts';
-import { requireFormat } from '../trace/recording.ts';
 import { HISTORY_FORMAT, HISTORY_VERSION } from './writer.ts';
 
 /** The first line. */

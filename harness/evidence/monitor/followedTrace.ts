@@ -4,13 +4,18 @@
  * The server may not have started yet, and it may be killed and start again. The file may be lost. Then the
  * others are followed as far as their steps do not depend on this one.
  */
-import { statSync } from 'node:fs';
+import { closeSync, openSync, readSync, type Stats, statSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { TraceHeader, TraceHost } from '../../../impl/trace/traceFormat.ts';
+import {
+  CONTINUED_TRACE_VERSION,
+  MAX_LINE,
+  TRACE_FORMAT,
+  type TraceHeader,
+  type TraceHost,
+} from '../../../impl/trace/traceFormat.ts';
 import type { CheckedSource } from '../trace/checkTraces.ts';
+import { LineReader } from '../trace/lines.ts';
 import { type RecordedStep, TraceReader } from '../trace/reader.ts';
-import { type Change, GrowingLines } from './growingLines.ts';
-import { Lag } from './lag.ts';
 
 /** How often it is asked whether a file is still there, in milliseconds. */
 const LOOK_EVERY_MS = 1_000;
@@ -163,3 +168,131 @@ export class FollowedTrace implements CheckedSource {
 }
 
 const CLOSED = 'its pipe is closed';
+
+/** What has become of a file while it was read. */
+export type Change = 'deleted' | 'continued' | 'replaced' | 'cut';
+
+/** How the file begins in which a server goes on whose trace was moved away. */
+const CONTINUED = Buffer.from(
+  JSON.stringify({ format: TRACE_FORMAT, version: CONTINUED_TRACE_VERSION }).slice(0, -1),
+);
+
+/**
+ * The lines of a trace that is being written. They may come from a pipe, such as that of `ssh kv1 tail -c +1 -F
+ * kv1.trace`. When a server starts again after it was killed, it cuts a torn line off its trace. `tail` then prints
+ * the file again from its beginning, and so does a pipe that is connected anew. Lines that were given before are left
+ * out.
+ */
+export class GrowingLines extends LineReader {
+  #first: Buffer | undefined;
+  #given = 0;
+  /** Lines to come that were given before, and all such lines so far. */
+  #known = 0;
+  #repeated = 0;
+  #file: Pick<Stats, 'dev' | 'ino'> | undefined;
+
+  constructor(path: string) {
+    super(path, MAX_LINE, 'trace', true);
+    this.#file = statSync(path, { throwIfNoEntry: false });
+  }
+
+  override get line(): number {
+    return super.line - this.#repeated;
+  }
+
+  /** Whether it is read from a pipe, which does not tell how much is still to come. */
+  get isPipe(): boolean {
+    return !this.canGoBack;
+  }
+
+  override next(): Buffer | undefined {
+    for (let line = super.next(); line !== undefined; line = super.next()) {
+      this.#first ??= Buffer.from(line);
+      const begins = this.isPipe && this.#given > 0 && endsWith(line, this.#first);
+      if (!begins && this.#known === 0) {
+        this.#given++;
+        return line;
+      }
+      this.#known = (begins ? this.#given : this.#known) - 1;
+      this.#repeated++;
+    }
+    return undefined;
+  }
+
+  /** What has become of the file. A copy of the same trace that takes its place is read on. */
+  change(): Change | undefined {
+    if (this.isPipe) return undefined;
+    const now = statSync(this.path, { throwIfNoEntry: false });
+    if (now === undefined) return 'deleted';
+    const first = this.#first ?? Buffer.alloc(0);
+    if (!beginningOf(this.path, first.length).equals(first)) {
+      if (beginningOf(this.path, CONTINUED.length).equals(CONTINUED)) return 'continued';
+      return now.size < first.length ? 'cut' : 'replaced';
+    }
+    if (now.size < this.position) return 'cut';
+    if (now.ino !== this.#file?.ino || now.dev !== this.#file.dev) {
+      this.reopen();
+      this.#file = now;
+    }
+    return undefined;
+  }
+
+  /** Goes on in the file that has the path now, from its beginning. */
+  goOn(): void {
+    this.goBack(this.bytesRead);
+    this.reopen();
+    this.#first = undefined;
+    this.#file = statSync(this.path, { throwIfNoEntry: false });
+  }
+}
+
+const endsWith = (line: Buffer, end: Buffer): boolean =>
+  line.length >= end.length && line.subarray(line.length - end.length).equals(end);
+
+function beginningOf(path: string, length: number): Buffer {
+  const file = openSync(path, 'r');
+  try {
+    const bytes = Buffer.alloc(length);
+    return bytes.subarray(0, readSync(file, bytes, 0, length, 0));
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** The most sizes that are kept. */
+const MOST = 256;
+
+/**
+ * How far behind a reader is. A file does not say when each of its bytes was written. So its size is noted every now
+ * and then: what has been read since was not written before.
+ */
+export class Lag {
+  /** Bytes that have not been read, if that is known. */
+  bytes: number | undefined;
+  /** Sizes that have not been reached. */
+  #sizes: { readonly time: number; readonly size: number }[] = [];
+  /** When all that there was had been read, or written. */
+  #reached: number | undefined;
+
+  /** Of a file. */
+  measure(now: number, size: number, position: number): void {
+    this.#sizes.push({ time: now, size });
+    const next = this.#sizes.findIndex((noted) => noted.size > position);
+    const count = next < 0 ? this.#sizes.length : next;
+    this.#reached = this.#sizes[count - 1]?.time ?? this.#reached ?? now;
+    this.#sizes = this.#sizes.slice(count);
+    if (this.#sizes.length > MOST) this.#sizes = this.#sizes.filter((_, index) => index % 2 === 0);
+    this.bytes = Math.max(size - position, 0);
+  }
+
+  /** There was nothing more to read. */
+  readAll(now: number): void {
+    this.#reached = now;
+    this.#sizes = [];
+  }
+
+  /** How long ago the latest step that was read was recorded, at most; in milliseconds. */
+  at(now: number): number {
+    return this.#reached === undefined ? 0 : now - this.#reached;
+  }
+}

@@ -4,6 +4,9 @@
  * While a behaviour goes on, its steps and packets refer to each other, and participants go by their
  * names. Numbers come at the end, so that the first steps of a long behaviour can be left out.
  */
+
+import type { ObservedIo } from '../../../refinement/framework/hostStep.ts';
+import type { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
 import type {
   BehaviourRecord,
   Participant,
@@ -13,6 +16,7 @@ import type {
   RecordedSpec,
   RecordedStep,
 } from './record.ts';
+import { type AnyProtocol, explain } from './takeAgain.ts';
 
 /** How many steps a record keeps by default: the last ones. */
 const MOST_STEPS = 100_000;
@@ -137,5 +141,47 @@ export class RecordBuilder {
         refusal: { ...refusal, step: refusal.step && stepAt.get(refusal.step) },
       }),
     };
+  }
+}
+
+// How a record tells of what was refused.
+
+export function draftRefusal(refusal: BoundaryRefusal, step?: DraftStep): DraftRefusal {
+  const { boundary, place, difference, message } = refusal;
+  const { host, action, step: number, about } = place;
+  return {
+    step,
+    place: { host, action, step: number },
+    boundary,
+    refusal: refusal.refusal,
+    ...(about !== undefined && { about }),
+    ...(difference && { difference }),
+    message,
+  };
+}
+
+/** The state in which the protocol has a host after a refused step, if it allows any. */
+export function allowedAfter(
+  protocol: AnyProtocol,
+  { action, before, received, clock, choice, sent }: DraftStep,
+): unknown {
+  if (action === undefined || before === undefined) return undefined;
+  const packetOf = ({ from: src, to: dst, message: msg }: DraftPacket) => ({ src, dst, msg });
+  const taken = { action, before, now: clock, choice, sends: sent.map(packetOf) };
+  const packet = received && packetOf(received);
+  return explain(protocol, { ...taken, packet })?.step.state;
+}
+
+/** An operation of a host that runs, in a few words. */
+export function tellIo(operation: ObservedIo, describe: (bytes: Uint8Array) => string): string {
+  switch (operation.type) {
+    case 'receive':
+      return `receives ${describe(operation.bytes)} from ${operation.src}`;
+    case 'timeout':
+      return 'receives nothing';
+    case 'clock':
+      return `reads the clock: ${operation.now}`;
+    case 'send':
+      return `sends ${describe(operation.bytes)} to ${operation.dst}`;
   }
 }

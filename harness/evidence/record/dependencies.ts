@@ -13,12 +13,18 @@ import { choicesOf, guardOf, stepOf } from '../../../protocol/framework/steps.ts
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { isEndless } from '../../simulation/endless.ts';
-import { type AnyRefinement, causesOf } from './causes.ts';
-import { cellAt, changesOf, isSame, withCells } from './cells.ts';
-import { type CellWrite, CellWrites } from './cellWrites.ts';
+import { type AnyRefinement, causesOf, separate } from './causes.ts';
+import {
+  type Cell,
+  type CellValue,
+  type Change,
+  cellAt,
+  changesOf,
+  isSame,
+  withCells,
+} from './cells.ts';
 import { lostStep } from './lostStep.ts';
 import type { BehaviourRecord, Dependency, RecordedRefusal, RecordedStep } from './record.ts';
-import { separate } from './separate.ts';
 import { type AnyProtocol, explain, takenAt } from './takeAgain.ts';
 
 /** For how many steps of a long behaviour dependencies are looked for, which takes time. */
@@ -255,5 +261,45 @@ class Dependencies {
         )
       );
     };
+  }
+}
+
+/** A write of a cell by a step; `value` is what was there before it. */
+export interface CellWrite extends Cell, CellValue {
+  readonly step: number;
+}
+
+interface Node {
+  readonly writes: CellWrite[];
+  readonly inside: Map<unknown, Node>;
+}
+
+/** Which steps have written the cells of a host's state. */
+export class CellWrites {
+  readonly #root: Node = { writes: [], inside: new Map() };
+
+  /** A step has changed a cell. Steps come in their order. */
+  add(step: number, { path, field, before: value }: Change): void {
+    let node = this.#root;
+    for (const key of path) {
+      const next = node.inside.get(key) ?? { writes: [], inside: new Map() };
+      node.inside.set(key, next);
+      node = next;
+    }
+    node.writes.push({ path, field, value, step });
+  }
+
+  /** The writes of every cell before a step, the latest first; the cell that was written last comes first. */
+  before(step: number): readonly (readonly [CellWrite, ...CellWrite[]])[] {
+    const cells: [CellWrite, ...CellWrite[]][] = [];
+    const visit = ({ writes, inside }: Node, since: number): void => {
+      const [last, ...earlier] = writes
+        .filter((write) => since < write.step && write.step < step)
+        .reverse();
+      if (last !== undefined) cells.push([last, ...earlier]);
+      for (const node of inside.values()) visit(node, last?.step ?? since);
+    };
+    visit(this.#root, -1);
+    return cells.sort(([a], [b]) => b.step - a.step);
   }
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { changedText } from './changedText.ts';
 import { foldStory } from './foldStory.ts';
+import { changedText } from './recorder.ts';
 
 const step = (action, sent = 'hello', spec = '') => ({
   ...{ host: 'a', action, clock: 1, received: undefined, sent: [sent], spec },

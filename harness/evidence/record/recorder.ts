@@ -3,8 +3,11 @@
  *
  * Listens to a simulated world and makes a record of what it hears.
  */
-import type { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
-import { HostRefusal, RecoveryRefusal } from '../../../refinement/framework/refusal.ts';
+import {
+  type BoundaryRefusal,
+  HostRefusal,
+  RecoveryRefusal,
+} from '../../../refinement/framework/refusal.ts';
 import { RESTART, type SystemRefinement } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
@@ -12,13 +15,17 @@ import type { Level } from '../../search/campaign/simulatedLevel.ts';
 import type { Recovery } from '../../simulation/durableHosts.ts';
 import type { Fairness } from '../../simulation/plan.ts';
 import type { Listener, Parcel, Told, Trouble, World, WorldEvent } from '../../simulation/world.ts';
-import type { DraftFault, DraftPacket, DraftStep } from './builder.ts';
-import { RecordBuilder } from './builder.ts';
-import { changedText } from './changedText.ts';
+import {
+  allowedAfter,
+  type DraftFault,
+  type DraftPacket,
+  type DraftStep,
+  draftRefusal,
+  RecordBuilder,
+  tellIo,
+} from './builder.ts';
 import { BEGINS_TO_SAVE, lostStep } from './lostStep.ts';
 import type { BehaviourRecord, Participant, RecordedSpec } from './record.ts';
-import { allowedAfter, draftRefusal } from './refused.ts';
-import { tellIo } from './tellIo.ts';
 
 /** A fault that is not over, and the virtual time at which it will be. */
 interface OpenFault {
@@ -378,4 +385,18 @@ export class Recorder<Said, P extends Parcel<Said>> implements Listener<Said, P>
       receivedBy: [],
     };
   }
+}
+
+/** How many characters of a long text are told, and which share of them before what has changed. */
+const MOST = 120;
+const BEFORE = 1 / 3;
+
+/** A text of which, if it is long, only the part is told that is not as before. */
+export function changedText(before: string, after: string): string {
+  if (after.length <= MOST) return after;
+  let same = 0;
+  while (same < after.length && before[same] === after[same]) same++;
+  const start = Math.min(Math.max(0, same - Math.floor(MOST * BEFORE)), after.length - MOST);
+  const end = start + MOST;
+  return `${start > 0 ? '…' : ''}${after.slice(start, end)}${end < after.length ? '…' : ''}`;
 }

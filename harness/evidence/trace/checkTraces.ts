@@ -5,7 +5,6 @@
  * at every boundary, as a campaign does with simulated ones. The states are those that the servers
  * recorded.
  */
-
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type {
   TracedIo,
@@ -17,14 +16,12 @@ import type { ObservedIo } from '../../../refinement/framework/hostStep.ts';
 import type { Seen } from '../../../refinement/framework/monitor.ts';
 import { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
 import { isOfClass } from '../../system/sameClass.ts';
-import type { BehaviourRecord } from '../record/record.ts';
-import { CausalOrder, NOT_REFUSED, type StepSource } from './merge.ts';
-import { PayloadBytes } from './payloadBytes.ts';
+import type { BehaviourRecord, RecordedSpec } from '../record/record.ts';
+import { CausalOrder, NOT_REFUSED, PayloadBytes, type StepSource } from './merge.ts';
 import { type RecordedStep, TraceReader, TraceRefusal } from './reader.ts';
 import type { ReceivedBytes } from './restart.ts';
 import { ShapeError, type TraceChecker, type TracedService } from './service.ts';
 import { tracesTogether } from './together.ts';
-import { withNames } from './withNames.ts';
 
 /** What came of a check. */
 export interface TraceReport {
@@ -383,4 +380,56 @@ export function serviceOf(services: TracedServices, { path, header }: TraceReade
     `${path} is of a service of type ${type}; this can check: ${known || 'nothing'}; `
       + 'for a system of your own, give its module before the traces',
   );
+}
+
+const END_POINT = /\b[0-9a-f]{64}\b/g;
+
+/**
+ * Short names. Servers have names such as `My.IronLock.server1`, of which the beginning is that of their service. In
+ * some services they go by their end points, and clients always do, which are 64 digits. For a reader servers have
+ * their own part of the name, and clients are numbered.
+ */
+export function withNames(
+  record: BehaviourRecord,
+  { hosts, service, serviceType }: TraceHeader,
+): BehaviourRecord {
+  const names = new Map(hosts.map(({ name, endPoint }) => [endPoint, name]));
+  let clients = 0;
+  const nameOf = (endPoint: string): string => {
+    const name = names.get(endPoint) ?? `client ${++clients}`;
+    names.set(endPoint, name);
+    return name;
+  };
+  const named = (text: string): string =>
+    text.replace(END_POINT, nameOf).replaceAll(`${service}.${serviceType}.`, '');
+  const specs = new Map<RecordedSpec, RecordedSpec>();
+  const specOf = (spec: RecordedSpec): RecordedSpec => {
+    const known = specs.get(spec) ?? { state: spec.state, text: named(spec.text) };
+    specs.set(spec, known);
+    return known;
+  };
+  const { participants, steps, packets, refusal, initial } = record;
+  return {
+    ...record,
+    initial: specOf(initial),
+    participants: participants.map((each) => ({ ...each, name: named(each.name) })),
+    steps: steps.map((step) => ({
+      ...step,
+      ...(step.io && { io: step.io.map(named) }),
+      ...(step.spec && { spec: specOf(step.spec) }),
+    })),
+    packets: packets.map((packet) => ({
+      ...packet,
+      text: named(packet.text),
+      to: typeof packet.to === 'string' ? named(packet.to) : packet.to,
+    })),
+    ...(refusal && {
+      refusal: {
+        ...refusal,
+        message: named(refusal.message),
+        ...(refusal.about !== undefined && { about: named(refusal.about) }),
+        ...(refusal.place && { place: { ...refusal.place, host: named(refusal.place.host) } }),
+      },
+    }),
+  };
 }

@@ -13,7 +13,6 @@
 import { PacketKeys } from '../../../refinement/framework/packetKeys.ts';
 import { PacketSet } from '../../../refinement/framework/packetSet.ts';
 import type { Fingerprint } from '../../../spec/framework/fingerprint.ts';
-import { PayloadBytes } from './payloadBytes.ts';
 import type { RecordedStep } from './reader.ts';
 
 /** The steps of one host, in their order. */
@@ -173,5 +172,32 @@ class Packets {
   /** What a packet goes by. */
   #keyOf(src: number, dst: number, digits: string): Fingerprint {
     return this.#keys.of({ src: `${src}`, dst: `${dst}`, msg: this.#bytes.of(digits) });
+  }
+}
+
+/** The number of payloads, and of digits, after which all are forgotten. */
+const MOST = 512;
+const MOST_DIGITS = 0x20_0000;
+
+/**
+ * The bytes of payloads. Traces have payloads in hexadecimal. The same one is needed when it is sent to each host,
+ * when it arrives there and when it is checked, and is decoded only once if these are not far apart.
+ */
+export class PayloadBytes {
+  readonly #known = new Map<string, Uint8Array>();
+  #digits = 0;
+
+  /** They must not change. */
+  of(digits: string): Uint8Array {
+    const known = this.#known.get(digits);
+    if (known !== undefined) return known;
+    if (this.#known.size === MOST || this.#digits > MOST_DIGITS) {
+      this.#known.clear();
+      this.#digits = 0;
+    }
+    const bytes = new Uint8Array(Buffer.from(digits, 'hex'));
+    this.#known.set(digits, bytes);
+    this.#digits += digits.length;
+    return bytes;
   }
 }

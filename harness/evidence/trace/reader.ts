@@ -6,15 +6,22 @@
  * a {@link UsageError}. It is refused where only the seal or the content tells that something is wrong.
  */
 import { isUtf8 } from 'node:buffer';
-import type { z } from 'zod';
+import { z } from 'zod';
 import { firstIssue } from '../../../impl/commandLine/firstIssue.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import {
+  COMPACT_TRACE_VERSION,
+  CONTINUED_TRACE_VERSION,
+  DURABLE_TRACE_VERSION,
+  MEMBERS_TRACE_VERSION,
   SEAL_LENGTH,
   SealChain,
+  TRACE_FORMAT,
   TRACE_VERSION,
   type TracedIo,
+  type TracedPacket,
   type TracedParty,
+  type TracedWrite,
   type TraceHeader,
   type TraceHost,
 } from '../../../impl/trace/traceFormat.ts';
@@ -22,11 +29,65 @@ import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { Expansion } from './expansion.ts';
-import { FileReader, readerOf } from './fileReader.ts';
-import { end, header, restart, step, TRACE, write } from './lineShapes.ts';
+import { FileReader, readerOf, requireFormat } from './fileReader.ts';
 import { LineReader } from './lines.ts';
-import { PendingWrites } from './pendingWrites.ts';
-import { requireFormat } from './recording.ts';
+
+// What the lines of a trace look like.
+
+export const TRACE = {
+  called: 'trace',
+  format: TRACE_FORMAT,
+  versions: [
+    TRACE_VERSION,
+    DURABLE_TRACE_VERSION,
+    MEMBERS_TRACE_VERSION,
+    COMPACT_TRACE_VERSION,
+    CONTINUED_TRACE_VERSION,
+  ] as const,
+};
+
+const endPoint = z.string().regex(/^[0-9a-f]{64}$/);
+const place = z.int().min(0).max(998);
+const party = z.union([place, endPoint]);
+const hexadecimal = z
+  .string()
+  .regex(/^[0-9a-f]*$/)
+  .refine(({ length }) => length % 2 === 0);
+
+export const header = z.object({
+  format: z.literal(TRACE_FORMAT),
+  version: z.literal(TRACE.versions),
+  service: z.string(),
+  serviceType: z.string(),
+  hosts: z.array(z.object({ name: z.string().min(1), endPoint, number: place.optional() })).min(1),
+  host: place,
+  members: z.object({ founders: place.min(1), administrators: z.array(endPoint) }).optional(),
+  parameters: z.unknown(),
+  start: z.unknown(),
+  restart: z.int().min(0).optional(),
+});
+
+const payload = { bytes: hexadecimal, again: z.int().optional() };
+
+const operation = z.discriminatedUnion('op', [
+  z.object({ op: z.literal('R'), src: party, ...payload }),
+  z.object({ op: z.literal('T') }),
+  z.object({ op: z.literal('C'), now: z.number() }),
+  z.object({ op: z.literal('S'), dst: party, ...payload }),
+]);
+
+export const step = z.object({
+  action: z.string(),
+  io: z.array(operation),
+  state: z.unknown().optional(),
+  changes: z.looseObject({}).optional(),
+});
+
+const packet = z.object({ src: party, ...payload });
+export const write = z.object({ write: z.int().min(0), packets: z.array(packet) });
+export const restart = z.object({ restart: z.int().min(0), state: z.unknown() });
+
+export const end = z.object({ end: z.literal(true), steps: z.int(), early: z.string().optional() });
 
 /** What a trace says cannot be what happened, or cannot be read. */
 export class TraceRefusal extends Error {
@@ -349,5 +410,38 @@ function jsonIn(line: Buffer): unknown {
     return JSON.parse(line.toString('utf8'));
   } catch {
     return undefined;
+  }
+}
+
+/**
+ * Steps that only a disk remembers. A durable server writes to disk what a packet changes, receives it, and then
+ * records the step. If it is killed in between, it starts again with the effects of a step that its trace does not
+ * have. So the trace names the packets before each write.
+ */
+export class PendingWrites {
+  #packets: (TracedPacket & { readonly write: number })[] = [];
+
+  add({ write, packets }: TracedWrite): void {
+    for (const packet of packets) this.#packets.push({ ...packet, write });
+  }
+
+  /** A step is recorded: what it received is no longer pending. */
+  record(io: readonly TracedIo[]): void {
+    for (const operation of this.#packets.length === 0 ? [] : io) {
+      if (operation.op !== 'R') continue;
+      const { src, bytes } = operation;
+      const index = this.#packets.findIndex((each) => each.src === src && each.bytes === bytes);
+      if (index >= 0) this.#packets.splice(index, 1);
+    }
+  }
+
+  /**
+   * The server has started again, and has recovered all writes up to this one: gives the packets whose
+   * steps are missing.
+   */
+  recover(latest: number): readonly TracedPacket[] {
+    const kept = this.#packets.filter(({ write }) => write <= latest);
+    this.#packets = [];
+    return kept;
   }
 }

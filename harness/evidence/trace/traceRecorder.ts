@@ -11,11 +11,16 @@ import { type BoundaryRefusal, HostRefusal } from '../../../refinement/framework
 import { type Act, RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { isOfClass } from '../../system/sameClass.ts';
-import { type DraftPacket, type DraftStep, RecordBuilder } from '../record/builder.ts';
+import {
+  allowedAfter,
+  type DraftPacket,
+  type DraftStep,
+  draftRefusal,
+  RecordBuilder,
+  tellIo,
+} from '../record/builder.ts';
 import { withDependencies } from '../record/dependencies.ts';
 import type { BehaviourRecord, RecordedSpec } from '../record/record.ts';
-import { allowedAfter, draftRefusal } from '../record/refused.ts';
-import { tellIo } from '../record/tellIo.ts';
 
 /** The last steps of a trace are recorded, and no more. */
 const MOST_STEPS = 10_000;

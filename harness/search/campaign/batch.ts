@@ -15,8 +15,7 @@ import { describeRefusal, type Failure, nameOfRefusal } from './failure.ts';
 import type { Reached } from './guide.ts';
 import { type SearchRequest, search, unlessStopped } from './search.ts';
 import type { AnyCampaignService, Shape } from './services.ts';
-import { behavioursIn, shrinkAll, timeLimit } from './shrink.ts';
-import { simplify } from './shrinkConfig.ts';
+import { behavioursIn, shrinkAll, simplify, timeLimit } from './shrink.ts';
 
 type Stop = Pick<AbortSignal, 'aborted'>;
 

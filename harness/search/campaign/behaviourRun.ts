@@ -1,8 +1,11 @@
+/** # One run of a behaviour: its schedule, its digest, its record and its outcome */
 import {
-  type BoundaryRefusal,
+  BoundaryRefusal,
   HistoryRefusal,
   type Place,
 } from '../../../refinement/framework/refusal.ts';
+import type { Packet } from '../../../spec/framework/environment.ts';
+import { Hasher } from '../../../spec/framework/fingerprint.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import { Recorder } from '../../evidence/record/recorder.ts';
 import { storyOf } from '../../evidence/record/story.ts';
@@ -13,8 +16,6 @@ import { Random } from '../../simulation/random.ts';
 import { Simulation } from '../../simulation/simulation.ts';
 import type { Parcel, Told, World, WorldEvent } from '../../simulation/world.ts';
 import type { Driver, Keep, Outcome } from './behaviour.ts';
-import { Digest } from './digest.ts';
-import { refusalOf } from './refusals.ts';
 import { follow, type Schedule, type ScheduledEvent, write } from './schedule.ts';
 import { linkOf } from './shrinkEvents.ts';
 
@@ -207,5 +208,49 @@ export class Run<Said, P extends Parcel<Said>> {
       trouble: (trouble) => recorder?.trouble(trouble),
       passes: (time) => recorder?.passes(time),
     };
+  }
+}
+
+/**
+ * The digest of a behaviour. A number that two behaviours share only if, but for bad luck, they did the same in the
+ * same order, to the last byte. It serves to find out whether a seed leads to the same behaviour twice.
+ */
+export class Digest {
+  readonly #hasher = new Hasher();
+
+  get value(): string {
+    const half = (word: number): string => word.toString(16).padStart(8, '0');
+    const { hi, lo } = this.#hasher.digest();
+    return half(hi) + half(lo);
+  }
+
+  step({ host, action, packet, now, choice, step: { sends } }: Told<unknown>): void {
+    this.#hasher.word(host).add(action).add(now).add(choice);
+    if (packet !== undefined) this.packet(packet);
+    this.#hasher.word(sends.length);
+    for (const sent of sends) this.packet(sent);
+  }
+
+  packet({ src, dst, msg }: Packet<unknown>): void {
+    this.#hasher.add(src).add(dst).add(msg);
+  }
+}
+
+// Refusals as results: what is thrown at a boundary is an outcome like any other.
+
+/** The refusal that something ends with, if it does; other errors are thrown on. */
+export const refusalOf = (run: () => void): BoundaryRefusal | undefined =>
+  resultOf(() => {
+    run();
+    return undefined;
+  });
+
+/** What something gives, or the refusal that it ends with; other errors are thrown on. */
+export function resultOf<Result>(run: () => Result): Result | BoundaryRefusal {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof BoundaryRefusal) return error;
+    throw error;
   }
 }

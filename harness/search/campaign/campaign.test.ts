@@ -14,7 +14,7 @@ import { NO_FAULTS } from '../../simulation/faults.ts';
 import { legend } from '../../simulation/names.ts';
 import { addTally, emptyTally, runBatch } from './batch.ts';
 import { behavioursOf } from './behaviour.ts';
-import { Digest } from './digest.ts';
+import { Digest } from './behaviourRun.ts';
 import { type Failure, readFailureFile, writeFailureFile } from './failure.ts';
 import { headline, tell } from './report.ts';
 import { anyService } from './services.ts';

@@ -9,7 +9,7 @@ import { lockProtocol } from '../../services/lock/hosts.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
 import { type Behaviours, emptyOutcome, type Outcome, protocolBehavioursOf } from './behaviour.ts';
 import type { Schedule, ScheduledEvent } from './schedule.ts';
-import { shrink } from './shrink.ts';
+import { shrink, simplify } from './shrink.ts';
 
 /** Hosts a, b and c, whose steps are events with one number each. */
 const step = (clock: number): ScheduledEvent => ({ step: 'abc'[clock % 3] ?? 'a', clock });
@@ -153,5 +153,23 @@ describe('shrinking', () => {
     expect(left[0]).toBeGreaterThan(30);
     // Eight times the lock is granted and accepted.
     expect(left[1]).toBe(16);
+  });
+});
+
+const USUAL = { hosts: 1, fast: false, parameters: { most: 100, wait: 10 } };
+const FOUND = { hosts: 7, fast: true, parameters: { most: 3, wait: 5_000 }, mistake: 'x' };
+
+test('everything is as usual where nothing else is needed', () => {
+  expect(simplify(FOUND, USUAL, () => true)).toBe(USUAL);
+});
+
+test('only what is needed differs, and numbers are as small as they can be', () => {
+  const needs = ({ hosts, parameters }) =>
+    hosts >= 2 && parameters.most < 50 && parameters.wait > 70;
+  expect(simplify(FOUND, USUAL, needs)).toEqual({
+    hosts: 2,
+    fast: false,
+    parameters: { most: 3, wait: 71 },
+    mistake: undefined,
   });
 });

@@ -17,8 +17,6 @@ import type { Plan } from '../../simulation/plan.ts';
 import type { Behaviours, Outcome } from './behaviour.ts';
 import type { Schedule, ScheduledEvent } from './schedule.ts';
 import type { AnyCampaignService, Shape } from './services.ts';
-import { asBefore, atZero, withoutWait } from './shrinkClocks.ts';
-import { simplify } from './shrinkConfig.ts';
 import { Events, withNamesSwapped, withoutNumbered } from './shrinkEvents.ts';
 
 /**
@@ -378,3 +376,82 @@ const KINDS: readonly ((event: ScheduledEvent) => string | undefined)[] = [
   (event) => ('disk' in event ? event.disk : undefined),
   (event) => ('step' in event ? event.action : undefined),
 ];
+
+// Events with simpler clock readings. A reader need not think about time that makes no difference. If the
+// specification speaks of time, clocks must go on reading what they did.
+
+const hasTime = (events: readonly ScheduledEvent[]): boolean =>
+  events.some((event) => 'time' in event);
+
+/** The events with all clocks at 0, if that may be tried. */
+export const atZero = (events: readonly ScheduledEvent[]): ScheduledEvent[] | undefined =>
+  hasTime(events)
+    ? undefined
+    : events.map((event) => ('step' in event ? { ...event, clock: 0 } : event));
+
+/** Lets no time pass from an event of a host to its next, and so for all that follow. */
+export function withoutWait(
+  events: readonly ScheduledEvent[],
+  index: number,
+): ScheduledEvent[] | undefined {
+  const event = events[index];
+  if (event === undefined || !('step' in event) || hasTime(events)) return undefined;
+  const { step, clock } = event;
+  const next = events.findIndex((each, at) => at > index && 'step' in each && each.step === step);
+  const after = events[next];
+  if (after === undefined || !('step' in after) || after.clock === clock) return undefined;
+  const gap = after.clock - clock;
+  return events.map((each, at) =>
+    at >= next && 'step' in each && each.step === step
+      ? { ...each, clock: each.clock - gap }
+      : each,
+  );
+}
+
+/** Gives an event the clock reading of the event before. */
+export function asBefore(
+  events: readonly ScheduledEvent[],
+  index: number,
+): ScheduledEvent[] | undefined {
+  const [before, event] = [events[index - 1], events[index]];
+  if (event === undefined || !('step' in event) || hasTime(events)) return undefined;
+  const clock = before !== undefined && 'step' in before ? before.clock : 0;
+  return clock === event.clock ? undefined : events.with(index, { ...event, clock });
+}
+
+// Configurations that a reader need not think about.
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const isRecord = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/**
+ * What is left of a configuration when everything in it is as usual that can be: all at once, or
+ * each field for itself; and numbers that must be greater are as small as can be found.
+ */
+export function simplify(
+  value: unknown,
+  usual: unknown,
+  accepts: (value: unknown) => boolean,
+): unknown {
+  if (equal(value, usual)) return value;
+  if (accepts(usual)) return usual;
+  if (isRecord(value) && isRecord(usual)) {
+    let simple = value;
+    for (const name of new Set([...Object.keys(usual), ...Object.keys(value)])) {
+      const within = (content: unknown): Fields => ({ ...simple, [name]: content });
+      const content = simplify(simple[name], usual[name], (other) => accepts(within(other)));
+      simple = within(content);
+    }
+    return simple;
+  }
+  if (typeof value !== 'number' || typeof usual !== 'number') return value;
+  let [refused, accepted] = [usual, value];
+  while (accepted - refused > 1) {
+    const middle = refused + Math.floor((accepted - refused) / 2);
+    if (accepts(middle)) accepted = middle;
+    else refused = middle;
+  }
+  return accepted;
+}

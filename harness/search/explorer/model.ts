@@ -8,7 +8,6 @@
 import type { Fingerprint } from '../../../spec/framework/fingerprint.ts';
 import type { Refusal, Verdict } from '../../../spec/framework/verdict.ts';
 import type { HostsView } from './hostsView.ts';
-import type { Packing } from './packing.ts';
 
 /**
  * Called for each step that may follow. `times` says that so many steps are alike: they differ in nothing that
@@ -109,3 +108,13 @@ export const invariants = <State>(
 /** The action that a step belongs to. */
 export const actionOf = <State, Label>(model: Model<State, Label>, label: Label): string =>
   model.actionOf?.(label) ?? String(label);
+
+// States as numbers. A state takes less room as a few numbers, and those can be written to a file. They stand for its
+// parts, which the packing remembers; so it is kept as long as the states are that it has packed.
+
+export interface Packing<State> {
+  /** How many numbers a state takes. */
+  readonly length: number;
+  pack(state: State, into: Int32Array, at: number): void;
+  unpack(from: Int32Array, at: number): State;
+}

@@ -17,11 +17,9 @@ import { forAll, type Verdict } from '../../../spec/framework/verdict.ts';
 import { beside, type GhostKind, type GhostPart, GhostParts } from './ghostParts.ts';
 import { OUTSIDE } from './hostSteps.ts';
 import type { PacketPart } from './packetSets.ts';
-import { RecentPairs } from './recentPairs.ts';
 import { B3, B4, brokenLaw, checkSpecStep, under } from './systemLaws.ts';
 import { type SystemState, wholeOf } from './systemState.ts';
 import type { Transition } from './transition.ts';
-import { WatchedWhole } from './watchedWhole.ts';
 
 export class SystemChecks<State, Message, Ghost, Spec> {
   readonly #refinement: SystemRefinement<State, Message, Ghost, Spec>;
@@ -231,5 +229,54 @@ export class SystemChecks<State, Message, Ghost, Spec> {
       under(B4, this.#refinement.correspondence(packet, whole.ghost))
       ?? brokenLaw(this.#packetLaws, packet, whole)
     );
+  }
+}
+
+const PLACES = 2 ** 18;
+
+/**
+ * Pairs of numbers that came up lately. A direct-mapped cache: a pair may take the place of another, which is then
+ * forgotten. So it never grows.
+ */
+export class RecentPairs {
+  /** Both numbers of each, increased by 1, as 0 says that there is none. */
+  readonly #pairs = new Int32Array(2 * PLACES);
+
+  has(one: number, other: number): boolean {
+    const at = placeOf(one, other);
+    return this.#pairs[at] === one + 1 && this.#pairs[at + 1] === other + 1;
+  }
+
+  add(one: number, other: number): void {
+    const at = placeOf(one, other);
+    this.#pairs[at] = one + 1;
+    this.#pairs[at + 1] = other + 1;
+  }
+}
+
+const placeOf = (one: number, other: number): number =>
+  2 * ((Math.imul(one, 0x9e3779b1) ^ Math.imul(other, 0x85ebca77)) >>> 14);
+
+/**
+ * What a law of one part of a system sees of the rest. Most laws of a host or a packet look at the ghost beside it
+ * and at nothing else, so their verdict on the same part beside the same ghost is always the same. A watched whole
+ * tells whether that was so.
+ */
+export class WatchedWhole<State, Ghost> implements Whole<State, Ghost> {
+  readonly ghost: Ghost;
+  /** Whether the hosts were looked at. */
+  looked = false;
+  readonly #find: () => readonly State[];
+  #states: readonly State[] | undefined;
+
+  constructor(ghost: Ghost, states: () => readonly State[]) {
+    this.ghost = ghost;
+    this.#find = states;
+  }
+
+  get states(): readonly State[] {
+    this.looked = true;
+    this.#states ??= this.#find();
+    return this.#states;
   }
 }

@@ -14,6 +14,8 @@
  * counted, all of one action and with the same sends at once; so what they do to the ghost must not
  * depend on the packet that they take, and the packet is not to be had.
  */
+
+import type { Protocol } from '../../../protocol/framework/action.ts';
 import {
   RESTART,
   type SystemRefinement,
@@ -27,19 +29,16 @@ import { Goals } from '../../system/goals.ts';
 import type { Fairness } from './fairness.ts';
 import type { GhostKind } from './ghostParts.ts';
 import type { HostPart } from './hostParts.ts';
-import { CLIENT_SENDS, HostSteps, type Move } from './hostSteps.ts';
+import { CLIENT_SENDS, HostSteps, type Move, OUTSIDE } from './hostSteps.ts';
 import { type HostsView, hostsOf } from './hostsView.ts';
-import type { Model, Visit } from './model.ts';
-import { fairnessOfHosts, showMove } from './moves.ts';
+import type { Model, Packing, Visit } from './model.ts';
 import { type PacketSet, PacketSets } from './packetSets.ts';
-import type { Packing } from './packing.ts';
 import { compareRenamed, expand, isInSample, rename, withoutLaws } from './renamed.ts';
 import { NO_SYMMETRY, type Symmetry } from './symmetry.ts';
 import { SystemChecks } from './systemChecks.ts';
 import { lawNumbers } from './systemLaws.ts';
 import type { Beginning, InstanceOptions } from './systemOptions.ts';
-import { SystemPacking } from './systemPacking.ts';
-import { after, SystemState, wholeOf } from './systemState.ts';
+import { after, SystemPacking, SystemState, wholeOf } from './systemState.ts';
 import { freshOf, type Row, RowMaker, Transition } from './transition.ts';
 
 export type { Beginning, InstanceOptions, SystemOptions } from './systemOptions.ts';
@@ -383,3 +382,47 @@ export class SystemModel<State, Message, Ghost, Spec>
     this.#remembered = 0;
   }
 }
+
+// What the moves of hosts are, for a reader and for questions of fairness.
+
+/** Such as `b promise ← a: 1a(1.0) → a: 1b(1.0)`; what goes to every host goes to `all`. */
+export function showMove<State, Message, Ghost>(
+  { hosts, describe }: Pick<Protocol<State, Message>, 'hosts' | 'describe'>,
+  { packet, step, before, action }: Move<State, Message, Ghost>,
+): string {
+  const taken = packet ? [`← ${packet.value.src}: ${describe(packet.value.msg)}`] : [];
+  const to = new Map<string, string[]>();
+  for (const { dst, msg } of step.sends) {
+    const what = describe(msg);
+    to.set(what, [...(to.get(what) ?? []), dst]);
+  }
+  const sent = [...to].map(([what, names]) => {
+    const all = hosts.length > 1 && hosts.every((host) => names.includes(host));
+    return `→ ${all ? 'all' : names.join(' ')}: ${what}`;
+  });
+  const who = before.place === OUTSIDE ? [step.sends[0]?.src] : [hosts[before.place], action];
+  return [...who, ...taken, ...sent].join(' ');
+}
+
+/**
+ * Every host goes on, and a packet that is sent again and again arrives again and again. What arrives again and again is
+ * sent so, too: the network repeats a packet, but not for ever. Clients are an exception, for the explorer lets them ask
+ * once where they would ask until they are answered.
+ */
+export const fairnessOfHosts = <State, Message, Ghost>(
+  hosts: readonly string[],
+): Fairness<Transition<State, Message, Ghost>> => ({
+  weakFairness: ({ move: { packet, action, before } }) =>
+    packet === undefined && action !== RESTART && before.place !== OUTSIDE
+      ? `${before.place} ${action}`
+      : undefined,
+  // A packet stands for its arrival, and its number for its being sent.
+  asksFor: ({ move: { sends, packet } }) => [
+    ...sends.filter(({ destination }) => destination >= 0),
+    ...(packet !== undefined && hosts.includes(packet.value.src) ? [packet.id] : []),
+  ],
+  grants: ({ move: { sends, packet } }) => [
+    ...(packet === undefined ? [] : [packet]),
+    ...sends.map(({ id }) => id),
+  ],
+});

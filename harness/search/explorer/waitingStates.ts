@@ -6,7 +6,7 @@
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Packing } from './packing.ts';
+import type { Packing } from './model.ts';
 
 /** What the search asks of a list of states; an array is one. */
 export interface StateList<State> {

@@ -5,7 +5,6 @@
  * is over only when the campaign has heard of it. Until then Redis gives it to another worker if this
  * one is killed.
  */
-
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Job, Worker } from 'bullmq';
 import type { BatchResult } from '../campaign/batch.ts';
@@ -16,7 +15,6 @@ import { StopFlag } from '../campaign/stopFlag.ts';
 import { keepForNow, queueOptions, workersOf } from './campaignQueue.ts';
 import { type Announcement, type FromWorker, readJob, write } from './messages.ts';
 import { type RedisLink, reasonOf } from './redisLink.ts';
-import type { Turns } from './turns.ts';
 
 /** How long a batch belongs to a worker of which nothing is heard, in milliseconds. */
 const LOCK_MS = 10_000;
@@ -141,4 +139,26 @@ export function withoutExcess(result: BatchResult): BatchResult {
     return room > 0 ? each : withoutSchedule(each);
   });
   return { ...result, failure, others };
+}
+
+/** Taking turns: lets some pieces of work run at the same time, and the others wait. */
+export class Turns {
+  #free: number;
+  readonly #waiting: (() => void)[] = [];
+
+  constructor(atOnce: number) {
+    this.#free = atOnce;
+  }
+
+  async take<Result>(work: () => Promise<Result>): Promise<Result> {
+    if (this.#free > 0) this.#free--;
+    else await new Promise<void>((begin) => this.#waiting.push(begin));
+    try {
+      return await work();
+    } finally {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#free++;
+      else next();
+    }
+  }
 }

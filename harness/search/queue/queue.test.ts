@@ -8,8 +8,7 @@ import type { Failure } from '../campaign/failure.ts';
 import { withoutExcess } from './campaignWorker.ts';
 import { digestOf } from './contents.ts';
 import { type FromWorker, readFromWorker, readJob, write } from './messages.ts';
-import { addressOf, problemsWith } from './redisLink.ts';
-import { refusalOf } from './redisOptions.ts';
+import { addressOf, problemsWith, refusalOf } from './redisLink.ts';
 import { matchFor, subjectOf } from './subject.ts';
 
 let folder = '';

@@ -5,12 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { loadSystem } from '../../system/load.ts';
 import { isModule } from '../../system/registry.ts';
 import { allCampaigns, workersOf } from './campaignQueue.ts';
-import { CampaignWorker, type Machine } from './campaignWorker.ts';
+import { CampaignWorker, type Machine, Turns } from './campaignWorker.ts';
 import { programDigest } from './contents.ts';
 import { type Announcement, readAnnouncement, write } from './messages.ts';
 import type { RedisLink } from './redisLink.ts';
 import { matchFor } from './subject.ts';
-import { Turns } from './turns.ts';
 
 /** How often a worker says what it does, in milliseconds. */
 const REPORT_MS = 1_000;

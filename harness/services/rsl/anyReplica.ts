@@ -33,10 +33,9 @@ import type { SystemState } from '../../search/induction/systemState.ts';
 import { walk } from '../../search/induction/walk.ts';
 import type { ArbitraryStates, Situation } from '../../simulation/arbitraryStates.ts';
 import { contentsOf } from '../../simulation/contents.ts';
-import { clientInBytes, STRANGERS_IN_BYTES } from '../../simulation/endPoints.ts';
+import { clientInBytes, STRANGERS_IN_BYTES } from '../../simulation/names.ts';
 import type { Random } from '../../simulation/random.ts';
-import { rslModel } from './induction/model.ts';
-import { CHANGING, SMALL_CONFIGS, type SmallConfig } from './induction/smallConfigs.ts';
+import { CHANGING, rslModel, SMALL_CONFIGS, type SmallConfig } from './induction/model.ts';
 
 /** How many steps are taken from one system, each alone, and then how many in a row. */
 const ALONE = 24;

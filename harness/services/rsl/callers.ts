@@ -16,7 +16,7 @@ import type { LibrarySettings } from '../../search/campaign/clientLibrary.ts';
 import { Caller, type Program } from '../../simulation/caller.ts';
 import { type Callers, expectEnds, seenOf } from '../../simulation/callers.ts';
 import type { Members } from '../../simulation/connections.ts';
-import { clientInBytes } from '../../simulation/endPoints.ts';
+import { clientInBytes } from '../../simulation/names.ts';
 import type { Random } from '../../simulation/random.ts';
 import { ReportedCalls } from '../../simulation/reportedCalls.ts';
 import type { RslConfig } from './configuration.ts';

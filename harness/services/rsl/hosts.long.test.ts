@@ -8,7 +8,7 @@ import { type Behaviours, behavioursOf, type Outcome } from '../../search/campai
 import type { Schedule } from '../../search/campaign/schedule.ts';
 import type { CampaignOptions, Shape } from '../../search/campaign/services.ts';
 import { checkArbitraryStates } from '../../simulation/arbitraryStates.ts';
-import { clientInBytes, hostsInBytes, STRANGERS_IN_BYTES } from '../../simulation/endPoints.ts';
+import { clientInBytes, hostsInBytes, STRANGERS_IN_BYTES } from '../../simulation/names.ts';
 import { Random } from '../../simulation/random.ts';
 import { refusalOf } from '../../testing/refusalOf.ts';
 import {

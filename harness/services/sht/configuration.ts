@@ -4,8 +4,12 @@ import { COMPATIBLE, type Configuration } from '../../../protocol/sht/configurat
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { shtParameters } from '../../evidence/trace/parameters.ts';
 import { librarySettings } from '../../search/campaign/clientLibrary.ts';
-import { clientInBytes, hostsInBytes, STRANGERS_IN_BYTES } from '../../simulation/endPoints.ts';
-import { namesOf } from '../../simulation/names.ts';
+import {
+  clientInBytes,
+  hostsInBytes,
+  namesOf,
+  STRANGERS_IN_BYTES,
+} from '../../simulation/names.ts';
 import { STRANGERS } from '../../simulation/strangers.ts';
 import { MAX_KEYS } from './keys.ts';
 

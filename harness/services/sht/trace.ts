@@ -2,7 +2,7 @@
  * # What servers of the hash table record
  */
 import { z } from 'zod';
-import type { HostSummary } from '../../../impl/sht/summary.ts';
+import type { HostSummary } from '../../../impl/sht/hostState.ts';
 import { summaryRefinement } from '../../../refinement/sht/summary.ts';
 import { shtParameters } from '../../evidence/trace/parameters.ts';
 import { type TracedService, tracedService } from '../../evidence/trace/service.ts';

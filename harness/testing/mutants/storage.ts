@@ -38,7 +38,7 @@ const LONG = 'impl/storage/longRecords.ts';
 const NODE_DISK = 'impl/storage/nodeDisk.ts';
 const QUEUE = 'impl/storage/writeAhead.ts';
 const RECOVERY = 'impl/storage/recovery.ts';
-const STATE = 'impl/storage/stateWriter.ts';
+const STATE = 'impl/storage/store.ts';
 const STORE = 'impl/storage/store.ts';
 
 const { lost, changed, refused } = CLAUSES;

@@ -4,12 +4,9 @@
  * A lane for each participant, time downwards, a step a row. Beside the lanes stands what the step
  * did, and what the specification has then. Steps that are not shown leave a gap that opens.
  */
-import type { PageBehaviour } from '../pageData.ts';
-import { drawPackets, overtaken } from './arrows.ts';
+import type { PageBehaviour, PagePacket } from '../pageData.ts';
 import { drawing, element } from './dom.ts';
-import { drawFaults } from './faults.ts';
-import { type Lane, lanesOf } from './lanes.ts';
-import { line, type Point, type StepMark, stepMark } from './marks.ts';
+import { arrow, line, lost, onItsWay, type Point, type StepMark, stepMark, stub } from './marks.ts';
 import { type DrawnRows, Rows } from './rows.ts';
 import { packetsOf } from './words.ts';
 
@@ -275,4 +272,196 @@ export class Diagram {
       ),
     );
   }
+}
+
+// A lane for each participant, or one for many clients.
+
+export interface Lane {
+  readonly name: string;
+  readonly kind: PageBehaviour['participants'][number]['kind'];
+  /** Where it is, in pixels from the left. */
+  readonly x: number;
+}
+
+const KINDS = ['client', 'administrator', 'host', 'stranger'] as const;
+
+/** More clients than this share a lane, and in little room all do. Rows say who each one is. */
+const MOST_ALONE = 3;
+const LITTLE_ROOM = 300;
+
+/** The lanes by participant, of those who take part in some steps, and how wide they are together. */
+export function lanesOf(
+  { participants }: PageBehaviour,
+  present: ReadonlySet<number>,
+  room: number,
+): { readonly lanes: ReadonlyMap<number, Lane>; readonly width: number } {
+  const groups = KINDS.flatMap((kind) => {
+    const members = [...present].filter((at) => participants[at]?.kind === kind);
+    members.sort((a, b) => a - b);
+    const isShared = kind !== 'host' && members.length > (room < LITTLE_ROOM ? 1 : MOST_ALONE);
+    return isShared
+      ? [{ kind, members, name: `${kind}s` }]
+      : members.map((at) => ({ kind, members: [at], name: participants[at]?.name ?? '' }));
+  });
+  const spacing = Math.max(34, Math.min(92, room / Math.max(1, groups.length)));
+  const lanes = new Map<number, Lane>();
+  for (const [place, { kind, members, name }] of groups.entries()) {
+    for (const member of members) lanes.set(member, { kind, name, x: spacing * (place + 0.5) });
+  }
+  return { lanes, width: spacing * groups.length };
+}
+
+// Packets in the diagram.
+
+/** Where things are in the diagram. */
+interface Places {
+  /** Where a step of a participant is; nothing if it is not shown. */
+  pointOf(step: number, participant: number): Point | undefined;
+  laneOf(participant: number): number | undefined;
+}
+
+/** Packets that travel longer than this, in pixels, only leave and arrive: a curtain of lines hides all. */
+const LONG = 360;
+
+/** The packets that some steps sent and received. Those of the chosen step are drawn in full. */
+export function drawPackets(
+  { steps, packets, participants }: PageBehaviour,
+  shown: readonly number[],
+  chosen: number,
+  late: ReadonlySet<number>,
+  places: Places,
+): readonly SVGElement[] {
+  const inSight = new Set(shown);
+  const drawn = new Set<string>();
+  const draw = (place: number, receiver: number | undefined): readonly SVGElement[] => {
+    const packet = packets[place];
+    const key = `${place} ${receiver}`;
+    if (packet === undefined || drawn.has(key)) return [];
+    drawn.add(key);
+    const { from, to, sentBy, receivedBy, fate, forged, repeats } = packet;
+    const start = sentBy === undefined ? undefined : places.pointOf(sentBy, from);
+    const isChosen = chosen === sentBy || chosen === receiver;
+    const isFalse = forged || repeats !== undefined || participants[from]?.kind === 'stranger';
+    const kind = [isFalse && 'forged', isChosen && 'chosen'].filter(Boolean).join(' ');
+    const target = typeof to === 'number' ? places.laneOf(to) : undefined;
+    if (receiver === undefined) {
+      if (start === undefined || fate === undefined) return [];
+      if (fate === 'in flight') return [onItsWay(start, target ?? start.x + 60, kind)];
+      return [lost(start, target ?? start.x + 60, `${fate === 'lost' ? 'lost' : 'cut'} ${kind}`)];
+    }
+    const end = typeof to === 'number' ? places.pointOf(receiver, to) : undefined;
+    const how = receivedBy[0] !== receiver ? 'again' : late.has(place) ? 'late' : '';
+    const classes = `${how} ${kind}`;
+    if (start && end && (isChosen || end.y - start.y <= LONG)) return [arrow(start, end, classes)];
+    return [
+      ...(start && inSight.has(sentBy ?? -1)
+        ? [stub(start, target ?? start.x, true, classes)]
+        : []),
+      ...(end && inSight.has(receiver)
+        ? [stub(end, places.laneOf(from) ?? end.x, false, classes)]
+        : []),
+    ];
+  };
+  return shown.flatMap((at) => {
+    const { received, sent = [] } = steps[at] ?? {};
+    return [
+      ...(received === undefined ? [] : draw(received, at)),
+      ...sent.flatMap((place) => {
+        const receivers = packets[place]?.receivedBy ?? [];
+        return receivers.length === 0
+          ? draw(place, undefined)
+          : receivers.flatMap((receiver) => draw(place, receiver));
+      }),
+    ];
+  });
+}
+
+/** The packets that arrived after one that was sent later from the same host to the same host. */
+export function overtaken(packets: readonly PagePacket[]): ReadonlySet<number> {
+  const late = new Set<number>();
+  /** By link, when the first of the later packets arrived. */
+  const soonest = new Map<string, number>();
+  for (let place = packets.length - 1; place >= 0; place--) {
+    const { from, to, receivedBy } = packets[place] ?? { from: 0, to: 0, receivedBy: [] };
+    const [arrived] = receivedBy;
+    if (arrived === undefined) continue;
+    const link = `${from} ${to}`;
+    const first = soonest.get(link) ?? Number.POSITIVE_INFINITY;
+    if (arrived > first) late.add(place);
+    soonest.set(link, Math.min(arrived, first));
+  }
+  return late;
+}
+
+// What went wrong, in the diagram: with hosts, links, clocks and disks.
+
+/** Where a step begins. */
+interface Place {
+  readonly row: number;
+  readonly y: number;
+  readonly isSeen: boolean;
+}
+
+const WORDS: Readonly<Record<PageBehaviour['faults'][number]['kind'], string>> = {
+  'link cut': 'link cut',
+  'host cut off': 'cut off',
+  'host paused': 'paused',
+  'host crashed': 'down',
+  'host restarted': 'starts again',
+  'clock set': 'clock set',
+  'disk flushed': '',
+  'disk failed': 'disk failed',
+};
+
+/** Bands beside lanes, each with a word, and lines where the network healed or a cycle begins. */
+export function drawFaults(
+  { faults, steps, participants, healed, cycle }: PageBehaviour,
+  lanes: ReadonlyMap<number, Lane>,
+  placeOf: (step: number) => Place,
+): readonly SVGElement[] {
+  /** What to write where: several faults may begin at one place. */
+  const labels = new Map<
+    string,
+    { readonly x: number; readonly y: number; readonly words: Set<string> }
+  >();
+  const marks = faults.flatMap(({ kind, participants: who, before, until = steps.length }) => {
+    const [first] = who;
+    const lane = first === undefined ? undefined : lanes.get(first);
+    const [start, end] = [placeOf(before), placeOf(until)];
+    if (lane === undefined || (!start.isSeen && !end.isSeen && start.row === end.row)) return [];
+    const { x } = lane;
+    if (kind === 'disk flushed') {
+      return start.isSeen
+        ? [
+            drawing('path', {
+              class: 'flush',
+              d: 'M-5,-1.5h10M-5,1.5h10',
+              transform: `translate(${x},${start.y})`,
+            }),
+          ]
+        : [];
+    }
+    const to = kind === 'link cut' ? ` to ${participants[who[1] ?? -1]?.name ?? ''}` : '';
+    const label = labels.get(`${x} ${start.y}`) ?? { x: x + 8, y: start.y + 4, words: new Set() };
+    labels.set(`${x} ${start.y}`, label);
+    label.words.add(`${WORDS[kind]}${to}`);
+    const bottom = Math.max(end.y, start.y + 4);
+    return [line({ x, y: start.y }, { x, y: bottom }, `band ${kind.replaceAll(' ', '-')}`)];
+  });
+  const moment = (step: number | undefined, words: string): readonly SVGElement[] => {
+    if (step === undefined || !placeOf(step).isSeen) return [];
+    const { y } = placeOf(step);
+    return [
+      drawing('line', { class: 'moment', x1: 0, y1: y, x2: '100%', y2: y }),
+      drawing('text', { class: 'moment', x: '100%', y: y + 12 }, words),
+    ];
+  };
+  return [
+    ...marks,
+    ...Array.from(labels.values(), ({ x, y, words }) =>
+      drawing('text', { class: 'fault', x, y }, [...words].join(', ')),
+    ),
+    ...moment(healed, 'the network works from here on'),
+    ...moment(cycle, 'from here on, this repeats for ever'),
+  ];
 }

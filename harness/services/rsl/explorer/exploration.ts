@@ -16,12 +16,13 @@ import {
   requireRanges,
   type SystemExploration,
 } from '../../../search/explorer/exploration.ts';
+import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
 import { variantOf } from '../../../search/explorer/variant.ts';
 import { withMistakes } from '../../../search/explorer/withMistakes.ts';
 import { MISTAKES } from '../mistakes.ts';
 import { objectionsTo, replicasOf, type Size, showSize } from './instance.ts';
-import { requestsAreExecuted } from './liveness.ts';
 import {
+  type RslModel,
   type RslMove,
   type RslRefinement,
   type RslState,
@@ -29,8 +30,114 @@ import {
   rslModel,
   SAMPLE_EVERY,
 } from './model.ts';
-import { PARTS, type Part } from './parts.ts';
-import { instancesFor } from './shownIn.ts';
+import { type Network, PARTS, type Part } from './parts.ts';
+
+// In which part of the replicated service a mistake shows.
+
+const size = (replicas: number, operations: number, ballots: number, restarts = 0): Size => ({
+  replicas,
+  operations,
+  ballots,
+  restarts,
+});
+
+/** Where it is known. */
+export const SHOWN: readonly (readonly [part: string, size: Size, mistakes: readonly string[]])[] =
+  [
+    [
+      'agreement',
+      size(2, 1, 3),
+      [
+        'promises and does not raise its promise',
+        'promises and tells no votes',
+        'votes below its promise and keeps it',
+        'keeps no votes',
+        'proposes nothing where a promise tells of a vote',
+        'proposes an invented request',
+        'counts a vote for each replica',
+        'decides when one fewer than a quorum has voted',
+        'does not keep what the application has become',
+        'answers under the next number',
+        'says that it is one operation further',
+      ],
+    ],
+    [
+      'catch-up',
+      size(3, 2, 1),
+      [
+        'truncates its log where the furthest replica is',
+        'adopts a state and keeps its own replies',
+      ],
+    ],
+    [
+      'reads',
+      size(3, 1, 2),
+      [
+        'answers reads when one fewer than a quorum has confirmed',
+        'answers reads from before the last write',
+        'confirm lacks the clause "its ballot is not below the promise"',
+        'collectConfirmation lacks the clause "it confirms this round"',
+      ],
+    ],
+    [
+      'told',
+      size(3, 1, 2),
+      [
+        'decides by its vote in an older ballot than the leader speaks of',
+        'votes for its own proposal below its promise',
+      ],
+    ],
+    ['told', size(3, 2, 1), ['says that all that it has proposed is chosen']],
+    [
+      'restart',
+      size(2, 1, 2, 1),
+      [
+        'restart: an acceptor forgets its promise',
+        'restart: a proposer goes on with its ballot from the first operation',
+      ],
+    ],
+  ];
+
+/** The settings of instances in which a mistake shows: to the specification alone, perhaps in a larger one. */
+export function instancesFor(mistake: string): readonly Settings[] {
+  const [part, size] = SHOWN.find(([, , mistakes]) => mistakes.includes(mistake)) ?? [];
+  return part === undefined ? [] : [{ part, ...size }, { part }];
+}
+
+// Requests are executed in the end. What a replicated service promises if it is treated fairly: every replica that
+// can take an action for ever takes it, the network delivers as its kind does, and clients repeat what they ask. Then
+// every replica that has not stopped executes all operations of the instance.
+//
+// Views end here, as everything does in an instance: whoever leads in the last one leads for ever. That stands for
+// the time from which on nobody suspects a leader wrongly.
+
+/** The property, for a model in which steps that change nothing are visited as well. */
+export function requestsAreExecuted(
+  { stopped = [] }: Part,
+  { operations }: Size,
+  { fairness }: RslModel,
+  network: Network,
+): LivenessProperty<RslState, RslMove> {
+  const isLive = (place: number): boolean => place >= 0 && !stopped.includes(place);
+  return {
+    name: 'every replica that has not stopped executes every operation',
+    isProgress: () => false,
+    isGoal: ({ hosts }) =>
+      hosts.every(
+        ({ place, value: { executor } }) =>
+          !isLive(place) || executor.operationsComplete >= operations,
+      ),
+    weakFairness: (transition) => {
+      const { packet } = transition.move;
+      if (packet === undefined) return fairness.weakFairness?.(transition);
+      const arrives = network === 'reliable' || packet.value.msg.type === 'request';
+      return arrives ? `packet ${packet.id} arrives` : undefined;
+    },
+    // What is sent to a replica that has stopped need not arrive.
+    asksFor: ({ move }) => move.sends.filter(({ destination }) => isLive(destination)),
+    grants: ({ move: { packet } }) => (packet === undefined ? [] : [packet]),
+  };
+}
 
 /** More states than this are too many to keep. */
 const MAX_LIVENESS_STATES = 300_000;

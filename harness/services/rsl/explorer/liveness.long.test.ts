@@ -3,8 +3,8 @@ import { type Action, unchanged } from '../../../../protocol/framework/action.ts
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { checkLiveness } from '../../../search/explorer/liveness.ts';
+import { requestsAreExecuted } from './exploration.ts';
 import type { Size } from './instance.ts';
-import { requestsAreExecuted } from './liveness.ts';
 import { refinementOf, rslModel } from './model.ts';
 import { type Network, type Omission, type Part, partOf } from './parts.ts';
 

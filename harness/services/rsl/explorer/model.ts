@@ -4,12 +4,18 @@
  * The model of a part of it, in a size. With a refinement of its own it is the model of a changed
  * protocol.
  */
-import type { Message } from '../../../../protocol/rsl/messages.ts';
+
+import { type Ballot, isSame, NO_BALLOT, showBallot } from '../../../../protocol/rsl/ballot.ts';
+import type { Batch, Message } from '../../../../protocol/rsl/messages.ts';
+import type { Proposer } from '../../../../protocol/rsl/proposer.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
+import { initRetry, type Retry } from '../../../../protocol/rsl/retry.ts';
 import { ignore } from '../../../../protocol/rsl/rsl.ts';
 import type { SystemRefinement } from '../../../../refinement/framework/systemRefinement.ts';
 import type { Ghost } from '../../../../refinement/rsl/ghost.ts';
 import { rslRefinement } from '../../../../refinement/rsl/service.ts';
+import { type Application, application } from '../../../../spec/apps/application.ts';
+import type { Bytes } from '../../../../spec/framework/bytes.ts';
 import type { State as Service } from '../../../../spec/replication/service.ts';
 import { leavingOut } from '../../../search/explorer/exploration.ts';
 import type { PossibleStep } from '../../../search/explorer/hostSteps.ts';
@@ -26,12 +32,29 @@ import {
   type Size,
   showSize,
 } from './instance.ts';
-import { journal } from './journal.ts';
-import { normalForm } from './normalForm.ts';
 import type { Part } from './parts.ts';
 import { SetupRun } from './setupRun.ts';
-import { showChosen, showReplica } from './show.ts';
 import { symmetryOf } from './symmetryCheck.ts';
+
+const isQuestion = (request: Bytes): boolean => request.startsWith('?');
+
+/**
+ * The journal. The application of the explorer's instances: it writes down every request that it is asked, and
+ * replies with all that it has written. So two replicas that have executed different requests, or the same in
+ * different orders, or one of them twice, have different states and give different replies. A request that begins
+ * with a question mark only reads what is written.
+ */
+export const journal: Application = application<string>({
+  name: 'Journal',
+  initial: '',
+  handle: (written, request) => {
+    const state = isQuestion(request) ? written : `${written}${request};`;
+    return { state, reply: state };
+  },
+  reads: isQuestion,
+  serialize: (written) => written,
+  deserialize: (bytes) => (bytes === '' || bytes.endsWith(';') ? bytes : undefined),
+});
 
 export type RslRefinement = SystemRefinement<Replica, Message, Ghost, Service>;
 export type RslModel = SystemModel<Replica, Message, Ghost, Service>;
@@ -113,3 +136,72 @@ export function stepsOf(part: Part, size: Size): (step: PossibleStep<Replica, Me
 }
 
 export const nameOf = ({ name }: Part, size: Size): string => `rsl, ${name}: ${showSize(size)}`;
+
+// What a replica will never look at again. Two states of a replica that differ only in such things do the same for
+// ever, and one stands for both; laws are asked of that one. It is so only in an instance, where clocks stand still
+// and what happens is bounded: - a time that has come has come, whichever it is; - of tries it counts only whether
+// the next is a first or a second one, and nothing if something has moved since then; - a proposer that leads no
+// more, or has proposed all operations there are, needs neither its promises nor to know what clients ask for, until
+// it leads again and begins anew.
+
+/** The state that stands for a given one. */
+export function normalForm(r: Replica, size: Size): Replica {
+  const retry = normalRetry(r);
+  const proposer = normalProposer(r.proposer, size);
+  const { election, nextHeartbeat } = r;
+  const isTimeless = election.epochEnd === 0 && nextHeartbeat === 0;
+  if (isTimeless && retry === r.retry && proposer === r.proposer) return r;
+  return {
+    ...r,
+    nextHeartbeat: 0,
+    retry,
+    election: election.epochEnd === 0 ? election : { ...election, epochEnd: 0 },
+    proposer,
+  };
+}
+
+function normalRetry({ retry, election, executor }: Replica): Retry {
+  const hasMoved =
+    !isSame(retry.view, election.view) || retry.operation !== executor.operationsComplete;
+  if (hasMoved) return isSame(retry.view, NO_BALLOT) ? retry : initRetry();
+  if (retry.time === 0 && retry.tries < 2) return retry;
+  return { ...retry, time: 0, tries: retry.tries % 2 };
+}
+
+function normalProposer(p: Proposer, { operations }: Size): Proposer {
+  const isDone = p.phase === 0 || (p.phase === 2 && p.nextOperation >= operations);
+  if (!isDone) return p;
+  if (p.received1bs.size + p.highestRequested.size + p.requestQueue.length === 0) return p;
+  return { ...p, received1bs: new Map(), highestRequested: new Map(), requestQueue: [] };
+}
+
+// States of a replicated service, for a reader.
+
+const showBatch = (batch: Batch): string =>
+  `[${batch.map(({ client, seqno }) => `${client}#${seqno}`).join(' ')}]`;
+
+const showVote = (ballot: Ballot, batch: Batch): string =>
+  `${showBallot(ballot)} ${showBatch(batch)}`;
+
+/** Such as `b leads 1.1 (phase 1), promised 1.1, voted {0: 1.0 [c0#1]}`. */
+export function showReplica(r: Replica): string {
+  const { constants, proposer, election, acceptor, executor } = r;
+  const votes = [...acceptor.votes].map(
+    ([operation, { ballot, batch }]) => `${operation}: ${showVote(ballot, batch)}`,
+  );
+  const promises = proposer.phase === 1 ? `, ${proposer.received1bs.size} promises` : '';
+  const leads = `leads ${showBallot(proposer.maxBallotSent1a)} (phase ${proposer.phase}${promises})`;
+  const { suspectors } = election;
+  return [
+    `${constants.me} ${proposer.phase > 0 ? leads : `in view ${showBallot(election.view)}`}`,
+    ...(suspectors.size > 0 ? [`suspected by ${suspectors.size}`] : []),
+    ...(acceptor.maxBallot.seqno > 0 ? [`promised ${showBallot(acceptor.maxBallot)}`] : []),
+    ...(votes.length > 0 ? [`voted {${votes.join(', ')}}`] : []),
+    ...(acceptor.logTruncationPoint > 0 ? [`log from ${acceptor.logTruncationPoint}`] : []),
+    ...(executor.operationsComplete > 0 ? [`executed ${executor.operationsComplete}`] : []),
+  ].join(', ');
+}
+
+/** What has taken effect. */
+export const showChosen = ({ history }: Ghost): string =>
+  `effective ⟨${[...history.state.executed].map(({ client, seqno }) => `${client}#${seqno}`).join(' ')}⟩`;

@@ -8,10 +8,10 @@ import { withoutInvariants } from '../../../search/explorer/variant.ts';
 import type { Change } from '../../../simulation/changes.ts';
 import { begins, lowestOf, proposes, votesToldTo } from '../mistakes/proposer.ts';
 import { MISTAKES } from '../mistakes.ts';
+import { SHOWN } from './exploration.ts';
 import type { Size } from './instance.ts';
 import { type RslRefinement, refinementOf, rslModel } from './model.ts';
 import { type Part, partOf } from './parts.ts';
-import { SHOWN } from './shownIn.ts';
 
 const size = (replicas: number, operations: number, ballots: number, restarts = 0): Size => ({
   replicas,

@@ -6,8 +6,7 @@ import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { NOW, type Size } from './instance.ts';
-import { type RslState, refinementOf, rslModel, stepsOf } from './model.ts';
-import { normalForm } from './normalForm.ts';
+import { normalForm, type RslState, refinementOf, rslModel, stepsOf } from './model.ts';
 import { PARTS, type Part, partOf } from './parts.ts';
 
 /** Everything that a replica can do, with what it leads to in normal form. */

@@ -13,8 +13,7 @@ import { walk } from '../../../search/induction/walk.ts';
 import { Random } from '../../../simulation/random.ts';
 import { MISTAKES } from '../mistakes.ts';
 import type { RslRefinement } from './model.ts';
-import { rslModel } from './model.ts';
-import { SMALL_CONFIGS, type SmallConfig } from './smallConfigs.ts';
+import { rslModel, SMALL_CONFIGS, type SmallConfig } from './model.ts';
 
 /** What is asked of a step as a monitor asks it, which looks only at what the step can have broken. */
 function askedAfter(

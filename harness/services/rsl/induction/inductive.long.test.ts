@@ -11,8 +11,7 @@ import { search } from '../../../search/induction/search.ts';
 import { shrink } from '../../../search/induction/shrink.ts';
 import { supportingInvariants } from '../../../search/induction/supportingInvariants.ts';
 import { MISTAKES } from '../mistakes.ts';
-import { type RslModel, rslModel } from './model.ts';
-import { CHANGING, SMALL_CONFIGS } from './smallConfigs.ts';
+import { CHANGING, type RslModel, rslModel, SMALL_CONFIGS } from './model.ts';
 
 const MODELS = SMALL_CONFIGS.map((config) => rslModel(config));
 

@@ -10,7 +10,7 @@ import { MISTAKES } from '../mistakes.ts';
 import { ELECTION, PROPOSER as RUNNING } from './impl/terms.ts';
 
 const MEMBERSHIP = 'protocol/rsl/membership.ts';
-const FOLD = 'refinement/rsl/executeBatches.ts';
+const FOLD = 'refinement/rsl/history.ts';
 
 const members = { compatible: false, settings: { members: true } };
 

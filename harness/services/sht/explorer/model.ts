@@ -7,10 +7,11 @@
  * different hosts, took effect, on which no law depends.
  */
 import type { Host } from '../../../../protocol/sht/host.ts';
-import type { Message } from '../../../../protocol/sht/messages.ts';
+import { type Message, showRange } from '../../../../protocol/sht/messages.ts';
 import { resend } from '../../../../protocol/sht/receiving.ts';
 import type { SystemRefinement } from '../../../../refinement/framework/systemRefinement.ts';
 import type { Ghost } from '../../../../refinement/sht/ghost.ts';
+import { inFlight, rangesOf, waitingAt } from '../../../../refinement/sht/keyLocations.ts';
 import { shtSystem } from '../../../../refinement/sht/service.ts';
 import type { State as Service } from '../../../../spec/sht/service.ts';
 import { leavingOut } from '../../../search/explorer/exploration.ts';
@@ -18,7 +19,6 @@ import { SystemModel } from '../../../search/explorer/systemModel.ts';
 import type { SystemState } from '../../../search/explorer/systemState.ts';
 import type { Transition } from '../../../search/explorer/transition.ts';
 import { CLOCK_READINGS, configurationOf, type Instance, parametersOf } from './instance.ts';
-import { showPlaces } from './show.ts';
 
 export type ShtRefinement = SystemRefinement<Host, Message, Ghost, Service>;
 export type ShtModel = SystemModel<Host, Message, Ghost, Service>;
@@ -54,3 +54,36 @@ export function shtModel(
 /** What only matters to a host that sends messages again. */
 const withoutNotes = (h: Host): Host =>
   h.noted.size === 0 ? h : { ...h, noted: new Map<string, number>() };
+
+// States and steps of a hash table, for a reader.
+
+const showTable = (table: Host['table']): string =>
+  [...table].map(([key, value]) => `${key}: ${JSON.stringify(value)}`).join(', ');
+
+/** Such as `a [1,∞) {1: "x"} orders [1,2)→b; a→b [−∞,1) {0: "y"}; b`. */
+export function showPlaces(hosts: readonly Host[]): string {
+  const shown = hosts.map((h) => {
+    const { me } = h.constants;
+    const waiting = waitingAt(h);
+    const orders = h.orders.map(({ range, recipient }) => `${showRange(range)}→${recipient}`);
+    return [
+      me,
+      ...rangesOf(h.delegationMap, me).map(showRange),
+      ...(h.table.size > 0 ? [`{${showTable(h.table)}}`] : []),
+      ...(waiting ? [`adopts ${showRange(waiting.range)} {${showTable(waiting.table)}}`] : []),
+      ...(h.received && !waiting
+        ? [`has ${h.received.msg.content.type} of ${h.received.src}`]
+        : []),
+      ...(orders.length > 0 ? [`orders ${orders.join(' ')}`] : []),
+    ].join(' ');
+  });
+  const onTheWay = hosts.flatMap((from) =>
+    hosts.flatMap((to) =>
+      inFlight(from, to).map(
+        ({ range, table }) =>
+          `${from.constants.me}→${to.constants.me} ${showRange(range)} {${showTable(table)}}`,
+      ),
+    ),
+  );
+  return [...shown, ...onTheWay].join('; ');
+}

@@ -3,10 +3,10 @@ import type { Refusal } from '../../../../spec/framework/verdict.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { withoutInvariants } from '../../../search/explorer/variant.ts';
 import { MISTAKES } from '../mistakes.ts';
+import { instanceFor } from './exploration.ts';
 import type { Instance } from './instance.ts';
 import { INSTANCES } from './instances.ts';
 import { refinementOf, type ShtRefinement, shtModel } from './model.ts';
-import { instanceFor } from './shownIn.ts';
 
 /** Those for which no instance has enough keys, bytes or orders. */
 const SHOWN_NOWHERE: readonly string[] = [

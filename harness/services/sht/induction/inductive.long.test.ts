@@ -10,8 +10,7 @@ import { search } from '../../../search/induction/search.ts';
 import { shrink } from '../../../search/induction/shrink.ts';
 import { supportingInvariants } from '../../../search/induction/supportingInvariants.ts';
 import { MISTAKES } from '../mistakes.ts';
-import { type ShtModel, shtModel } from './model.ts';
-import { SMALL_CONFIGS } from './smallConfigs.ts';
+import { type ShtModel, SMALL_CONFIGS, shtModel } from './model.ts';
 
 const MODELS = SMALL_CONFIGS.map((config) => shtModel(config));
 

@@ -22,5 +22,5 @@ export const REPLICA = 'impl/rsl/replica.ts';
 export const REPLY_CACHE = 'impl/rsl/replyCache.ts';
 export const RETRY = 'impl/rsl/retry.ts';
 export const TRANSFER = 'impl/rsl/stateTransfer.ts';
-export const IN_FLIGHT = 'impl/rsl/inFlight.ts';
+export const IN_FLIGHT = 'impl/rsl/requestQueue.ts';
 export const WHOLE_STATE = 'impl/rsl/wholeState.ts';

@@ -136,8 +136,8 @@ export const reading: readonly ServiceMutant[] = [
   }),
 ];
 
-const SENDER = 'impl/framework/pieceSender.ts';
-const RECEIVER = 'impl/framework/pieceReceiver.ts';
+const SENDER = 'impl/framework/pieces.ts';
+const RECEIVER = 'impl/framework/pieces.ts';
 
 const LOST = by('a message in pieces arrives as it was sent', {}, 'messages in pieces');
 

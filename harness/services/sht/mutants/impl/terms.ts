@@ -1,7 +1,7 @@
 /** # What mutants of the running hash table have in common. */
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
 
-export const BLOCKS = 'impl/sht/blocks.ts';
+export const BLOCKS = 'impl/sht/table.ts';
 export const BYTE_STRINGS = 'impl/framework/byteStrings.ts';
 export const CONFIGURATION = 'impl/sht/configuration.ts';
 export const HOST = 'impl/sht/host.ts';

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { SharedTime } from './exploreAtOnce.ts';
+
+test('searches share the time, and leave what they do not need to the others', () => {
+  let now = 0;
+  const time = new SharedTime(12, () => now);
+  expect(time.share(3)).toBe(4);
+  expect(time.share(3, 2)).toBe(8);
+  now = 2_000;
+  expect(time.share(2)).toBe(5);
+  expect(time.share(1, 8)).toBe(10);
+  now = 13_000;
+  expect(time.share(1)).toBe(0);
+  expect(new SharedTime(undefined).share(3)).toBeUndefined();
+});

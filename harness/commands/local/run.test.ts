@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import { readCommand } from './run.ts';
+
+const SERVERS = ['server1', 'server2', 'server11'];
+
+test.each([
+  ['kill 1', 'kill', ['server1']],
+  ['  STOP server2, 11 ', 'stop', ['server2', 'server11']],
+  ['start all', 'start', SERVERS],
+])('%j is a command', (line, action, servers) => {
+  expect(readCommand(line, SERVERS)).toEqual({ action, servers });
+});
+
+test.each([
+  ['reboot 1', 'there is no command reboot; type help to see all commands'],
+  ['toString', 'there is no command tostring'],
+  ['stop', 'stop needs the number of a server, or all, such as: stop 1'],
+  ['kill 1 3', 'there is no server 3; there are server1, server2, server11'],
+])('%j is refused with a reason', (line, reason) => {
+  expect(readCommand(line, SERVERS)).toEqual({ reason: expect.stringContaining(reason) });
+});
+
+test.each([
+  [' \t ', undefined],
+  ['Help', 'help'],
+  ['help kill', 'help'],
+  ['?', 'help'],
+  ['quit', 'exit'],
+])('%j is about no server', (line, command) => {
+  expect(readCommand(line, SERVERS)).toBe(command);
+});
