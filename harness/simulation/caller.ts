@@ -80,7 +80,8 @@ export class Caller<Client extends LibraryClient = LibraryClient> {
   readonly #open = new Set<AbortController>();
   readonly #hosts: readonly EndPoint[];
   #habits: Habits | undefined;
-  #clock: number | undefined;
+  /** What its clock read in its latest step. */
+  #clock = Number.POSITIVE_INFINITY;
   #actsAt = 0;
   #count = 0;
   #isClosed = false;
@@ -110,12 +111,15 @@ export class Caller<Client extends LibraryClient = LibraryClient> {
 
   /** When it wants to act next, if its clock reads `clock` now. */
   deadline(clock: number): number {
+    if (this.#isNew(clock)) return clock;
     return clock + Math.max(Math.min(this.#timers.next, this.#actsAt) - this.#timeAt(clock), 0);
   }
 
   /** Whether the client library has something to do, if its clock reads `clock` now. */
   isDue(clock: number): boolean {
-    return this.#timers.next <= this.#timeAt(clock) || this.connections.areDrained;
+    return (
+      this.#isNew(clock) || this.#timers.next <= this.#timeAt(clock) || this.connections.areDrained
+    );
   }
 
   /** Lets as much time pass as its clock shows; none if the clock was set back. */
@@ -130,10 +134,17 @@ export class Caller<Client extends LibraryClient = LibraryClient> {
     this.#timers.pass(0);
   }
 
+  /** Programs measure time with clocks that are never set back. */
   #timeAt(clock: number): number {
-    // Programs measure time with clocks that are never set back.
-    this.#clock = Math.min(this.#clock ?? clock, clock);
-    return this.#timers.now() + clock - this.#clock;
+    return this.#timers.now() + (this.#isNew(clock) ? 0 : clock - this.#clock);
+  }
+
+  /**
+   * Whether time is to be counted from this reading on: the first, or one of a clock that was set back. That takes a
+   * step, because a schedule has only the readings of steps.
+   */
+  #isNew(clock: number): boolean {
+    return clock < this.#clock;
   }
 
   /**

@@ -36,7 +36,9 @@ describe.each([
   });
 
   test('do the same again from a schedule, on paper, too', () => {
-    for (const { behaviours, plan } of found) {
+    for (const { behaviours, plan: drawn } of found) {
+      // Clocks are also set back between two steps of a program.
+      const plan = { ...drawn, faults: { ...drawn.faults, jump: 0.3 } };
       const { schedule, story } = behaviours.run(plan, { schedule: true, story: true });
       const paper: Schedule = JSON.parse(JSON.stringify(schedule));
       const again = behaviours.replay(paper, { schedule: true, story: true });
