@@ -22,7 +22,7 @@ import type { Client } from './client.ts';
 import type { Bounds } from './clocks.ts';
 import type { Recorded, Recovery } from './durableHosts.ts';
 import type { Expect } from './expectation.ts';
-import type { FaultCounts } from './faults.ts';
+import type { FaultCounts, HostFault, LinkFault } from './faults.ts';
 import type { Testimony } from './historyRecorder.ts';
 import type { MachineFault } from './machine.ts';
 import type { Random } from './random.ts';
@@ -89,14 +89,13 @@ export interface Told<Said> extends Omit<Act<unknown, Said>, 'before' | 'step'> 
 export type Trouble<P> =
   | { readonly type: 'packet lost' | 'packet cut off'; readonly parcel: P }
   | {
-      /** In one direction. */
-      readonly type: 'link cut';
+      readonly type: LinkFault;
       readonly from: number;
       readonly to: number;
       readonly until: number;
     }
   | {
-      readonly type: 'host cut off' | 'host paused' | 'host crashed';
+      readonly type: HostFault;
       readonly host: number;
       readonly until: number;
     }

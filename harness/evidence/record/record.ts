@@ -9,10 +9,12 @@
  * refers to them and copies nothing. Steps, packets and participants are referred to by their
  * place in the record's lists.
  */
+
 import type { Place } from '../../../refinement/framework/refusal.ts';
 import type { Difference } from '../../../spec/framework/difference.ts';
 import type { Refusal } from '../../../spec/framework/verdict.ts';
 import type { Level } from '../../search/campaign/simulatedLevel.ts';
+import type { HostFault, LinkFault } from '../../simulation/faults.ts';
 
 export interface BehaviourRecord {
   readonly system: string;
@@ -115,10 +117,8 @@ export interface RecordedPacket {
 /** Something that went wrong besides with packets, or that a disk did. */
 export interface RecordedFault {
   readonly kind:
-    | 'link cut'
-    | 'host cut off'
-    | 'host paused'
-    | 'host crashed'
+    | LinkFault
+    | HostFault
     | 'host restarted'
     | 'clock set'
     | 'disk flushed'

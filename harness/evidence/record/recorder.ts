@@ -219,9 +219,6 @@ export class Recorder<Said, P extends Parcel<Said>> implements Listener<Said, P>
         packet.fate = trouble.type === 'packet lost' ? 'lost' : 'cut off';
         break;
       }
-      case 'link cut':
-        this.#lasts(this.#addFault(trouble.type, [trouble.from, trouble.to]), trouble.until);
-        break;
       case 'clock set':
         this.#addFault(trouble.type, [trouble.host]);
         break;
@@ -234,8 +231,10 @@ export class Recorder<Said, P extends Parcel<Said>> implements Listener<Said, P>
         if (fault !== undefined) this.#lasts(fault, trouble.until);
         break;
       }
-      default:
-        this.#lasts(this.#addFault(trouble.type, [trouble.host]), trouble.until);
+      default: {
+        const hosts = 'from' in trouble ? [trouble.from, trouble.to] : [trouble.host];
+        this.#lasts(this.#addFault(trouble.type, hosts), trouble.until);
+      }
     }
   }
 

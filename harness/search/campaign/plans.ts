@@ -5,7 +5,7 @@
  * need a calm network, and frequent in others.
  */
 import fc from 'fast-check';
-import type { FaultPlan } from '../../simulation/faults.ts';
+import { eachRate, type FaultPlan } from '../../simulation/faults.ts';
 import type { Plan } from '../../simulation/plan.ts';
 import type { Arbitrary } from './arbitrary.ts';
 
@@ -15,48 +15,23 @@ const rate = (max: number): fc.Arbitrary<number> =>
     { weight: 2, arbitrary: fc.integer({ min: 0, max: 100 }).map((share) => (share * max) / 100) },
   );
 
-/** How often, at most, each kind of fault happens that happens at a rate. */
-type Rates = Readonly<Record<Exclude<keyof FaultPlan, 'latency' | 'skew' | 'jumpBy'>, number>>;
-
-const HARSH: Rates = {
-  loss: 0.5,
-  duplication: 0.5,
-  straggling: 0.1,
-  partition: 0.1,
-  pause: 0.1,
-  drift: 0.2,
-  jump: 0.1,
-  stranger: 0.3,
-  restart: 0.1,
-  restartAfterSending: 0.1,
+const faultPlansWith = (isMild: boolean): fc.Arbitrary<FaultPlan> => {
+  const rates = eachRate(({ most, mild = most }) => rate(isMild ? mild : most));
+  const { loss, duplication, straggling, partition, pause, ...later } = rates;
+  // The order decides what a seed draws.
+  return fc.record({
+    loss,
+    duplication,
+    latency: fc.constantFrom(1, 5, 20, 100),
+    straggling,
+    partition,
+    pause,
+    skew: fc.constantFrom(0, 10, 100_000),
+    ...later,
+  });
 };
 
-const faultPlansUpTo = (most: Rates): fc.Arbitrary<FaultPlan> =>
-  fc.record({
-    loss: rate(most.loss),
-    duplication: rate(most.duplication),
-    latency: fc.constantFrom(1, 5, 20, 100),
-    straggling: rate(most.straggling),
-    partition: rate(most.partition),
-    pause: rate(most.pause),
-    skew: fc.constantFrom(0, 10, 100_000),
-    drift: rate(most.drift),
-    jump: rate(most.jump),
-    stranger: rate(most.stranger),
-    restart: rate(most.restart),
-    restartAfterSending: rate(most.restartAfterSending),
-  });
-
-export const faultPlans: Arbitrary<FaultPlan> = faultPlansUpTo(HARSH);
-
-const milder = faultPlansUpTo({
-  ...HARSH,
-  loss: 0.2,
-  duplication: 0.2,
-  partition: 0.05,
-  pause: 0.05,
-  jump: 0.05,
-});
+export const faultPlans: Arbitrary<FaultPlan> = faultPlansWith(false);
 
 const plansWith = (faults: Arbitrary<FaultPlan>, steps: fc.Arbitrary<number>): fc.Arbitrary<Plan> =>
   fc.record({ seed: fc.noShrink(fc.integer()), steps, faults });
@@ -68,7 +43,7 @@ export const plans = (maxSteps: number): Arbitrary<Plan> => plansWith(faultPlans
 
 /** For services in which many messages must come through before anything comes of it. */
 export const longPlans = (maxSteps: number): Arbitrary<Plan> =>
-  plansWith(milder, fc.oneof(upTo(maxSteps), fc.constant(maxSteps)));
+  plansWith(faultPlansWith(true), fc.oneof(upTo(maxSteps), fc.constant(maxSteps)));
 
 /** How many steps of chaos a behaviour has at most, unless the user says otherwise. */
 export const DEFAULT_STEPS = 1_000;

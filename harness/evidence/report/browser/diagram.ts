@@ -402,15 +402,12 @@ interface Place {
   readonly isSeen: boolean;
 }
 
-const WORDS: Readonly<Record<PageBehaviour['faults'][number]['kind'], string>> = {
-  'link cut': 'link cut',
+/** The faults that are not labelled with their kind. */
+const WORDS: Readonly<Partial<Record<PageBehaviour['faults'][number]['kind'], string>>> = {
   'host cut off': 'cut off',
   'host paused': 'paused',
   'host crashed': 'down',
   'host restarted': 'starts again',
-  'clock set': 'clock set',
-  'disk flushed': '',
-  'disk failed': 'disk failed',
 };
 
 /** Bands beside lanes, each with a word, and lines where the network healed or a cycle begins. */
@@ -425,7 +422,7 @@ export function drawFaults(
     { readonly x: number; readonly y: number; readonly words: Set<string> }
   >();
   const marks = faults.flatMap(({ kind, participants: who, before, until = steps.length }) => {
-    const [first] = who;
+    const [first, other] = who;
     const lane = first === undefined ? undefined : lanes.get(first);
     const [start, end] = [placeOf(before), placeOf(until)];
     if (lane === undefined || (!start.isSeen && !end.isSeen && start.row === end.row)) return [];
@@ -441,10 +438,10 @@ export function drawFaults(
           ]
         : [];
     }
-    const to = kind === 'link cut' ? ` to ${participants[who[1] ?? -1]?.name ?? ''}` : '';
+    const to = other === undefined ? '' : ` to ${participants[other]?.name ?? ''}`;
     const label = labels.get(`${x} ${start.y}`) ?? { x: x + 8, y: start.y + 4, words: new Set() };
     labels.set(`${x} ${start.y}`, label);
-    label.words.add(`${WORDS[kind]}${to}`);
+    label.words.add(`${WORDS[kind] ?? kind}${to}`);
     const bottom = Math.max(end.y, start.y + 4);
     return [line({ x, y: start.y }, { x, y: bottom }, `band ${kind.replaceAll(' ', '-')}`)];
   });
