@@ -11,9 +11,10 @@ import {
   type SystemRefinement,
   type Whole,
 } from '../../refinement/framework/systemRefinement.ts';
+import { GENERAL_INVARIANTS, hasThrown } from '../../refinement/framework/viewRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { Refusal, Verdict } from '../../spec/framework/verdict.ts';
-import { Alterations } from './alterations.ts';
+import { Alterations, MESSAGE } from './alterations.ts';
 import type { Random } from './random.ts';
 
 /** How many steps of each action are all altered, what share of later ones at least, and how many times each. */
@@ -25,19 +26,27 @@ const LEARNED = 0.1;
 /** How often the invariants are evaluated that take long. */
 const SAMPLED = 0.1;
 
-/** The field of messages. */
-const MESSAGE = 'message';
-
 export class WrongSteps {
   /** How many wrong steps each invariant has refused, by its number or name, and each clause. */
   readonly invariants = new Map<string, number>();
   readonly clauses = new Map<string, number>();
   readonly #random: Random;
-  readonly #alterations = new Alterations();
+  readonly #alterations = new Alterations({ negative: true });
+  readonly #names = new Set<string>();
   readonly #taken = new Map<string, number>();
 
   constructor(random: Random) {
     this.#random = random;
+  }
+
+  /** A coverage goal for each invariant, and whether it was met. */
+  get goals(): Readonly<Record<string, boolean>> {
+    return Object.fromEntries(
+      Array.from(this.#names, (name) => [
+        `a wrong step violates: ${name}`,
+        this.invariants.has(name),
+      ]),
+    );
   }
 
   /** The same refinement. Each step that it is told of is altered, too. */
@@ -45,6 +54,7 @@ export class WrongSteps {
     refinement: SystemRefinement<State, Message, Ghost, Spec>,
   ): SystemRefinement<State, Message, Ghost, Spec> {
     const { protocol } = refinement;
+    for (const name of invariantsOf(refinement)) this.#names.add(name);
     let states: readonly State[] = [];
     return {
       ...refinement,
@@ -96,7 +106,8 @@ export class WrongSteps {
     ): void => {
       for (const [name, holds] of Object.entries(laws)) {
         const refusal = resultOf(() => holds(...subject));
-        if (refusal !== undefined) this.#note(name, refusal);
+        // An invariant that cannot read the altered state has not refused it.
+        if (refusal !== undefined && !hasThrown(name, refusal)) this.#note(name, refusal);
       }
     };
     const { stepInvariants, restartInvariants } = refinement;
@@ -153,6 +164,21 @@ export class WrongSteps {
     }
   }
 }
+
+/** The names of the invariants that were written for this system. */
+const invariantsOf = <State, Message, Ghost, Spec>(
+  refinement: SystemRefinement<State, Message, Ghost, Spec>,
+): readonly string[] =>
+  [
+    refinement.stepInvariants,
+    refinement.restartInvariants ?? {},
+    refinement.hostInvariants,
+    refinement.systemInvariants,
+    refinement.sampledInvariants,
+    refinement.packetInvariants,
+  ]
+    .flatMap(Object.keys)
+    .filter((name) => !GENERAL_INVARIANTS.includes(name));
 
 /** Nothing where the function throws: altered data may be more than an invariant can read, or a map can have. */
 function resultOf<T>(compute: () => T): T | undefined {

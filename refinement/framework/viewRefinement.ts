@@ -18,7 +18,7 @@ import { show } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import type { AnyMessage } from '../../spec/framework/messages.ts';
-import { clause, isPromise, type Verdict } from '../../spec/framework/verdict.ts';
+import { clause, isPromise, type Refusal, type Verdict } from '../../spec/framework/verdict.ts';
 import { answered, type ClientCalls, type Conversation, called, noCalls } from './clientCalls.ts';
 import type { SystemRefinement } from './systemRefinement.ts';
 import { BEGINNING, timeAfter, type WorldTime } from './worldTime.ts';
@@ -98,6 +98,7 @@ export type AnySnapshot = Snapshot<HostState['state'], unknown>;
 const HANDLERS = 'each handler does its work';
 const VIEW = '`spec.view` says what the world sees';
 const CLIENTS = 'one machine could have given every answer that clients got';
+export const GENERAL_INVARIANTS: readonly string[] = [HANDLERS, VIEW, CLIENTS];
 
 export function viewRefinement(
   protocol: Protocol<HostState, AnyMessage>,
@@ -175,7 +176,7 @@ export function viewRefinement(
     },
     sampledInvariants: {},
     // Without a specification, the invariants are what the system promises.
-    promised: [HANDLERS, VIEW, CLIENTS, ...(spec || clients ? [] : Object.keys(invariants))],
+    promised: [...GENERAL_INVARIANTS, ...(spec || clients ? [] : Object.keys(invariants))],
   };
 }
 
@@ -256,3 +257,7 @@ const broken = (failed: string, thrown: unknown): Verdict => ({
   failed,
   because: [{ failed: tellThrown(thrown) }],
 });
+
+/** Whether {@link checkOne} has refused only because the function under this sentence did not answer. */
+export const hasThrown = (sentence: string, { failed, because }: Refusal): boolean =>
+  failed === sentence && because !== undefined;

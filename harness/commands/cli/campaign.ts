@@ -21,6 +21,7 @@ export interface CampaignCommandOptions {
   readonly steps?: number;
   readonly compatible?: boolean;
   readonly requireCoverage?: boolean;
+  readonly wrongSteps?: boolean;
   readonly failureFile?: string;
   readonly keepGoing?: boolean;
   readonly guided?: boolean;
@@ -66,6 +67,7 @@ export function register(program: Command): void {
     .addOption(new Option('--replicas <count>').argParser(wholeNumber(1, 26)).hideHelp())
     .option('--steps <count>', 'steps with faults, at most (default: 1000)', wholeNumber(1))
     .option('--require-coverage', 'fail if a coverage goal was missed')
+    .option('--wrong-steps', 'alter steps, and name invariants that refuse none')
     .option('--failure-file <path>', 'where to write a refused behaviour')
     .option('--keep-going', 'find other refusals after the first (default with --corpus)')
     .addOption(new Option('--no-keep-going').hideHelp())

@@ -175,6 +175,7 @@ function requestFor(
     hosts: hosts ?? replicas,
     steps,
     compatible,
+    wrongSteps: options.wrongSteps,
     settings: settingsAmong(service, options),
   };
   const objections = service.objections(wanted);

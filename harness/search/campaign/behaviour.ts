@@ -24,6 +24,7 @@ import type { Plan } from '../../simulation/plan.ts';
 import { ProtocolWorld } from '../../simulation/protocolWorld.ts';
 import type { SimulatedProtocol, SimulatedService } from '../../simulation/service.ts';
 import type { Parcel, World } from '../../simulation/world.ts';
+import type { WrongSteps } from '../../simulation/wrongSteps.ts';
 import { Run, resultOf } from './behaviourRun.ts';
 import type { Schedule } from './schedule.ts';
 import type { SentOn } from './shrinkEvents.ts';
@@ -110,6 +111,8 @@ export interface Behaviours {
   readonly refinement?: AnyRefinement;
   /** The same with a changed protocol. Hosts that run do as before: only what they should do changes. */
   changed?(change: AnyChange): Behaviours;
+  /** The same, whose steps are also altered, to see which invariants refuse that. */
+  beside?(wrong: WrongSteps): Behaviours;
   /** Actions, faults and refusals of actions that cannot happen in this configuration. */
   readonly never: readonly string[];
   run(plan: Plan, keep?: Keep): Outcome;
@@ -153,6 +156,10 @@ export const behavioursOf = <Impl extends Host, State, Message, Ghost, Spec>(
       return world;
     },
   ),
+  beside: (wrong) => {
+    const { refinement } = service;
+    return behavioursOf({ ...service, refinement: { ...refinement, ...wrong.beside(refinement) } });
+  },
   changed: (any) => {
     const change = any as Change<State, Message>;
     return behavioursOf({
@@ -180,6 +187,8 @@ export const protocolBehavioursOf = <State, Message, Ghost, Spec>(
     ],
     () => new ProtocolWorld(service),
   ),
+  beside: (wrong) =>
+    protocolBehavioursOf({ ...service, refinement: wrong.beside(service.refinement) }),
   changed: (change) =>
     protocolBehavioursOf(withProtocol(service, change as Change<State, Message>)),
 });

@@ -6,8 +6,11 @@
  */
 import fc from 'fast-check';
 import { Stopped } from '../../simulation/endless.ts';
+import type { Plan } from '../../simulation/plan.ts';
+import { Random } from '../../simulation/random.ts';
+import { WrongSteps } from '../../simulation/wrongSteps.ts';
 import { isOfClass } from '../../system/sameClass.ts';
-import type { Outcome } from './behaviour.ts';
+import type { Behaviours, Keep, Outcome } from './behaviour.ts';
 import type { Reached } from './guide.ts';
 import type { AnyCampaignService, CampaignOptions, Shape } from './services.ts';
 import { StateCoverage } from './stateCoverage.ts';
@@ -77,13 +80,16 @@ export function unlessStopped<Result>(run: () => Result): Result | undefined {
 function runShape(
   service: AnyCampaignService,
   { config, plan: planned }: Shape<unknown>,
-  { signal, patience }: SearchRequest,
+  { options, signal, patience }: SearchRequest,
   coverage: StateCoverage | undefined,
 ): Found {
   const behaviours = service.behaviours(config);
   const { never } = behaviours;
   const twice = (planned.seed >>> 0) % REPEAT === 0;
-  const outcome = behaviours.run(planned, { digest: twice, signal, coverage, patience });
+  const keep = { digest: twice, signal, coverage, patience };
+  const outcome = options.wrongSteps
+    ? withWrongSteps(behaviours, planned, keep)
+    : behaviours.run(planned, keep);
   // What ended early can be seen again by a plan that ends there.
   const plan = { ...planned, steps: outcome.endedAfter ?? planned.steps };
   const found = { shape: { config, plan }, outcome, never };
@@ -92,4 +98,11 @@ function runShape(
   }
   const again = behaviours.run(planned, { digest: true, signal, patience });
   return { ...found, repeated: true, failed: outcome.digest !== again.digest };
+}
+
+/** The same behaviour, with a coverage goal for each invariant: that it refuses an altered step. */
+function withWrongSteps(behaviours: Behaviours, plan: Plan, keep: Keep): Outcome {
+  const wrong = new WrongSteps(new Random(plan.seed));
+  const outcome = (behaviours.beside?.(wrong) ?? behaviours).run(plan, keep);
+  return { ...outcome, sometimes: { ...outcome.sometimes, ...wrong.goals } };
 }

@@ -19,6 +19,8 @@ export interface CampaignOptions<Told = Settings> {
   readonly compatible?: boolean | undefined;
   /** How many steps of chaos a behaviour has at most. */
   readonly steps?: number | undefined;
+  /** Whether steps are also altered, to find the invariants that refuse none of them. */
+  readonly wrongSteps?: boolean | undefined;
   readonly settings?: Told | undefined;
 }
 
