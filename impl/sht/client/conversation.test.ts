@@ -149,6 +149,10 @@ function talkToHost(first: Greeting = {}) {
       talk.received(marshal({ type: 'answer', seqno, contents }));
       timers.pass(0);
     },
+    greet(next: Greeting) {
+      greeting = next;
+      talk.greeted();
+    },
     reconnect(next = greeting) {
       talk.disconnected();
       greeting = next;
@@ -194,6 +198,23 @@ test.each([
   acknowledge(1);
   acknowledge(1);
   expect(outcomes).toEqual([outcome]);
+});
+
+test.each([
+  ['in time', false],
+  ['late', true],
+])('an original host may be replaced by one that takes batches, and greets %s', (_, isLate) => {
+  const { talk, ask, askAll, acknowledge, answer, reconnect, greet, sent } = talkToHost();
+  ask(1n);
+  acknowledge(1);
+  answer(1, 1n);
+  expect(talk.isOriginal).toBe(true);
+  reconnect({ takesAsks: !isLate });
+  if (isLate) greet({ takesAsks: true });
+  expect(talk.isOriginal).toBe(false);
+  sent();
+  askAll(getRequest(2n), getRequest(3n));
+  expect(sent()).toEqual(['2: get get (1)']);
 });
 
 describe('an order', () => {

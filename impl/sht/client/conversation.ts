@@ -18,24 +18,16 @@
  * **What is forgotten begins anew.** A host forgets its clients when there are too many. It then tells
  * with which number to begin, and whatever it has not accepted is sent again under new numbers.
  *
- * **Several requests in one message.** A host whose greeting says so takes what is asked at the same time in
- * one message, and answers in one. Numbers are the same; so servers may be upgraded, or an earlier release
- * be started again, while clients ask.
- *
- * **Original hosts get one question at a time.** They answer neither an order nor a set that is too
- * long, and never send an answer again; with one question in flight it is clear which one that
- * concerns. Such a host takes a message only after it has dealt with the one before. So if it
- * acknowledges a question twice over one connection, and has sent no answer in between, it never will
- * answer. Hosts of this project tell their numbers when they are asked, which is how to know them; the
- * original ignores that.
+ * This holds for every host. What differs from one kind of host to another is in `hostKinds.ts`.
  */
 import type { ClientNetwork } from '../../client/network.ts';
 import { Alarm, Backoff, silentUntil } from '../../client/retry.ts';
 import { atEndOfTurn, type Timers } from '../../framework/timers.ts';
 import type { Greeting } from '../../network/greeting.ts';
-import { marshal } from '../messages.ts';
+import { type Message, marshal } from '../messages.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import { noCounts } from './counters.ts';
+import { type Channel, type HostKind, kindFor } from './hostKinds.ts';
 import {
   type Answer,
   type Answers,
@@ -45,12 +37,12 @@ import {
 } from './messages.ts';
 import {
   type Objection,
+  type Outcome,
   objectionTo,
   type Question,
   type QuestionLimits,
   QuestionQueue,
 } from './questions.ts';
-import { Sender } from './sender.ts';
 
 export interface ConversationSettings extends QuestionLimits {
   /** After how long without progress what is unanswered is sent again, in milliseconds. */
@@ -62,8 +54,6 @@ export interface ConversationSettings extends QuestionLimits {
   readonly nonce?: bigint | undefined;
 }
 
-const numbersRequest = (): Uint8Array => marshal({ type: 'numbersRequest' });
-
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** Whether the numbers of the host are known, and whether answers to earlier programs are over. */
@@ -71,8 +61,6 @@ type Stage = 'numbers' | 'nonce' | 'open';
 
 export class Conversation {
   readonly counters = noCounts();
-  /** Whether the host knows only what the original does; not known before it has said anything. */
-  isOriginal: boolean | undefined;
   readonly #network: ClientNetwork;
   readonly #host: number;
   readonly #settings: ConversationSettings;
@@ -81,15 +69,14 @@ export class Conversation {
   readonly #acks = new Acknowledgements();
   readonly #backoff: Backoff;
   readonly #alarm: Alarm;
+  readonly #channel: Channel;
+  #kind: HostKind;
   #stage: Stage;
-  readonly #sender: Sender;
   #connected = false;
+  /** Whether the network has no room for more. */
+  #isFull = false;
   /** Whether questions are sent at the end of this turn of the event loop. */
   #isPumpSet = false;
-  /** The host was asked for its numbers after all questions below this one, and has not told them. */
-  #checkedBelow: number | undefined;
-  /** The number that an original host acknowledged last over this connection. */
-  #acknowledged = 0;
   /** Whether the connection is being replaced, which is no fault of the host. */
   #isRenewing = false;
   /** Whether the host ended the last connection because it has no room for the client. */
@@ -108,20 +95,39 @@ export class Conversation {
     this.#settings = settings;
     this.#timers = timers;
     this.#questions = new QuestionQueue(settings);
-    this.#sender = new Sender(dst, this.#questions, this.#acks, this.counters, (message) =>
-      this.#send(message),
-    );
     this.#backoff = new Backoff(settings.retry);
     this.#alarm = new Alarm(timers, () => this.#wake());
+    this.#channel = {
+      dst,
+      questions: this.#questions,
+      acks: this.#acks,
+      acknowledge: () => this.#acknowledge(),
+      askForNumbers: () => this.#askForNumbers(),
+      retrySoon: () => this.#retrySoon(),
+      end: (questions, outcome) => this.#end(questions, outcome),
+    };
+    this.#kind = new (kindFor({}, false))(this.#channel);
     this.#stage = settings.nonce === undefined ? 'open' : 'numbers';
+  }
+
+  /** Whether the host knows only what the original does; not known before it has said anything. */
+  get isOriginal(): boolean | undefined {
+    return this.#kind.isOriginal;
   }
 
   get #greeting(): Greeting {
     return this.#network.greeting?.(this.#host) ?? {};
   }
 
-  get #takesAsks(): boolean {
-    return this.#greeting.takesAsks === true;
+  /** Whether the host has shown that it is of this project. That is never forgotten. */
+  get #isOwn(): boolean {
+    return this.isOriginal === false;
+  }
+
+  /** Called whenever the host may have shown its kind. */
+  #chooseKind(isOwn = this.#isOwn): void {
+    const Kind = kindFor(this.#greeting, isOwn);
+    if (this.#kind.constructor !== Kind) this.#kind = new Kind(this.#channel);
   }
 
   ask(question: Question): void {
@@ -141,6 +147,7 @@ export class Conversation {
 
   /** The host has told about itself: some questions need not wait any longer. */
   greeted(): void {
+    if (this.#connected) this.#chooseKind(); // The greeting is late.
     const { refusal: reason } = this.#greeting;
     if (reason !== undefined && this.#isTurnedAway) this.#noteRefusal(reason);
     for (const question of this.#questions.takeWaiting()) this.ask(question);
@@ -149,12 +156,12 @@ export class Conversation {
   connected(): void {
     this.#connected = true;
     this.#isRenewing = false;
-    this.#acknowledged = 0;
-    this.#checkedBelow = undefined;
-    if (this.#takesAsks) this.isOriginal = false;
+    this.#isFull = false;
     this.#backoff.heard();
-    this.#sender.connected();
-    if (this.#stage === 'numbers' || this.isOriginal !== false) this.#send(numbersRequest());
+    this.#questions.sendAgainFrom(this.#questions.oldest);
+    this.#chooseKind();
+    this.#kind.onConnected?.();
+    if (this.#stage === 'numbers' || !this.#isOwn) this.#askForNumbers();
     // Acknowledgements may have been lost as well.
     if (this.#acks.accepted > 0) this.#acknowledge();
     this.#noteProgress();
@@ -165,11 +172,11 @@ export class Conversation {
     this.#connected = false;
     this.#isTurnedAway = this.#greeting.refusal !== undefined;
     this.counters.connectionsLost++;
-    if (!this.#isRenewing) this.#questions.hangUp(this.#sender.cursor)?.ended({ type: 'cutOff' });
+    if (!this.#isRenewing) this.#questions.hangUp()?.ended({ type: 'cutOff' });
   }
 
   drained(): void {
-    this.#sender.isFull = false;
+    this.#isFull = false;
     this.#pump();
   }
 
@@ -197,9 +204,7 @@ export class Conversation {
    */
   #noteRefusal(reason: string): void {
     const objection: Objection = { why: 'the client is refused', reason };
-    const refused = this.#questions.takeUnaccepted();
-    if (refused.length > 0) this.#sender.beginAt(this.#questions.next);
-    for (const question of refused) {
+    for (const question of this.#questions.takeUnaccepted()) {
       if (question.refused) question.refused(objection);
       else question.ended({ type: 'lost' });
     }
@@ -213,25 +218,22 @@ export class Conversation {
     const next = this.#acks.accepted + 1;
     if (last < next) {
       this.counters.repeatedAnswers += answers.length;
-      // This host does send answers again, and the one that is missing may follow.
-      this.#acknowledged = 0;
+      this.#kind.onRepeatedAnswers?.();
       this.#acks.hasten(now);
       this.#alarm.set(this.#acks.due);
       return;
     }
     if (seqno > next) {
       this.counters.gaps++;
-      // An original host never sends what is missing again.
-      if (!this.isOriginal) {
+      if (this.#kind.resendsAnswers) {
         this.#acks.noteEarly(last);
-        this.#hurry();
+        this.#retrySoon();
         return;
       }
     }
     this.#acks.accept(last, bytes, now);
-    // Otherwise the next requests acknowledge them, or the alarm does it.
-    if (this.#acks.isMuch && !this.#takesAsks) this.#acknowledge();
-    else this.#alarm.set(this.#acks.due);
+    this.#kind.onAnswers();
+    this.#alarm.set(this.#acks.due);
     const { oldest } = this.#questions;
     for (const answer of answers.slice(Math.max(next - seqno, 0))) this.#hearAnswer(answer);
     if (this.#questions.oldest > oldest) this.#goOn();
@@ -252,33 +254,16 @@ export class Conversation {
   }
 
   #hearAck(seqno: number): void {
-    if (seqno >= this.#sender.sentBelow) {
+    if (seqno >= this.#questions.sentBelow) {
       this.counters.malformed++;
       return;
     }
-    // Hosts of this project have told their numbers before.
-    this.isOriginal ??= true;
     if (this.#questions.accept(seqno)) this.#noteProgress();
-    if (this.isOriginal && seqno === this.#questions.oldest) this.#hearOriginalAck(seqno);
-  }
-
-  /** An original host has acknowledged the question in flight, to which it may say nothing. */
-  #hearOriginalAck(seqno: number): void {
-    const isDone = seqno === this.#acknowledged || this.#questions.isOrder(seqno);
-    this.#acknowledged = seqno;
-    if (!isDone) {
-      this.#acknowledge(); // Its system may hold back the answer until anything is sent.
-      this.#hurry(); // It acknowledges the question again, unless it answers.
-      return;
-    }
-    const type = seqno < this.#sender.sentEarlierBelow ? 'lost' : 'unanswered';
-    const settled = this.#questions.settleBelow(seqno + 1);
-    this.#goOn();
-    for (const question of settled) question.ended({ type });
+    this.#kind.onAck?.(seqno);
   }
 
   #hearNumbers({ accepted, acked }: Extract<HostMessage, { type: 'numbers' }>): void {
-    this.isOriginal = false;
+    this.#chooseKind(true);
     const { nonce } = this.#settings;
     if (this.#stage === 'numbers' && nonce !== undefined) {
       this.#stage = 'nonce';
@@ -289,16 +274,13 @@ export class Conversation {
       };
       this.#questions.begin({ content: getRequest(nonce), ended });
     }
-    const { oldest } = this.#questions;
-    if (oldest < (this.#checkedBelow ?? 0)) this.#sender.sendAgainFrom(oldest);
-    this.#checkedBelow = undefined;
+    this.#kind.onNumbers?.();
     this.#goOn();
   }
 
   /** The numbers in both directions are others from now on. */
   #beginAfter(accepted: number, acked: number): void {
     this.#questions.renumber(accepted);
-    this.#sender.beginAt(accepted + 1);
     this.#acks.startAfter(acked);
   }
 
@@ -308,22 +290,23 @@ export class Conversation {
    * is sent again, may have been accepted; its answers are lost.
    */
   #hearBeginning({ seqno, last }: Extract<HostMessage, { type: 'beginAfter' }>): void {
-    this.isOriginal = false;
+    this.#chooseKind(true);
     if (this.#stage === 'numbers' || last < this.#questions.next) return;
-    const lost = this.#questions.settleBelow(Math.max(seqno, this.#sender.sentAgainBelow));
+    const lost = this.#questions.settleBelow(Math.max(seqno, this.#questions.sentAgainBelow));
     this.#beginAfter(last, last);
+    this.#end(lost, { type: 'lost' });
+  }
+
+  #end(settled: readonly Question[], outcome: Outcome): void {
     this.#goOn();
-    for (const each of lost) each.ended({ type: 'lost' });
+    for (const question of settled) question.ended(outcome);
   }
 
   /** Some questions are settled: others may be sent. */
   #goOn(): void {
     this.#noteProgress();
     this.#pumpSoon();
-    if (this.#checkedBelow !== undefined || !this.#sender.isPartlyAnswered) return;
-    // The other answers are on their way, or the host had no room for more: its numbers come after them.
-    this.#checkedBelow = this.#sender.cursor;
-    this.#send(numbersRequest());
+    this.#kind.onProgress?.();
   }
 
   /** What is asked until the end of this turn of the event loop leaves together. */
@@ -340,13 +323,15 @@ export class Conversation {
   #pump(): void {
     if (!this.#connected || this.#stage === 'numbers') return;
     const wasIdle = this.#backoff.retryAt === NEVER;
-    if (this.#stage === 'open') this.#questions.admit(this.isOriginal === false ? NEVER : 1);
-    this.#sender.sendAll(this.#takesAsks);
-    if (wasIdle && this.#questions.inFlight > 0) this.#noteProgress();
-  }
-
-  #send(message: Uint8Array): boolean {
-    return this.#network.send(this.#host, message);
+    const questions = this.#questions;
+    if (this.#stage === 'open') questions.admit(this.#kind.maxInFlight);
+    while (!this.#isFull && questions.cursor < questions.next) {
+      const { cursor, sentBelow } = questions;
+      const message = this.#kind.takeMessage();
+      this.counters.resent += Math.max(Math.min(questions.cursor, sentBelow) - cursor, 0);
+      this.#isFull = !this.#network.send(this.#host, message);
+    }
+    if (wasIdle && questions.inFlight > 0) this.#noteProgress();
   }
 
   get #isWaiting(): boolean {
@@ -356,18 +341,26 @@ export class Conversation {
   /** The first pause before anything is sent again begins anew. */
   #noteProgress(): void {
     this.#backoff.restart(this.#isWaiting, this.#timers.now());
-    if (this.#acks.isMissing) this.#hurry();
+    if (this.#acks.isMissing) this.#retrySoon();
     else this.#alarm.set(this.#backoff.retryAt);
   }
 
-  #hurry(): void {
+  #retrySoon(): void {
     this.#backoff.hurry(this.#timers.now());
     this.#alarm.set(this.#backoff.retryAt);
   }
 
   #acknowledge(): void {
-    if (this.#connected) this.#sender.acknowledge();
+    if (this.#connected) this.#send({ type: 'ack', seqno: this.#acks.take() });
     else this.#acks.putOff();
+  }
+
+  #askForNumbers(): void {
+    this.#send({ type: 'numbersRequest' });
+  }
+
+  #send(message: Message): void {
+    this.#network.send(this.#host, marshal(message));
   }
 
   /** Does what is due. */
@@ -391,10 +384,11 @@ export class Conversation {
       this.#isRenewing = true;
       this.#network.renew(this.#host);
     }
-    if (this.#sender.isFull) return; // What is still to leave need not be sent again.
-    if (this.#stage === 'numbers') this.#send(numbersRequest());
-    if (this.#acks.isLate && !this.#takesAsks) this.#acknowledge();
-    this.#sender.sendAgainFrom(Math.min(this.#sender.cursor, this.#questions.lastAcceptedOrOldest));
+    if (this.#isFull) return; // What is still to leave need not be sent again.
+    if (this.#stage === 'numbers') this.#askForNumbers();
+    this.#kind.onRetry();
+    const { cursor, lastAcceptedOrOldest } = this.#questions;
+    this.#questions.sendAgainFrom(Math.min(cursor, lastAcceptedOrOldest));
     this.#pump();
   }
 }

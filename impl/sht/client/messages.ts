@@ -86,7 +86,7 @@ export const statusRequest = (from: Bound, samples: number): Uint8Array =>
 /** A content with its number, for the host whose end point has these bytes. */
 export function singleMessage(seqno: number, dst: Uint8Array, content: Uint8Array): Uint8Array {
   const message = Buffer.allocUnsafe(24 + dst.length + content.length);
-  u64.write(0, message, 0);
+  u64.write(CASE.single, message, 0);
   u64.write(seqno, message, 8);
   u64.write(dst.length, message, 16);
   message.set(dst, 24);

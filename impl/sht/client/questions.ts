@@ -2,7 +2,8 @@
  * # The questions of a conversation
  *
  * They wait for their turn in the order in which they were asked, get the next number when it has
- * come, and are *in flight* until they are settled. Numbers in flight have no gaps.
+ * come, and are *in flight* until they are settled. Numbers in flight have no gaps. They are sent in the
+ * order of their numbers, each once over a connection, unless they are sent again.
  */
 import { type Entry, LinkedList } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
@@ -88,6 +89,9 @@ export class QuestionQueue {
   readonly #waiting = new LinkedList<Question>();
   #inFlight = new NumberedQueue<Question>(1);
   #bytes = 0;
+  #cursor = 1;
+  #sentBelow = 1;
+  #sentAgainBelow = 1;
   /** The last number that the host is known to have accepted. */
   #accepted = 0;
   /** How often the host closed the connection since it last accepted anything. */
@@ -115,6 +119,21 @@ export class QuestionQueue {
   /** The number that is given next. */
   get next(): number {
     return this.#inFlight.next;
+  }
+
+  /** The next number to send over this connection. */
+  get cursor(): number {
+    return Math.max(this.#cursor, this.oldest);
+  }
+
+  /** Questions with lower numbers have been sent before. */
+  get sentBelow(): number {
+    return this.#sentBelow;
+  }
+
+  /** Questions with lower numbers were sent before the last time that anything was sent again. */
+  get sentAgainBelow(): number {
+    return this.#sentAgainBelow;
   }
 
   /** The number that the host accepted last, if it is in flight; else the lowest that is. */
@@ -157,7 +176,7 @@ export class QuestionQueue {
   takeUnaccepted(): readonly Question[] {
     if (this.#accepted > 0) return [];
     const questions = [...this.#inFlight];
-    this.#inFlight = new NumberedQueue(this.oldest);
+    this.#beginAt(this.oldest);
     this.#bytes = 0;
     return questions;
   }
@@ -180,6 +199,18 @@ export class QuestionQueue {
     this.#inFlight.push(question);
     this.#bytes += question.content.length;
     question.sent?.();
+  }
+
+  /** The questions from the cursor up to this number, without it, are being sent. */
+  markSentBelow(number: number): void {
+    this.#cursor = number;
+    this.#sentBelow = Math.max(this.#sentBelow, number);
+  }
+
+  /** The question with this number, and all after it, are to be sent again. */
+  sendAgainFrom(number: number): void {
+    this.#cursor = number;
+    this.#sentAgainBelow = this.#sentBelow;
   }
 
   /** The host has accepted all numbers up to this one; says whether that is news. */
@@ -218,17 +249,17 @@ export class QuestionQueue {
   /** Those in flight get new numbers, which begin after this one. */
   renumber(last: number): void {
     const questions = this.#inFlight;
-    this.#inFlight = new NumberedQueue(last + 1);
+    this.#beginAt(last + 1);
     for (const question of questions) this.#inFlight.push(question);
     this.#accepted = last;
   }
 
   /**
-   * The host has closed the connection, over which questions with numbers below `end` were sent. It
-   * does so if a message is too long for it, and would do so again for ever. So after too many times
-   * the longest set is given up. A get of the same key, whose answer is not used, takes its number.
+   * The host has closed the connection. It does so if a message is too long for it, and would do so
+   * again for ever. So after too many times the longest set that was sent is given up. A get of the
+   * same key, whose answer is not used, takes its number.
    */
-  hangUp(end: number): Question | undefined {
+  hangUp(end = this.cursor): Question | undefined {
     let longest: number | undefined;
     let length = ALWAYS_ACCEPTED - 1;
     for (let number = this.oldest; number < end; number++) {
@@ -244,6 +275,13 @@ export class QuestionQueue {
     this.#inFlight.replace(longest, { content, ended() {} });
     this.#bytes += content.length - length;
     return question;
+  }
+
+  /** Nothing is in flight, and nothing has been sent that has this number or a higher one. */
+  #beginAt(number: number): void {
+    this.#inFlight = new NumberedQueue(number);
+    this.#cursor = number;
+    this.#sentBelow = number;
   }
 
   #settleOldest(): Question {

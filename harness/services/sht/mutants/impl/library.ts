@@ -12,8 +12,8 @@ const CALL = 'impl/sht/client/call.ts';
 const CLIENT = 'impl/sht/client/client.ts';
 const CONVERSATION = 'impl/sht/client/conversation.ts';
 const ERRORS = 'impl/client/errors.ts';
+const KINDS = 'impl/sht/client/hostKinds.ts';
 const QUESTIONS = 'impl/sht/client/questions.ts';
-const SENDER = 'impl/sht/client/sender.ts';
 
 /** One key that everybody uses: then little escapes their notice. */
 const BUSY: CampaignOptions = { hosts: 1, settings: { keys: 1, clients: 6 } };
@@ -24,6 +24,8 @@ const ONE_ORDER = ['the history is linearizable', ONCE, NEVER];
 
 /** For mutants that take an answer for that to another request. */
 const ITS_ANSWER = [...ONE_ORDER, 'a set is answered with the value set'];
+
+const STALLS = { ...by(ENDS, BUSY), refusedBy: 'liveness' } as const;
 
 const ANSWERS_AGAIN = {
   class: 'out of scope',
@@ -40,8 +42,8 @@ export const library: readonly ServiceMutant[] = [
     patches: [
       patch(
         CONVERSATION,
-        '    this.#sender.connected();\n',
-        '    this.#sender.connected();\n    this.#questions.addAgain();\n',
+        '    this.#kind.onConnected?.();\n',
+        '    this.#kind.onConnected?.();\n    this.#questions.addAgain();\n',
       ),
       patch(
         QUESTIONS,
@@ -84,7 +86,7 @@ export const library: readonly ServiceMutant[] = [
     by(ONE_ORDER, { hosts: 1, compatible: false, settings: { keys: 1, clients: 6, peers: 2 } }),
     {
       'client library: sends again what a host may have accepted before it forgot the client': [
-        'Math.max(seqno, this.#sender.sentAgainBelow)',
+        'Math.max(seqno, this.#questions.sentAgainBelow)',
         '0',
       ],
     },
@@ -95,20 +97,18 @@ export const library: readonly ServiceMutant[] = [
       '',
     ],
   }),
-  ...bugsIn(
-    SENDER,
-    { ...by(ENDS, BUSY), refusedBy: 'liveness' },
-    {
-      'client library: does not use a connection again that was full when it broke': [
-        '    this.isFull = false;\n    this.#sentEarlierBelow',
-        '    this.#sentEarlierBelow',
-      ],
-      'client library: acknowledges an answer that has not come with what it asks next': [
-        'askMessage(from, this.#acks.take(), ',
-        'askMessage(from, this.#acks.take() + 1, ',
-      ],
-    },
-  ),
+  ...bugsIn(CONVERSATION, STALLS, {
+    'client library: does not use a connection again that was full when it broke': [
+      '    this.#isFull = false;\n    this.#backoff.heard();',
+      '    this.#backoff.heard();',
+    ],
+  }),
+  ...bugsIn(KINDS, STALLS, {
+    'client library: acknowledges an answer that has not come with what it asks next': [
+      'askMessage(from, acks.take(), ',
+      'askMessage(from, acks.take() + 1, ',
+    ],
+  }),
   ...bugsIn(CALL, by(ONE_ORDER), {
     'client library: says never sent of a request that was sent and timed out': [
       'const asked = this.#isInFlight ?',
@@ -127,14 +127,14 @@ export const library: readonly ServiceMutant[] = [
       'reason',
     ],
   }),
-  ...bugsIn(CONVERSATION, by(ITS_ANSWER, ORIGINAL), {
+  ...bugsIn(KINDS, by(ITS_ANSWER, ORIGINAL), {
     'client library: takes the acknowledgement of an original host for all that it will say': [
       'const isDone = ',
       'const isDone = true || ',
     ],
   }),
   ...bugsIn(
-    CONVERSATION,
+    KINDS,
     { ...by([], ORIGINAL), survives: ANSWERS_AGAIN },
     {
       'client library: says not executed where an original host has lost the answer': [
