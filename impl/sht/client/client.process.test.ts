@@ -54,29 +54,21 @@ describe('a program that uses the table over TLS', () => {
     }
   });
 
-  test('loses nothing while a host is paused', async () => {
-    const hosts = await service.startAll();
-    const client = await ShtClient.connect(service.serviceFile, { retry: 200 });
+  test('loses nothing while a host is paused, and is told which host it waits for in vain', async () => {
+    const single = await TestService.create('IronSHT', join(directory, 'single'), { count: 1 });
+    const host = single.start(1);
+    await host.printed('[[READY]]');
+    const client = await ShtClient.connect(single.serviceFile, { retry: 200 });
     try {
       await client.set(1, Buffer.from('before'));
-      hosts[0]?.pause();
+      host.pause();
       const sets = Array.from({ length: 50 }, (_, at) => client.set(at, Buffer.from(`${at}`)));
       await new Promise((resolve) => setTimeout(resolve, 1500));
-      hosts[0]?.resume();
+      host.resume();
       await Promise.all(sets);
       expect(text(await client.get(49))).toBe('49');
-    } finally {
-      client.close();
-    }
-  });
-
-  test('is told which host it waits for in vain', async () => {
-    const hosts = await service.startAll();
-    const client = await ShtClient.connect(service.serviceFile, { timeout: 1000 });
-    try {
-      await client.get(1);
-      await hosts[0]?.stop('SIGKILL');
-      await expect(client.get(1)).rejects.toMatchObject({
+      await host.stop('SIGKILL');
+      await expect(client.get(1, { timeout: 1000 })).rejects.toMatchObject({
         name: 'RequestTimeoutError',
         message: expect.stringMatching(/no connection with Test\.IronSHT\.server1 .*ECONNREFUSED/),
       });
@@ -100,7 +92,7 @@ describe('connecting', () => {
   });
 
   test('fails with the files of another service', async () => {
-    const lock = await TestService.create('IronLock', join(directory, 'lock'));
+    const lock = await TestService.create('IronLock', join(directory, 'lock'), { count: 1 });
     await expect(ShtClient.connect(lock.serviceFile)).rejects.toThrow(/is of type IronLock/);
   });
 });

@@ -7,6 +7,7 @@ import {
 } from '../../../harness/testing/runningShtHosts.ts';
 import { ME, shtClientScene } from '../../../harness/testing/shtClientScene.ts';
 import type { RequestError } from '../../client/errors.ts';
+import { MAX_RANGES_TOLD } from '../messages.ts';
 import { COMPATIBLE } from '../parameters.ts';
 import { ShtClient, type ShtClientOptions } from './client.ts';
 import { askOne, ShtHosts } from './hosts.ts';
@@ -33,18 +34,6 @@ describe.each([
     expect(await get(last)).toBe('last');
   });
 
-  test('refuses what a JavaScript program may take for a key or a value', async () => {
-    const { client, get } = scene();
-    for (const value of ['five', [5], null, new Uint16Array(5), new ArrayBuffer(5)]) {
-      await expect(client.set(5, value as never)).rejects.toThrow(/^A value must be bytes/);
-      await expect(client.submit(value as never)).rejects.toThrow(TypeError);
-    }
-    for (const key of ['5', null, 0.5, -1, 2 ** 64]) {
-      await expect(client.set(key as never, new Uint8Array(5))).rejects.toThrow('is not a key');
-    }
-    expect(await get(5)).toBeUndefined();
-  });
-
   test('follows keys that have moved, and remembers ranges where hosts tell of them', async () => {
     const { client, get, set, move } = scene();
     for (const key of [1, 2, 3, 1000]) await set(key, `${key}`);
@@ -63,23 +52,14 @@ describe.each([
 
   test('learns ranges also where there are more than a status tells', async () => {
     const { client, get, move } = scene({}, { parameters: { maxOrders: 1000 } });
-    for (let low = 0n; low < 300n; low++) move(10n * low, 10n * low + 5n, 0, 1);
+    for (let low = 0n; low < 140n; low++) move(10n * low, 10n * low + 5n, 0, 1);
     for (let round = 0; round < 4; round++) {
-      for (const key of [2, 1002, 2992]) await get(key + round);
+      for (const key of [2, 1002, 1392]) await get(key + round);
     }
     const { redirects } = client.counters;
-    for (const key of [12, 512, 1012, 2990, 2998]) await get(key);
+    for (const key of [12, 512, 1012, 1390, 1398]) await get(key);
     expect(client.counters.redirects).toBe(redirects);
-    expect(client.known.ranges).toBeGreaterThan(250);
-  });
-
-  test('remembers single keys where hosts run in the way of the original', async () => {
-    const { client, get, set, move } = scene({}, { parameters: COMPATIBLE });
-    for (const key of [1, 2, 3]) await set(key, `${key}`);
-    move(KEY_ZERO, 100n, 0, 1);
-    for (const key of [1, 2, 3, 1, 2, 3]) expect(await get(key)).toBe(`${key}`);
-    expect(client.counters).toMatchObject({ redirects: 3, statuses: 0, strays: 0 });
-    expect(client.known).toEqual({ ranges: 1, keys: 3 });
+    expect(client.known.ranges).toBeGreaterThan(MAX_RANGES_TOLD);
   });
 
   test('believes a host in what is its own, and nobody else in what that host gave away', async () => {
@@ -147,9 +127,35 @@ describe.each([
     expect(await get(1)).toBeUndefined();
     expect(client.unsettled).toBe(0);
   });
+});
+
+describe('a client of a hash table whose hosts run in the way of the original', () => {
+  const scene = (options: ShtClientOptions = {}, running: RunningOptions = {}) =>
+    shtClientScene(options, { parameters: COMPATIBLE, ...running });
+
+  test('asks an original host one request at a time', async () => {
+    const { timers, hosts, client, settled } = scene();
+    const gets = Array.from({ length: 9 }, (_, key) => settled(client.get(key)));
+    while (client.unsettled > 0) {
+      expect(hosts.numbersSent.length).toBeLessThanOrEqual(hosts.effects.length + 1);
+      timers.pass(1);
+      await Promise.resolve();
+    }
+    await Promise.all(gets);
+    expect(hosts.numbersSent).toHaveLength(9);
+  });
+
+  test('remembers single keys', async () => {
+    const { client, get, set, move } = scene();
+    for (const key of [1, 2, 3]) await set(key, `${key}`);
+    move(KEY_ZERO, 100n, 0, 1);
+    for (const key of [1, 2, 3, 1, 2, 3]) expect(await get(key)).toBe(`${key}`);
+    expect(client.counters).toMatchObject({ redirects: 3, statuses: 0, strays: 0 });
+    expect(client.known).toEqual({ ranges: 1, keys: 3 });
+  });
 
   test('finds out that the original says nothing to a value that is too long', async () => {
-    const { client, settled } = scene({}, { parameters: COMPATIBLE });
+    const { client, settled } = scene();
     const long = client.set(1, Buffer.alloc(1024));
     const other = client.set(1, Buffer.from('short'));
     expect(await settled(long)).toMatchObject({ name: 'UnansweredError', fate: 'not executed' });
@@ -160,7 +166,7 @@ describe.each([
   });
 
   test('takes no redirect of a later request for an answer to it', async () => {
-    const { client, settled, move } = scene({}, { parameters: COMPATIBLE });
+    const { client, settled, move } = scene();
     move(0n, 9n, 0, 1);
     const long = client.set(1, Buffer.alloc(1024));
     const short = client.set(1, Buffer.from('short'));
@@ -172,10 +178,38 @@ describe.each([
   });
 
   test('finds it out of the first key as well, where another host has it', async () => {
-    const { client, settled, get, move } = scene({ inFlight: 1 }, { parameters: COMPATIBLE });
+    const { client, settled, get, move } = scene({ inFlight: 1 });
     move(0n, 9n, 0, 1);
     const long = await settled(client.set(0, Buffer.alloc(1024)));
     expect(long).toMatchObject({ name: 'UnansweredError', fate: 'not executed' });
     expect(await get(9)).toBeUndefined();
   });
+
+  test('goes on where the original does not send an answer again that was lost', async () => {
+    const { timers, hosts, client, settled, get } = scene({}, { neverAgain: true });
+    const lost = settled(client.set(4, Buffer.from('x')));
+    const next = settled(client.set(6, Buffer.from('y')));
+    while (hosts.effects.length === 0) timers.pass(1);
+    hosts.connectionsOf(ME).disconnect(0);
+    hosts.connectionsOf(ME).connect(0);
+    expect(await lost).toMatchObject({ name: 'AnswerLostError', fate: 'unknown' });
+    expect(await next).toBeUndefined();
+    expect(await get(4)).toBe('x');
+    expect(await get(5)).toBeUndefined();
+    expect([...hosts.effects].map(({ request }) => request.key)).toEqual([4n, 6n, 4n, 5n]);
+  });
+});
+
+test('a client refuses what a JavaScript program may take for a key or a value', async () => {
+  const { client, get } = shtClientScene();
+  for (const value of ['five', [5], null, new Uint16Array(5), new ArrayBuffer(5)]) {
+    await expect(client.set(5, value as never)).rejects.toThrow(/^A value must be bytes/);
+    await expect(client.submit(value as never)).rejects.toThrow(TypeError);
+  }
+  for (const key of ['5', null, 0.5, -1, 2 ** 53, 2 ** 64, -1n, 1n << 64n]) {
+    await expect(client.set(key as never, new Uint8Array(5))).rejects.toThrow('is not a key');
+    await expect(client.get(key as never)).rejects.toThrow('is not a key');
+  }
+  await expect(client.submit(Buffer.alloc(17))).rejects.toThrow('no get and no set');
+  expect(await get(5)).toBeUndefined();
 });

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { VirtualTimers } from '../../../harness/simulation/virtualTimers.ts';
 import { HOST_NAMES, RunningShtHosts } from '../../../harness/testing/runningShtHosts.ts';
 import { RequestError } from '../../client/errors.ts';
@@ -216,52 +216,43 @@ async function run(options: Setting): Promise<Scene> {
   return scene;
 }
 
-describe('whatever happens to connections, hosts and keys', () => {
-  test('every call is settled, and took effect once between its start and its end if it succeeded', async () => {
-    await fc.assert(
-      fc.asyncProperty(setting, async (options) => {
-        const { made, hosts, client } = await run(options);
-        const effects = [...hosts.effects];
-        const mine = effects.filter((effect) => effect.client === NAME);
-        const sets = mine.flatMap(({ request }) => (request.type === 'set' ? [request.value] : []));
-        for (const { is, key: at, value, outcome, ended, since, endedAt } of made) {
-          expect(ended, `call ${value} is settled`).toBe(true);
-          if (outcome instanceof Error) expect(outcome).toBeInstanceOf(RequestError);
-          if (is === 'set') {
-            const count = sets.filter((each) => each === value).length;
-            expect(count).toBeLessThanOrEqual(1);
-            if (outcome === 'done') expect(count).toBe(1);
-            if (outcome instanceof RequestError && outcome.fate !== 'unknown')
-              expect(count).toBe(0);
-          }
-          if (is === 'get' && !(outcome instanceof Error)) {
-            const during = effects.slice(since, endedAt);
-            const seen = during.filter(
-              ({ request }) => request.type === 'get' && request.key === at,
-            );
-            expect(seen.map(({ reply }) => reply)).toContain(outcome);
-          }
-        }
-        const succeeded = made.filter(({ outcome }) => !(outcome instanceof Error)).length;
-        expect(mine.length).toBeGreaterThanOrEqual(succeeded);
-        const deletes = made.filter(({ is }) => is === 'delete').length;
-        expect(sets.filter((each) => each === undefined).length).toBeLessThanOrEqual(deletes);
-        expect(client.unsettled).toBe(0);
-      }),
-      { numRuns: 300 },
-    );
-  });
+/** Every call is settled, and took effect once between its start and its end if it succeeded. */
+function checkCalls({ made, hosts, client }: Scene): void {
+  const effects = [...hosts.effects];
+  const mine = effects.filter((effect) => effect.client === NAME);
+  const sets = mine.flatMap(({ request }) => (request.type === 'set' ? [request.value] : []));
+  for (const { is, key: at, value, outcome, ended, since, endedAt } of made) {
+    expect(ended, `call ${value} is settled`).toBe(true);
+    if (outcome instanceof Error) expect(outcome).toBeInstanceOf(RequestError);
+    if (is === 'set') {
+      const count = sets.filter((each) => each === value).length;
+      expect(count).toBeLessThanOrEqual(1);
+      if (outcome === 'done') expect(count).toBe(1);
+      if (outcome instanceof RequestError && outcome.fate !== 'unknown') expect(count).toBe(0);
+    }
+    if (is === 'get' && !(outcome instanceof Error)) {
+      const during = effects.slice(since, endedAt);
+      const seen = during.filter(({ request }) => request.type === 'get' && request.key === at);
+      expect(seen.map(({ reply }) => reply)).toContain(outcome);
+    }
+  }
+  const succeeded = made.filter(({ outcome }) => !(outcome instanceof Error)).length;
+  expect(mine.length).toBeGreaterThanOrEqual(succeeded);
+  const deletes = made.filter(({ is }) => is === 'delete').length;
+  expect(sets.filter((each) => each === undefined).length).toBeLessThanOrEqual(deletes);
+  expect(client.unsettled).toBe(0);
+}
 
-  test('hosts keep nothing for a client that has been answered, and nothing is in flight', async () => {
-    await fc.assert(
-      // An answer that is lost and never sent again is acknowledged with the next one.
-      fc.asyncProperty(setting, async (options) => {
-        const { hosts } = await run({ ...options, neverAgain: false });
-        for (const each of hosts.hosts) {
-          expect(each.peers.get(NAME)?.unacked.length ?? 0).toBe(0);
-        }
-      }),
-      { numRuns: 100 },
-    );
-  });
+test('whatever happens to connections, hosts and keys, calls take effect once and hosts keep no answers', async () => {
+  await fc.assert(
+    fc.asyncProperty(setting, async (options) => {
+      const scene = await run(options);
+      checkCalls(scene);
+      // An answer that is lost and never sent again is only acknowledged with the next one.
+      if (options.compatible && options.neverAgain) return;
+      for (const { peers } of scene.hosts.hosts)
+        expect(peers.get(NAME)?.unacked.length ?? 0).toBe(0);
+    }),
+    { numRuns: 300 },
+  );
 });

@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import type { RunningOptions } from '../../../harness/testing/runningShtHosts.ts';
 import { ME, shtClientScene } from '../../../harness/testing/shtClientScene.ts';
 import type { RequestError } from '../../client/errors.ts';
-import { COMPATIBLE } from '../parameters.ts';
 import type { ShtClientOptions } from './client.ts';
 
 describe.each([
@@ -99,21 +98,6 @@ describe.each([
     expect(client.counters.gaps).toBeGreaterThan(0);
   });
 
-  test('goes on where the original does not send an answer again that was lost', async () => {
-    const never = { parameters: COMPATIBLE, neverAgain: true };
-    const { timers, hosts, client, settled, get } = scene({}, never);
-    const lost = settled(client.set(4, Buffer.from('x')));
-    const next = settled(client.set(6, Buffer.from('y')));
-    while (hosts.effects.length === 0) timers.pass(1);
-    hosts.connectionsOf(ME).disconnect(0);
-    hosts.connectionsOf(ME).connect(0);
-    expect(await lost).toMatchObject({ name: 'AnswerLostError', fate: 'unknown' });
-    expect(await next).toBeUndefined();
-    expect(await get(4)).toBe('x');
-    expect(await get(5)).toBeUndefined();
-    expect([...hosts.effects].map(({ request }) => request.key)).toEqual([4n, 6n, 4n, 5n]);
-  });
-
   test('does not wait for another answer where it cannot read one', async () => {
     const { hosts, client, settled } = scene();
     hosts.pause(0, true);
@@ -123,26 +107,6 @@ describe.each([
       .connectionsOf(ME)
       .babble(0, Buffer.concat(words.map((word) => Buffer.from([0, 0, 0, 0, 0, 0, 0, word]))));
     expect(await asked).toMatchObject({ name: 'AnswerLostError', fate: 'unknown' });
-  });
-
-  test('asks an original host one request at a time', async () => {
-    const { timers, hosts, client, settled } = scene({}, { parameters: COMPATIBLE });
-    const gets = Array.from({ length: 9 }, (_, key) => settled(client.get(key)));
-    while (client.unsettled > 0) {
-      expect(hosts.numbersSent.length).toBeLessThanOrEqual(hosts.effects.length + 1);
-      timers.pass(1);
-      await Promise.resolve();
-    }
-    await Promise.all(gets);
-    expect(hosts.numbersSent).toHaveLength(9);
-  });
-
-  test('refuses what is no key', async () => {
-    const { client } = scene();
-    for (const key of [-1, 1.5, 2 ** 53, -1n, 1n << 64n]) {
-      await expect(client.get(key)).rejects.toThrow(/is not a key/);
-    }
-    await expect(client.submit(Buffer.alloc(17))).rejects.toThrow(/no get and no set/);
   });
 
   test('acknowledges what it is answered, so that hosts need not keep it', async () => {
