@@ -23,6 +23,7 @@ import {
   row,
   show,
 } from './figures.ts';
+import { processorTime } from './processors.ts';
 
 const ALL_FAULTS: FaultPlan = {
   loss: 0.1,
@@ -76,7 +77,7 @@ function stepsPerSecond(
     seed,
     numRuns: behaviours,
   });
-  const before = process.cpuUsage();
+  const before = processorTime();
   let steps = 0;
   for (const { config, plan } of shapes) {
     const { seen, refusal } = campaign
@@ -85,8 +86,7 @@ function stepsPerSecond(
     if (refusal !== undefined) throw refusal;
     steps += seen.steps;
   }
-  const { user, system } = process.cpuUsage(before);
-  return (steps * 1_000_000) / (user + system);
+  return steps / (processorTime() - before);
 }
 
 interface Behaviours {
@@ -136,11 +136,11 @@ export async function benchDescribed({ quick }: BenchOptions): Promise<readonly 
     register: fileURLToPath(new URL('register.js', examples)),
     raft: fileURLToPath(new URL('raft.js', examples)),
   };
-  const measurements: Record<string, () => Promise<number>> = {};
+  const measurements: Record<string, () => number> = {};
   for (const [name, path] of Object.entries(campaigns)) {
     const campaign = campaignAt(await loadSystem(path), 'protocol');
     let seed = 0;
-    measurements[name] = async () => stepsPerSecond(campaign, {}, { seed: seed++, behaviours });
+    measurements[name] = () => stepsPerSecond(campaign, {}, { seed: seed++, behaviours });
   }
   // The first round compiles.
   await alternate(measurements, 1);

@@ -9,18 +9,17 @@
  * the leader; and all but the leader, to see what a relayed request costs it. The hash table has all keys on
  * one host, or a third on each of three, with as many requests in flight for each host.
  */
-import { join } from 'node:path';
 import { showCount } from '../../../impl/commandLine/counts.ts';
-import { TestService } from '../testService.ts';
 import {
   alternate,
-  type BenchOptions,
+  type Bench,
   type Figure,
   type Rate,
   ratio,
   show,
   type Table,
 } from './figures.ts';
+import { startService } from './services.ts';
 import { SETS, startLoad, type Target } from './storeLoad.ts';
 
 const CLIENTS = 200;
@@ -30,17 +29,13 @@ const RUNS = 5;
 const WARM_UP_MS = 5000;
 
 /** Sets small values; gives what the busiest server could serve, and the time of each in place of its share. */
-async function startCores(
-  target: Target,
-  servers: readonly { readonly pid: number }[],
-  inFlight = 1,
-): Promise<() => Promise<Rate>> {
+async function startCores(target: Target, inFlight = 1): Promise<() => Promise<Rate>> {
   const asked = { ...SETS, clients: CLIENTS, inFlight, warmUpMs: 300, measuredMs: 2000 };
-  const measure = await startLoad(target, servers, asked, KEYS);
+  const measure = await startLoad(target, asked, KEYS);
   await measure({ warmUpMs: WARM_UP_MS, measuredMs: 100 });
   return async () => {
     const { rate, shares } = await measure();
-    const times = shares.slice(0, servers.length).map((share) => share / rate);
+    const times = shares.slice(0, target.pids.length).map((share) => share / rate);
     return { rate: 1 / Math.max(...times), shares: times };
   };
 }
@@ -53,15 +48,13 @@ const linesOf = (first: Figure, ways: Readonly<Record<string, Figure>>) =>
     return [way, times, show(figure), ratio(figure, first)];
   });
 
-async function benchStore(directory: string): Promise<Table> {
-  const service = await TestService.create('IronRSLKV', directory, { useSsl: false });
-  const replicas = await service.startAll();
-  const target = { type: 'kv', serviceFile: service.serviceFile } as const;
+async function benchStore(): Promise<Table> {
+  const { target } = await startService('IronRSLKV');
   const ways = await alternate(
     {
-      'the leader': await startCores(target, replicas),
-      'all servers, which relay': await startCores({ ...target, relayedBy: 'all' }, replicas),
-      'the others, which relay': await startCores({ ...target, relayedBy: 'others' }, replicas),
+      'the leader': await startCores(target),
+      'all servers, which relay': await startCores({ ...target, relayedBy: 'all' }),
+      'the others, which relay': await startCores({ ...target, relayedBy: 'others' }),
     },
     RUNS,
   );
@@ -72,14 +65,9 @@ async function benchStore(directory: string): Promise<Table> {
   };
 }
 
-async function benchTable(directory: string): Promise<Table> {
-  const start = async (count: number) => {
-    const folder = join(directory, `${count}`);
-    const service = await TestService.create('IronSHT', folder, { count, useSsl: false });
-    const hosts = await service.startAll();
-    const { serviceFile } = service;
-    return startCores({ type: 'sht', serviceFile, hosts: count }, hosts, count);
-  };
+async function benchTable(): Promise<Table> {
+  const start = async (count: number) =>
+    startCores((await startService('IronSHT', { count })).target, count);
   const ways = await alternate(
     { 'one host': await start(1), 'three hosts': await start(SERVERS) },
     RUNS,
@@ -91,7 +79,4 @@ async function benchTable(directory: string): Promise<Table> {
   };
 }
 
-export const benchCores = async ({ disk }: BenchOptions): Promise<readonly Table[]> => [
-  await benchStore(join(disk, 'store')),
-  await benchTable(join(disk, 'table')),
-];
+export const benchCores: Bench = async () => [await benchStore(), await benchTable()];

@@ -24,11 +24,10 @@ export async function startEcho(
   useTls: boolean,
   frameBytes?: number,
   prefix: readonly string[] = [],
-): Promise<{ readonly pid: number; readonly target: Target }> {
+): Promise<Target> {
   const server = new ServerProcess([PROGRAM, `${useTls}`], {}, prefix);
   await server.printed('\n');
-  const target = { type: 'echo', port: Number(server.stdout), useTls, frameBytes } as const;
-  return { pid: server.pid, target };
+  return { type: 'echo', port: Number(server.stdout), useTls, frameBytes, pids: [server.pid] };
 }
 
 function answer(socket: Socket): void {

@@ -5,12 +5,13 @@
  * connections as there are clients, one request in flight on each. What they store is as long as what ours
  * store.
  */
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { vacantPorts } from '../serverProcess.ts';
+import { isInstalled } from './machine.ts';
 
 const MEMBERS = 3;
 /** How long a cluster may take to have a leader, in milliseconds. */
@@ -28,8 +29,7 @@ export type AskEtcd = (
  * `nghttp2-client`.
  */
 export async function startEtcd(folder: string, valueBytes: number): Promise<AskEtcd | undefined> {
-  const isMissing = (name: string) => spawnSync(name, ['--version']).error !== undefined;
-  if (['etcd', 'h2load'].some(isMissing)) return undefined;
+  if (!['etcd', 'h2load'].every(isInstalled)) return undefined;
   const ports = await vacantPorts(2 * MEMBERS);
   const urls = ports.map((port) => `http://127.0.0.1:${port}`);
   const [clientUrls, peerUrls] = [urls.slice(0, MEMBERS), urls.slice(MEMBERS)];

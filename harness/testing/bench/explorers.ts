@@ -19,7 +19,8 @@ import { textbookModel } from '../../search/explorer/textbookModel.ts';
 import { lockLaws, lockModel, strangers } from '../../services/lock/explorer/model.ts';
 import { loadSystem } from '../../system/load.ts';
 import { CLI } from '../serverProcess.ts';
-import { alternate, type Figure, figure, type Row, ratio, row, show } from './figures.ts';
+import { alternate, beside, type Figure, figure, type Row, row, show } from './figures.ts';
+import { processorTime } from './processors.ts';
 import { spinVerifier } from './spin.ts';
 
 const TARGET = 300_000;
@@ -32,10 +33,6 @@ const LARGE = { hosts: 10, epochs: 1_000, compatible: false };
 const SMALL = { hosts: 6, epochs: 20, compatible: false };
 
 /** In seconds. */
-const processorTime = (): number => {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1e6;
-};
 const wallTime = (): number => performance.now() / 1e3;
 
 /** Explores a model, which must be new, for a model remembers. */
@@ -89,9 +86,9 @@ export async function benchExplorer(): Promise<readonly Row[]> {
   const restart = await rslInstance({ part: 'restart', restarts: 2 });
   const rates = await alternate(
     {
-      spin: async () => (typeof spin === 'string' ? 0 : spin()),
-      lock: async () => statesPerSecond(lockModel(LARGE), wallTime),
-      rsl: async () => statesPerSecond(restart.model(), wallTime),
+      spin: () => (typeof spin === 'string' ? 0 : spin()),
+      lock: () => statesPerSecond(lockModel(LARGE), wallTime),
+      rsl: () => statesPerSecond(restart.model(), wallTime),
       one: () => statesPerSecondOn(1),
       all: () => statesPerSecondOn(cores),
     },
@@ -122,7 +119,7 @@ export async function benchExplorer(): Promise<readonly Row[]> {
     row(
       `explore rsl, all instances on ${cores} cores: the same`,
       show(rates.all),
-      `on one core: ${show(rates.one)}; ratio ${ratio(rates.all, rates.one)}, target ${FASTER} on 2 cores`,
+      `${beside('on one core', rates.all, rates.one)}, target ${FASTER} on 2 cores`,
     ),
   ];
 }

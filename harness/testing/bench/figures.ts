@@ -40,22 +40,26 @@ export function figure(runs: readonly (number | Rate)[]): Figure {
   };
 }
 
-type Measurements = Readonly<Record<string, () => Promise<number | Rate>>>;
+type Measure = () => number | Rate | Promise<number | Rate>;
+
+/** What is not measured, such as a peer that is not installed, has no figure. */
+type Figures<M> = {
+  readonly [Name in keyof M]: undefined extends M[Name] ? Figure | undefined : Figure;
+};
 
 /** Measures each of several things in turn, `times` times. */
-export async function alternate<M extends Measurements>(
+export async function alternate<M extends Readonly<Record<string, Measure | undefined>>>(
   measurements: M,
   times: number,
-): Promise<{ readonly [Name in keyof M]: Figure }> {
-  const measured = Object.entries(measurements).map(([name, measure]) => {
+): Promise<Figures<M>> {
+  const measured = Object.entries(measurements).flatMap(([name, measure]) => {
     const runs: (number | Rate)[] = [];
-    return { name, runs, measure };
+    return measure ? { name, runs, measure } : [];
   });
   for (let run = 0; run < times; run++) {
     for (const { runs, measure } of measured) runs.push(await measure());
   }
-  const figures = Object.fromEntries(measured.map(({ name, runs }) => [name, figure(runs)]));
-  return figures as { readonly [Name in keyof M]: Figure };
+  return Object.fromEntries(measured.map(({ name, runs }) => [name, figure(runs)])) as Figures<M>;
 }
 
 /** A figure for a reader: `median (min–max)`. */
@@ -64,6 +68,10 @@ export const show = ({ median, min, max }: Figure): string =>
 
 /** How many times as much one figure is as the other. */
 export const ratio = (one: Figure, other: Figure): string => (one.median / other.median).toFixed(2);
+
+/** Another figure under its name, and how ours compares with it. */
+export const beside = (name: string, ours: Figure, other: Figure): string =>
+  `${name}: ${show(other)}; ratio ${ratio(ours, other)}`;
 
 /** One line of the report; the target is what the figure should reach. */
 export interface Row {
@@ -90,9 +98,6 @@ export interface BenchOptions {
   readonly quick: boolean;
   /** What its user has given after its name. */
   readonly numbers: readonly number[];
-  /** Empty folders for its files, on disk and in memory. */
-  readonly disk: string;
-  readonly memory: string;
 }
 
 /** Measures something. Processes that it leaves running are ended, and its folders deleted. */

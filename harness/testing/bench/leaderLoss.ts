@@ -4,12 +4,10 @@
  * Clients ask without a pause while the leader of three replicas is told to stop, or is killed. The figure is the
  * longest time that any of them waited for an answer.
  */
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
-import { TestService } from '../testService.ts';
 import { alternate, type BenchOptions, type Row, row, show } from './figures.ts';
+import { startService } from './services.ts';
 
 const CLIENTS = 20;
 const RUNS = 5;
@@ -18,16 +16,8 @@ const BEFORE_MS = 1500;
 const AFTER_MS = 2500;
 
 /** The longest time that a client waited, in milliseconds. */
-async function longestWait(
-  folder: string,
-  isDurable: boolean,
-  signal: 'SIGTERM' | 'SIGKILL',
-): Promise<number> {
-  mkdirSync(folder);
-  const service = await TestService.create('IronRSLKV', folder, { useSsl: false });
-  const replicas = await service.startAll((number) =>
-    isDurable ? [`data=${join(folder, `data${number}`)}`] : [],
-  );
+async function longestWait(isDurable: boolean, signal: 'SIGTERM' | 'SIGKILL'): Promise<number> {
+  const { service, servers, stop } = await startService('IronRSLKV', { isDurable });
   const stores = await Promise.all(
     Array.from({ length: CLIENTS }, () => KvClient.connect(service.serviceFile)),
   );
@@ -42,29 +32,25 @@ async function longestWait(
   const asking = Promise.all(stores.map(ask));
   await sleep(BEFORE_MS);
   longest = 0;
-  await replicas[stores[0]?.client.leader ?? 0]?.stop(signal);
+  await servers[stores[0]?.client.leader ?? 0]?.stop(signal);
   await sleep(AFTER_MS);
   isOver = true;
   await asking;
   for (const store of stores) store.close();
-  await Promise.all(replicas.map((replica) => replica.stop('SIGKILL')));
+  await stop('SIGKILL');
   return longest;
 }
 
 /** The number is how many times each is measured. */
 export async function benchLeaderLoss({
-  disk,
   numbers: [runs = RUNS],
 }: BenchOptions): Promise<readonly Row[]> {
-  let services = 0;
-  const measure = (isDurable: boolean, signal: 'SIGTERM' | 'SIGKILL') => () =>
-    longestWait(join(disk, `${++services}`), isDurable, signal);
   const measured = await alternate(
     {
-      'is told to stop': measure(false, 'SIGTERM'),
-      'is killed': measure(false, 'SIGKILL'),
-      'is told to stop, data on disk': measure(true, 'SIGTERM'),
-      'is killed, data on disk': measure(true, 'SIGKILL'),
+      'is told to stop': () => longestWait(false, 'SIGTERM'),
+      'is killed': () => longestWait(false, 'SIGKILL'),
+      'is told to stop, data on disk': () => longestWait(true, 'SIGTERM'),
+      'is killed, data on disk': () => longestWait(true, 'SIGKILL'),
     },
     runs,
   );

@@ -6,20 +6,12 @@
  * the echo takes two, one after the other; so a pass is compared with half a round trip.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { TestService } from '../testService.ts';
 import { startEcho } from './echo.ts';
-import {
-  alternate,
-  type BenchOptions,
-  type Figure,
-  type Row,
-  ratio,
-  row,
-  show,
-} from './figures.ts';
+import { alternate, type Figure, type Row, ratio, row, show } from './figures.ts';
+import { newFolder } from './machine.ts';
 import { SETS, startLoad } from './storeLoad.ts';
 
 const RUNS = 3;
@@ -27,11 +19,11 @@ const TIMES = { warmUpMs: 1000, measuredMs: 2000 };
 /** How long a frame with a message of the lock is. */
 const FRAME_BYTES = 24;
 
-export async function benchLockServers({ disk }: BenchOptions): Promise<readonly Row[]> {
+export async function benchLockServers(): Promise<readonly Row[]> {
   const start = async (useSsl: boolean) => {
-    const service = await TestService.create('IronLock', join(disk, `${useSsl}`), { useSsl });
-    const { pid, target } = await startEcho(useSsl, FRAME_BYTES);
-    return { service, echo: await startLoad(target, [{ pid }], { ...SETS, clients: 1, ...TIMES }) };
+    const service = await TestService.create('IronLock', newFolder(), { useSsl });
+    const target = await startEcho(useSsl, FRAME_BYTES);
+    return { service, echo: await startLoad(target, { ...SETS, clients: 1, ...TIMES }) };
   };
   const [tls, plain] = [await start(true), await start(false)];
   const measured = await alternate(

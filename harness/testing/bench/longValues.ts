@@ -5,14 +5,11 @@
  * beside as many bytes that go once from one socket to another, and how long the others wait.
  */
 import { once } from 'node:events';
-import { mkdirSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
-import { join } from 'node:path';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
-import { TestService } from '../testService.ts';
-import { figuresOf, startClients } from './clientLoad.ts';
-import { alternate, type BenchOptions, type Row, ratio, row, show } from './figures.ts';
-import { watchProcessors } from './processors.ts';
+import { alternate, type Bench, beside, type Row, row, show } from './figures.ts';
+import { percents, watchProcessors } from './processors.ts';
+import { figuresOf, startService } from './services.ts';
 
 const MEBIBYTES = 60;
 const CLIENTS = 20;
@@ -26,30 +23,17 @@ const SHORT = [
   'sleep=0',
 ];
 
-export async function benchLongValues({ disk }: BenchOptions): Promise<readonly Row[]> {
-  const rows: Row[] = [];
-  for (const isDurable of [false, true]) {
-    const folder = join(disk, `${isDurable}`);
-    mkdirSync(folder);
-    rows.push(await benchIn(folder, isDurable));
-  }
-  return rows;
-}
+export const benchLongValues: Bench = async () => [await setLong(false), await setLong(true)];
 
-async function benchIn(folder: string, isDurable: boolean): Promise<Row> {
-  const service = await TestService.create('IronRSLKV', folder, { useSsl: false });
-  const servers = await service.startAll((number) =>
-    isDurable ? [`data=${join(folder, `data${number}`)}`] : [],
-  );
-  const start = (duration: number) =>
-    startClients('rsl-kv-client', service.serviceFile, ...SHORT, `duration=${duration}`);
-  const before = await figuresOf(start(3));
+async function setLong(isDurable: boolean): Promise<Row> {
+  const { service, target, clients, stop } = await startService('IronRSLKV', { isDurable });
+  const before = await figuresOf(clients(...SHORT, 'duration=3'));
   const client = await KvClient.connect(service.serviceFile);
   const value = 'x'.repeat(MEBIBYTES * 2 ** 20);
   await client.set('long', 'short'); // From now on it knows who leads.
-  const load = start(0);
+  const load = clients(...SHORT, 'duration=0');
   await load.printed('[[READY]]');
-  const stopWatching = watchProcessors(servers.map(({ pid }) => pid));
+  const stopWatching = watchProcessors(target.pids);
   const { sets, link } = await alternate(
     { sets: () => perSecond(() => client.set('long', value)), link: () => perSecond(sendOnce) },
     RUNS,
@@ -58,13 +42,13 @@ async function benchIn(folder: string, isDurable: boolean): Promise<Row> {
   void load.stop('SIGINT');
   const during = await figuresOf(load);
   client.close();
-  await Promise.all(servers.map((server) => server.stop()));
+  await stop();
   return row(
     `key-value store${isDurable ? ' with data on disk' : ''}, values of ${MEBIBYTES} MiB, MiB a second`,
     show(sets),
-    `from socket to socket: ${show(link)}; ratio ${ratio(sets, link)}; ${CLIENTS} other clients: `
+    `${beside('from socket to socket', sets, link)}; ${CLIENTS} other clients: `
       + `${during.text}; before: ${before.text}; of a processor the replicas had `
-      + shares.map((share) => `${Math.round(share * 100)} %`).join(', '),
+      + percents(shares).join(', '),
   );
 }
 

@@ -7,9 +7,7 @@
  *     npm run bench -- sht                  one benchmark
  *     npm run bench -- memory=600           for 600 seconds; its module says what its numbers are
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { availableParallelism, cpus, release, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { availableParallelism, cpus, release } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { exitCodeOf, type StopSignal } from '../../../impl/server/stopSignals.ts';
@@ -20,6 +18,7 @@ import type { Bench, Row, Table } from './figures.ts';
 import { benchLeaderLoss } from './leaderLoss.ts';
 import { benchLockServers } from './lockServers.ts';
 import { benchLongValues } from './longValues.ts';
+import { deleteFolders, killChildren } from './machine.ts';
 import { benchMemory } from './memory.ts';
 import { benchMetrics } from './metrics.ts';
 import { benchMutants } from './mutants.ts';
@@ -48,7 +47,7 @@ const BENCHES: Readonly<Record<string, readonly Bench[]>> = {
   queue: [benchQueue],
   replacing: [benchReplacing],
   resp: [benchResp],
-  rsl: [false, true].map((useTls) => (options) => benchRsl(useTls, options)),
+  rsl: [false, true].map((useTls) => () => benchRsl(useTls)),
   'rsl-data': [benchRslData],
   'rsl-disk': [benchRslDisk],
   'rsl-reads': [benchRslReads],
@@ -98,24 +97,16 @@ async function main(): Promise<number> {
     process.stderr.write('Interrupted: this is what had been measured\n');
     process.stdout.write(report(), () => process.exit(exitCodeOf(signal)));
   };
-  const folders: string[] = [];
-  const deleteFiles = (): void => {
-    for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
-  };
   process.once('exit', () => {
     killChildren();
-    deleteFiles();
+    deleteFolders();
   });
   for (const [name, parts] of Object.entries(BENCHES)) {
     if (asked.size > 0 && !asked.has(name)) continue;
     process.stderr.write(`measuring ${name} …\n`);
     for (const bench of parts) {
-      const [disk, memory] = [tmpdir(), '/dev/shm'].map((parent) =>
-        mkdtempSync(join(parent, 'ironfleet-bench-')),
-      ) as [string, string];
-      folders.push(disk, memory);
       // Some compute in this thread. Until they are done, a signal without a handler ends them.
-      const measured = bench({ quick: values.quick, numbers: asked.get(name) ?? [], disk, memory });
+      const measured = bench({ quick: values.quick, numbers: asked.get(name) ?? [] });
       for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, interrupted);
       for (const found of await measured) {
         if ('what' in found) rows.push(found);
@@ -123,19 +114,11 @@ async function main(): Promise<number> {
       }
       process.removeAllListeners('SIGINT').removeAllListeners('SIGTERM');
       while (killChildren() > 0) await sleep(10);
-      deleteFiles();
+      deleteFolders();
     }
   }
   process.stdout.write(report());
   return 0;
-}
-
-/** Ends the servers and clients that are being measured; gives how many there were. */
-function killChildren(): number {
-  const list = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8');
-  const children = list.split(' ').filter(Boolean);
-  for (const child of children) process.kill(Number(child), 'SIGKILL');
-  return children.length;
 }
 
 interface Report {

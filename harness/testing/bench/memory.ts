@@ -6,9 +6,8 @@
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { CLI } from '../serverProcess.ts';
-import { TestService } from '../testService.ts';
-import { figuresOf, startClients } from './clientLoad.ts';
 import { type BenchOptions, type Row, row } from './figures.ts';
+import { figuresOf, startService } from './services.ts';
 
 /** Enough clients to keep all replicas busy. */
 const LOAD = ['nthreads=50', 'inflight=8', 'setfraction=0.25', 'valuesize=100', 'sleep=0'];
@@ -21,20 +20,12 @@ const REPORTER =
 const MOMENTS = 12;
 
 export async function benchMemory({
-  disk,
   numbers: [seconds = 30],
 }: BenchOptions): Promise<readonly Row[]> {
   const program = ['--import', REPORTER, CLI, 'rsl-kv-server'];
-  const service = await TestService.create('IronRSLKV', disk, { useSsl: false, program });
-  const replicas = await service.startAll();
-  const clients = startClients(
-    'rsl-kv-client',
-    service.serviceFile,
-    `duration=${seconds}`,
-    ...LOAD,
-  );
-  const { rate } = await figuresOf(clients);
-  const ended = await Promise.all(replicas.map((replica) => replica.stop()));
+  const { clients, stop } = await startService('IronRSLKV', { program });
+  const { rate } = await figuresOf(clients(`duration=${seconds}`, ...LOAD));
+  const ended = await stop();
   const [leader = [], ...followers] = ended.map(({ stderr }) => reportsIn(stderr));
   const [follower = []] = followers.sort((a, b) => most(b) - most(a));
   const executed = Number(/\bexecute (\d+)/.exec(ended[0]?.stdout ?? '')?.[1] ?? 0);

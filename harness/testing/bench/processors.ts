@@ -7,16 +7,17 @@
  * share one. With few requests in flight that makes a difference of four, for then no processor has to be
  * woken from sleep.
  */
-import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { showCount } from '../../../impl/commandLine/counts.ts';
+import { isInstalled } from './machine.ts';
 
 export const SERVER_PROCESSOR = 0;
 export const LOAD_PROCESSOR = 1;
 
 const processors = availableParallelism();
 
-const canPin = processors > 1 && spawnSync('taskset', ['--version']).error === undefined;
+const canPin = processors > 1 && isInstalled('taskset');
 
 /** The processor of each of several servers: another for each, as long as there are any. */
 export function serverProcessor(index: number): number {
@@ -27,6 +28,16 @@ export function serverProcessor(index: number): number {
 /** What to put before a command to keep it to a processor, where this machine can. */
 export const pinned = (processor: number): readonly string[] =>
   canPin ? ['taskset', '--cpu-list', `${processor}`] : [];
+
+/** The processor time of this process so far, in seconds. */
+export function processorTime(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1e6;
+}
+
+/** Shares of a processor, for a reader. */
+export const percents = (shares: readonly number[]): readonly string[] =>
+  shares.map((share) => `${showCount(100 * share)} %`);
 
 /** The system counts in hundredths of a second. */
 const TICKS_PER_SECOND = 100;

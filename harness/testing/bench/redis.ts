@@ -5,20 +5,19 @@
  * `redis-benchmark`, which asks it with as many connections as there are clients, and with as many
  * requests in flight on each as is wanted.
  */
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { selfSignedFile } from '../selfSigned.ts';
 import { vacantPorts } from '../serverProcess.ts';
 import type { Rate } from './figures.ts';
+import { isInstalled, newFolder } from './machine.ts';
 import { LOAD_PROCESSOR, pinned, SERVER_PROCESSOR, watchProcessors } from './processors.ts';
+import type { Target } from './storeLoad.ts';
 import type { Asked } from './storeSpeakers.ts';
 
 /** Whether this machine has both; Debian's packages are `redis-server` and `redis-tools`. */
-export const hasRedis = (): boolean =>
-  ['redis-server', 'redis-benchmark'].every(
-    (name) => spawnSync(name, ['--version']).error === undefined,
-  );
+export const hasRedis = (): boolean => ['redis-server', 'redis-benchmark'].every(isInstalled);
 
 interface RedisOptions {
   readonly useTls?: boolean;
@@ -26,17 +25,15 @@ interface RedisOptions {
   readonly isDurable?: boolean;
 }
 
-export interface Redis {
-  readonly pid: number;
-  readonly port: number;
-  readonly useTls: boolean;
-}
+type Redis = Extract<Target, { readonly type: 'redis' }>;
 
-/** Starts a server with its files in this directory, and waits until it listens. */
-export async function startRedis(
-  directory: string,
-  { useTls = false, isDurable = false }: RedisOptions,
-): Promise<Redis> {
+/** Starts a server and waits until it listens. Gives nothing if this machine lacks Redis. */
+export async function startRedis({
+  useTls = false,
+  isDurable = false,
+}: RedisOptions): Promise<Redis | undefined> {
+  if (!hasRedis()) return undefined;
+  const directory = newFolder();
   const [port = 0] = await vacantPorts(1);
   const options = {
     ...(useTls ? { port: 0, 'tls-port': port, ...(await tlsOptions(directory)) } : { port }),
@@ -50,7 +47,7 @@ export async function startRedis(
   const [command = '', ...rest] = [...pinned(SERVER_PROCESSOR), 'redis-server', ...args];
   const { stdout, pid = 0 } = spawn(command, rest, { stdio: ['ignore', 'pipe', 'ignore'] });
   for await (const line of createInterface(stdout)) {
-    if (line.includes('Ready to accept connections')) return { pid, port, useTls };
+    if (line.includes('Ready to accept')) return { type: 'redis', port, useTls, pids: [pid] };
   }
   throw new Error('redis-server does not listen');
 }
@@ -76,7 +73,7 @@ interface RedisBenchmark extends Asked {
 
 /** Has `redis-benchmark` ask. The shares of a processor are those of the server and of the load. */
 export async function benchmarkRedis(
-  { pid, port, useTls }: Redis,
+  { pids, port, useTls }: Redis,
   { operation, valueBytes, clients, inFlight, keys, requests }: RedisBenchmark,
 ): Promise<Rate> {
   const numbers = { p: port, c: clients, P: inFlight, r: keys, d: valueBytes, n: requests };
@@ -87,7 +84,7 @@ export async function benchmarkRedis(
     ...(useTls ? ['--tls', '--insecure'] : []),
   ];
   const running = promisify(execFile)(command, args);
-  const stopWatching = watchProcessors([pid, running.child.pid ?? 0]);
+  const stopWatching = watchProcessors([...pids, running.child.pid ?? 0]);
   const { stdout } = await running;
   const rate = Number(/^"(?:GET|SET)","([\d.]+)"/m.exec(stdout)?.[1]);
   if (!(rate > 0)) throw new Error(`redis-benchmark did not succeed: ${stdout}`);

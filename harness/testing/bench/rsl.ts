@@ -11,12 +11,10 @@
  * `appendfsync always`, which is one server, and a bare append and flush of as many bytes, one after the
  * other.
  */
-import { closeSync, fdatasync, mkdirSync, openSync, writeSync } from 'node:fs';
+import { closeSync, fdatasync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { plural, showCount } from '../../../impl/commandLine/counts.ts';
-import { TestService } from '../testService.ts';
-import { figuresOf, startClients } from './clientLoad.ts';
+import { plural } from '../../../impl/commandLine/counts.ts';
 import { startEcho } from './echo.ts';
 import { startEtcd } from './etcd.ts';
 import {
@@ -28,7 +26,10 @@ import {
   row,
   show,
 } from './figures.ts';
-import { benchmarkRedis, hasRedis, startRedis } from './redis.ts';
+import { IN_MEMORY, newFolder } from './machine.ts';
+import { percents } from './processors.ts';
+import { benchmarkRedis, startRedis } from './redis.ts';
+import { figuresOf, type ServiceSettings, startService } from './services.ts';
 import { SETS, startLoad } from './storeLoad.ts';
 
 const MOST_CLIENTS = 200;
@@ -46,43 +47,32 @@ const ONLY_SETS = ['setfraction=1', 'deletefraction=0'];
 const MIX = ['setfraction=0.25', 'deletefraction=0.05'];
 
 /** Starts replicas, and warms them up. */
-async function startReplicas(directory: string, useSsl: boolean, isDurable: boolean) {
-  const service = await TestService.create('IronRSLKV', directory, { useSsl });
-  const replicas = await service.startAll((number) =>
-    isDurable ? [`data=${join(directory, `data${number}`)}`] : [],
-  );
-  /** Asks with the client library. */
-  const ask = async (clients: number, workload: readonly string[]): Promise<number> => {
-    const how = [`nthreads=${clients}`, `duration=${SECONDS}`, 'sleep=0', 'together=true'];
-    const asked = [...how, `valuesize=${VALUE_BYTES}`, ...workload];
-    return (await figuresOf(startClients('rsl-kv-client', service.serviceFile, ...asked))).rate;
+async function startReplicas(settings?: ServiceSettings) {
+  const { target, clients } = await startService('IronRSLKV', settings);
+  /** Asks with the load program. */
+  const ask = async (count: number, workload: readonly string[]): Promise<number> => {
+    const how = [`nthreads=${count}`, `duration=${SECONDS}`, 'sleep=0', 'together=true'];
+    return (await figuresOf(clients(...how, `valuesize=${VALUE_BYTES}`, ...workload))).rate;
   };
   await ask(50, ONLY_SETS);
-  const { serviceFile } = service;
-  const withLibrary = () => startLoad({ type: 'kvLibrary', serviceFile }, replicas, ASKED);
-  return { ask, lean: await startLoad({ type: 'kv', serviceFile }, replicas, ASKED), withLibrary };
+  return { target, ask, lean: await startLoad(target, ASKED) };
 }
 
 /** Gets, which need no place in the log, beside etcd's linearizable ones. `numbers` says for how many clients. */
-export async function benchRslReads({
-  disk,
-  memory,
-  numbers,
-}: BenchOptions): Promise<readonly Row[]> {
-  const etcd = await startEtcd(memory, VALUE_BYTES);
+export async function benchRslReads({ numbers }: BenchOptions): Promise<readonly Row[]> {
+  const etcd = await startEtcd(newFolder(IN_MEMORY), VALUE_BYTES);
   await etcd?.(1, 1);
-  const { lean } = await startReplicas(disk, false, false);
+  const { lean } = await startReplicas();
   const rows: Row[] = [];
   for (const clients of numbers.length > 0 ? numbers : [1, 10, 50, MOST_CLIENTS]) {
-    const measured: { readonly [name: string]: Figure; readonly gets: Figure } = await alternate(
+    const { gets, sets, peer } = await alternate(
       {
         gets: () => lean({ clients, operation: 'get' }),
         sets: () => lean({ clients }),
-        ...(etcd && { etcd: () => etcd(clients, SECONDS, 'get') }),
+        peer: etcd && (() => etcd(clients, SECONDS, 'get')),
       },
       RUNS,
     );
-    const { gets, sets, etcd: peer } = measured;
     rows.push(
       row(
         `key-value store, gets a second, ${plural(clients, 'client')}`,
@@ -94,15 +84,11 @@ export async function benchRslReads({
   return rows;
 }
 
-export async function benchRsl(
-  useSsl: boolean,
-  { disk, memory }: BenchOptions,
-): Promise<readonly Row[]> {
-  const etcd = await startEtcd(memory, VALUE_BYTES);
-  const { ask, lean: set, withLibrary } = await startReplicas(disk, useSsl, false);
-  const setWithLibrary = await withLibrary();
-  const { pid, target } = await startEcho(useSsl, ECHO_BYTES);
-  const echo = await startLoad(target, [{ pid }], ASKED);
+export async function benchRsl(useSsl: boolean): Promise<readonly Row[]> {
+  const etcd = await startEtcd(newFolder(IN_MEMORY), VALUE_BYTES);
+  const { target, ask, lean: set } = await startReplicas({ useSsl });
+  const setWithLibrary = await startLoad({ ...target, type: 'kvLibrary' }, ASKED);
+  const echo = await startLoad(await startEcho(useSsl, ECHO_BYTES), ASKED);
   const rows: Row[] = [];
   for (const clients of [1, 10, 50, MOST_CLIENTS]) {
     const measured = await alternate(
@@ -111,13 +97,13 @@ export async function benchRsl(
         sets: () => setWithLibrary({ clients }),
         mix: () => ask(clients, MIX),
         echo: () => echo({ clients }),
-        ...(etcd && { etcd: () => etcd(clients, SECONDS) }),
+        etcd: etcd && (() => etcd(clients, SECONDS)),
       },
       RUNS,
     );
-    const { lean, sets, mix }: Readonly<Record<'lean' | 'sets' | 'mix', Figure>> = measured;
+    const { lean, sets, mix } = measured;
     const bare = (ours: Figure): string => beside('bare echo', ours, measured.echo, clients);
-    const [leader, second, third, load] = lean.shares.map((share) => `${showCount(share * 100)} %`);
+    const [leader, second, third, load] = percents(lean.shares);
     const how = `${plural(clients, 'client')}, ${useSsl ? 'mutual TLS' : 'plain TCP'}`;
     rows.push(
       row(
@@ -137,34 +123,32 @@ export async function benchRsl(
   return rows;
 }
 
-export async function benchRslData({ disk }: BenchOptions): Promise<readonly Row[]> {
-  const [etcdFolder, redisFolder] = ['etcd', 'redis'].map((name) => join(disk, name));
-  for (const folder of [etcdFolder, redisFolder]) mkdirSync(folder ?? '');
-  const etcd = await startEtcd(etcdFolder ?? '', VALUE_BYTES);
-  const redis = hasRedis() ? await startRedis(redisFolder ?? '', { isDurable: true }) : undefined;
-  const { lean: set } = await startReplicas(join(disk, 'replicas'), false, true);
+export async function benchRslData(): Promise<readonly Row[]> {
+  const etcd = await startEtcd(newFolder(), VALUE_BYTES);
+  const redis = await startRedis({ isDurable: true });
+  const { lean: set } = await startReplicas({ isDurable: true });
+  const flushed = join(newFolder(), 'flushed');
   const rows: Row[] = [];
   for (const clients of [1, 50, MOST_CLIENTS]) {
     const requests = REDIS_REQUESTS * Math.min(clients, 10);
-    const measured: { readonly [name: string]: Figure; readonly sets: Figure } = await alternate(
+    const { sets, flushes, puts, durable } = await alternate(
       {
         sets: () => set({ clients }),
-        'a flush after each append': () => flushesPerSecond(join(disk, 'flushed')),
-        ...(etcd && { 'etcd puts': () => etcd(clients, SECONDS) }),
-        ...(redis && {
-          'Redis with appendfsync always': () =>
-            benchmarkRedis(redis, { ...SETS, keys: 1, clients, requests }),
-        }),
+        flushes: () => flushesPerSecond(flushed),
+        puts: etcd && (() => etcd(clients, SECONDS)),
+        durable: redis && (() => benchmarkRedis(redis, { ...SETS, keys: 1, clients, requests })),
       },
       RUNS,
     );
-    const { sets } = measured;
-    const peers = ['etcd puts', 'Redis with appendfsync always', 'a flush after each append'];
     rows.push(
       row(
         `key-value store with data on disk, sets a second, ${plural(clients, 'client')}`,
         `${show(sets)}${latency(clients, sets)}`,
-        peers.map((name) => beside(name, sets, measured[name], clients)).join('; '),
+        [
+          beside('etcd puts', sets, puts, clients),
+          beside('Redis with appendfsync always', sets, durable, clients),
+          beside('a flush after each append', sets, flushes, clients),
+        ].join('; '),
       ),
     );
   }

@@ -8,8 +8,9 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
-import { TestService } from '../testService.ts';
-import type { BenchOptions, Table } from './figures.ts';
+import { forEachNumber } from '../../commands/load/program.ts';
+import type { Table } from './figures.ts';
+import { startService } from './services.ts';
 
 const LINES = 12;
 /** How much clients write from one line to the next. */
@@ -20,17 +21,17 @@ const KEYS = 20;
 /** How often the size of the data is looked at, in milliseconds. */
 const LOOK_EVERY_MS = 50;
 
-export async function benchRslDisk({ disk }: BenchOptions): Promise<readonly Table[]> {
-  const service = await TestService.create('IronRSLKV', disk, { useSsl: false });
-  const folderOf = (number: number): string => join(disk, `data${number}`);
-  await service.startAll((number) => [`data=${folderOf(number)}`]);
+export async function benchRslDisk(): Promise<readonly Table[]> {
+  const { service, dataOf } = await startService('IronRSLKV', { isDurable: true });
   const store = await KvClient.connect(service.serviceFile);
+  const value = 'x'.repeat(VALUE_BYTES);
+  const set = (count: number) => store.set(`key ${count % KEYS}`, value);
   const lines: string[][] = [];
   for (let line = 1; line <= LINES; line++) {
     const sizes: number[] = [];
-    const look = () => sizes.push(...[1, 2, 3].map((number) => bytesIn(folderOf(number))));
+    const look = () => sizes.push(...[1, 2, 3].map((number) => bytesIn(dataOf(number))));
     const looking = setInterval(look, LOOK_EVERY_MS);
-    await write(store);
+    await forEachNumber(LINE_BYTES / VALUE_BYTES, KEYS, set);
     clearInterval(looking);
     look();
     const shown = [line * LINE_BYTES, Math.min(...sizes), Math.max(...sizes)];
@@ -40,13 +41,6 @@ export async function benchRslDisk({ disk }: BenchOptions): Promise<readonly Tab
   const what = `${KEYS} keys are set to values of ${showCount(VALUE_BYTES)} B, again and again`;
   const columns = ['written by clients', 'on disk at least, since the line before', 'at most'];
   return [{ title: `Disk of a replica while ${what}:`, columns, lines }];
-}
-/** Sets all keys at once, as often as it takes. */
-async function write(store: KvClient): Promise<void> {
-  const value = 'x'.repeat(VALUE_BYTES);
-  for (let written = 0; written < LINE_BYTES; written += KEYS * VALUE_BYTES) {
-    await Promise.all(Array.from({ length: KEYS }, (_, key) => store.set(`key ${key}`, value)));
-  }
 }
 
 /** How much disk the files of a folder take. Some may go meanwhile. */

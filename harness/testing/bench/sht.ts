@@ -15,15 +15,20 @@
  * What the hash table is asked and answers is longer than with Redis: messages have numbers, and values their
  * keys. The echo's messages are as long as those with one request.
  */
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { showCount } from '../../../impl/commandLine/counts.ts';
-import { TestService } from '../testService.ts';
 import { startEcho } from './echo.ts';
-import { alternate, type BenchOptions, type Figure, ratio, type Table } from './figures.ts';
-import { LOAD_PROCESSOR, pinned, SERVER_PROCESSOR, serverProcessor } from './processors.ts';
-import { benchmarkRedis, hasRedis, startRedis } from './redis.ts';
-import { StoreLoad, type Target } from './storeLoad.ts';
+import {
+  alternate,
+  type BenchOptions,
+  type Figure,
+  type Rate,
+  ratio,
+  type Table,
+} from './figures.ts';
+import { LOAD_PROCESSOR, pinned, SERVER_PROCESSOR } from './processors.ts';
+import { benchmarkRedis, startRedis } from './redis.ts';
+import { startService } from './services.ts';
+import { type Measure, SETS, startLoad, type Target } from './storeLoad.ts';
 
 const KEYS = 10_000;
 const HOSTS = 3;
@@ -40,68 +45,47 @@ const RUNS = 3;
 
 export async function benchSht(
   useTls: boolean,
-  { quick, disk }: BenchOptions,
+  { quick }: BenchOptions,
 ): Promise<readonly Table[]> {
   const plan = { ...(useTls ? TLS : PLAIN), ...(quick && FEW) };
   const { times } = plan;
-  const load = (target: Target, servers: readonly number[]): Promise<StoreLoad> => {
-    const settings = { target, keys: KEYS, clients: Math.max(...plan.clients), servers };
-    return StoreLoad.start(settings, pinned(LOAD_PROCESSOR));
-  };
-  const loadTable = async (hosts: number): Promise<StoreLoad> => {
-    const directory = join(disk, `${hosts}`);
-    const service = await TestService.create('IronSHT', directory, {
-      count: hosts,
-      useSsl: useTls,
-    });
-    const servers = Array.from({ length: hosts }, (_, index) =>
-      service.start(index + 1, [], { prefix: pinned(serverProcessor(index)) }),
-    );
-    await Promise.all(servers.map((server) => server.printed('[[READY]]')));
-    const { serviceFile } = service;
-    return load(
-      { type: 'sht', serviceFile, hosts },
-      servers.map(({ pid }) => pid),
-    );
-  };
+  const all = { ...SETS, ...times, clients: Math.max(...plan.clients) };
+  const load = (target: Target) => startLoad(target, all, KEYS, pinned(LOAD_PROCESSOR));
+  const loadTable = async (count: number) =>
+    load((await startService('IronSHT', { count, useSsl: useTls, isPinned: true })).target);
   const [one, three] = [await loadTable(1), await loadTable(HOSTS)];
-  const { pid, target } = await startEcho(useTls, undefined, pinned(SERVER_PROCESSOR));
-  const echo = await load(target, [pid]);
-  mkdirSync(join(disk, 'redis'));
-  const redis = hasRedis() ? await startRedis(join(disk, 'redis'), { useTls }) : undefined;
-  const redisLoad = redis && (await load({ type: 'redis', ...redis }, [redis.pid]));
+  const echo = await load(await startEcho(useTls, undefined, pinned(SERVER_PROCESSOR)));
+  const redis = await startRedis({ useTls });
+  const redisLoad = redis && (await load(redis));
   /** Of Redis, to know how many requests take how long. */
   let latestRate = 10_000;
 
+  const compare = (asked: Omit<Measure, keyof typeof times>) => {
+    const loadRedis = async (measure: typeof one): Promise<Rate> => {
+      const found = await measure(asked);
+      latestRate = found.rate;
+      return found;
+    };
+    const requests = () => Math.ceil((latestRate * (times.warmUpMs + times.measuredMs)) / 1000);
+    return alternate(
+      {
+        one: () => one(asked),
+        three: () => three(asked),
+        echo: () => echo(asked),
+        redis: redisLoad && (() => loadRedis(redisLoad)),
+        benchmark:
+          redis && (() => benchmarkRedis(redis, { ...asked, keys: KEYS, requests: requests() })),
+      },
+      RUNS,
+    );
+  };
+
   const lines: (readonly string[])[] = [];
   for (const valueBytes of plan.values) {
-    for (const each of [one, three, redisLoad]) await each?.fill(valueBytes);
     for (const operation of ['get', 'set'] as const) {
       for (const inFlight of plan.inFlight) {
         for (const clients of plan.clients) {
-          const asked = { operation, valueBytes, clients, inFlight };
-          const measure = (side: StoreLoad) => () => side.measure({ ...asked, ...times });
-          const measured: Measured = await alternate(
-            {
-              one: measure(one),
-              three: measure(three),
-              echo: measure(echo),
-              ...(redis
-                && redisLoad && {
-                  redis: async () => {
-                    const found = await measure(redisLoad)();
-                    latestRate = found.rate;
-                    return found;
-                  },
-                  benchmark: () => {
-                    const seconds = (times.warmUpMs + times.measuredMs) / 1000;
-                    const requests = Math.ceil(latestRate * seconds);
-                    return benchmarkRedis(redis, { ...asked, keys: KEYS, requests });
-                  },
-                }),
-            },
-            RUNS,
-          );
+          const measured = await compare({ operation, valueBytes, clients, inFlight });
           const what = [`${operation}, ${showCount(valueBytes)} B`, `${clients}`, `${inFlight}`];
           lines.push([...what, ...cellsOf(measured)]);
         }
@@ -134,8 +118,8 @@ interface Measured {
   readonly one: Figure;
   readonly three: Figure;
   readonly echo: Figure;
-  readonly redis?: Figure;
-  readonly benchmark?: Figure;
+  readonly redis: Figure | undefined;
+  readonly benchmark: Figure | undefined;
 }
 
 const cellsOf = ({ one, three, redis, echo, benchmark }: Measured): readonly string[] => [

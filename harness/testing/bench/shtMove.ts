@@ -10,10 +10,9 @@ import { showCount } from '../../../impl/commandLine/counts.ts';
 import { ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
 import { KEY_INF } from '../../../impl/sht/client/messages.ts';
 import type { ServerProcess } from '../serverProcess.ts';
-import { TestService } from '../testService.ts';
-import { figuresOf, startClients } from './clientLoad.ts';
 import { type BenchOptions, type Row, row } from './figures.ts';
-import { watchProcessors } from './processors.ts';
+import { percents, watchProcessors } from './processors.ts';
+import { figuresOf, startService } from './services.ts';
 
 const HOSTS = 3;
 const KEYS = 1_000_000;
@@ -24,18 +23,16 @@ const RUNS = 3;
 
 const MIXED = ['workload=m', 'setfraction=0.5', 'setup=false', `nthreads=${CLIENTS}`];
 
-export async function benchShtMove({ quick, disk }: BenchOptions): Promise<readonly Row[]> {
+export async function benchShtMove({ quick }: BenchOptions): Promise<readonly Row[]> {
   const keys = quick ? FEWER_KEYS : KEYS;
-  const service = await TestService.create('IronSHT', disk, { count: HOSTS, useSsl: false });
-  const pids = (await service.startAll()).map(({ pid }) => pid);
-  const clients = (...options: readonly string[]): ServerProcess => {
-    const sizes = [`numkeys=${keys}`, `valuesize=${VALUE_BYTES}`];
-    return startClients('sht-client', service.serviceFile, ...sizes, ...options);
-  };
+  const hosts = await startService('IronSHT', { count: HOSTS });
+  const { serviceFile, pids } = hosts.target;
+  const clients = (...options: readonly string[]): ServerProcess =>
+    hosts.clients(`numkeys=${keys}`, `valuesize=${VALUE_BYTES}`, ...options);
   await figuresOf(clients('workload=g', 'duration=1', 'inflight=64'));
   const atRest = async () => (await figuresOf(clients(...MIXED, 'duration=3'))).text;
   const onOne = await atRest();
-  const administrator = await ShtAdministrator.connect(service.serviceFile);
+  const administrator = await ShtAdministrator.connect(serviceFile);
   const half = { low: 0n, high: BigInt(keys / 2) };
   await administrator.arrange([{ range: half, recipient: 1 }]);
   const onTwo = await atRest();
@@ -59,7 +56,7 @@ export async function benchShtMove({ quick, disk }: BenchOptions): Promise<reado
       row(
         `hash table: moving ${showCount(keys)} keys of ${VALUE_BYTES} B ${what}`,
         `${seconds.toFixed(2)} s, ${showCount(keys / seconds)} keys a second`,
-        `${seen ?? ''}of a processor the hosts had ${shares.map((share) => `${showCount(share * 100)} %`).join(', ')}`,
+        `${seen ?? ''}of a processor the hosts had ${percents(shares).join(', ')}`,
       ),
     );
   };

@@ -6,20 +6,22 @@
  * and a number of requests in flight in all; each of its requests is for a key drawn at random and
  * goes to the server that has it; what is asked at the same moment goes out in one write.
  *
+ * The loop of `commands/load` has a promise, a clock reading and a histogram entry for each request. With many requests
+ * in flight that takes more processor time than a server does, so this load only counts replies.
+ *
  * The process lives as long as the bench, so that its code is warm; clients that have nothing to do
  * stay connected.
  */
-import { type ChildProcess, fork } from 'node:child_process';
+import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { TestService } from '../testService.ts';
 import type { Rate } from './figures.ts';
 import type { Asked } from './storeSpeakers.ts';
 
 const PROGRAM = fileURLToPath(new URL('./storeLoadProcess.js', import.meta.url));
 
-/** Which servers to ask. */
-export type Target =
+/** Which servers to ask, and their processes, whose processor time is wanted. */
+export type Target = { readonly pids: readonly number[] } & (
   | { readonly type: 'redis'; readonly port: number; readonly useTls: boolean }
   | {
       readonly type: 'echo';
@@ -28,16 +30,14 @@ export type Target =
       /** How long requests and replies are; unless given, as long as those of the hash table. */
       readonly frameBytes: number | undefined;
     }
-  /** The first server, which leads; or one for each client that relays it, among all or the others. */
   | {
-      readonly type: 'kv';
+      /** The keys of a hash table are spread over all its hosts. The store is asked at the first server, which leads. */
+      readonly type: 'sht' | 'kv' | 'kvLibrary';
       readonly serviceFile: string;
+      /** Instead, each client of the store asks one server that relays it, among all or the others. */
       readonly relayedBy?: 'all' | 'others';
     }
-  /** The same store through the client library. */
-  | { readonly type: 'kvLibrary'; readonly serviceFile: string }
-  /** The keys are spread over the first so many hosts; at first, the first has them all. */
-  | { readonly type: 'sht'; readonly serviceFile: string; readonly hosts: number };
+);
 
 /** What a process is started with. */
 export interface LoadSettings {
@@ -46,8 +46,6 @@ export interface LoadSettings {
   readonly keys: number;
   /** How many clients there are at most. */
   readonly clients: number;
-  /** The processes of the servers, whose processor time is wanted. */
-  readonly servers: readonly number[];
 }
 
 /** What to measure. */
@@ -59,73 +57,29 @@ export interface Measure extends Asked {
   readonly measuredMs: number;
 }
 
-/** What the process is told to do: to set every key once, to values of this length, or to measure. */
-export type LoadOrder = { readonly fill: number } | { readonly measure: Measure };
-
-export class StoreLoad {
-  readonly #process: ChildProcess;
-  readonly #ended: Promise<never>;
-
-  private constructor(settings: LoadSettings, prefix: readonly string[]) {
-    const [execPath = '', ...execArgv] = [...prefix, process.execPath];
-    this.#process = fork(PROGRAM, [JSON.stringify(settings)], { execPath, execArgv });
-    this.#ended = once(this.#process, 'exit').then(([code]) => {
-      throw new Error(`a load ended with ${code}`);
-    });
-    this.#ended.catch(() => {});
-  }
-
-  /** Starts a process, by a command that runs it in its place if one is given, and has its clients connect. */
-  static async start(settings: LoadSettings, prefix: readonly string[] = []): Promise<StoreLoad> {
-    const load = new StoreLoad(settings, prefix);
-    await load.#answer();
-    return load;
-  }
-
-  async fill(valueBytes: number): Promise<void> {
-    await this.#do({ fill: valueBytes });
-  }
-
-  /** The shares of a processor are those of the servers, and then that of the load. */
-  measure(measure: Measure): Promise<Rate> {
-    return this.#do({ measure });
-  }
-
-  #do(order: LoadOrder): Promise<Rate> {
-    this.#process.send(order);
-    return this.#answer();
-  }
-
-  async #answer(): Promise<Rate> {
-    const [rate] = await Promise.race([once(this.#process, 'message'), this.#ended]);
-    return rate;
-  }
-}
-
-/** Has as many clients as are asked for connect to these servers; gives what measures them, and may change what is asked. */
+/**
+ * Has as many clients as are asked for connect; gives what measures them, and may change what is asked. The shares of a
+ * processor are those of the servers, and then that of the load. `prefix` is a command that runs the load in its place.
+ */
 export async function startLoad(
   target: Target,
-  servers: readonly { readonly pid: number }[],
   asked: Measure,
   keys = 1,
+  prefix: readonly string[] = [],
 ): Promise<(changes?: Partial<Measure>) => Promise<Rate>> {
-  const pids = servers.map(({ pid }) => pid);
-  const load = await StoreLoad.start({ target, keys, clients: asked.clients, servers: pids });
-  return (changes) => load.measure({ ...asked, ...changes });
+  const settings: LoadSettings = { target, keys, clients: asked.clients };
+  const [execPath = '', ...execArgv] = [...prefix, process.execPath];
+  const load = fork(PROGRAM, [JSON.stringify(settings)], { execPath, execArgv });
+  const ended = once(load, 'exit').then(([code]) => {
+    throw new Error(`a load ended with ${code}`);
+  });
+  const answer = async (): Promise<Rate> => (await Promise.race([once(load, 'message'), ended]))[0];
+  await answer();
+  return (changes) => {
+    load.send({ ...asked, ...changes });
+    return answer();
+  };
 }
 
 /** Sets of one key, one request after the other. */
 export const SETS = { operation: 'set', valueBytes: 100, inFlight: 1 } as const;
-
-/** Starts three replicas of a key-value store, and clients that set a key. */
-export async function startSets(
-  directory: string,
-  asked: Omit<Measure, keyof typeof SETS>,
-  optionsOf: (replica: number, service: TestService) => readonly string[] = () => [],
-) {
-  const service = await TestService.create('IronRSLKV', directory, { useSsl: false });
-  const replicas = await service.startAll((number) => optionsOf(number, service));
-  const target = { type: 'kv', serviceFile: service.serviceFile } as const;
-  const measure = await startLoad(target, replicas, { ...SETS, ...asked });
-  return { service, replicas, measure };
-}

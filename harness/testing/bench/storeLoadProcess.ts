@@ -14,13 +14,13 @@ import { handshakeOf } from '../../../impl/network/handshake.ts';
 import type { Opened } from '../../../impl/network/opening.ts';
 import { DEFAULT_LIMITS } from '../../../impl/network/transportLimits.ts';
 import { RslClient } from '../../../impl/rsl/client/client.ts';
+import { getRequest, setRequest } from '../../../impl/rsl/client/keyValueMessages.ts';
 import { ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
 import { KEY_INF } from '../../../impl/sht/client/messages.ts';
 import { Identities } from '../../commands/load/identities.ts';
 import type { Rate } from './figures.ts';
-import { LibraryClient } from './libraryClient.ts';
 import { watchProcessors } from './processors.ts';
-import type { LoadOrder, LoadSettings, Measure } from './storeLoad.ts';
+import type { LoadSettings, Measure } from './storeLoad.ts';
 import {
   type Asked,
   EchoSpeaker,
@@ -40,34 +40,47 @@ const TIMEOUT_MS = 10_000;
 /** What a client sends first that wants to be relayed. */
 const GREETING = Buffer.concat(encodeGreeting({ wantsRelay: true }));
 
-/** A connection of a client with a server. */
-class Link {
-  readonly speaker: Speaker;
+/** How a client reaches a server. */
+interface Link {
+  /** Chooses the next requests. None may be in flight. */
+  prepare(asked: Asked): void;
+  /** Tells how many requests are answered, whenever some are. */
+  hear(answered: (count: number) => void): void;
+  /** Asks for a key; there is room for `most` requests before all are flushed. */
+  ask(key: number, most: number): void;
+  flush?(): void;
+  acknowledge?(): void;
+}
+
+class SocketLink implements Link {
+  readonly #speaker: Speaker;
   readonly #socket: Socket;
   #pending: Buffer | undefined;
   #filled = 0;
 
   constructor(socket: Socket, speaker: Speaker) {
     this.#socket = socket;
-    this.speaker = speaker;
+    this.#speaker = speaker;
     socket.once('close', () => {
       throw new Error('a server has closed a connection');
     });
   }
 
-  /** Tells how many requests are answered, whenever some are. */
+  prepare(asked: Asked): void {
+    this.#speaker.prepare(asked);
+  }
+
   hear(answered: (count: number) => void): void {
     this.#socket.on('data', (chunk: Buffer) => {
-      const count = this.speaker.answered(chunk);
+      const count = this.#speaker.answered(chunk);
       if (count > 0) answered(count);
     });
     this.#socket.resume();
   }
 
-  /** Asks for a key; there is room for `most` requests before all are written. */
   ask(key: number, most: number): void {
-    this.#pending ??= Buffer.allocUnsafe(most * this.speaker.room);
-    this.#filled = this.speaker.write(this.#pending, this.#filled, key);
+    this.#pending ??= Buffer.allocUnsafe(most * this.#speaker.room);
+    this.#filled = this.#speaker.write(this.#pending, this.#filled, key);
   }
 
   flush(): void {
@@ -78,9 +91,27 @@ class Link {
   }
 
   acknowledge(): void {
-    const ack = this.speaker.finalAck();
+    const ack = this.#speaker.finalAck();
     if (ack !== undefined) this.#socket.write(ack);
   }
+}
+
+/** Sets or gets one key as programs do, with a promise for each request. A request that fails ends the process. */
+function libraryLink(client: RslClient): Link {
+  let [reads, value] = [false, ''];
+  let onAnswer = (): void => {};
+  return {
+    prepare({ operation, valueBytes }) {
+      [reads, value] = [operation === 'get', 'A'.repeat(valueBytes)];
+    },
+    hear(answered) {
+      onAnswer = () => answered(1);
+    },
+    ask() {
+      const request = reads ? getRequest('aaa') : setRequest('aaa', value);
+      void client.submit(request, { reads }).then(onAnswer);
+    },
+  };
 }
 
 /** Gives the next key that is asked for, or nothing when there are no more. */
@@ -110,14 +141,14 @@ class Client {
   }
 
   begin(asked: Asked, nextKey: Keys, inFlight: number): void {
-    for (const { speaker } of this.#links) speaker.prepare(asked);
+    for (const link of this.#links) link.prepare(asked);
     this.#nextKey = nextKey;
     this.#inFlight = inFlight;
     this.#ask(inFlight);
   }
 
   acknowledge(): void {
-    for (const link of this.#links) link.acknowledge();
+    for (const link of this.#links) link.acknowledge?.();
   }
 
   #ask(count: number): void {
@@ -137,33 +168,14 @@ class Client {
 
   #flush(): void {
     this.#flushing = undefined;
-    for (const link of this.#links) link.flush();
+    for (const link of this.#links) link.flush?.();
   }
-}
-
-/** What the load asks of a client. */
-type BusyClient = Pick<Client, 'answers' | 'pending' | 'begin' | 'acknowledge'>;
-
-/** Gives a function that connects a client. */
-async function clientMaker(given: LoadSettings): Promise<() => Promise<BusyClient>> {
-  const { target, keys } = given;
-  if (target.type !== 'kvLibrary') {
-    const connectLinks = await connectorFor(target, keys);
-    return async () => new Client(await connectLinks(), keys);
-  }
-  const service = readServiceIdentity(target.serviceFile);
-  const identities = new Identities(service);
-  return async () =>
-    new LibraryClient(await RslClient.connect(service, { identity: await identities.next() }));
 }
 
 /** The links of a client, one to each server. */
 type Connect = () => Promise<readonly Link[]>;
 
-async function connectorFor(
-  target: Exclude<LoadSettings['target'], { readonly type: 'kvLibrary' }>,
-  keys: number,
-): Promise<Connect> {
+async function connectorFor({ target, keys }: LoadSettings): Promise<Connect> {
   if (target.type === 'redis' || target.type === 'echo') {
     const address = { host: '127.0.0.1', port: target.port };
     return async () => {
@@ -173,16 +185,23 @@ async function connectorFor(
       await once(socket, target.useTls ? 'secureConnect' : 'connect');
       socket.setNoDelay(true);
       const isEcho = target.type === 'echo';
-      return [new Link(socket, isEcho ? new EchoSpeaker(target.frameBytes) : new RedisSpeaker())];
+      return [
+        new SocketLink(socket, isEcho ? new EchoSpeaker(target.frameBytes) : new RedisSpeaker()),
+      ];
     };
   }
   const service = readServiceIdentity(target.serviceFile);
-  const isTable = target.type === 'sht';
-  if (isTable) await spread(service, target.hosts, keys);
   const identities = new Identities(service);
-  const relayedBy = target.type === 'kv' ? target.relayedBy : undefined;
+  if (target.type === 'kvLibrary') {
+    return async () => [
+      libraryLink(await RslClient.connect(service, { identity: await identities.next() })),
+    ];
+  }
+  const isTable = target.type === 'sht';
+  if (isTable) await spread(service, keys);
+  const { relayedBy } = target;
   const serversFor = (client: number) => {
-    if (target.type === 'sht') return service.servers.slice(0, target.hosts);
+    if (isTable) return service.servers;
     if (relayedBy === undefined) return service.servers.slice(0, 1);
     const relaying = service.servers.slice(relayedBy === 'all' ? 0 : 1);
     return relaying.slice(client % relaying.length).slice(0, 1);
@@ -196,14 +215,15 @@ async function connectorFor(
         handshake.dial(server, { opened, failed: ({ detail }) => reject(new Error(detail)) });
       });
       if (relayedBy !== undefined) socket.write(encodeFrame(GREETING));
-      links.push(new Link(socket, isTable ? new ShtSpeaker(keys) : new KvSpeaker()));
+      links.push(new SocketLink(socket, isTable ? new ShtSpeaker(keys) : new KvSpeaker()));
     }
     return links;
   };
 }
 
-/** Has the keys moved such that each of the first hosts has as many as the others. */
-async function spread(service: ServiceIdentity, hosts: number, keys: number): Promise<void> {
+/** Has the keys moved such that each host has as many as the others. */
+async function spread(service: ServiceIdentity, keys: number): Promise<void> {
+  const hosts = service.servers.length;
   if (hosts === 1) return;
   const first = (host: number): bigint =>
     host === hosts ? KEY_INF : keyWithNumber(Math.ceil((host * keys) / hosts), keys);
@@ -218,7 +238,7 @@ async function spread(service: ServiceIdentity, hosts: number, keys: number): Pr
 }
 
 /** Sets every key once. */
-async function fill(client: BusyClient, keys: number, valueBytes: number): Promise<void> {
+async function fill(client: Client, keys: number, valueBytes: number): Promise<void> {
   let next = 0;
   const nextKey = () => (next < keys ? next++ : undefined);
   client.begin({ operation: 'set', valueBytes }, nextKey, FILLING);
@@ -227,8 +247,8 @@ async function fill(client: BusyClient, keys: number, valueBytes: number): Promi
 
 /** Asks for keys at random. */
 async function measure(
-  clients: readonly BusyClient[],
-  { keys, servers }: LoadSettings,
+  clients: readonly Client[],
+  { keys, target }: LoadSettings,
   { inFlight, warmUpMs, measuredMs, ...asked }: Measure,
 ): Promise<Rate> {
   let state = 0x9e37_79b9;
@@ -244,7 +264,7 @@ async function measure(
   const count = () => clients.reduce((sum, { answers }) => sum + answers, 0);
   for (const client of clients) client.begin(asked, nextKey, inFlight);
   await sleep(warmUpMs);
-  const stopWatching = watchProcessors([...servers, process.pid]);
+  const stopWatching = watchProcessors([...target.pids, process.pid]);
   const before = count();
   await sleep(measuredMs);
   const answers = count() - before;
@@ -255,7 +275,7 @@ async function measure(
 }
 
 /** Waits until everything is answered. */
-async function idle(clients: readonly BusyClient[], timeoutMs: number): Promise<void> {
+async function idle(clients: readonly Client[], timeoutMs: number): Promise<void> {
   const end = performance.now() + timeoutMs;
   while (clients.some(({ pending }) => pending > 0)) {
     if (performance.now() > end) throw new Error('some requests are not answered');
@@ -266,18 +286,17 @@ async function idle(clients: readonly BusyClient[], timeoutMs: number): Promise<
 
 process.once('disconnect', () => process.exit());
 const settings = JSON.parse(process.argv[2] ?? '') as LoadSettings;
-const connect = await clientMaker(settings);
-const clients: BusyClient[] = [];
-while (clients.length < settings.clients) clients.push(await connect());
-const NOTHING: Rate = { rate: 0, shares: [] };
-process.send?.(NOTHING);
+const connect = await connectorFor(settings);
+const clients: Client[] = [];
+while (clients.length < settings.clients) clients.push(new Client(await connect(), settings.keys));
+process.send?.('connected');
+/** The length of the values that all keys have, which gets rely on. */
+let filledWith: number | undefined;
 for (;;) {
-  const [order] = (await once(process, 'message')) as [LoadOrder];
-  if ('measure' in order) {
-    const busy = clients.slice(0, order.measure.clients);
-    process.send?.(await measure(busy, settings, order.measure));
-  } else {
-    await fill(clients[0] as BusyClient, settings.keys, order.fill);
-    process.send?.(NOTHING);
+  const [order] = (await once(process, 'message')) as [Measure];
+  if (order.operation === 'get' && order.valueBytes !== filledWith) {
+    await fill(clients[0] as Client, settings.keys, order.valueBytes);
+    filledWith = order.valueBytes;
   }
+  process.send?.(await measure(clients.slice(0, order.clients), settings, order));
 }

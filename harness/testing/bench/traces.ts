@@ -4,45 +4,47 @@
  * Sets with the same load, in turn, of replicas that record every step, and of others that record nothing. Then the
  * monitor reads what was recorded, alone on the machine.
  */
-import { join } from 'node:path';
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { LiveCheck } from '../../evidence/monitor/liveCheck.ts';
 import { TRACED_SERVICES } from '../../released/builtIn.ts';
 import {
   alternate,
   type BenchOptions,
+  beside,
   type Figure,
   type Row,
-  ratio,
   row,
   show,
 } from './figures.ts';
-import { startSets } from './storeLoad.ts';
+import { startService } from './services.ts';
+import { SETS, startLoad } from './storeLoad.ts';
 
 const CLIENTS = 50;
 const RUNS = 9;
 /** At first their code is slow. */
 const FIRST = { warmUpMs: 10_000, measuredMs: 1_000 };
-const ASKED = { clients: CLIENTS, warmUpMs: 500, measuredMs: 3_000 };
+const ASKED = { ...SETS, clients: CLIENTS, warmUpMs: 500, measuredMs: 3_000 };
 /** For how long the monitor reads. */
 const MONITOR_MS = 20_000;
 
-export async function benchTraces({ disk, numbers }: BenchOptions): Promise<readonly Row[]> {
+export async function benchTraces({ numbers }: BenchOptions): Promise<readonly Row[]> {
   const [runs = RUNS] = numbers;
-  const traced = await startSets(join(disk, 'traced'), ASKED, (number, service) => [
-    `trace=${service.traceFile(number)}`,
-  ]);
-  await traced.measure(FIRST);
-  const plain = await startSets(join(disk, 'plain'), ASKED);
-  await plain.measure(FIRST);
-  const measured = await alternate({ plain: plain.measure, traced: traced.measure }, runs);
-  await Promise.all([...traced.replicas, ...plain.replicas].map((replica) => replica.stop()));
-  const { steps, sets } = followed(traced.service.traceFiles);
+  const recording = await startService('IronRSLKV', {
+    optionsOf: (number, service) => [`trace=${service.traceFile(number)}`],
+  });
+  const traced = await startLoad(recording.target, ASKED);
+  await traced(FIRST);
+  const other = await startService('IronRSLKV');
+  const plain = await startLoad(other.target, ASKED);
+  await plain(FIRST);
+  const measured = await alternate({ plain, traced }, runs);
+  await Promise.all([recording.stop(), other.stop()]);
+  const { steps, sets } = followed(recording.service.traceFiles);
   return [
     row(
       `key-value store that records every step, sets a second, ${plural(CLIENTS, 'client')}`,
       show(measured.traced),
-      `without: ${show(measured.plain)}; ratio ${ratio(measured.traced, measured.plain)}, target 0.70; `
+      `${beside('without', measured.traced, measured.plain)}, target 0.70; `
         + `processor time of the leader for a set: ${timeOf(measured.traced)}, without ${timeOf(measured.plain)}`,
     ),
     row(
