@@ -8,9 +8,8 @@
  *
  * Follows IronRSLClient/RSLClient.cs and Common/Native/IoFramework.cs of IronFleet.
  */
-import type { Socket } from 'node:net';
 import type { ServiceIdentity } from '../../impl/identity/identity.ts';
-import { framed, onFrames, openToAll, word } from './originalSockets.ts';
+import { framed, OriginalConnections, openToAll, word } from './originalSockets.ts';
 
 const REPLY = 6;
 const PATIENCE_MS = 1_000;
@@ -20,32 +19,19 @@ export const requestBytes = (seqno: number, request: Uint8Array): Buffer =>
   Buffer.concat([word(0), word(seqno), framed(request)]);
 
 /** A message, and the place of the replica that sent it. */
-export interface Heard {
+interface Heard {
   readonly from: number;
   readonly bytes: Buffer;
 }
 
-export class OriginalClient {
+export class OriginalClient extends OriginalConnections {
   /** Everything that came, in order. */
   readonly heard: Heard[] = [];
-  readonly sockets: readonly Socket[];
   #seqno = 0;
   #primary = 0;
-  #onHeard = (): void => {};
-
-  private constructor(sockets: readonly Socket[]) {
-    this.sockets = sockets;
-    for (const [from, socket] of sockets.entries()) {
-      onFrames(socket, (frames) => {
-        for (const bytes of frames) this.heard.push({ from, bytes });
-        this.#onHeard();
-      });
-    }
-  }
 
   static async connect(service: ServiceIdentity): Promise<OriginalClient> {
-    const { sockets } = await openToAll(service);
-    return new OriginalClient(sockets);
+    return new OriginalClient(await openToAll(service));
   }
 
   /** Sends bytes as one message to the replica at this place. */
@@ -66,13 +52,13 @@ export class OriginalClient {
           const reply = this.#replyTo(seqno, this.heard[at] as Heard);
           if (reply !== undefined) return reply;
         }
-        await this.#more(end - performance.now());
+        await this.more(end - performance.now());
       }
     }
   }
 
-  close(): void {
-    for (const socket of this.sockets) socket.destroy();
+  protected hear(from: number, bytes: Buffer): void {
+    this.heard.push({ from, bytes });
   }
 
   #replyTo(seqno: number, { bytes }: Heard): Buffer | undefined {
@@ -81,15 +67,5 @@ export class OriginalClient {
     if (Number(bytes.readBigUInt64BE(8)) !== seqno) return undefined;
     if (Number(bytes.readBigUInt64BE(16)) + 24 !== bytes.length) throw new Error('a wrong length');
     return bytes.subarray(24);
-  }
-
-  #more(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, ms);
-      this.#onHeard = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 }

@@ -13,15 +13,15 @@ import type { Replica } from '../../protocol/rsl/replica.ts';
 import { counter } from '../../spec/apps/counter.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 
-export type Outcome = Step<Replica, Message>;
+type Outcome = Step<Replica, Message>;
 type Of<Type extends Message['type']> = Extract<Message, { readonly type: Type }>;
 
-export const lt = (a: Ballot, b: Ballot): boolean =>
+const lt = (a: Ballot, b: Ballot): boolean =>
   a.seqno < b.seqno || (a.seqno === b.seqno && a.proposer < b.proposer);
 const eq = (a: Ballot, b: Ballot): boolean => a.seqno === b.seqno && a.proposer === b.proposer;
 const leq = (a: Ballot, b: Ballot): boolean => !lt(b, a);
 
-export const nothing = (state: Replica): Outcome => ({ state, sends: [] });
+const nothing = (state: Replica): Outcome => ({ state, sends: [] });
 
 const toEveryone = ({ constants: { me, replicas } }: Replica, msg: Message): Packet<Message>[] =>
   replicas.map((dst) => ({ src: me, dst, msg }));
@@ -30,7 +30,7 @@ const to = ({ constants: { me } }: Replica, dst: string, msg: Message): Packet<M
   { src: me, dst, msg },
 ];
 
-export const plus = ({ constants }: Replica, a: number, b: number): number =>
+const plus = ({ constants }: Replica, a: number, b: number): number =>
   Math.min(a + b, constants.parameters.maxInteger);
 
 const bound = ({ constants }: Replica, requests: readonly Request[]): readonly Request[] =>
@@ -164,7 +164,7 @@ function message2b(s: Replica, src: string, { ballot, operation, batch }: Of<'2b
 }
 
 /** The election and the proposer of a replica that enters a view. */
-export function entering(s: Replica, view: Ballot, suspectors: readonly number[], clock: number) {
+function entering(s: Replica, view: Ballot, suspectors: readonly number[], clock: number) {
   const { epochLength, receivedEarlier, receivedThisEpoch } = s.election;
   const doubled = plus(s, epochLength, epochLength);
   return {
@@ -220,8 +220,114 @@ function appStateSupply(s: Replica, msg: Of<'appStateSupply'>): Outcome {
   });
 }
 
-/** The replica after action 6, but for its replies, and what the batch is answered. */
-export function executed(s: Replica): Outcome {
+// Actions 1 to 9 of Replica.i.dfy, which a replica takes of its own accord; action 0 receives a packet.
+
+type Action = (s: Replica, clock: number) => Outcome;
+
+const isCurrent = ({ election: { view }, proposer: { maxBallotSent1a: ballot } }: Replica) =>
+  view.seqno === ballot.seqno && view.proposer === ballot.proposer;
+
+const quorumOf = ({ constants: { replicas } }: Replica): number =>
+  Math.floor(replicas.length / 2) + 1;
+
+/** 1 */
+function maybeEnterNewViewAndSend1a(s: Replica): Outcome {
+  const { view, receivedEarlier, receivedThisEpoch } = s.election;
+  const sent = s.proposer.maxBallotSent1a;
+  if (view.proposer !== s.constants.index || !lt(sent, view)) return nothing(s);
+  const proposer = {
+    ...s.proposer,
+    phase: 1 as const,
+    maxBallotSent1a: view,
+    received1bs: new Map(),
+    highestRequested: new Map(),
+    requestQueue: [...receivedEarlier, ...receivedThisEpoch],
+  };
+  return { state: { ...s, proposer }, sends: toEveryone(s, { type: '1a', ballot: view }) };
+}
+
+/** 2 */
+function maybeEnterPhase2(s: Replica): Outcome {
+  const { received1bs, phase, maxBallotSent1a: ballot } = s.proposer;
+  if (received1bs.size < quorumOf(s) || phase !== 1) return nothing(s);
+  const { logTruncationPoint } = s.acceptor;
+  const proposer = { ...s.proposer, phase: 2 as const, nextOperation: logTruncationPoint };
+  const msg: Message = { type: 'startingPhase2', ballot, logTruncationPoint };
+  return { state: { ...s, proposer }, sends: toEveryone(s, msg) };
+}
+
+/** 3 */
+function maybeNominateValueAndSend2a(s: Replica, clock: number): Outcome {
+  const { maxBatchSize, maxBatchDelay, maxLogLength, maxInteger } = s.constants.parameters;
+  const { phase, received1bs, nextOperation: opn, requestQueue, batchDeadline } = s.proposer;
+  const promises = [...received1bs.values()];
+  const canNominate =
+    isCurrent(s)
+    && phase === 2
+    && promises.length >= quorumOf(s)
+    && promises.every(({ logTruncationPoint }) => logTruncationPoint <= opn)
+    && opn < plus(s, s.acceptor.logTruncationPoint, maxLogLength)
+    && opn >= 0
+    && opn < maxInteger;
+  if (!canNominate) return nothing(s);
+  const { maxBallotSent1a: ballot } = s.proposer;
+  const next = { ...s.proposer, nextOperation: opn + 1 };
+  const votes = promises.flatMap((p) => (p.votes.has(opn) ? [p.votes.get(opn) as Vote] : []));
+  if (votes.length > 0) {
+    votes.sort(({ ballot: a }, { ballot: b }) => b.seqno - a.seqno || b.proposer - a.proposer);
+    const { batch } = votes[0] as Vote;
+    return {
+      state: { ...s, proposer: next },
+      sends: toEveryone(s, { type: '2a', ballot, operation: opn, batch }),
+    };
+  }
+  const laterVoted = promises.some((p) => [...p.votes.keys()].some((voted) => voted > opn));
+  const isOld = requestQueue.length > 0 && batchDeadline !== undefined && clock >= batchDeadline;
+  const deadline = plus(s, clock, maxBatchDelay);
+  if (laterVoted || requestQueue.length >= maxBatchSize || isOld) {
+    const size = Math.min(requestQueue.length, maxBatchSize);
+    const proposer = {
+      ...next,
+      requestQueue: requestQueue.slice(size),
+      batchDeadline: requestQueue.length > size ? deadline : undefined,
+    };
+    const batch = requestQueue.slice(0, size);
+    return {
+      state: { ...s, proposer },
+      sends: toEveryone(s, { type: '2a', ballot, operation: opn, batch }),
+    };
+  }
+  if (requestQueue.length > 0 && batchDeadline === undefined) {
+    return nothing({ ...s, proposer: { ...s.proposer, batchDeadline: deadline } });
+  }
+  return nothing(s);
+}
+
+/** 4 */
+function truncateLogBasedOnCheckpoints(s: Replica): Outcome {
+  const { lastCheckpointed: last, logTruncationPoint, votes } = s.acceptor;
+  const valid = last.find(
+    (v) =>
+      last.filter((other) => other > v).length < quorumOf(s)
+      && last.filter((other) => other >= v).length >= quorumOf(s),
+  ) as number;
+  if (valid <= logTruncationPoint) return nothing(s);
+  const kept = new Map([...votes].filter(([voted]) => voted >= valid));
+  const acceptor = { ...s.acceptor, votes: kept, logTruncationPoint: valid };
+  return nothing({ ...s, acceptor });
+}
+
+/** 5 */
+function maybeMakeDecision(s: Replica): Outcome {
+  const tally = s.learner.tallies.get(s.executor.operationsComplete);
+  if (s.executor.decided !== undefined || tally === undefined) return nothing(s);
+  if (tally.voters.size < quorumOf(s)) return nothing(s);
+  const decided = { batch: tally.batch, ballot: s.learner.maxBallotSeen };
+  return nothing({ ...s, executor: { ...s.executor, decided } });
+}
+
+/** 6 */
+function executed(s: Replica): Outcome {
   const { decided, operationsComplete, maxBallotReflected } = s.executor;
   if (decided === undefined) return nothing(s);
   if (operationsComplete >= s.constants.parameters.maxInteger) return nothing(s);
@@ -248,3 +354,63 @@ export function executed(s: Replica): Outcome {
   const election = { ...s.election, receivedEarlier, receivedThisEpoch };
   return { state: { ...s, learner: { ...s.learner, tallies }, executor, election }, sends };
 }
+
+/** 7 */
+function checkForViewTimeout(s: Replica, clock: number): Outcome {
+  const { receivedEarlier: prev, receivedThisEpoch: current, epochEnd, epochLength } = s.election;
+  if (clock < epochEnd) return nothing(s);
+  const { baselineViewTimeout, maxInteger } = s.constants.parameters;
+  const election =
+    prev.length === 0
+      ? {
+          ...s.election,
+          epochLength: baselineViewTimeout,
+          epochEnd: plus(s, clock, baselineViewTimeout),
+          receivedEarlier: current,
+          receivedThisEpoch: [],
+        }
+      : {
+          ...s.election,
+          suspectors: new Set([...s.election.suspectors, s.constants.index]),
+          epochEnd: plus(s, clock, epochLength),
+          receivedEarlier: [...prev, ...current].slice(0, maxInteger),
+          receivedThisEpoch: [],
+        };
+  return nothing({ ...s, election });
+}
+
+/** 8 */
+function checkForQuorumOfViewSuspicions(s: Replica, clock: number): Outcome {
+  const { suspectors, view } = s.election;
+  const { parameters, replicas } = s.constants;
+  if (suspectors.size < quorumOf(s) || view.seqno >= parameters.maxInteger) return nothing(s);
+  const successor =
+    view.proposer + 1 < replicas.length
+      ? { seqno: view.seqno, proposer: view.proposer + 1 }
+      : { seqno: view.seqno + 1, proposer: 0 };
+  return nothing({ ...s, ...entering(s, successor, [], clock) });
+}
+
+/** 9 */
+function maybeSendHeartbeat(s: Replica, clock: number): Outcome {
+  if (clock < s.nextHeartbeat) return nothing(s);
+  const nextHeartbeat = plus(s, clock, s.constants.parameters.heartbeatPeriod);
+  const { view, suspectors } = s.election;
+  const suspicious = suspectors.has(s.constants.index);
+  const checkpoint = s.executor.operationsComplete;
+  const msg: Message = { type: 'heartbeat', view, suspicious, checkpoint };
+  return { state: { ...s, nextHeartbeat }, sends: toEveryone(s, msg) };
+}
+
+/** Each action, with the names of those that it is here. */
+export const ORIGINAL_ACTIONS: readonly (readonly [action: Action, names: readonly string[]])[] = [
+  [maybeEnterNewViewAndSend1a, ['startPhase1']],
+  [maybeEnterPhase2, ['startPhase2']],
+  [maybeNominateValueAndSend2a, ['proposeVoted', 'proposeBatch', 'fillGap', 'startBatchTimer']],
+  [truncateLogBasedOnCheckpoints, ['truncateLog']],
+  [maybeMakeDecision, ['decide']],
+  [executed, ['execute']],
+  [checkForViewTimeout, ['startEpoch', 'suspect']],
+  [checkForQuorumOfViewSuspicions, ['changeView']],
+  [maybeSendHeartbeat, ['sendHeartbeat']],
+];

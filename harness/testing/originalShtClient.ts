@@ -8,9 +8,8 @@
  *
  * Follows IronSHTClient/Program.cs and Common/Native/IoFramework.cs of IronFleet.
  */
-import type { Socket } from 'node:net';
 import type { ServiceIdentity } from '../../impl/identity/identity.ts';
-import { framed, onFrames, openToAll, word } from './originalSockets.ts';
+import { framed, OriginalConnections, openToAll, word } from './originalSockets.ts';
 
 const PATIENCE_MS = 1_000;
 
@@ -31,37 +30,19 @@ export const singleBytes = (
 export const ackBytes = (seqno: number | bigint): Buffer => Buffer.concat([word(1), word(seqno)]);
 
 /** What came from a host that is no acknowledgement: a number, and the inner message. */
-export interface OriginalAnswer {
+interface OriginalAnswer {
   readonly seqno: bigint;
   readonly inner: Buffer;
 }
 
-export class OriginalShtClient {
+export class OriginalShtClient extends OriginalConnections {
   /** The numbers that each host has acknowledged, in order. */
-  readonly acked: readonly bigint[][];
-  readonly #key: Uint8Array;
-  readonly #sockets: readonly Socket[];
-  readonly #answers: readonly OriginalAnswer[][];
-  readonly #seqnos: number[];
-  #onHeard = (): void => {};
-
-  private constructor(key: Uint8Array, sockets: readonly Socket[]) {
-    this.#key = key;
-    this.#sockets = sockets;
-    this.acked = sockets.map(() => []);
-    this.#answers = sockets.map(() => []);
-    this.#seqnos = sockets.map(() => 0);
-    for (const [host, socket] of sockets.entries()) {
-      onFrames(socket, (frames) => {
-        for (const frame of frames) this.#hear(host, frame);
-        this.#onHeard();
-      });
-    }
-  }
+  readonly acked: readonly bigint[][] = this.sockets.map(() => []);
+  readonly #answers: readonly OriginalAnswer[][] = this.sockets.map(() => []);
+  readonly #seqnos = this.sockets.map(() => 0);
 
   static async connect(service: ServiceIdentity): Promise<OriginalShtClient> {
-    const { publicKey, sockets } = await openToAll(service);
-    return new OriginalShtClient(publicKey, sockets);
+    return new OriginalShtClient(await openToAll(service));
   }
 
   /** Asks a host until it answers, and acknowledges the answer if the original would. */
@@ -74,7 +55,7 @@ export class OriginalShtClient {
         if (acknowledge || seqno % 100 === 0) this.#acknowledge(host, answer.seqno);
         return answer;
       }
-      if (!(await this.#more())) this.#write(host, seqno, inner);
+      if (!(await this.more(PATIENCE_MS))) this.#write(host, seqno, inner);
     }
   }
 
@@ -82,7 +63,7 @@ export class OriginalShtClient {
   async order(host: number, inner: Uint8Array): Promise<void> {
     const seqno = this.send(host, inner);
     while (!this.acked[host]?.includes(BigInt(seqno))) {
-      if (!(await this.#more())) throw new Error('the order was not acknowledged');
+      if (!(await this.more(PATIENCE_MS))) throw new Error('the order was not acknowledged');
     }
   }
 
@@ -94,19 +75,15 @@ export class OriginalShtClient {
     return seqno;
   }
 
-  close(): void {
-    for (const socket of this.#sockets) socket.destroy();
-  }
-
   #write(host: number, seqno: number, inner: Uint8Array): void {
-    this.#sockets[host]?.write(framed(singleBytes(seqno, inner, this.#key)));
+    this.sockets[host]?.write(framed(singleBytes(seqno, inner, this.publicKey)));
   }
 
   #acknowledge(host: number, seqno: bigint): void {
-    this.#sockets[host]?.write(framed(ackBytes(seqno)));
+    this.sockets[host]?.write(framed(ackBytes(seqno)));
   }
 
-  #hear(host: number, bytes: Buffer): void {
+  protected hear(host: number, bytes: Buffer): void {
     if (bytes.length === 16) {
       this.acked[host]?.push(bytes.readBigUInt64BE(8));
       return;
@@ -114,16 +91,5 @@ export class OriginalShtClient {
     // As the original reads it: the inner message is behind a name of whatever length.
     const inner = bytes.subarray(24 + Number(bytes.readBigUInt64BE(16)));
     this.#answers[host]?.push({ seqno: bytes.readBigUInt64BE(8), inner });
-  }
-
-  /** Waits for something to come, but not for long; says whether anything did. */
-  #more(): Promise<boolean> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(() => resolve(false), PATIENCE_MS);
-      this.#onHeard = () => {
-        clearTimeout(timer);
-        resolve(true);
-      };
-    });
   }
 }

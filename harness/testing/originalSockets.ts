@@ -22,9 +22,12 @@ export const framed = (payload: Uint8Array): Buffer =>
   Buffer.concat([word(payload.length), payload]);
 
 /** Connections to all servers, in their order, and the public key they were made with. */
-export async function openToAll(
-  service: ServiceIdentity,
-): Promise<{ readonly publicKey: Uint8Array; readonly sockets: readonly Socket[] }> {
+interface Opened {
+  readonly publicKey: Uint8Array;
+  readonly sockets: readonly Socket[];
+}
+
+export async function openToAll(service: ServiceIdentity): Promise<Opened> {
   const me = await createClientCredentials(new Date());
   const context = createSecureContext({ pfx: Buffer.from(me.pkcs12), passphrase: '' });
   const open = async ({ host, port, friendlyName }: ServerIdentity): Promise<Socket> => {
@@ -62,4 +65,38 @@ export function onFrames(socket: Socket, take: (frames: readonly Buffer[]) => vo
     }
     take(frames);
   });
+}
+
+export abstract class OriginalConnections {
+  readonly sockets: readonly Socket[];
+  protected readonly publicKey: Uint8Array;
+  #onHeard = (): void => {};
+
+  protected constructor({ publicKey, sockets }: Opened) {
+    this.sockets = sockets;
+    this.publicKey = publicKey;
+    for (const [from, socket] of sockets.entries()) {
+      onFrames(socket, (frames) => {
+        for (const bytes of frames) this.hear(from, bytes);
+        this.#onHeard();
+      });
+    }
+  }
+
+  close(): void {
+    for (const socket of this.sockets) socket.destroy();
+  }
+
+  protected abstract hear(from: number, bytes: Buffer): void;
+
+  /** Waits for something to come, at most for this time; says whether anything did. */
+  protected more(ms: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => resolve(false), ms);
+      this.#onHeard = () => {
+        clearTimeout(timer);
+        resolve(true);
+      };
+    });
+  }
 }
