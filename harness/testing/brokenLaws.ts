@@ -77,6 +77,13 @@ export function brokenAfterSteps<
   });
 }
 
+/** Expects that the invariants with these numbers are broken and no others, the first of them by this clause. */
+export function expectBroken(found: readonly string[], numbers: string, clause: string): void {
+  const expected = numbers.split(' ');
+  expect(found).toContain(`${expected[0]}: ${clause}`);
+  expect(new Set(found.map((each) => each.replace(/:.*/, '')))).toEqual(new Set(expected));
+}
+
 /** Expects a row for each place in a module where a clause is written. A row begins with the clause. */
 export function expectAllTried(
   module: URL,

@@ -10,27 +10,12 @@ import { DEFAULT, type Parameters } from '../../impl/sht/parameters.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { HostsInMemory } from './hostsInMemory.ts';
 import type { MemoryStorage } from './memoryStorage.ts';
+import { SMALL_LIMITS } from './shtHosts.ts';
 
 /** The hosts; the one in hand is the first, which begins with all keys, unless told otherwise. */
-export const HELD_HOSTS: readonly EndPoint[] = ['a0', 'b0', 'c0'];
+const HELD_HOSTS: readonly EndPoint[] = ['a0', 'b0', 'c0'];
 
-/** Small numbers, of which few are the same. */
-export const SMALL: Parameters = {
-  ...DEFAULT,
-  maxValueBytes: 8,
-  maxDelegationKeys: 3,
-  maxDelegationBytes: 10,
-  maxDelegationsUnderWay: 2,
-  maxOrders: 2,
-  maxRanges: 6,
-  maxUnacked: 4,
-  maxUnackedBytes: 12,
-  maxPeers: 5,
-  resendPeriod: 100,
-  maxResent: 2,
-};
-
-export interface Sent {
+interface Sent {
   readonly dst: EndPoint;
   readonly msg: Message | undefined;
 }
@@ -52,7 +37,7 @@ export class HeldShtHost extends HostsInMemory<ShtHost> {
     changes: Partial<Parameters> = {},
     { me = 'a0', links, administrators, storage }: HeldOptions = {},
   ) {
-    const parameters = { ...SMALL, ...changes };
+    const parameters = { ...DEFAULT, ...SMALL_LIMITS, maxOrders: 2, ...changes };
     const aliases = new Map([['beef', 'b0']]);
     const configuration = { hosts: HELD_HOSTS, aliases, administrators };
     const create = () => new ShtHost(me, configuration, parameters, {}, links, storage);

@@ -55,17 +55,19 @@ export function replica(
   members?: Members,
 ): Replica {
   const r = initReplica(constantsOf(replicas, parameters, me, members), counter);
-  return deepFreeze({
-    constants: r.constants,
-    nextHeartbeat: parts.nextHeartbeat ?? r.nextHeartbeat,
-    retry: { ...r.retry, ...parts.retry },
-    proposer: { ...r.proposer, ...parts.proposer },
-    election: { ...r.election, ...parts.election },
-    acceptor: { ...r.acceptor, ...parts.acceptor },
-    learner: { ...r.learner, ...parts.learner },
-    executor: { ...r.executor, ...parts.executor },
-    reads: { ...r.reads, ...parts.reads },
-  });
+  return deepFreeze(withParts(r, parts));
+}
+
+/** The same replica with some parts changed. The others stay the same objects. */
+export function withParts(
+  r: Replica,
+  { nextHeartbeat = r.nextHeartbeat, ...parts }: Parts,
+): Replica {
+  const changed = Object.entries(parts).map(([part, changes]) => [
+    part,
+    { ...r[part as keyof typeof parts], ...changes },
+  ]);
+  return { ...r, nextHeartbeat, ...Object.fromEntries(changed) };
 }
 
 /** A service of a, b and c that d and e may join, and whose members `admin` may change. */

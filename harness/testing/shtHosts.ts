@@ -16,19 +16,23 @@ import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 export const HOSTS: readonly EndPoint[] = ['a', 'b', 'c'];
 
 /** Small numbers, of which few are the same. */
-export const PARAMETERS: Parameters = {
-  ...DEFAULT,
+export const SMALL_LIMITS = {
   maxValueBytes: 8,
   maxDelegationKeys: 3,
   maxDelegationBytes: 10,
   maxDelegationsUnderWay: 2,
-  maxOrders: 3,
   maxRanges: 6,
   maxUnacked: 4,
   maxUnackedBytes: 12,
   maxPeers: 5,
   resendPeriod: 100,
   maxResent: 2,
+};
+
+export const PARAMETERS: Parameters = {
+  ...DEFAULT,
+  ...SMALL_LIMITS,
+  maxOrders: 3,
   maxSeqno: 50,
   maxDelegations: 20,
 };

@@ -13,7 +13,7 @@ import { bytesOf } from '../../refinement/sht/definitions.ts';
 import { Ghost, type Setting } from '../../refinement/sht/ghost.ts';
 import { invariants } from '../../refinement/sht/invariants.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
-import { broken, brokenAfterSteps, brokenAt, expectAllTried } from './brokenLaws.ts';
+import { broken, brokenAfterSteps, brokenAt, expectAllTried, expectBroken } from './brokenLaws.ts';
 import { HOSTS, host, PARAMETERS, type Parts, table } from './shtHosts.ts';
 
 export interface Scene {
@@ -65,9 +65,9 @@ export const FLYING = says('a', 'b', 1, delegation(10n, 20n, [12n, 'k']));
 export const LANDED = says('a', 'c', 1, delegation(20n, 30n));
 const ASKED = says('x', 'b', 1, { type: 'get', key: 1n });
 /** Sent to client y, which has not acknowledged it. */
-export const REDIRECT = says('c', 'y', 1, { type: 'redirect', key: 5n, owner: 'a' });
+const REDIRECT = says('c', 'y', 1, { type: 'redirect', key: 5n, owner: 'a' });
 
-export const MAP = [
+const MAP = [
   { low: 0n, owner: 'a' },
   { low: 10n, owner: 'b' },
   { low: 20n, owner: 'c' },
@@ -127,13 +127,6 @@ export const but = ({ packets, hosts }: Scene, me: EndPoint, parts: Partial<Host
   hosts: hosts.map((h) => (h.constants.me === me ? { ...h, ...parts } : h)),
 });
 
-/** The scene in which a host remembers something else of a peer. */
-export const butPeer = (scene: Scene, me: EndPoint, id: EndPoint, peer: Partial<Peer>): Scene => {
-  const { peers } = scene.hosts.find(({ constants }) => constants.me === me) as Host;
-  const known = peers.get(id) ?? peerWith(0, 0);
-  return but(scene, me, { peers: new Map([...peers, [id, { ...known, ...peer }]]) });
-};
-
 /** The scene in which a host has told somebody something more. */
 export function told(
   scene: Scene,
@@ -147,7 +140,7 @@ export function told(
   const from = acked + unacked.length + 1;
   const sent = contents.map((content, index) => says(src, dst, from + index, content));
   const peer = peerWith(accepted, acked, ...before, ...sent);
-  return plus(butPeer(scene, src, dst, peer), ...sent);
+  return plus(but(scene, src, { peers: new Map([...peers, [dst, peer]]) }), ...sent);
 }
 
 /** The scene in which host a delegates [30, ∞) to c, with these entries. */
@@ -194,25 +187,20 @@ export function brokenBy(before: Host, after: Host, packet?: Packet<Message>): r
  * A clause and what breaks it: a scene, or a host before and after a step, and what it received. The number of its
  * invariant comes first, followed by the others that do not hold either.
  */
-export type Wrong = readonly [
+type Wrong = readonly [
   numbers: string,
   clause: string,
   wrong: Scene | readonly [before: Host, after: Host, packet?: Packet<Message>],
 ];
 
 function expectWrong(numbers: string, because: string, wrong: Wrong[2]): void {
-  const found = 'hosts' in wrong ? brokenIn(wrong) : brokenBy(...wrong);
-  const [first] = numbers.split(' ');
-  expect(found).toContain(`${first}: ${because}`);
-  expect(new Set(found.map((each) => each.replace(/:.*/, '')))).toEqual(
-    new Set(numbers.split(' ')),
-  );
+  expectBroken('hosts' in wrong ? brokenIn(wrong) : brokenBy(...wrong), numbers, because);
   if (!('hosts' in wrong)) return;
   const ghost = ghostOf(MOVING, settingOf(wrong));
   const after = brokenAfterSteps(invariants, momentOf(MOVING), momentOf(wrong), ghost, (packet) =>
     ghost.hear(packet),
   );
-  expect(after).toContain(`${first}: ${because}`);
+  expect(after).toContain(`${numbers.split(' ')[0]}: ${because}`);
 }
 
 /** Tests that every clause of a module of invariants is seen to fail. */

@@ -1,17 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import { broken, expectAllTried } from '../../../harness/testing/brokenLaws.ts';
+import {
+  broken,
+  brokenAfterSteps,
+  expectAllTried,
+  expectBroken,
+} from '../../../harness/testing/brokenLaws.ts';
 import { ballot, REPLICAS, replica, request } from '../../../harness/testing/rslReplicas.ts';
 import {
   asks,
   but,
   CHOSEN,
-  expectWrong,
   FIRST,
-  minus,
   plus,
   SETTING,
-  type WrongScene,
-  wrongStep,
   wrongWith,
 } from '../../../harness/testing/rslScenes.ts';
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
@@ -53,20 +54,7 @@ const confirmed = (round: Partial<Round>) =>
 
 const UNSENT = 'every counted confirmation was sent';
 const BELOW = 'no member confirms a ballot below its promise';
-
-const WRONG: readonly WrongScene[] = [
-  [
-    UNSENT,
-    'R37',
-    minus(confirmed({ operation: 1 }), ({ src, msg }) => src === 'c' && msg.type === 'confirmed'),
-  ],
-  [
-    'no quorum confirms a leader that lacks what was chosen before a read was sent',
-    'R37',
-    confirmed({}),
-  ],
-];
-
+const LACKING = 'no quorum confirms a leader that lacks what was chosen before a read was sent';
 const CONFIRMED = 'a quorum has confirmed a leader that answers reads';
 const ANSWERED =
   'a leader that answers a read has executed what was chosen before the read was sent';
@@ -86,16 +74,39 @@ describe('reads', () => {
       sent: readonly Packet<Message>[],
       sends: readonly Packet<Message>[],
       from = before,
-    ) => wrongStep('R37', from, state, { ghost: ghostOf(sent, SETTING), sends });
-    expect(wrongAfter(packets, [answer])).toEqual([ANSWERED]);
+    ) => {
+      const ghost = ghostOf(sent, SETTING);
+      ghost.act({
+        host: 1,
+        action: 'act',
+        packet: undefined,
+        before: from,
+        step: { state, sends },
+      });
+      return [
+        ...broken(invariants.hostInvariants, state, { states: [], ghost }, 1),
+        ...broken(invariants.stepInvariants, from, state),
+      ].filter((found) => found.startsWith('R37'));
+    };
+    expect(wrongAfter(packets, [answer])).toEqual([`R37: ${ANSWERED}`]);
     expect(wrongAfter(packets, [])).toEqual([]);
     expect(wrongAfter([SENT, ...packets], [answer])).toEqual([]);
-    expect(wrongAfter([SENT, ...packets], [answer], asked)).toEqual([CONFIRMED]);
+    expect(wrongAfter([SENT, ...packets], [answer], asked)).toEqual([`R37: ${CONFIRMED}`]);
   });
 
-  test.each(WRONG)('✗ %s: %s', (clause, numbers, scene) =>
-    expectWrong(clause, numbers, scene, { right: ASKED }),
-  );
+  test(`✗ ${UNSENT}`, () => {
+    const { packets, states } = confirmed({ operation: 1 });
+    const sent = packets.filter(({ src, msg }) => src !== 'c' || msg.type !== 'confirmed');
+    expectBroken(wrongWith({ packets: sent, states }), 'R37', UNSENT);
+  });
+
+  test(`✗ ${LACKING}`, () => {
+    expectBroken(wrongWith(confirmed({})), 'R37', LACKING);
+    const ghost = ghostOf(ASKED.packets, SETTING);
+    const hear = (packet: Packet<Message>) => ghost.record(packet);
+    const found = brokenAfterSteps(invariants, ASKED, confirmed({}), ghost, hear);
+    expect(found).toContain(`R37: ${LACKING}`);
+  });
 
   test.each<[string, Partial<Round>]>([
     ['waits for what was chosen', { operation: 1 }],
@@ -126,7 +137,8 @@ describe('reads', () => {
   test('have no clause that never fails', () => {
     expectAllTried(
       new URL('./reads.ts', import.meta.url),
-      ...WRONG,
+      [UNSENT],
+      [LACKING],
       [ANSWERED],
       [CONFIRMED],
       [BELOW],
