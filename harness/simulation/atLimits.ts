@@ -1,7 +1,7 @@
 /**
- * # Messages that are drawn from a grammar
+ * # Messages at the limits of a grammar
  *
- * Ordinary ones, and those at its limits, which hosts can just read, or just not: lists that are as long as they may be or one longer, cases that
+ * What hosts can just read, or just not: lists that are as long as they may be or one longer, cases that
  * there are and the one after them, the last keys, elements that repeat one another. All of it follows
  * from the grammar of the messages.
  */
@@ -20,35 +20,23 @@ const SPARE = 0.1;
 /** How much more often messages with lists are drawn, as they have the most limits. */
 const LISTS = 3;
 
-/** How often a number of an ordinary message is one that no host ever sends. */
-const ABSURD = 0.05;
-
-/** A message at the limits, an ordinary one, or an element of a list. */
-type Part = 'at limits' | 'ordinary' | 'element';
-
 export function atLimits(grammar: Grammar, random: Random): Uint8Array {
   const numbers: (number | bigint)[] = [];
-  draw(grammar, random, numbers, 'at limits');
+  draw(grammar, random, numbers, true);
   if (random.happens(SPARE)) numbers.push(0);
   return written(numbers);
 }
 
-/** A short message of any type. */
-export function anyMessage(grammar: Grammar, random: Random): Uint8Array {
-  const numbers: (number | bigint)[] = [];
-  draw(grammar, random, numbers, 'ordinary');
-  return written(numbers);
-}
-
-/** Adds a value as numbers of eight bytes. */
-function draw(grammar: Grammar, random: Random, numbers: (number | bigint)[], part: Part): void {
+/** Adds a value as numbers of eight bytes. Lists within lists are short. */
+function draw(
+  grammar: Grammar,
+  random: Random,
+  numbers: (number | bigint)[],
+  isOuter: boolean,
+): void {
   switch (grammar.kind) {
     case 'u64':
-      numbers.push(
-        part === 'ordinary' && random.happens(ABSURD)
-          ? Number.MAX_SAFE_INTEGER
-          : random.below(NUMBERS),
-      );
+      numbers.push(random.below(NUMBERS));
       break;
     case 'u64Exact':
       numbers.push(random.pick(KEYS));
@@ -58,21 +46,18 @@ function draw(grammar: Grammar, random: Random, numbers: (number | bigint)[], pa
       break;
     case 'array': {
       const { of, most = MOST } = grammar;
-      const count = random.pick(
-        { 'at limits': [1, 2, most, most + 1], ordinary: [0, 1, 2], element: [0, 1] }[part],
-      );
-      const inner = part === 'ordinary' ? part : 'element';
+      const count = random.pick(isOuter ? [1, 2, most, most + 1] : [0, 1]);
       numbers.push(count);
-      for (let drawn = 0; drawn < count; drawn++) draw(of, random, numbers, inner);
+      for (let drawn = 0; drawn < count; drawn++) draw(of, random, numbers, false);
       break;
     }
     case 'tuple':
-      for (const field of grammar.of) draw(field, random, numbers, part);
+      for (const field of grammar.of) draw(field, random, numbers, isOuter);
       break;
     case 'union': {
       const { one, number } = random.pick(casesOf(grammar));
-      numbers.push(part !== 'ordinary' && random.happens(UNKNOWN) ? grammar.of.length : number);
-      draw(one, random, numbers, part);
+      numbers.push(random.happens(UNKNOWN) ? grammar.of.length : number);
+      draw(one, random, numbers, isOuter);
     }
   }
 }

@@ -9,7 +9,6 @@ import type { Packet } from '../../spec/framework/environment.ts';
 import { atLimits as messageAtLimits, tampered } from './atLimits.ts';
 import type { Client } from './client.ts';
 import type { Expectation } from './expectation.ts';
-import { someOf } from './forgedMessages.ts';
 import type { SimulatedService, SimulatedSystem } from './service.ts';
 
 interface Codec<Message> {
@@ -35,7 +34,7 @@ export function runningHosts<Impl extends Host, State, Message extends object, G
         case 1:
           return tampered(random, heard);
         default:
-          return encodedIfPossible(encode, lie(random, someOf(heard, random).map(codec.decode)));
+          return encode(lie(random, []));
       }
     },
     ...(expect && {
@@ -45,16 +44,6 @@ export function runningHosts<Impl extends Host, State, Message extends object, G
       },
     }),
   };
-}
-
-/** An altered message may have no bytes, such as one with a name that is no end point. Then it is empty. */
-function encodedIfPossible<Message>(encode: Codec<Message>['encode'], msg: Message): Uint8Array {
-  try {
-    return encode(msg);
-  } catch (error) {
-    if (error instanceof RangeError || error instanceof SyntaxError) return new Uint8Array();
-    throw error;
-  }
 }
 
 /** Messages that clients send again are the same bytes again, which the checkers have read already. */

@@ -14,7 +14,7 @@ import {
 import { GENERAL_INVARIANTS, hasThrown } from '../../refinement/framework/viewRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { Refusal, Verdict } from '../../spec/framework/verdict.ts';
-import { Alterations, MESSAGE } from './alterations.ts';
+import { Alterations } from './alterations.ts';
 import type { Random } from './random.ts';
 
 /** How many steps of each action are all altered, what share of later ones at least, and how many times each. */
@@ -25,6 +25,9 @@ const TIMES = 8;
 const LEARNED = 0.1;
 /** How often the invariants are evaluated that take long. */
 const SAMPLED = 0.1;
+
+/** The field of messages. */
+const MESSAGE = 'message';
 
 export class WrongSteps {
   /** How many wrong steps each invariant has refused, by its number or name, and each clause. */

@@ -26,7 +26,6 @@ const FORMAT = messages<Message>([
   ['transfer', { epoch: COUNT }],
   ['locked', { epoch: COUNT }],
 ]);
-export const GRAMMAR = FORMAT.grammar;
 const INVALID: Message = { type: 'invalid' };
 
 /** The message that bytes are by the definition of the wire format. */

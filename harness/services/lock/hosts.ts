@@ -12,14 +12,13 @@ import {
   ignore,
   type Message,
 } from '../../../protocol/lock/host.ts';
-import { GRAMMAR, lockRefinement, readMessage } from '../../../refinement/lock/service.ts';
+import { lockRefinement } from '../../../refinement/lock/service.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { State } from '../../../spec/lock/service.ts';
 import { type Goals, watchFor } from '../../search/campaign/goals.ts';
 import type { Situation } from '../../simulation/arbitraryStates.ts';
 import { everyHostTakes } from '../../simulation/expectation.ts';
 import { LINK_FAULTS } from '../../simulation/faults.ts';
-import { forger } from '../../simulation/forgedMessages.ts';
 import { PACKET_KEPT } from '../../simulation/machine.ts';
 import { namesOf } from '../../simulation/names.ts';
 import type { Random } from '../../simulation/random.ts';
@@ -76,7 +75,7 @@ export function lockProtocol(
     receivers: () => RECEIVERS,
     nextDeadline: ({ offeredAt = Number.NEGATIVE_INFINITY }, clock) =>
       offeredAt + retryPeriod > clock ? offeredAt + retryPeriod : Number.POSITIVE_INFINITY,
-    lie: forger(GRAMMAR, readMessage),
+    lie: forgedMessage,
     clients: () => [],
     createHost,
     ...(durable && { createDurable: createHost }),
@@ -123,6 +122,12 @@ export function showHistory({ history }: State): string {
   const all = [...history];
   const shown = all.length <= 12 ? all : [`…(${all.length - 10} more)`, ...all.slice(-10)];
   return `history ⟨${shown.join(' ')}⟩`;
+}
+
+/** Epochs are drawn from few, so that they often meet those that are in use. */
+function forgedMessage(random: Random): Message {
+  if (random.happens(0.1)) return { type: 'invalid' };
+  return { type: random.happens(0.6) ? 'transfer' : 'locked', epoch: random.below(6) };
 }
 
 /** Epochs and times are drawn from few values, so that they often meet. */

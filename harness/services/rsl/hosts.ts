@@ -35,7 +35,6 @@ import { refusing } from '../../search/campaign/coverage.ts';
 import { watchFor } from '../../search/campaign/goals.ts';
 import type { Level } from '../../search/campaign/simulatedLevel.ts';
 import { LINK_FAULTS } from '../../simulation/faults.ts';
-import { forger } from '../../simulation/forgedMessages.ts';
 import { clientInBytes, hostsInBytes, STRANGERS_IN_BYTES } from '../../simulation/names.ts';
 import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
@@ -45,6 +44,7 @@ import { rslCallers } from './callers.ts';
 import { RslHistoryRecorder } from './calls.ts';
 import { clausesFor, isNeverRead } from './clauses.ts';
 import { type RslConfig, replicasOf } from './configuration.ts';
+import { forgedMessage } from './forgedMessages.ts';
 import { goalsOf } from './goals.ts';
 import { expectReply, RUNNING } from './liveness.ts';
 import { type ApplicationName, ASKED, clientsOf, isEachFull } from './requests.ts';
@@ -107,8 +107,9 @@ function simulated(
   const administrators = ADMINISTRATORS[level];
   const members = founders === undefined ? undefined : { founders, administrators };
   const isPromised = parameters.maxInteger === Number.MAX_SAFE_INTEGER;
-  // Replicas that are like the original do not read all of what others write.
-  const { grammar, read, write } = wireOf(application, false);
+  const scenery = runs
+    ? { clients: [clientInBytes(1), clientInBytes(2), ...STRANGERS_IN_BYTES], inBytes: true }
+    : {};
   const createReplica = (me: EndPoint, flow = FREE_FLOW, storage?: Storage): Replica => {
     // A checked class keeps its first refusal, so there is one for each replica.
     const checked = checkedService(service, application);
@@ -134,9 +135,10 @@ function simulated(
     ],
     ...(clientLibrary && { callers: () => rslCallers(config, clientLibrary, replicas) }),
     ...(runs && { strangers: STRANGERS_IN_BYTES }),
-    encode: write,
-    lie: forger(grammar, read),
-    atLimits: { every: FORGED_EVERY, grammar },
+    // Replicas that are like the original do not read all of what others write.
+    encode: wireOf(application, false).write,
+    lie: (random) => forgedMessage({ replicas, application, ...scenery }, random),
+    atLimits: { every: FORGED_EVERY, grammar: wireOf(application, false).grammar },
     watch: () => watchFor(goalsOf(config)),
     boundaries: [
       'B6',

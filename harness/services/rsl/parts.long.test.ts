@@ -1,32 +1,36 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { COMPATIBLE, DEFAULT } from '../../../protocol/rsl/configuration.ts';
+import { counter } from '../../../spec/apps/counter.ts';
 import { ProtocolWorld } from '../../simulation/protocolWorld.ts';
 import { Random } from '../../simulation/random.ts';
 import { rslProtocolCampaign } from './campaign.ts';
 import { type RslConfig, replicasOf } from './configuration.ts';
+import { forgedMessage } from './forgedMessages.ts';
 import { rslProtocol } from './hosts.ts';
 import { APPLICATIONS, conversationWith, NOTHING_MEANT } from './requests.ts';
 
 const SHAPE: RslConfig = { replicas: 3, application: 'counter', clients: 2, parameters: DEFAULT };
 
 describe('forged messages', () => {
-  test('say things of every type, also with numbers beyond all others', () => {
+  const scenery = { replicas: replicasOf(3), application: counter };
+
+  test('say things of every type', () => {
     const random = new Random(1);
-    const { lie } = rslProtocol(SHAPE);
-    const told = Array.from({ length: 2_000 }, () => lie(random, []));
-    expect(new Set(told.map(({ type }) => type)).size).toBeGreaterThanOrEqual(16);
-    const ballots = told.flatMap((msg) => msg.ballot ?? []);
-    expect(new Set(ballots.map(({ proposer }) => proposer < 3))).toEqual(new Set([true, false]));
-    expect(ballots.some(({ seqno }) => seqno >= Number.MAX_SAFE_INTEGER)).toBe(true);
+    const types = Array.from({ length: 600 }, () => forgedMessage(scenery, random).type);
+    expect(new Set(types).size).toBe(17);
   });
 
-  test('have values of those that were heard', () => {
+  test('speak of proposers who are no replicas, and of ballots beyond all others', () => {
     const random = new Random(3);
-    const heard = [{ type: '1a', ballot: { seqno: 77, proposer: 1 } }];
-    const told = Array.from({ length: 600 }, () => rslProtocol(SHAPE).lie(random, heard));
-    const types = told.filter(({ ballot }) => ballot?.seqno === 77).map(({ type }) => type);
-    expect(new Set(types).size).toBeGreaterThan(3);
+    const told = Array.from({ length: 600 }, () => forgedMessage(scenery, random));
+    const votes = told.filter((msg) => msg.type === '2b' || msg.type === 'accepted');
+    const ballots = votes.map(({ ballot }) => ballot);
+    const operations = votes.map(({ operation }) => operation);
+    expect(ballots.some(({ proposer }) => ![0, 1, 2].includes(proposer))).toBe(true);
+    expect(ballots.some(({ proposer }) => [0, 1, 2].includes(proposer))).toBe(true);
+    expect(ballots.some(({ seqno }) => seqno >= Number.MAX_SAFE_INTEGER)).toBe(true);
+    expect(operations.some((operation) => operation >= Number.MAX_SAFE_INTEGER)).toBe(true);
   });
 
   test('are ignored by every replica, unless they ask for something as a client may', () => {

@@ -20,15 +20,12 @@ import {
   type DelegationMap as Ranges,
 } from '../../../protocol/sht/delegationMap.ts';
 import type { Host } from '../../../protocol/sht/host.ts';
-import type { Key, Value } from '../../../protocol/sht/keys.ts';
+import type { Key } from '../../../protocol/sht/keys.ts';
 import {
   bytesOf,
   type Content,
-  MAX_SAMPLES,
   type Message,
-  REASONS,
   type SingleMessage,
-  type Status,
 } from '../../../protocol/sht/messages.ts';
 import type { Peer as PeerState } from '../../../protocol/sht/singleDelivery.ts';
 import { shtRefinement } from '../../../refinement/sht/service.ts';
@@ -36,9 +33,10 @@ import { GRAMMAR, writeMessage } from '../../../refinement/sht/wire.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import type { ArbitraryStates, Situation } from '../../simulation/arbitraryStates.ts';
-import { anyMessage, atLimits } from '../../simulation/atLimits.ts';
+import { atLimits } from '../../simulation/atLimits.ts';
 import type { Random } from '../../simulation/random.ts';
 import { configurationOf, type Names, namesInBytes, type ShtConfig } from './configuration.ts';
+import { contentIn, forgedMessage, type Scenery } from './forgedMessages.ts';
 import { keysOf, rangeIn, valueBy } from './keys.ts';
 
 /** How many steps are taken at a time, each from a state of its own. */
@@ -67,17 +65,6 @@ const FORGETS = 0.3;
 const AWAY = 0.5;
 /** How often most keys are the host's own. */
 const MINE = 0.5;
-
-/** How many entries a made-up delegation has at most, beyond what one may have. */
-const SPARE = 2;
-const MOST_ENTRIES = 8;
-
-/** The hosts, clients and keys that messages name. */
-export interface Scenery {
-  readonly keys: readonly Key[];
-  readonly names: Names;
-  readonly config: ShtConfig;
-}
 
 /** Some steps of hosts in a configuration. */
 export function anyHosts(
@@ -109,7 +96,7 @@ function* situationsOf(
       impl: hostIn(state, configuration, linksIn(names, random)),
       state,
       packet: random.happens(RECEIVES)
-        ? { src: anybodyBut(me, names, random), bytes: bytesIn(scene, me, random) }
+        ? { src: anybodyBut(me, names, random), bytes: bytesIn(scene.config, names, random) }
         : undefined,
       clock,
     };
@@ -123,12 +110,10 @@ function linksIn({ hosts }: Names, random: Random): Links {
   return { isRefused: (host) => isRefused && host === away, isConnected: (host) => host !== away };
 }
 
-function bytesIn(scenery: Scenery, me: EndPoint, random: Random): Uint8Array {
-  if (random.happens(EXTREME)) return atLimits(GRAMMAR, random);
-  if (random.happens(0.5)) return anyMessage(GRAMMAR, random);
-  const [seqno, content] = [random.below(MAX_SEQNO + 2), contentIn(scenery, random)];
-  return writeMessage({ type: 'single', seqno, dst: me, content }, false);
-}
+const bytesIn = (config: ShtConfig, names: Names, random: Random): Uint8Array =>
+  random.happens(EXTREME)
+    ? atLimits(GRAMMAR, random)
+    : writeMessage(forgedMessage(config, names, random), false);
 
 /** No participant sends messages to itself. */
 function anybodyBut(me: EndPoint, { hosts, ...names }: Names, random: Random): EndPoint {
@@ -224,60 +209,6 @@ function singleIn(scenery: Scenery, seqno: number, dst: EndPoint, random: Random
     return { type: 'single', seqno, dst, content };
   }
 }
-
-/** Whatever a single message may carry. */
-export function contentIn({ config, names, keys }: Scenery, random: Random): Content {
-  const key = random.pick(keys);
-  const { maxValueBytes, maxDelegationKeys } = config.parameters;
-  const someone = (): EndPoint => random.pick([...names.hosts, ...names.strangers]);
-  const value = (): Value | undefined => valueBy('any', random.below(9), maxValueBytes, random);
-  switch (random.below(13)) {
-    case 0:
-    case 1:
-      return { type: 'get', key };
-    case 2:
-    case 3:
-      return { type: 'set', key, value: value() };
-    case 4:
-      return { type: 'reply', key, value: value() };
-    case 5:
-      return { type: 'redirect', key, owner: someone() };
-    case 6:
-      return { type: 'shard', range: rangeIn(keys, random), recipient: someone() };
-    case 7:
-    case 8: {
-      const most = Math.min(maxDelegationKeys + SPARE, MOST_ENTRIES);
-      const entries = Array.from({ length: random.below(most + 1) }, () => {
-        return [random.pick(keys), value() ?? ''] as const;
-      });
-      const table = OrderedMap.from(entries);
-      return { type: 'delegate', range: rangeIn(keys, random), table };
-    }
-    case 9: {
-      const from = rangeIn(keys, random).low;
-      return {
-        type: 'statusRequest',
-        from,
-        samples: random.pick([1, MAX_SAMPLES, Number.MAX_SAFE_INTEGER]),
-      };
-    }
-    case 10:
-      return statusIn(keys, someone, random);
-    case 11:
-      return { type: 'done' };
-    default:
-      return { type: 'refusal', reason: random.pick(REASONS) };
-  }
-}
-
-const statusIn = (keys: readonly Key[], someone: () => EndPoint, random: Random): Status => ({
-  type: 'status',
-  keys: random.below(MAX_SEQNO),
-  ranges: [{ low: rangeIn(keys, random).low, owner: someone() }],
-  until: rangeIn(keys, random).high,
-  orders: [{ range: rangeIn(keys, random), recipient: someone() }],
-  samples: [random.pick(keys)],
-});
 
 /** A host that runs, of which a state of the protocol is the abstraction. */
 export function hostIn(state: Host, configuration: Configuration, links?: Links): PacedHost {

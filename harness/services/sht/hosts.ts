@@ -22,14 +22,13 @@ import { discard } from '../../../protocol/sht/sht.ts';
 import { decline, refuse, tellStatus } from '../../../protocol/sht/telling.ts';
 import type { Ghost } from '../../../refinement/sht/ghost.ts';
 import { shtRefinement } from '../../../refinement/sht/service.ts';
-import { GRAMMAR, readMessage, writeMessage } from '../../../refinement/sht/wire.ts';
+import { GRAMMAR, writeMessage } from '../../../refinement/sht/wire.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { State } from '../../../spec/sht/service.ts';
 import { refusing } from '../../search/campaign/coverage.ts';
 import { watchFor } from '../../search/campaign/goals.ts';
 import type { Level } from '../../search/campaign/simulatedLevel.ts';
 import { LINK_FAULTS } from '../../simulation/faults.ts';
-import { forger } from '../../simulation/forgedMessages.ts';
 import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
 import { onceConnected } from '../../simulation/simulatedFlow.ts';
@@ -46,6 +45,7 @@ import {
   rolesIn,
   type ShtConfig,
 } from './configuration.ts';
+import { forgedMessage } from './forgedMessages.ts';
 import { goalsOf } from './goals.ts';
 import { LONG_BYTES } from './keys.ts';
 import { expectAllLands } from './liveness.ts';
@@ -131,7 +131,7 @@ function simulated(
     ...(clientLibrary && { callers: () => shtCallers(config, clientLibrary, names) }),
     strangers: names.strangers,
     encode,
-    lie: forger(GRAMMAR, (bytes) => readMessage(bytes, false)),
+    lie: (random) => forgedMessage(config, names, random),
     atLimits: { every: FORGED_EVERY, grammar: GRAMMAR },
     watch: () => watchFor(goalsOf(config, declines)),
     boundaries: isEndless(config) ? ['B7', 'liveness'] : ['B7'],

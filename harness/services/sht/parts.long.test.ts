@@ -10,8 +10,8 @@ import { shtProtocolCampaign } from './campaign.ts';
 import { ShtClient, type Wish } from './client.ts';
 import { Orders, Uses } from './clients.ts';
 import { namesInMessages, type ShtConfig } from './configuration.ts';
+import { forgedMessage } from './forgedMessages.ts';
 import { goalsOf } from './goals.ts';
-import { shtProtocol } from './hosts.ts';
 import { keysOf, rangeIn, valueBy } from './keys.ts';
 
 const SHAPE: ShtConfig = {
@@ -59,19 +59,9 @@ describe('keys', () => {
 
 describe('forged messages', () => {
   test('say things of every type, with contents of every type', () => {
-    const { lie } = shtProtocol(SHAPE);
-    const said = drawn(2_000, (random) => lie(random, []));
+    const said = drawn(900, (random) => forgedMessage(SHAPE, NAMES, random));
     expect(new Set(said.map(({ type }) => type))).toEqual(
-      new Set([
-        'single',
-        'ack',
-        'numbersRequest',
-        'numbers',
-        'beginAfter',
-        'ask',
-        'answer',
-        'invalid',
-      ]),
+      new Set(['single', 'ack', 'numbersRequest', 'numbers', 'beginAfter', 'ask', 'answer']),
     );
     const contents = said.flatMap((msg) => (msg.type === 'single' ? [msg.content.type] : []));
     expect(new Set(contents).size).toBe(10);
