@@ -57,6 +57,20 @@ describe('a hunt', () => {
     expect(seconds).toBeGreaterThanOrEqual(0.2);
   });
 
+  test('begins with a behaviour that it is told, and goes on as usual if that is allowed', () => {
+    const seeds = [];
+    const late = service((outcome, seed) => {
+      if (!seeds.includes(seed)) seeds.push(seed);
+      return seed === seeds[23] ? { ...outcome, refusal } : outcome;
+    });
+    const order = { ...ORDER, limit: Number.POSITIVE_INFINITY, shrinking: 0 };
+    const { behaviour, steps } = hunt(late, order);
+    const again = hunt(late, { ...order, first: behaviour });
+    expect(again.behaviour).toBe(behaviour);
+    expect(again.steps).toBeLessThan(steps / 10);
+    expect(hunt(late, { ...order, first: 2 }).behaviour).toBe(behaviour);
+  });
+
   test('finds what is different when it is done again', () => {
     let times = 0;
     const found = hunt(

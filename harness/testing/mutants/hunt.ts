@@ -20,6 +20,8 @@ export interface HuntRequest {
   readonly limit: number;
   /** How many behaviours to run at most. */
   readonly runs?: number;
+  /** The number of a behaviour that is tried before all others, because it was refused in an earlier hunt. */
+  readonly first?: number | undefined;
   /** How long to go on cutting down what was found, in seconds. */
   readonly shrinking: number;
   /** Called with what is left of the refused behaviour, when it has been cut down. */
@@ -29,6 +31,8 @@ export interface HuntRequest {
 export interface KillResult {
   /** Why the mutant is refused; nothing if it is not. */
   readonly refusal: Refused | undefined;
+  /** The number of the refused behaviour among those of the seed, from 0. */
+  readonly behaviour?: number;
   /** Steps that were checked, and how long that took. */
   readonly steps: number;
   readonly seconds: number;
@@ -47,26 +51,36 @@ const REPEAT = 16;
 const seconds = (): number => performance.now() / 1_000;
 
 export function hunt(service: TestDriver, request: HuntRequest): KillResult {
-  const { options, seed, limit, runs = Number.POSITIVE_INFINITY } = request;
-  const kinds = [options].flat().map((each) => service.shapes(each));
-  const shapes = kinds.length === 1 ? (kinds[0] as (typeof kinds)[number]) : fc.oneof(...kinds);
+  const { limit, runs = Number.POSITIVE_INFINITY } = request;
   const began = seconds();
   let steps = 0;
   let ran = 0;
+  for (const [behaviour, shape] of shapesFor(service, request)) {
+    if (seconds() - began >= limit || ran++ >= runs) break;
+    const found = refusalOf(service.behaviours(shape.config), shape);
+    steps += found.steps;
+    const { refusal, anyState } = found;
+    if (refusal === undefined) continue;
+    const taken = seconds() - began;
+    const length = anyState ? 1 : lengthOf(service, shape, request);
+    return { refusal, behaviour, steps, seconds: taken, length };
+  }
+  return { refusal: undefined, steps, seconds: seconds() - began, length: undefined };
+}
+
+/** The behaviours of a seed with their numbers, without end. */
+function* shapesFor(
+  service: TestDriver,
+  { options, seed, first }: HuntRequest,
+): Generator<readonly [number, Shape<unknown>]> {
+  const kinds = [options].flat().map((each) => service.shapes(each));
+  const shapes = kinds.length === 1 ? (kinds[0] as (typeof kinds)[number]) : fc.oneof(...kinds);
+  const batch = (at: number) => fc.sample(shapes, { seed: seed + at, numRuns: BATCH });
+  if (first !== undefined) {
+    yield [first, batch(Math.floor(first / BATCH))[first % BATCH] as Shape<unknown>];
+  }
   for (let at = 0; ; at++) {
-    for (const shape of fc.sample(shapes, { seed: seed + at, numRuns: BATCH })) {
-      const time = seconds() - began;
-      if (time >= limit || ran++ >= runs)
-        return { refusal: undefined, steps, seconds: time, length: undefined };
-      const behaviours = service.behaviours(shape.config);
-      const found = refusalOf(behaviours, shape);
-      steps += found.steps;
-      const { refusal, anyState } = found;
-      if (refusal === undefined) continue;
-      const taken = seconds() - began;
-      const length = anyState ? 1 : lengthOf(service, shape, request);
-      return { refusal, steps, seconds: taken, length };
-    }
+    for (const [place, shape] of batch(at).entries()) yield [at * BATCH + place, shape];
   }
 }
 

@@ -16,7 +16,7 @@ export interface Result extends MutantEnd {
   readonly complaint: string | undefined;
 }
 
-export type Trial = Pick<MutantOrder, 'seed' | 'limit' | 'shrinking' | 'unpatched'>;
+export type Trial = Pick<MutantOrder, 'seed' | 'first' | 'limit' | 'shrinking' | 'unpatched'>;
 
 /** Tries one mutant after another. */
 export class Judge {

@@ -10,6 +10,7 @@ import { Judge, type Result } from './judge.ts';
 import { allMutants } from './list.ts';
 import { byDefault, type Mutant } from './mutant.ts';
 import { tryOrdinary } from './ordinaryHunt.ts';
+import { RefusedIn } from './refusedIn.ts';
 import { homeOf, leadings, lengths, summaries, tables, tell } from './report.ts';
 import { tryAll } from './tryAll.ts';
 
@@ -22,6 +23,7 @@ const OPTIONS = {
   seconds: { type: 'string', default: '120' },
   shrink: { type: 'string', default: '1' },
   default: { type: 'boolean', default: false },
+  again: { type: 'boolean', default: false },
   led: { type: 'boolean', default: false },
   ordinary: { type: 'string', default: '' },
   keep: { type: 'boolean', default: false },
@@ -38,6 +40,7 @@ const HELP = `Lets every mutant live until a boundary refuses it.
   --shrink N      how many seconds to shorten what was found; 1 by default
   --default       hunt each as a default campaign does, and not where it shows soonest
   --led           look for the bug in what led to the refusal
+  --again         first try the behaviour that refused each mutant before; with --keep, write those down
   --json
 
 Or tries the mistakes that programmers ordinarily make, in behaviours of campaigns. A program makes them.
@@ -79,6 +82,10 @@ async function main(): Promise<void> {
     await tryOrdinary({ ...values, path: values.ordinary, seed: numberOf('seed'), every });
     return;
   }
+  if (values.again && (values.default || values.seed !== OPTIONS.seed.default)) {
+    throw new RangeError('--again knows the behaviours of seed 1 only, and not those of --default');
+  }
+  const refusedIn = values.again ? new RefusedIn() : undefined;
   const all = await allMutants();
   const chosen = (values.default ? all.filter(isRefusedInBehaviours).map(byDefault) : all)
     .filter(
@@ -103,9 +110,13 @@ async function main(): Promise<void> {
     queue,
     () => {
       const judge = new Judge();
-      return { judge: (mutant) => judge.judge(mutant, trial), end: () => judge.end() };
+      return {
+        judge: (mutant) => judge.judge(mutant, { ...trial, first: refusedIn?.numberOf(mutant) }),
+        end: () => judge.end(),
+      };
     },
     (found) => {
+      if (values.keep) refusedIn?.keep(all, found);
       const results = chosen.flatMap((mutant) => found.get(mutant) ?? []);
       return values.json
         ? JSON.stringify({ summaries: summaries(results), results })
