@@ -1,5 +1,8 @@
+import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { defineConfig } from 'vitest/config';
+import { dirname, join, relative, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { defineConfig, type Plugin } from 'vitest/config';
 
 /**
  * The end of a test's name says what kind it is, and when it runs:
@@ -15,6 +18,34 @@ const KINDS = { smoke: '*.smoke.test.ts', long: '*.long.test.ts', process: '*.pr
 
 const files = (pattern: string): string => `{spec,protocol,impl,refinement,harness}/**/${pattern}`;
 
+const ROOT = fileURLToPath(new URL('.', import.meta.url));
+
+/** Modules that only a bundler can load. */
+const FOR_BROWSERS = /\bdocs.step\b|\bbrowser\b/;
+
+/**
+ * With `--mode built`, tests import what `tsc -b` has built in place of the sources, and Node loads that by itself.
+ * The same tests then take a third less time. Without it they need no build, and can be watched.
+ */
+const builtModules: Plugin = {
+  name: 'built modules',
+  enforce: 'pre',
+  resolveId(id, importer) {
+    if (importer === undefined || !/^\..*\.ts$/.test(id)) return undefined;
+    const source = relative(ROOT, resolve(dirname(importer), id));
+    const built = join(ROOT, 'dist', source.replace(/\.ts$/, '.js'));
+    return existsSync(built) && !FOR_BROWSERS.test(source) ? built : undefined;
+  },
+};
+
+// Node reads these certificates whenever it starts, which can take longer than all else that a command does. Tests
+// connect only to this machine, but for the one that lets npm install packages.
+const { NODE_EXTRA_CA_CERTS } = process.env;
+if (NODE_EXTRA_CA_CERTS !== undefined) {
+  process.env['REGISTRY_CA_CERTS'] = NODE_EXTRA_CA_CERTS;
+  delete process.env['NODE_EXTRA_CA_CERTS'];
+}
+
 const common = {
   setupFiles: ['harness/testing/seed.ts'],
   // Not to time anything, but to end what hangs: machines may be slow.
@@ -25,31 +56,36 @@ const common = {
 /** Pure tests share one module graph for each worker, which is what makes them fast. */
 const pure = { ...common, isolate: false };
 
-export default defineConfig({
+const PROJECTS = [
+  {
+    ...pure,
+    name: 'quick',
+    include: [files('*.test.ts')],
+    exclude: Object.values(KINDS).map(files),
+  },
+  { ...pure, name: 'long', include: [files(KINDS.long)] },
+  { ...common, name: 'smoke', include: [files(KINDS.smoke)] },
+  {
+    ...common,
+    name: 'process',
+    include: [files(KINDS.process)],
+    // They wait for servers and clocks, and other tests can run meanwhile.
+    maxWorkers: 2 * availableParallelism(),
+    sequence: { groupOrder: 1 },
+  },
+];
+
+export default defineConfig(({ mode }) => ({
   test: {
     maxWorkers: availableParallelism(),
-    projects: [
-      {
-        test: {
-          ...pure,
-          name: 'quick',
-          include: [files('*.test.ts')],
-          exclude: Object.values(KINDS).map(files),
-        },
-      },
-      { test: { ...pure, name: 'long', include: [files(KINDS.long)] } },
-      { test: { ...common, name: 'smoke', include: [files(KINDS.smoke)] } },
-      {
-        test: {
-          ...common,
-          name: 'process',
-          include: [files(KINDS.process)],
-          // They wait for servers and clocks, and other tests can run meanwhile.
-          maxWorkers: 2 * availableParallelism(),
-          sequence: { groupOrder: 1 },
-        },
-      },
-    ],
+    projects: PROJECTS.map((test) =>
+      mode === 'built'
+        ? {
+            plugins: [builtModules],
+            test: { ...test, server: { deps: { external: [/\/dist\/.*\.js$/] } } },
+          }
+        : { test },
+    ),
     coverage: { provider: 'v8', include: [files('*.ts')] },
   },
-});
+}));

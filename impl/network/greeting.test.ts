@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { VERSION } from '../commandLine/version.ts';
+import { RELEASE } from '../commandLine/release.ts';
 import { marshal } from '../lock/messages.ts';
 import {
   difference,
@@ -35,7 +35,7 @@ describe('a greeting', () => {
       fc.property(greeting, fc.integer({ min: 9, max: 300 }), (sent, longest) => {
         const frames = encodeGreeting(sent, longest);
         expect(frames.every((frame) => isGreeting(frame) && frame.length <= longest)).toBe(true);
-        expect(read(frames)).toEqual([{ version: VERSION, ...sent }]);
+        expect(read(frames)).toEqual([{ version: RELEASE, ...sent }]);
       }),
     );
     expect(() => encodeGreeting({}, 8)).toThrow(RangeError);
@@ -78,7 +78,7 @@ describe('a greeting', () => {
   ])('that is %s says nothing, and the next is read', (_, frame) => {
     expect(read([frame, ...encodeGreeting({ refusal: 'full' })])).toEqual([
       {},
-      { version: VERSION, refusal: 'full' },
+      { version: RELEASE, refusal: 'full' },
     ]);
   });
 
@@ -148,7 +148,7 @@ describe('the parameters of two servers', () => {
     [
       'the other is of another release',
       { parameters: { ...own, window: 7 }, version: '9.0' },
-      `runs with window=7, and this server with window=256 (it is of release 9.0, this one of ${VERSION})`,
+      `runs with window=7, and this server with window=256 (it is of release 9.0, this one of ${RELEASE})`,
     ],
     ['the other tells none', {}, 'does not tell its parameters'],
   ])('differ where %s', (_, greeting, told) => {

@@ -27,7 +27,8 @@ test('a thread hangs that has looked at its signals and does so no longer', () =
 });
 
 test('the place is the innermost that is the user’s', () => {
-  const ours = new URL('../../search/explorer/systemModel.js', import.meta.url).href;
+  const ours = new URL('../../../dist/harness/search/explorer/systemModel.js', import.meta.url)
+    .href;
   const stack = (...frames: readonly string[]) =>
     ['Error', 'at eval (eval at count (/ring.ts), <anonymous>:1:1)', ...frames].join('\n    ');
   const at = 'at Object.count (file:///home/me/ring.ts:5:12)';

@@ -30,7 +30,7 @@ const told: readonly ServerHealth[] = [
 ];
 
 test('a table shows what each server tells, and which is not reached', () => {
-  expect(describeStatus(service, told)).toBe(
+  expect(describeStatus(service, told, '0.2.0')).toBe(
     [
       'MyKV (IronRSLKV): 2 of 3 servers answer',
       '  server  release  leads  operation  memory  up for',
@@ -51,6 +51,7 @@ test('it shows how full a store is, and how many writes it has refused', () => {
         trouble: undefined,
         told: { version: '0.2.0', health: { ...full, writesRefused } },
       })),
+      '0.2.0',
     ).split('\n');
   expect(shown([0])).toEqual([
     expect.any(String),

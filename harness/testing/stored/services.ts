@@ -11,7 +11,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { KeyValueService } from '../../../impl/apps/keyValue.ts';
 import type { ServiceClass } from '../../../impl/apps/service.ts';
@@ -35,6 +34,7 @@ import type { AnyDescription } from '../../system/description.ts';
 import { runServer } from '../../system/server.ts';
 import { storedHost } from '../../system/stores.ts';
 import election from '../election.ts';
+import { ROOT } from '../pages.ts';
 import { vacantPorts } from '../serverProcess.ts';
 import { until } from '../transports.ts';
 import { writeServiceFile } from '../wires.ts';
@@ -117,7 +117,7 @@ export const KINDS = {
 export type Kind = keyof typeof KINDS;
 export const KIND_NAMES = Object.keys(KINDS) as readonly Kind[];
 
-const HERE = fileURLToPath(new URL('.', import.meta.url));
+const HERE = join(ROOT, 'harness', 'testing', 'stored');
 
 /** What is kept: the servers of each service, in every format. */
 export const STORED = readdirSync(HERE)
