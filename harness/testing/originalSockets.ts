@@ -9,8 +9,8 @@
 import { once } from 'node:events';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext } from 'node:tls';
-import { createClientCredentials } from '../../impl/identity/certificate.ts';
 import type { ServerIdentity, ServiceIdentity } from '../../impl/identity/identity.ts';
+import { testCredentials } from './testKeys.ts';
 
 /** A number as eight bytes, and bytes after their length. */
 export const word = (n: number | bigint): Buffer => {
@@ -28,7 +28,7 @@ interface Opened {
 }
 
 export async function openToAll(service: ServiceIdentity): Promise<Opened> {
-  const me = await createClientCredentials(new Date());
+  const me = await testCredentials();
   const context = createSecureContext({ pfx: Buffer.from(me.pkcs12), passphrase: '' });
   const open = async ({ host, port, friendlyName }: ServerIdentity): Promise<Socket> => {
     if (!service.useSsl) {

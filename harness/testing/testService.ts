@@ -4,11 +4,13 @@
  * Makes the files of a service and runs its servers as a user would, each a process of its own, on
  * loopback. They run what `tsc -b` has built.
  */
-import { copyFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createCerts } from '../../impl/identity/createCerts.ts';
+import { privateFileName } from '../../impl/identity/createCerts.ts';
 import { readServiceIdentity, type ServiceIdentity } from '../../impl/identity/identity.ts';
+import { privateFileText, serviceFileText } from '../../impl/identity/identityText.ts';
 import { CLI, ServerProcess, vacantPorts } from './serverProcess.ts';
+import { testCredentials } from './testKeys.ts';
 
 /** The services that come with the package, each with the command of its server. */
 const COMMANDS = {
@@ -67,15 +69,27 @@ export class TestService {
     options: ServiceOptions = {},
   ): Promise<TestService> {
     const { count = 3, administrators = 0, useSsl = true } = options;
-    const addresses = (await vacantPorts(count)).flatMap((port, index) => [
-      `addr${index + 1}=127.0.0.1`,
-      `port${index + 1}=${port}`,
-    ]);
-    const settings = ['name=Test', `type=${type}`, `outputdir=${directory}`, `usessl=${useSsl}`];
-    await createCerts(
-      [...settings, ...(administrators > 0 ? [`admins=${administrators}`] : []), ...addresses],
-      // Keys of this length are made in a moment.
-      { now: new Date(), print: () => {}, keyBits: 2048 },
+    const identity = async (role: string, host: string, port: number) => ({
+      ...(await testCredentials(`Test.${type}.${role}`)),
+      host,
+      port,
+    });
+    const ports = await vacantPorts(count);
+    const servers = await Promise.all(
+      ports.map((port, index) => identity(`server${index + 1}`, '127.0.0.1', port)),
+    );
+    const admins = await Promise.all(
+      Array.from({ length: administrators }, (_, index) => identity(`admin${index + 1}`, '', 0)),
+    );
+    mkdirSync(directory, { recursive: true });
+    for (const each of [...servers, ...admins]) {
+      const file = join(directory, privateFileName(each.friendlyName));
+      writeFileSync(file, privateFileText(each), { mode: 0o600 });
+    }
+    const service = { friendlyName: 'Test', serviceType: type, servers, useSsl };
+    writeFileSync(
+      join(directory, `Test.${type}.service.txt`),
+      serviceFileText(administrators > 0 ? { ...service, administrators: admins } : service),
     );
     return new TestService(type, directory, count, options.program ?? [CLI, COMMANDS[type]]);
   }

@@ -7,7 +7,6 @@
 import { once } from 'node:events';
 import { createServer, connect as dial, type Server, type Socket } from 'node:net';
 import type { Received } from '../../impl/framework/io.ts';
-import { createServerCredentials } from '../../impl/identity/certificate.ts';
 import type {
   PrivateIdentity,
   ServerIdentity,
@@ -15,15 +14,12 @@ import type {
 } from '../../impl/identity/identity.ts';
 import { encodeFrame } from '../../impl/network/frame.ts';
 import { type ClientOptions, type ServerOptions, Transport } from '../../impl/network/transport.ts';
-
-/** Large enough for TLS, and made in a moment. */
-const KEY_BITS = 2048;
+import { testCredentials } from './testKeys.ts';
 
 export const makeIdentities = (count: number): Promise<PrivateIdentity[]> =>
   Promise.all(
     Array.from({ length: count }, async (_, index) => {
-      const name = `Test.Transport.server${index + 1}`;
-      const credentials = await createServerCredentials(name, new Date(), KEY_BITS);
+      const credentials = await testCredentials(`Test.Transport.server${index + 1}`);
       return { ...credentials, host: '127.0.0.1', port: 0 };
     }),
   );

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { testCredentials } from '../../harness/testing/testKeys.ts';
 import {
   Bench,
   makeIdentities,
@@ -9,7 +10,6 @@ import {
   until,
 } from '../../harness/testing/transports.ts';
 import { encodePiece, isPieceFrame } from '../framework/pieces.ts';
-import { createClientCredentials } from '../identity/certificate.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';
 import { encodeGreeting } from './greeting.ts';
@@ -105,7 +105,7 @@ describe.each([
   test('answers a client on the connection that the client has opened', async () => {
     bench = new Bench(identities, useSsl);
     const servers = await bench.startAll();
-    const me = await createClientCredentials(new Date());
+    const me = await testCredentials();
     const client = bench.client({ me });
     sendText(client, endPoint(1), 'question');
     const question = await nextPacket(servers[1] as Transport);
@@ -281,7 +281,7 @@ describe('sending', () => {
 
   test('of a client resumes by itself when a server is back', async () => {
     const server = await startOne();
-    const me = await createClientCredentials(new Date());
+    const me = await testCredentials();
     const client = bench.client({ me });
     sendText(client, endPoint(0), 'before');
     await nextPacket(server);
@@ -309,7 +309,7 @@ describe('sending', () => {
     const limits = { outboxBytes: 1000, clientOutboxBytes: 1000, clientsOutboxBytes: 0 };
     const server = await startOne({ limits });
     const peer = await bench.start(1, { limits });
-    const me = await createClientCredentials(new Date());
+    const me = await testCredentials();
     const client = bench.client({ me });
     await until(() => server.counters.connectionsOpened === 1);
     for (const [receiver, dst] of [

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { CuttingProxy } from '../../harness/testing/cuttingProxy.ts';
+import { testCredentials } from '../../harness/testing/testKeys.ts';
 import {
   Bench,
   gone,
@@ -10,7 +11,7 @@ import {
   textOf,
   until,
 } from '../../harness/testing/transports.ts';
-import { type Credentials, createClientCredentials } from '../identity/certificate.ts';
+import type { Credentials } from '../identity/certificate.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame } from './frame.ts';
 import type { Transport } from './transport.ts';
@@ -21,7 +22,7 @@ let me: Credentials;
 let bench: Bench;
 
 beforeAll(async () => {
-  [identities, me] = await Promise.all([makeIdentities(2), createClientCredentials(new Date())]);
+  [identities, me] = await Promise.all([makeIdentities(2), testCredentials()]);
 });
 
 afterEach(async () => {

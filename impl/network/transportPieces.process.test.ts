@@ -1,5 +1,6 @@
 import { afterEach, beforeAll, expect, test } from 'vitest';
 import { CuttingProxy } from '../../harness/testing/cuttingProxy.ts';
+import { testCredentials } from '../../harness/testing/testKeys.ts';
 import {
   Bench,
   makeIdentities,
@@ -11,7 +12,6 @@ import {
 import { allocateAround, keepOnly } from '../framework/allocate.ts';
 import type { MessageInPieces } from '../framework/io.ts';
 import { joinPieces } from '../framework/pieces.ts';
-import { createClientCredentials } from '../identity/certificate.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 import type { Transport } from './transport.ts';
 
@@ -138,7 +138,7 @@ test('every long message lets others pass', async () => {
 test('what a client has sent is with other servers before the host has it', async () => {
   const [server, other, link] = await connected();
   server.receiver = { destinations: () => [endPoint(1)] };
-  const client = bench.client({ me: await createClientCredentials(new Date()) });
+  const client = bench.client({ me: await testCredentials() });
   const before = link.carried;
   client.send(endPoint(0), Buffer.alloc(3_000_000, 'long'));
   client.flush();

@@ -34,7 +34,7 @@ export class Identities {
 }
 
 /** RSA keys with one modulus. */
-class KeyFamily {
+export class KeyFamily {
   readonly #key: JsonWebKey;
   readonly #p: bigint;
   readonly #q: bigint;

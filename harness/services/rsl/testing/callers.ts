@@ -19,6 +19,7 @@ import {
   type CallersProgress,
   programAt,
 } from '../../../testing/callersProcess.ts';
+import { testCredentials } from '../../../testing/testKeys.ts';
 
 const PROGRAM = programAt(import.meta.url);
 
@@ -46,8 +47,8 @@ function requestOf(random: Random, keys: number, value: string): Uint8Array {
 async function main([serviceFile = '', historyFile = '', json = '']: readonly string[]) {
   const options = JSON.parse(json) as CallersOptions;
   const clients = await Promise.all(
-    Array.from({ length: options.clients }, () =>
-      RslClient.connect(serviceFile, { relay: options.relay }),
+    Array.from({ length: options.clients }, async () =>
+      RslClient.connect(serviceFile, { relay: options.relay, identity: await testCredentials() }),
     ),
   );
   const writer = HistoryWriter.create(historyFile, 'kv', false);

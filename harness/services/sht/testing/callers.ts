@@ -16,6 +16,7 @@ import {
   type CallersProgress,
   programAt,
 } from '../../../testing/callersProcess.ts';
+import { testCredentials } from '../../../testing/testKeys.ts';
 import { KeyMover } from './keyMover.ts';
 
 const PROGRAM = programAt(import.meta.url);
@@ -78,7 +79,9 @@ async function main([serviceFile = '', historyFile = '', json = '']: readonly st
   const { administratorFile, seed } = options;
   const mover = await KeyMover.connect(serviceFile, administratorFile, new Random(seed + 1));
   const clients = await Promise.all(
-    Array.from({ length: options.clients }, () => ShtClient.connect(serviceFile, OPTIONS)),
+    Array.from({ length: options.clients }, async () =>
+      ShtClient.connect(serviceFile, { ...OPTIONS, identity: await testCredentials() }),
+    ),
   );
   const [first] = clients as [ShtClient];
   const writer = HistoryWriter.create(historyFile, 'sht', false);
