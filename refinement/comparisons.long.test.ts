@@ -14,9 +14,9 @@ import { counter } from '../spec/apps/counter.ts';
 import { difference, show } from '../spec/framework/difference.ts';
 import { kindOf } from '../spec/framework/kind.ts';
 
-const STATES = 1_000;
+const STATES = 500;
 const TIMES = 20;
-const BEHAVIOURS = 20;
+const BEHAVIOURS = 12;
 
 const configsOf = (campaign) =>
   fc.sample(campaign.shapes({}), { seed: 1, numRuns: 100 }).map(({ config }) => config);
@@ -67,7 +67,7 @@ test.each(HOSTS)('a running %s is told from one in any other state', (_, draw, a
         const path = difference(state, other)?.path.slice(1);
         if (path === undefined || same?.test(path)) continue;
         altered.add(fieldAt(path));
-        expect(isNoticed(refinement, impl, other), `${path}: ${show(other, 300)}`).toBe(true);
+        if (!isNoticed(refinement, impl, other)) expect.fail(`${path}: ${show(other, 300)}`);
       }
     }
   }

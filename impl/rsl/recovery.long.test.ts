@@ -1,3 +1,4 @@
+import { deepStrictEqual } from 'node:assert';
 import { expect, test } from 'vitest';
 import { MemoryStorage } from '../../harness/testing/memoryStorage.ts';
 import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
@@ -121,7 +122,8 @@ test('a whole state has long votes, too', () => {
   const before = remembered(cluster.hosts[1]);
   expect(storage(1).saved).toBeGreaterThan(0);
   expect(before.votes.size).toBe(1);
-  expect(remembered(cluster.restart(1))).toEqual(before);
+  // Vitest would compare a mebibyte for many seconds.
+  deepStrictEqual(remembered(cluster.restart(1)), before);
 });
 
 test('a replica that was handed a state starts again with it', () => {

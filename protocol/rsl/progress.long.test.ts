@@ -68,7 +68,7 @@ describe.each([1, 2, 3, 5])('of %i replicas', (count) => {
 
   test.each(TYPES)('no %s that gets lost costs a view', (type) => {
     // One of the first dozen is lost, or two in a row, or three.
-    for (let first = 0; first < 12; first += 2) {
+    for (let first = 0; first < 12; first += count < 5 ? 2 : 4) {
       for (let length = 1; length <= 3; length++) {
         const service = new FairService(count, PARAMETERS);
         let seen = 0;

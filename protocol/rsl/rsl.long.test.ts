@@ -1,3 +1,4 @@
+import { ok } from 'node:assert';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { RslConfig } from '../../harness/services/rsl/configuration.ts';
 import { rslProtocol } from '../../harness/services/rsl/hosts.ts';
@@ -152,28 +153,29 @@ describe.each(SERVICES.map(named))('of %s', (_, config) => {
   });
 
   test('no promise is taken back, no attempt forgotten, no executed operation undone', () => {
+    // It is asked so often that `expect` would take most of the time.
     const check = (before: Replica, after: Replica): void => {
-      expect(isBelow(after.acceptor.maxBallot, before.acceptor.maxBallot)).toBe(false);
+      ok(!isBelow(after.acceptor.maxBallot, before.acceptor.maxBallot));
       const [attempt, earlier] = [after.proposer, before.proposer];
-      expect(isBelow(attempt.maxBallotSent1a, earlier.maxBallotSent1a)).toBe(false);
+      ok(!isBelow(attempt.maxBallotSent1a, earlier.maxBallotSent1a));
       const from = after.acceptor.logTruncationPoint;
-      expect(from).toBeGreaterThanOrEqual(before.acceptor.logTruncationPoint);
+      ok(from >= before.acceptor.logTruncationPoint);
       // A vote is forgotten only with the log, and replaced only by one of a higher ballot.
       for (const [operation, { ballot: old }] of before.acceptor.votes) {
         const now = after.acceptor.votes.get(operation);
-        if (operation >= from) expect(now && !isBelow(now.ballot, old)).toBe(true);
+        if (operation >= from) ok(now && !isBelow(now.ballot, old));
       }
     };
     const { restart } = protocol;
     everyStep(protocol, found, (before, { state }) => {
       check(before, state);
       const done = before.executor.operationsComplete;
-      expect(state.executor.operationsComplete).toBeGreaterThanOrEqual(done);
-      expect(isBelow(state.election.view, before.election.view)).toBe(false);
+      ok(state.executor.operationsComplete >= done);
+      ok(!isBelow(state.election.view, before.election.view));
       if (restart) check(before, restart(before));
       // What was told to others as done for good is done after a crash.
       const checkpoint = before.executor.checkpoint?.operationsComplete;
-      if (restart) expect(restart(before).executor.operationsComplete).toBe(checkpoint);
+      if (restart) ok(restart(before).executor.operationsComplete === checkpoint);
     });
   });
 

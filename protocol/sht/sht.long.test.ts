@@ -1,3 +1,4 @@
+import { ok } from 'node:assert';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { ShtConfig } from '../../harness/services/sht/configuration.ts';
 import { shtProtocol } from '../../harness/services/sht/hosts.ts';
@@ -211,12 +212,11 @@ describe.each([...SERVICES, ...SHORT_LIVED].map((config) => [inWords(config), co
         expect(state.numDelegations).toBeLessThan(config.parameters.maxDelegations);
         for (const [id, old] of before.peers) {
           const now = peerAt(state, id);
-          expect(now.accepted).toBeGreaterThanOrEqual(old.accepted);
-          expect(now.acked).toBeGreaterThanOrEqual(old.acked);
-          expect(lastSent(now)).toBeGreaterThanOrEqual(lastSent(old));
-          expect(lastSent(now)).toBeLessThanOrEqual(
-            Math.max(config.parameters.maxSeqno, now.acked),
-          );
+          // It is asked so often that `expect` would take most of the time.
+          ok(now.accepted >= old.accepted);
+          ok(now.acked >= old.acked);
+          ok(lastSent(now) >= lastSent(old));
+          ok(lastSent(now) <= Math.max(config.parameters.maxSeqno, now.acked));
         }
       }
     });

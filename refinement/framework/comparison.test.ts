@@ -1,3 +1,4 @@
+import { deepStrictEqual } from 'node:assert';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { equal } from '../../spec/framework/equal.ts';
@@ -78,7 +79,8 @@ describe('byte strings', () => {
         const array = Uint8Array.from({ length }, (_, index) => index * 7 + seed);
         const string = toBytes(array);
         expect(string).toHaveLength(length);
-        expect(ofBytes(string)).toEqual(array);
+        // Vitest would compare so many bytes for seconds.
+        deepStrictEqual(ofBytes(string), array);
         expect(toDigits(array)).toBe(Buffer.from(array).toString('hex'));
       }),
     );

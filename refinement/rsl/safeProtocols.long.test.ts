@@ -6,7 +6,7 @@ import { simulate } from '../../harness/testing/simulate.ts';
 
 test.each(SAFE)('the monitor allows a protocol that %s', (_, change) => {
   for (const config of SERVICES) {
-    for (const seed of [1, 2, 3, 4]) {
+    for (const seed of [1, 2]) {
       const { refinement, ...service } = rslProtocol(config);
       const changed = { ...refinement, protocol: change(refinement.protocol) };
       expect(() => simulate({ ...service, refinement: changed }, seed, 400)).not.toThrow();

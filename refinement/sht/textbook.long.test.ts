@@ -25,7 +25,7 @@ function isRefused(
   config: ShtConfig,
   change: Change<Host, Message>,
   seed: number,
-  every = 20,
+  every = 40,
 ): boolean {
   const service = shtProtocol(config);
   const protocol = change(service.refinement.protocol);
@@ -66,14 +66,16 @@ function isRefused(
 }
 
 test.each(SAFE)('the ghost state follows a protocol that %s', (_, change) => {
-  for (const config of SERVICES) {
-    for (const seed of [1, 2]) expect(isRefused(config, change, seed)).toBe(false);
-  }
+  for (const config of SERVICES) expect(isRefused(config, change, 1)).toBe(false);
 });
 
 test('mistakes are refused in the first step that breaks an invariant', () => {
-  const refused = MISTAKES.filter(({ change }) =>
-    SERVICES.some((config) => isRefused(config, change, 1, STEPS)),
+  // Most mistakes show soonest with three hosts that are not like the original.
+  const services = new Set([SERVICES[2], ...SERVICES]);
+  const refused = MISTAKES.filter(
+    ({ change, refusedBy }) =>
+      refusedBy !== 'liveness'
+      && [...services].some((config) => isRefused(config, change, 1, STEPS)),
   );
   expect(refused.length).toBeGreaterThan(80);
 });

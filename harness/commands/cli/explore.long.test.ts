@@ -81,10 +81,16 @@ describe('ironfleet explore', () => {
     expect(stdout).toMatch(/4,209 states \(for 21,121: 5\.0 times as many\)/);
     expect(stdout).toContain('Nothing was refused, and nothing was cut: all of it is known.');
     expect(code).toBe(0);
-    const size = ['--part', 'agreement', '--ballots', '2', '--no-symmetry', '--json'];
-    const plain = await explore('rsl', ...size);
+    const size = ['--part', 'agreement', '--replicas', '2', '--ballots', '2', '--json'];
+    const [few] = JSON.parse((await explore('rsl', ...size)).stdout).instances;
+    const plain = await explore('rsl', ...size, '--no-symmetry');
     const [instance] = JSON.parse(plain.stdout).instances;
-    expect(instance).toMatchObject({ distinctStates: 21_121, standFor: 21_121, complete: true });
+    expect(instance).toMatchObject({
+      distinctStates: few.standFor,
+      standFor: few.standFor,
+      complete: true,
+    });
+    expect(few.distinctStates).toBeLessThan(few.standFor);
   });
 
   test('checks that requests are executed in the end', async () => {

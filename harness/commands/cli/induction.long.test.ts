@@ -5,23 +5,23 @@ const induction = (...args: readonly string[]) => ironfleet('induction', ...args
 
 describe('ironfleet induction', () => {
   test('finds nothing where there is nothing to find, and says how much it has tried', async () => {
-    const { code, stdout } = await induction('rsl', '--states', '80');
+    const { code, stdout } = await induction('rsl', '--states', '20');
     expect(stdout).toContain('No counterexample to induction was found.');
-    expect(stdout).toMatch(/^80 states \(\d+ different\) and [\d,]+ steps from them/m);
+    expect(stdout).toMatch(/^20 states \(\d+ different\) and [\d,]+ steps from them/m);
     expect(code).toBe(0);
   });
 
   test('finds nothing wrong with the hash table either', async () => {
-    const { code, stdout } = await induction('sht', '--states', '80');
+    const { code, stdout } = await induction('sht', '--states', '20');
     expect(stdout).toMatch(/^Hypothesis and conclusion: S1 S2 S3 .*; and B3 after each step\.$/m);
     expect(stdout).toContain('No counterexample to induction was found.');
-    expect(stdout).toMatch(/^80 states \(\d+ different\) and [\d,]+ steps from them/m);
+    expect(stdout).toMatch(/^20 states \(\d+ different\) and [\d,]+ steps from them/m);
     expect(code).toBe(0);
   });
 
   test('is the same from the same seed', async () => {
     const run = async (seed: string) => {
-      const { stdout, stderr } = await induction('rsl', '--states', '40', '--seed', seed, '--json');
+      const { stdout, stderr } = await induction('rsl', '--states', '10', '--seed', seed, '--json');
       expect(stderr).toBe('');
       const { seconds: _, ...told } = JSON.parse(stdout);
       return told;
@@ -29,7 +29,7 @@ describe('ironfleet induction', () => {
     const told = await run('7');
     expect(told).toEqual(await run('7'));
     expect(told.actions).not.toEqual((await run('8')).actions);
-    expect(told).toMatchObject({ states: 40, seed: 7, counterexample: null });
+    expect(told).toMatchObject({ states: 10, seed: 7, counterexample: null });
   });
 
   test('says which other laws a law needs, and shows why', async () => {

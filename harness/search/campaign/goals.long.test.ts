@@ -6,16 +6,19 @@ import { serviceNamed } from '../../released/builtIn.ts';
 import * as lock from '../../services/lock/hosts.ts';
 import type { RslConfig } from '../../services/rsl/configuration.ts';
 import * as rsl from '../../services/rsl/goals.ts';
+import { rslProtocol } from '../../services/rsl/hosts.ts';
 import type { ShtConfig } from '../../services/sht/configuration.ts';
 import * as sht from '../../services/sht/goals.ts';
+import { shtProtocol } from '../../services/sht/hosts.ts';
 import type { AnyChange } from '../../simulation/changes.ts';
-import type { Outcome } from './behaviour.ts';
+import { type Behaviours, type Outcome, protocolBehavioursOf } from './behaviour.ts';
 import { avoiding, type Goals, type Taken } from './goals.ts';
 import type { CampaignOptions, Shape } from './services.ts';
 
 interface Subject {
   readonly name: string;
   readonly goalsOf: (config: unknown) => Goals<never, never, never>;
+  readonly protocolOf: (config: never) => Parameters<typeof protocolBehavioursOf>[0];
   /** Where to look for the goals: all of them must be met within some behaviours of each. */
   readonly options: readonly CampaignOptions[];
 }
@@ -55,9 +58,15 @@ const OTHERWISE: Readonly<Record<string, AnyChange>> = {
 };
 
 const SUBJECTS: readonly Subject[] = [
-  { name: 'lock', goalsOf: (config) => lock.goalsOf(config as lock.LockConfig), options: [{}] },
+  {
+    name: 'lock',
+    protocolOf: lock.lockProtocol,
+    goalsOf: (config) => lock.goalsOf(config as lock.LockConfig),
+    options: [{}],
+  },
   {
     name: 'rsl',
+    protocolOf: rslProtocol,
     goalsOf: (config) => rsl.goalsOf(config as RslConfig),
     options: [
       {},
@@ -68,6 +77,7 @@ const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'sht',
+    protocolOf: shtProtocol,
     goalsOf: (config) => sht.goalsOf(config as ShtConfig),
     options: [
       {},
@@ -86,18 +96,34 @@ const goalsIn = ({ sometimes, seen }: Outcome): Readonly<Record<string, boolean>
   ...sometimes,
 });
 
+/** They end with their faults: hosts that avoid a goal may make no progress, and it takes long to wait for that. */
+function behavioursOf({ protocolOf }: Subject, config: unknown): Behaviours {
+  const { expect: _, ...withoutLiveness } = protocolOf(config as never);
+  return protocolBehavioursOf(withoutLiveness);
+}
+
 /** For each goal the first behaviour found that meets it; nothing where none does. */
-function firstMet({ name, options }: Subject): ReadonlyMap<string, Shape<unknown> | undefined> {
+function firstMet(subject: Subject): ReadonlyMap<string, Shape<unknown> | undefined> {
+  const { name, options, goalsOf } = subject;
   const service = serviceNamed(name, 'protocol');
-  const met = new Map<string, Shape<unknown> | undefined>();
-  for (const each of options) {
-    const shapes = service.shapes({ steps: STEPS, ...each });
-    for (const shape of fc.sample(shapes, { seed: 1, numRuns: RUNS })) {
-      const outcome = service.behaviours(shape.config).run(shape.plan);
-      for (const [goal, isMet] of Object.entries(goalsIn(outcome))) {
-        if (met.get(goal) === undefined) met.set(goal, isMet ? shape : undefined);
-      }
-      if (met.size > 0 && ![...met.values()].includes(undefined)) return met;
+  const samples = options.map((each) =>
+    fc.sample(service.shapes({ steps: STEPS, ...each }), { seed: 1, numRuns: RUNS }),
+  );
+  // The options take turns, because some goals are met soon with one of them and hardly ever with the others.
+  const shapes = Array.from({ length: RUNS }, (_, run) => samples.map((all) => all[run])).flat();
+  const possibleIn = ({ config }: Shape<unknown>): readonly string[] =>
+    Object.entries(goalsOf(config)).flatMap(([goal, steps]) => (steps === false ? [] : [goal]));
+  const listed = new Set(shapes.flatMap(possibleIn));
+  const met = new Map<string, Shape<unknown> | undefined>(
+    [...listed].map((goal) => [goal, undefined]),
+  );
+  for (const shape of shapes) {
+    const possible = possibleIn(shape);
+    const mayMeet = (goal: string) => !listed.has(goal) || possible.includes(goal);
+    if (![...met].some(([goal, first]) => first === undefined && mayMeet(goal))) continue;
+    const outcome = behavioursOf(subject, shape.config).run(shape.plan);
+    for (const [goal, isMet] of Object.entries(goalsIn(outcome))) {
+      if (met.get(goal) === undefined) met.set(goal, isMet ? shape : undefined);
     }
   }
   return met;
@@ -110,7 +136,7 @@ describe.each(SUBJECTS)('every coverage goal of $name', (subject) => {
       if (shape === undefined) return true;
       const { config, plan } = shape;
       const steps = subject.goalsOf(config)[goal] || without(goal);
-      const { changed } = serviceNamed(subject.name, 'protocol').behaviours(config);
+      const { changed } = behavioursOf(subject, config);
       const other = changed?.(OTHERWISE[goal] ?? avoiding(steps));
       return other === undefined || goalsIn(other.run(plan))[goal];
     });

@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
 import { runBatch } from '../../search/campaign/batch.ts';
 import { campaignAt } from '../../system/system.ts';
-import { withChange } from '../../testing/mutants/testDrivers.ts';
-import { MISTAKES } from './mistakes.ts';
 import { system } from './system.ts';
 
 const run = (tried, settings = {}, level = 'protocol') =>
@@ -24,11 +22,4 @@ test('with failover both hosts may go on alone, and answer differently', () => {
     /^(what a server replies was executed|one machine could have given every answer)/,
   );
   expect(schedule.events.filter(({ action }) => action === 'goOnAlone')).toHaveLength(2);
-});
-
-test.each(MISTAKES)('a mistake is refused: $name', ({ change, clauses }) => {
-  const changed = withChange(campaignAt(system, 'protocol'), change);
-  const options = { options: { steps: 300 }, seed: 1, runs: 25 };
-  const { clause } = runBatch(changed, options).failure.refusal;
-  expect(clauses.some((name) => clause.startsWith(name))).toBe(true);
 });

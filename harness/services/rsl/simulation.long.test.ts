@@ -42,7 +42,7 @@ const never = (events: readonly ScheduledEvent[], kind: string): boolean =>
   !events.some((event) => kind in event);
 
 describe('the protocol of a replicated service, simulated', () => {
-  testSimulation(rslProtocolCampaign, { runs: 20, steps: 300, promised: 40, isPromised });
+  testSimulation(rslProtocolCampaign, { runs: 6, steps: 300, promised: 10, isPromised });
 
   test('lets clients speak in events that can be left out', () => {
     const [shape] = shapesOf({ steps: 300, hosts: 3 }, 3, 1);

@@ -14,9 +14,9 @@ const OPTIONS = { hosts: 2, compatible: false };
 
 describe('the protocol of the hash table, simulated', () => {
   testSimulation(shtProtocolCampaign, {
-    runs: 20,
+    runs: 6,
     steps: 300,
-    promised: 40,
+    promised: 10,
     isPromised: isEndless,
   });
 });

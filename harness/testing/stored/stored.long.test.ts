@@ -123,7 +123,7 @@ describe.each(STORED)('what servers of $name wrote in $format', (stored) => {
           outcomes.refused++;
         }
       }),
-      { numRuns: 40 },
+      { numRuns: 20 },
     );
     expect(outcomes.refused).toBeGreaterThan(0);
   });

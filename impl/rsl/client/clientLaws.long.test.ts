@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { VirtualTimers } from '../../../harness/simulation/virtualTimers.ts';
 import {
   FakeReplicas,
@@ -246,42 +246,41 @@ async function play(setting: Setting): Promise<Scene> {
   return scene;
 }
 
-const check = (law: (scene: Scene) => void) =>
+/** That requests are sent in order, and that servers pass over none that is awaited, is checked as they are sent. */
+function expectSettled({ asked, client }: Scene): void {
+  for (const { id, outcome } of asked) expect(outcome, id).not.toBe(undefined);
+  expect([client.waiting, client.inFlight]).toEqual([0, 0]);
+}
+
+function expectOwnRepliesOnce({ asked, replicas }: Scene): void {
+  const executed = replicas.log.map(({ request }) => request);
+  expect(new Set(executed).size).toBe(executed.length);
+  for (const { id, outcome } of asked) {
+    if (typeof outcome !== 'string') continue;
+    expect(outcome).toBe(replyTo(id));
+    expect(executed).toContain(id);
+  }
+}
+
+function expectTrueErrors({ asked, replicas, highestReply }: Scene): void {
+  const executed = new Set(replicas.log.map(({ request }) => request));
+  for (const { id, outcome, number, aborted, deadline } of asked) {
+    if (!(outcome instanceof RequestError)) continue;
+    if (outcome.fate === 'never sent') expect(executed.has(id)).toBe(false);
+    expect(outcome.fate === 'never sent').toBe(number === undefined);
+    if (outcome instanceof FateUnknownError) expect(number).toBeLessThan(highestReply);
+    else if (outcome instanceof RequestTimeoutError) expect(deadline).toBeLessThan(Infinity);
+    else expect(aborted).toBe(true);
+  }
+}
+
+test('whatever happens to its servers, a client settles each request with its own reply or a true error', () =>
   fc.assert(
     fc.asyncProperty(setting, async (drawn) => {
-      law(await play(drawn));
+      const scene = await play(drawn);
+      expectSettled(scene);
+      expectOwnRepliesOnce(scene);
+      expectTrueErrors(scene);
     }),
     { includeErrorInReport: true, numRuns: 300 },
-  );
-
-describe('a client, whatever happens to its servers', () => {
-  test('sends requests in order, has servers pass over none that somebody waits for, and settles each', () =>
-    check((scene) => {
-      for (const { id, outcome } of scene.asked) expect(outcome, id).not.toBe(undefined);
-      expect([scene.client.waiting, scene.client.inFlight]).toEqual([0, 0]);
-    }));
-
-  test('gives each request its own reply, and servers execute none twice', () =>
-    check(({ asked, replicas }) => {
-      const executed = replicas.log.map(({ request }) => request);
-      expect(new Set(executed).size).toBe(executed.length);
-      for (const { id, outcome } of asked) {
-        if (typeof outcome !== 'string') continue;
-        expect(outcome).toBe(replyTo(id));
-        expect(executed).toContain(id);
-      }
-    }));
-
-  test('says what is true of requests that failed', () =>
-    check(({ asked, replicas, highestReply }) => {
-      const executed = new Set(replicas.log.map(({ request }) => request));
-      for (const { id, outcome, number, aborted, deadline } of asked) {
-        if (!(outcome instanceof RequestError)) continue;
-        if (outcome.fate === 'never sent') expect(executed.has(id)).toBe(false);
-        expect(outcome.fate === 'never sent').toBe(number === undefined);
-        if (outcome instanceof FateUnknownError) expect(number).toBeLessThan(highestReply);
-        else if (outcome instanceof RequestTimeoutError) expect(deadline).toBeLessThan(Infinity);
-        else expect(aborted).toBe(true);
-      }
-    }));
-});
+  ));

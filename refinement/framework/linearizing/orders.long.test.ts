@@ -52,22 +52,7 @@ function tableIfPossible(...[model, calls]: Parameters<typeof tableOf>): CallTab
 describe.each(SUBJECTS)('orders of calls to %s', (_, asked) => {
   const { application, model: newModel } = asked;
 
-  test('are found if and only if there are any, by the search and by the sweep', () => {
-    fc.assert(
-      fc.property(doubtfulHistory(asked), (history) => {
-        const model = newModel();
-        const table = tableIfPossible(model, history);
-        fc.pre(table !== undefined);
-        const timeline = new Timeline(table);
-        const verdict = hasOrder(application, history) ? 'order' : 'none';
-        expect(findOrder(timeline, model, ENOUGH).verdict).toBe(verdict);
-        expect(sweep(timeline, model, ALL).verdict).toBe(verdict);
-      }),
-      { numRuns: 2_000 },
-    );
-  });
-
-  test('end at the first reply with which there is none', () => {
+  test('are found if and only if there are any; else the first reply without one is contradicted', () => {
     let checked = 0;
     fc.assert(
       fc.property(doubtfulHistory(asked), (history) => {
@@ -75,7 +60,9 @@ describe.each(SUBJECTS)('orders of calls to %s', (_, asked) => {
         const table = tableIfPossible(model, history);
         fc.pre(table !== undefined);
         const timeline = new Timeline(table);
+        const expected = hasOrder(application, history) ? 'order' : 'none';
         const found = findOrder(timeline, model, ENOUGH);
+        expect([found.verdict, sweep(timeline, model, ALL).verdict]).toEqual([expected, expected]);
         if (found.verdict === 'order') return;
         checked++;
         const { place, verdict } = shortest(timeline, table, model, found, ENOUGH);
@@ -83,6 +70,8 @@ describe.each(SUBJECTS)('orders of calls to %s', (_, asked) => {
         const verdictAt = (end: number): string =>
           sweep(upTo(timeline, table, model, end), model, ALL).verdict;
         expect([verdictAt(place - 1), verdictAt(place)]).toEqual(['order', 'none']);
+        const cause = contradiction(table, timeline, model, place);
+        expect(cause?.rows ?? []).toContain(timeline.rowOfReply(place));
       }),
       { numRuns: 2_000 },
     );
@@ -101,26 +90,6 @@ describe.each(SUBJECTS)('orders of calls to %s', (_, asked) => {
       }),
       { numRuns: 300 },
     );
-  });
-
-  test('are always contradicted in a short history where there is none, by calls of it', () => {
-    let checked = 0;
-    fc.assert(
-      fc.property(doubtfulHistory(asked), (history) => {
-        const model = newModel();
-        const table = tableIfPossible(model, history);
-        fc.pre(table !== undefined);
-        const timeline = new Timeline(table);
-        const found = findOrder(timeline, model, ENOUGH);
-        if (found.verdict === 'order') return;
-        checked++;
-        const { place } = shortest(timeline, table, model, found, ENOUGH);
-        const cause = contradiction(table, timeline, model, place);
-        expect(cause?.rows ?? []).toContain(timeline.rowOfReply(place));
-      }),
-      { numRuns: 2_000 },
-    );
-    expect(checked).toBeGreaterThan(200);
   });
 });
 

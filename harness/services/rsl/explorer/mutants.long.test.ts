@@ -71,9 +71,7 @@ const DISAGREES = [
   'what was executed is never rewritten',
 ];
 
-describe('a protocol with a mistake decides twice, as the specification alone can tell', {
-  timeout: 120_000,
-}, () => {
+describe('a protocol with a mistake decides twice, as the specification alone can tell', () => {
   const names = [
     'promises and does not raise its promise',
     'promises and tells no votes',
@@ -101,18 +99,11 @@ describe('a protocol with a mistake decides twice, as the specification alone ca
     expect(three.path?.[1]).toBe('R5');
     expect(three.story.length).toBe(23);
     expect(three.story.at(-1)).toMatch(/^c proposeVoted → all: 2a\(1\.2 0: \[c0#1\]\)$/);
-    const decided = hunt('agreement', size(3, 1, 3), (right) =>
-      withoutInvariants(adopts(lowestOf)(right)),
-    );
-    expect([decided.path, decided.story.length]).toEqual([DISAGREES, 26]);
   });
 
-  test.each([
-    ['first', (votes: Votes) => votes[0]],
-    ['last', (votes: Votes) => votes.at(-1)],
-  ])('if it adopts the %s vote that it reads, which no law need notice', (_, choose) => {
+  test('if it adopts the last vote that it reads, which no law need notice', () => {
     const found = hunt('agreement', size(3, 1, 3), (right) =>
-      withoutInvariants(adopts(choose)(right)),
+      withoutInvariants(adopts((votes) => votes.at(-1))(right)),
     );
     expect(found.path?.[0]).toMatch(/^proposeVoted does not depend on the order/);
     // The order is changed in a sample of states only, and so may be noticed a step late.

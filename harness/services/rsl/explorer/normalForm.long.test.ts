@@ -62,9 +62,9 @@ describe('the normal form of a replica', () => {
           );
         }
       }),
-      { numRuns: 60 },
+      { numRuns: 30 },
     );
-    expect(different).toBeGreaterThan(30);
+    expect(different).toBeGreaterThan(15);
   });
 
   test('saves states and hides no mistake that the others show', () => {

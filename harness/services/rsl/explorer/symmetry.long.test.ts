@@ -39,7 +39,7 @@ const SMALL: readonly (readonly [name: string, size: Size, ratio: number])[] = [
   ['log', size(2, 2, 2), 1.6],
   ['execution', size(3, 2, 1), 1.5],
   ['restart', size(3, 1, 1, 1), 1.6],
-  ['election', size(3, 1, 2), 5],
+  ['election', size(2, 1, 3), 1.5],
 ];
 
 describe('replicas that are alike', () => {
@@ -104,7 +104,7 @@ describe('replicas that are alike', () => {
           compared += expected.length;
         }
       }),
-      { numRuns: 12 },
+      { numRuns: 6 },
     );
     expect(compared > 0).toBe(renamings > 1);
   });

@@ -80,7 +80,7 @@ describe('replicas that are called alike', () => {
   });
 
   test.each([
-    ['agreement', size(3, 1, 2)],
+    ['agreement', size(2, 1, 2)],
     ['log', size(2, 2, 2)],
     ['execution', size(2, 2, 2)],
   ])('if they are acceptors, keep their logs whole in every state: %s', (name, size) => {
@@ -95,7 +95,7 @@ describe('replicas that are called alike', () => {
             : { failed: 'no log is truncated' },
       },
     };
-    const all = explore(rslModel(part, size, { refinement, symmetry: false }));
+    const all = explore(rslModel(part, size, { refinement }));
     expect(all.counterexample).toBeUndefined();
     expect(all.complete).toBe(true);
   });

@@ -56,11 +56,13 @@ test('what a step breaks is found where it is looked for after a step, and nothi
   const mistakes = MISTAKES.filter(({ name }) =>
     /^(promises|votes|keeps|proposes|adopts|counts|restart:|executes) /.test(name),
   );
+  // States are drawn with the right protocol: it takes long to learn what those of another can be.
+  const walks = SMALL_CONFIGS.map((config) => walk(new Induction(rslModel(config)), new Random(1)));
   for (const [place, { name, change }] of mistakes.entries()) {
     const config = SMALL_CONFIGS[place % SMALL_CONFIGS.length] as SmallConfig;
     const model = rslModel(config, (sound) => ({ ...sound, protocol: change(sound.protocol) }));
     const induction = new Induction(model);
-    const states = walk(induction, new Random(1));
+    const states = walks[place % walks.length] as (typeof walks)[number];
     for (let left = 10; left > 0; left--) {
       const view = induction.view(states.next().value);
       for (const act of actsIn(model.refinement.protocol, view, model.times)) {

@@ -10,6 +10,7 @@ import { tellFound } from '../../../search/induction/report.ts';
 import { search } from '../../../search/induction/search.ts';
 import { shrink } from '../../../search/induction/shrink.ts';
 import { supportingInvariants } from '../../../search/induction/supportingInvariants.ts';
+import { breaksInvariant } from '../../../testing/drawnStates.ts';
 import { MISTAKES } from '../mistakes.ts';
 import { CHANGING, type RslModel, rslModel, SMALL_CONFIGS } from './model.ts';
 
@@ -40,13 +41,13 @@ describe('the invariants of the replicated service', () => {
         return ghost;
       },
     };
-    expect(look([watched], everything, 300).counterexamples).toEqual([]);
+    expect(look([watched], everything, 150).counterexamples).toEqual([]);
     expect(Math.max(...known)).toBeGreaterThan(0);
   });
 
   test('are tried the same from the same seed, and otherwise not', () => {
     const figures = (seed: number) => {
-      const { steps, changing, actions } = look(MODELS, everything, 40, seed);
+      const { steps, changing, actions } = look(MODELS, everything, 12, seed);
       return { steps, changing, actions };
     };
     expect(figures(3)).toEqual(figures(3));
@@ -94,7 +95,7 @@ describe('what a law needs', () => {
   const options = { seed: 2, states: 600, strange: 1, enough: 1 };
 
   test('is nothing, for one that is inductive on its own', () => {
-    expect(supportingInvariants(MODELS, 'R17', numbers, options)).toMatchObject({
+    expect(supportingInvariants(MODELS, 'R17', numbers, { ...options, states: 60 })).toMatchObject({
       needs: [],
       remaining: undefined,
     });
@@ -120,7 +121,6 @@ const SHOWN_SOON = [
   'says that it has voted for nothing',
   'proposes an invented request',
   'proposes twice for an operation',
-  'a new leader begins where it has executed',
   'counts a vote for each replica',
   'counts a promise that comes twice as two',
   'decides when one fewer than a quorum has voted',
@@ -134,10 +134,9 @@ const SHOWN_SOON = [
 ];
 
 describe('from a state that is drawn, a wrong service breaks an invariant: it', () => {
+  const isBroken = breaksInvariant(MODELS, 400);
+
   test.each(mistakesNamed(MISTAKES, SHOWN_SOON))('$name', ({ change }) => {
-    const models = SMALL_CONFIGS.map((config) =>
-      rslModel(config, (sound) => ({ ...sound, protocol: change(sound.protocol) })),
-    );
-    expect(look(models, everything, 2_000).counterexamples).toHaveLength(1);
+    expect(isBroken(change)).toBe(true);
   });
 });

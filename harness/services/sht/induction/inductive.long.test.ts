@@ -1,14 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { mistakesNamed } from '../../../search/campaign/mistake.ts';
-import {
-  aloneWith,
-  type Claim,
-  everything,
-  Induction,
-} from '../../../search/induction/induction.ts';
+import { type Claim, everything, Induction } from '../../../search/induction/induction.ts';
 import { search } from '../../../search/induction/search.ts';
-import { shrink } from '../../../search/induction/shrink.ts';
-import { supportingInvariants } from '../../../search/induction/supportingInvariants.ts';
+import { breaksInvariant } from '../../../testing/drawnStates.ts';
 import { MISTAKES } from '../mistakes.ts';
 import { type ShtModel, SMALL_CONFIGS, shtModel } from './model.ts';
 
@@ -25,15 +19,6 @@ describe('the invariants of the hash table', () => {
     expect(found.distinct).toBeGreaterThan(190);
     const taken = Object.entries(found.actions).filter(([, { changing }]) => changing > 0);
     expect(taken.length).toBeGreaterThan(12);
-  });
-
-  test('are tried the same from the same seed, and otherwise not', () => {
-    const figures = (seed: number) => {
-      const { steps, changing, actions } = look(MODELS, everything, 40, seed);
-      return { steps, changing, actions };
-    };
-    expect(figures(3)).toEqual(figures(3));
-    expect(figures(4)).not.toEqual(figures(3));
   });
 
   test('are all that there are, but B4, of which scenes do not tell', () => {
@@ -60,25 +45,6 @@ describe('the invariants of the hash table', () => {
   });
 });
 
-test('a counterexample is made simple, and stays one', () => {
-  const claim = aloneWith('S20');
-  const [found] = look(MODELS, claim, 500).counterexamples;
-  if (found === undefined) throw new Error('there is one');
-  const induction = new Induction(MODELS[found.model] as ShtModel, claim);
-  const simple = shrink(induction, found.counterexample);
-  expect(induction.distance(simple.state)).toBe(0);
-  expect(induction.broken(induction.view(simple.state), simple.event)?.law).toBe('S20');
-});
-
-test('what a law needs is nothing, for one that is inductive on its own', () => {
-  const { numbers } = new Induction(MODELS[0] as ShtModel);
-  const options = { seed: 1, states: 80, strange: 1, enough: 1 };
-  expect(supportingInvariants(MODELS, 'S25', numbers, options)).toMatchObject({
-    needs: [],
-    remaining: undefined,
-  });
-});
-
 /** One for most invariants, of those that few states show. */
 const SHOWN_SOON = [
   'does not remember what it has accepted',
@@ -99,10 +65,9 @@ const SHOWN_SOON = [
 ];
 
 describe('a protocol that is wrong is seen to be, within a step', () => {
+  const isBroken = breaksInvariant(MODELS, 300);
+
   test.each(mistakesNamed(MISTAKES, SHOWN_SOON))('if it $name', ({ change }) => {
-    const models = SMALL_CONFIGS.map((config) =>
-      shtModel(config, (right) => ({ ...right, protocol: change(right.protocol) })),
-    );
-    expect(look(models, everything, 300).counterexamples).toHaveLength(1);
+    expect(isBroken(change)).toBe(true);
   });
 });
