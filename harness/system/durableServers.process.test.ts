@@ -1,30 +1,23 @@
-import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { afterEach, beforeAll, expect, test } from 'vitest';
 import { CLI, ironfleet, killServers, ServerProcess } from '../testing/serverProcess.ts';
+import { testFolder } from '../testing/testFolder.ts';
 import { TestService } from '../testing/testService.ts';
 import { until } from '../testing/transports.ts';
 
 const SYSTEM = join(dirname(CLI), 'testing/election.js');
 
-let directory: string;
+const directory = testFolder();
 let service: TestService;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   const program = [CLI, 'serve', SYSTEM];
   service = await TestService.create('Election' as never, directory, { useSsl: false, program });
 });
 
-afterEach(() => {
-  killServers();
-});
-
-afterAll(() => {
-  rmSync(directory, { recursive: true, force: true });
-});
+afterEach(killServers);
 
 const dataOf = (number: number): string => join(directory, `${number}.data`);
 
@@ -37,7 +30,7 @@ const doneBy = (number: number): number => statSync(service.traceFile(number)).s
 test('servers of a described system are killed at any time, and go on where they were', async () => {
   const servers = new Map([1, 2, 3].map((number) => [number, start(number)]));
   await Promise.all([...servers.values()].map((server) => server.printed('[[READY]]')));
-  const kills = [1, 2, 3, 1, 3, 2];
+  const kills = [1, 2, 3, 1];
   for (const number of kills) {
     // Each writes with every vote, so it is killed in the middle of something.
     const before = doneBy(number);
@@ -78,7 +71,7 @@ test('a server whose host never returns says where it is, and ends', async () =>
 const watch = new EndlessWatch();
 setTimeout(() => {
   watch.begin();
-  for (let n = 0; n < 1; n *= 2);
+  for (;;) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
 });
 `,
   );

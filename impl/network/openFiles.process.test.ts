@@ -1,25 +1,21 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { afterEach, beforeAll, expect, test } from 'vitest';
 import { killServers } from '../../harness/testing/serverProcess.ts';
+import { testFolder } from '../../harness/testing/testFolder.ts';
 import { TestService } from '../../harness/testing/testService.ts';
 import { until } from '../../harness/testing/transports.ts';
 
-let directory: string;
+const directory = testFolder();
 let service: TestService;
 const sockets: Socket[] = [];
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'open-files-'));
   service = await TestService.create('IronSHT', directory, { count: 1, useSsl: false });
 });
 afterEach(() => {
   for (const socket of sockets) socket.destroy();
   killServers();
 });
-afterAll(() => rmSync(directory, { recursive: true }));
 
 test('a server says that its limit of open files is too low, and that it is reached', async () => {
   const limited = ['sh', '-c', 'ulimit -n 150; exec "$@"', 'sh'];

@@ -1,28 +1,22 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import fc from 'fast-check';
 import { Redis } from 'ioredis';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import { RedisServer } from '../../harness/testing/redisServer.ts';
 import { selfSignedFile } from '../../harness/testing/selfSigned.ts';
-import { killServers, vacantPorts } from '../../harness/testing/serverProcess.ts';
+import { vacantPorts } from '../../harness/testing/serverProcess.ts';
+import { testFolder } from '../../harness/testing/testFolder.ts';
 import { type ServiceType, TestService } from '../../harness/testing/testService.ts';
 import { KvClient } from '../rsl/client/keyValueClient.ts';
 
-let directory: string;
+const directory = testFolder();
 const clients: Redis[] = [];
-
-beforeAll(() => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
-});
 
 afterAll(() => {
   for (const client of clients) client.disconnect();
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 /** Starts a service with these options; gives the port of each server for Redis clients. */

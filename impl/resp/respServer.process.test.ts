@@ -68,6 +68,16 @@ async function dial(port: number): Promise<{ socket: Socket; received(): string 
   return { socket, received: () => text };
 }
 
+/** A thousand clients. They come in turns: the system drops connections where too many wait to be accepted. */
+async function crowd(server: RespServer, port: number) {
+  const clients = [];
+  while (clients.length < 1000) {
+    clients.push(...(await Promise.all(Array.from({ length: 100 }, () => dial(port)))));
+    await until(() => server.connected === clients.length);
+  }
+  return clients;
+}
+
 describe('a client', () => {
   test('gets its replies in the order of its requests, also after it has ended', async () => {
     const { port } = await serve();
@@ -191,8 +201,8 @@ describe('a client', () => {
   });
 
   test('is one of a thousand', async () => {
-    const { port } = await serve();
-    const clients = await Promise.all(Array.from({ length: 1000 }, () => dial(port)));
+    const { server, port } = await serve();
+    const clients = await crowd(server, port);
     const last = await dial(port);
     await until(() => last.socket.readableEnded);
     expect(last.received()).toBe('-ERR max number of clients reached\r\n');
@@ -248,7 +258,7 @@ describe('a server with a password', () => {
 
   test('has strangers make room for others', async () => {
     const { server, port } = await serve({ password: 'secret' });
-    const strangers = await Promise.all(Array.from({ length: 1000 }, () => dial(port)));
+    const strangers = await crowd(server, port);
     const { socket, received } = await dial(port);
     socket.write('AUTH secret\r\n');
     await until(() => received() === '+OK\r\n');

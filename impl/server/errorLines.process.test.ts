@@ -1,27 +1,16 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import {
-  CLI,
-  type Ended,
-  killServers,
-  ServerProcess,
-} from '../../harness/testing/serverProcess.ts';
+import { beforeAll, expect, test } from 'vitest';
+import { CLI, type Ended, ServerProcess } from '../../harness/testing/serverProcess.ts';
+import { testFolder } from '../../harness/testing/testFolder.ts';
 import { TestService } from '../../harness/testing/testService.ts';
 
-let directory: string;
+const directory = testFolder();
 let service: TestService;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   service = await TestService.create('IronRSLKV', directory, { count: 1 });
-});
-
-afterAll(() => {
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 /** The messages of a log in which each line is an object, and there are errors. */

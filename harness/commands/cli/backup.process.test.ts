@@ -1,14 +1,14 @@
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { mkdtemp } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { afterEach, beforeAll, expect, test } from 'vitest';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
-import { ironfleet, killServers } from '../../testing/serverProcess.ts';
+import { ironfleet } from '../../testing/commandLine.ts';
+import { ironfleet as asProcess, killServers } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { until } from '../../testing/transports.ts';
 
-let directory: string;
+const directory = testFolder();
 const inFolder = (name: string): string => join(directory, name);
 
 const LARGE = 'x'.repeat(300_000);
@@ -17,7 +17,6 @@ const LARGE = 'x'.repeat(300_000);
 let backup: string;
 
 beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'ironfleet-'));
   backup = inFolder('kv.backup');
   const service = await create('old');
   await service.startAll((number) => [`data=${inFolder(`old${number}`)}`]);
@@ -32,9 +31,8 @@ beforeAll(async () => {
 
 afterEach(killServers);
 
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
-
-const create = (name: string) => TestService.create('IronRSLKV', inFolder(name), { useSsl: false });
+const create = (name: string, count = 3) =>
+  TestService.create('IronRSLKV', inFolder(name), { useSsl: false, count });
 
 async function using<T>(
   { serviceFile }: TestService,
@@ -71,7 +69,7 @@ test('a server that begins without the backup is refused by the others', async (
 });
 
 test('a damaged backup, and one of another type, are not begun with', async () => {
-  const service = await create('damaged');
+  const service = await create('damaged', 1);
   const bytes = readFileSync(backup);
   const errorOf = async (restore: string): Promise<string> => {
     const { code, stderr } = await service.start(1, [
@@ -107,7 +105,7 @@ test('a backup needs a folder that a server uses, and replaces no file', async (
 });
 
 test('a state that is larger than a server may hold is refused with the budget that it needs', async () => {
-  const service = await create('small');
+  const service = await create('small', 1);
   const options = [`data=${inFolder('small1')}`, `restore=${backup}`];
   const { code, stderr } = await service.start(1, [...options, 'storebytes=100k']).ended;
   expect(code).toBe(2);
@@ -116,9 +114,9 @@ test('a state that is larger than a server may hold is refused with the budget t
 });
 
 test('a backup can go to the standard output', async () => {
-  const service = await create('piped');
+  const service = await create('piped', 1);
   await service.startAll((number) => [`data=${inFolder(`piped${number}`)}`]);
-  const whole = await ironfleet('backup', inFolder('piped1'), '-');
+  const whole = await asProcess('backup', inFolder('piped1'), '-');
   expect(whole.code).toBe(0);
   expect(whole.stdout).toMatch(/^\{"format":"ironfleet-backup"/);
 });

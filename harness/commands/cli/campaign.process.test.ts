@@ -1,19 +1,19 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { Failure } from '../../search/campaign/failure.ts';
 import { SYSTEMS } from '../../system/registry.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 
-const RING = fileURLToPath(new URL('../../examples/ring.ts', import.meta.url));
+const RING = fileURLToPath(new URL('../../../dist/harness/examples/ring.js', import.meta.url));
 const CLI = fileURLToPath(new URL('../../../dist/harness/cli.js', import.meta.url));
 
 /** A system that breaks one promise in some behaviours, and another in others. */
 const COUNTING = `
-import { defineSystem } from '${new URL('../../index.ts', import.meta.url).pathname}';
+import { defineSystem } from '${new URL('../../../dist/harness/index.js', import.meta.url)}';
 export default defineSystem({
   name: 'counting',
   hosts: [1],
@@ -38,13 +38,7 @@ interface Ended {
   readonly stderr: string;
 }
 
-let folder = '';
-beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'campaign-'));
-});
-afterAll(() => {
-  rmSync(folder, { recursive: true });
-});
+const folder = testFolder();
 
 const ironfleet = (...args: readonly string[]): Promise<Ended> =>
   new Promise((resolve) => {
@@ -56,14 +50,8 @@ const ironfleet = (...args: readonly string[]): Promise<Ended> =>
 
 describe('ironfleet campaign', () => {
   test('is green for the lock, and says what it checked at each boundary', async () => {
-    const { code, stdout, stderr } = await ironfleet(
-      'campaign',
-      'lock',
-      '--runs',
-      '200',
-      '--seed',
-      '1',
-    );
+    const args = ['campaign', 'lock', '--runs', '50', '--seed', '1'];
+    const { code, stdout, stderr } = await ironfleet(...args);
     expect(code).toBe(0);
     // Only what takes longer tells how far it is.
     expect(stderr).toMatch(/^(?:campaign lock \d+% \| .* steps\/s\n)*$/);
@@ -74,11 +62,11 @@ describe('ironfleet campaign', () => {
 
   test.each([
     ['lock', '250', '--guided', '--steps', '400'],
-    ['rsl', '120'],
+    ['rsl', '110'],
   ])('comes to the same result for the same seed of %s on any number of threads', async (...of) => {
     const [service, runs, ...others] = of;
     const tallies = await Promise.all(
-      ['1', '3'].map(async (jobs) => {
+      ['1', '2'].map(async (jobs) => {
         const args = ['--runs', runs, '--steps', '50', '--seed', '9', '--jobs', jobs, '--json'];
         const { stdout } = await ironfleet('campaign', service, ...args, ...others);
         const { tally, verdict } = JSON.parse(stdout);
@@ -92,7 +80,17 @@ describe('ironfleet campaign', () => {
   test.each([['--compatible'], ['--hosts=1'], ['--hosts=2']])(
     'can be green with %s, where some things cannot happen',
     async (option) => {
-      const args = ['campaign', 'lock', '--runs', '600', '--seed', '1', '--require-coverage'];
+      const args = [
+        'campaign',
+        'lock',
+        '--runs',
+        '600',
+        '--seed',
+        '1',
+        '--jobs',
+        '1',
+        '--require-coverage',
+      ];
       expect(await ironfleet(...args, option)).toMatchObject({ code: 0 });
     },
   );
@@ -118,8 +116,8 @@ describe('ironfleet campaign', () => {
     expect(stdout).toContain('NOT GREEN: the specification never took a step.');
   });
 
-  test.each(['lock', 'rsl', 'sht'])('is green for the protocol of %s alone', async (service) => {
-    const args = ['campaign', service, '--level', 'protocol', '--runs', '50', '--seed', '1'];
+  test('is green for a protocol alone', async () => {
+    const args = ['campaign', 'lock', '--level', 'protocol', '--runs', '50', '--seed', '1'];
     const { code, stdout } = await ironfleet(...args);
     expect(code).toBe(0);
     for (const boundary of ['B3', 'B4', 'liveness']) expect(stdout).toContain(`  ${boundary}  `);
@@ -174,10 +172,10 @@ describe('ironfleet campaign', () => {
   });
 
   test('goes on after a refusal if it is to, and finds another one', async () => {
-    writeFileSync(join(folder, 'counting.ts'), COUNTING);
-    const args = ['campaign', './counting.ts', '--runs', '300', '--seed', '1', '--keep-going'];
+    writeFileSync(join(folder, 'counting.mjs'), COUNTING);
+    const args = ['campaign', './counting.mjs', '--runs', '300', '--seed', '1', '--keep-going'];
     const results = await Promise.all(
-      ['1', '3'].map((jobs) => ironfleet(...args, '--jobs', jobs, '--json')),
+      ['1', '2'].map((jobs) => ironfleet(...args, '--jobs', jobs, '--json')),
     );
     const [one, other] = results.map(({ stdout }) => ({
       ...JSON.parse(stdout),

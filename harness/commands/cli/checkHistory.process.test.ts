@@ -1,24 +1,15 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { getRequest, setRequest } from '../../../impl/rsl/client/keyValueMessages.ts';
 import { encodeReply, type KeyValueReply } from '../../../spec/apps/keyValueMessages.ts';
 import { HistoryWriter } from '../../evidence/history/writer.ts';
 import { ironfleet } from '../../testing/commandLine.ts';
-import { killServers } from '../../testing/serverProcess.ts';
+import { CLI, ServerProcess } from '../../testing/serverProcess.ts';
+import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-let directory: string;
-
-beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
-});
-
-afterEach(() => {
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
-});
+const directory = folderOfEachTest();
 
 /** A clock may have gone on for so long that its times are not exact as numbers. */
 const START = 2n ** 62n;
@@ -153,15 +144,18 @@ describe('check-history takes no', () => {
 });
 
 test('what two client programs saw of one service is linearizable together', async () => {
-  const service = await TestService.create('IronRSLKV', directory);
+  const service = await TestService.create('IronRSLKV', directory, { useSsl: false, count: 1 });
   await service.startAll();
   const files = ['1.history', '2.history'].map((name) => join(directory, name));
-  const options = ['duration=2', 'sleep=0', 'nthreads=3', 'setfraction=0.5', 'together=true'];
-  const clients = await Promise.all(
-    files.map((file) =>
-      ironfleet('rsl-kv-client', service.serviceFile, ...options, `history=${file}`),
-    ),
+  const options = ['duration=0', 'sleep=0', 'nthreads=3', 'setfraction=0.5', 'rate=200'];
+  const running = files.map(
+    (file) =>
+      new ServerProcess([CLI, 'rsl-kv-client', service.serviceFile, ...options, `history=${file}`]),
   );
+  for (const client of running) {
+    for (const thread of [0, 1, 2]) await client.printed(`#req ${thread} 20 `);
+  }
+  const clients = await Promise.all(running.map((client) => client.stop('SIGINT')));
   // Either may get a value of the other, which it takes for wrong; not so the history.
   expect(clients.map(({ stderr }) => stderr)).toEqual(['', '']);
   const together = await ironfleet('check-history', '--json', ...files);

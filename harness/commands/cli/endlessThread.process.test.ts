@@ -8,9 +8,10 @@ import { CLI, ironfleet } from '../../testing/serverProcess.ts';
 const folder = mkdtempSync(join(tmpdir(), 'ironfleet-endless-'));
 const path = join(folder, 'counting.mjs');
 
-/** Hosts that look for ever for what comes after two, in one of two settings. */
+/** Hosts that look for ever for what comes after two, in one of two settings. They sleep meanwhile, to spare the processor. */
 const COUNTING = `
 import { defineSystem } from '${new URL('index.js', pathToFileURL(CLI))}';
+const NEVER = new Int32Array(new SharedArrayBuffer(4));
 export default defineSystem({
   name: 'counting',
   hosts: 1,
@@ -19,7 +20,7 @@ export default defineSystem({
   initial: () => ({ count: 0 }),
   actions: {
     count({ state, settings, update }) {
-      while (state.count === 2 && settings.mode === 'bad');
+      while (state.count === 2 && settings.mode === 'bad') Atomics.wait(NEVER, 0, 0, 100);
       if (state.count < 3) update({ count: state.count + 1 });
     },
   },
@@ -31,12 +32,12 @@ export default defineSystem({
 beforeAll(() => writeFileSync(path, COUNTING));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test.each([['explore', '--jobs', '1'], ['explore', '--jobs', '2'], ['induction']])(
+test.concurrent.each([['explore', '--jobs', '1'], ['explore', '--jobs', '2'], ['induction']])(
   'a step that never ends is named, and ends the command: %s %s %s',
   async (command, ...options) => {
     const { code, stdout } = await ironfleet(command, path, ...options);
     expect(stdout).toContain('REFUSED. This must be true, and is not: a step ends.\n');
-    expect(stdout).toContain('It did not return: count, at counting.mjs:11:');
+    expect(stdout).toContain('It did not return: count, at counting.mjs:12:');
     expect(code).toBe(1);
   },
 );

@@ -3,7 +3,15 @@ import { ironfleet } from '../../testing/serverProcess.ts';
 
 test('explore finds the same of several instances, one by one and at once', async () => {
   const told = async (...args: readonly string[]) => {
-    const { code, stdout } = await ironfleet('explore', 'rsl', '--part', 'election', ...args);
+    const { code, stdout } = await ironfleet(
+      'explore',
+      'rsl',
+      '--part',
+      'election',
+      '--max-states',
+      '2000',
+      ...args,
+    );
     return { code, stdout: stdout.replaceAll(/[\d.]+ s\b|[\d,]+ states\/s/g, '…') };
   };
   const atOnce = await told('--jobs', '2');
@@ -12,7 +20,7 @@ test('explore finds the same of several instances, one by one and at once', asyn
 });
 
 test('a system explains its own options', async () => {
-  const args = ['harness/examples/membership.ts', '--wrong', 'window'];
+  const args = ['dist/harness/examples/membership.js', '--wrong', 'window'];
   const { code, stderr } = await ironfleet('explore', ...args);
   expect(stderr).toMatch(/^ERROR - There is no wrong rule "window"; give one of old-quorum,/);
   expect(code).toBe(2);

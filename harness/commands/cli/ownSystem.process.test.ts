@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { testFolder } from '../../testing/testFolder.ts';
 
 const PACKAGE = fileURLToPath(new URL('../../..', import.meta.url));
 
@@ -11,14 +11,14 @@ const PACKAGE = fileURLToPath(new URL('../../..', import.meta.url));
 const ring = ({ pass = 'update({ round: state.round + 1 });', limit = 5 } = {}) => `
 import { defineSystem } from 'ironfleet/harness';
 
-interface State { readonly round: number }
+/** It is both TypeScript and JavaScript, which is loaded sooner. */
 
 export default defineSystem({
   name: 'ring',
   hosts: 2,
   settings: { greedy: [false, true] },
   messages: { token: { round: 'number' } },
-  initial: (): State => ({ round: 0 }),
+  initial: () => ({ round: 0 }),
   actions: {
     pass({ state, update }) {
       ${pass}
@@ -31,17 +31,13 @@ export default defineSystem({
 });
 `;
 
-let folder = '';
+const folder = testFolder();
 const write = (name: string, content: string): void => writeFileSync(join(folder, name), content);
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'own-'));
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(PACKAGE, join(folder, 'node_modules', 'ironfleet'));
   write('ring.ts', ring());
-});
-afterAll(() => {
-  rmSync(folder, { recursive: true });
 });
 
 const ironfleet = (...args: readonly string[]) =>
@@ -59,19 +55,24 @@ test('a module may be any TypeScript, on every version of Node', async () => {
     'limit.ts',
     'export enum Limit { rounds = 5 }\nexport class Few { constructor(readonly n: number) {} }',
   );
-  for (const from of ['./limit.js', './limit', '@own/limit']) {
-    const ofLimit = `import { Few, Limit } from '${from}';\n`;
-    const pass =
-      'if (state.round + 1 < new Few(Limit.rounds).n) update({ round: state.round + 1 });';
-    write('typed.ts', ofLimit + ring({ pass }));
-    expect(await ironfleet('explore', './typed.ts')).toMatchObject({ code: 0, stderr: '' });
-  }
+  const imports = [
+    "import { Few } from './limit.js';",
+    "import { Limit } from './limit';",
+    "import { Limit as Same } from '@own/limit';",
+  ];
+  const pass =
+    'if (state.round + 1 < new Few(Math.min(Limit.rounds, Same.rounds)).n) update({ round: state.round + 1 });';
+  write('typed.ts', imports.join('\n') + ring({ pass }));
+  expect(await ironfleet('explore', './typed.ts', '--jobs', '1')).toMatchObject({
+    code: 0,
+    stderr: '',
+  });
 });
 
 test('a campaign takes a module, and its failure is replayed wherever the module is', async () => {
   const help = await ironfleet('campaign', './ring.ts', '--help');
   expect(help.stdout).toContain('--greedy');
-  const found = await ironfleet('campaign', './ring.ts', '--seed', '1');
+  const found = await ironfleet('campaign', './ring.ts', '--seed', '1', '--jobs', '1');
   expect(found.code).toBe(1);
   expect(found.stdout).toContain('✗ rounds are few');
   expect(found.stdout).toContain('  pass in the protocol: ring.ts:13\n  clause: ring.ts:19\n');
@@ -83,18 +84,18 @@ test('a campaign takes a module, and its failure is replayed wherever the module
   renameSync(join(folder, 'ring.failure.json'), join(folder, 'failures/ring.json'));
   expect(await ironfleet('replay', 'failures/ring.json')).toMatchObject({ code: 1, stderr: '' });
 
-  write('repaired.ts', ring({ limit: 1e9 }));
-  const repaired = await ironfleet('replay', 'failures/ring.json', '--system', './repaired.ts');
+  write('repaired.mjs', ring({ limit: 1e9 }));
+  const repaired = await ironfleet('replay', 'failures/ring.json', '--system', './repaired.mjs');
   expect(repaired).toMatchObject({ code: 0, stderr: '' });
 });
 
 test('a failure whose module is gone says how to give another', async () => {
-  write('gone.ts', ring());
-  await ironfleet('campaign', './gone.ts', '--seed', '1');
-  rmSync(join(folder, 'gone.ts'));
+  write('gone.mjs', ring());
+  await ironfleet('campaign', './gone.mjs', '--seed', '1', '--jobs', '1');
+  rmSync(join(folder, 'gone.mjs'));
   const { code, stderr } = await ironfleet('replay', 'gone.failure.json');
   expect(code).toBe(2);
-  expect(stderr).toContain('is not in gone.ts any more; give its module: --system ./ring.ts');
+  expect(stderr).toContain('is not in gone.mjs any more; give its module: --system ./ring.ts');
 });
 
 test('a program that calls defineServer starts no server while it is checked', async () => {
@@ -132,12 +133,21 @@ test.each([
   ],
 ])('a system that uses %s is refused, and told what to use', async (name, condition, told) => {
   const pass = `if (${condition}) update({ round: state.round + 1 });`;
-  const file = `${name.replace(' ', '')}.ts`;
+  const file = `${name.replace(' ', '')}.mjs`;
   write(file, ring({ pass, limit: 1e9 }));
-  const { code, stdout } = await ironfleet('campaign', file, '--runs', '200', '--seed', '1');
+  const { code, stdout } = await ironfleet(
+    'campaign',
+    file,
+    '--runs',
+    '200',
+    '--seed',
+    '1',
+    '--jobs',
+    '1',
+  );
   expect(code).toBe(1);
   expect(stdout).toContain(told);
-  const replayed = await ironfleet('replay', file.replace('.ts', '.failure.json'));
+  const replayed = await ironfleet('replay', file.replace('.mjs', '.failure.json'));
   expect(replayed.code).toBe(1);
 });
 
@@ -147,10 +157,10 @@ test('what the author of a description can mend is no bug of the program', async
     answers: () => true,
     machine: { initial: 0, handle: (state, reply) => ({ state, reply }) },
   },`;
-  write('asks.ts', ring({ limit: 1e9 }).replace('  spec: {', `  ${clients}\n  spec: {`));
+  write('asks.mjs', ring({ limit: 1e9 }).replace('  spec: {', `  ${clients}\n  spec: {`));
   // Campaigns run in threads of their own, and so does each instance of the explorer.
-  for (const command of ['campaign', 'explore']) {
-    const { code, stderr } = await ironfleet(command, './asks.ts');
+  for (const [command, ...options] of [['campaign', '--seed', '1'], ['explore']]) {
+    const { code, stderr } = await ironfleet(command, './asks.mjs', ...options);
     expect({ code, stderr }).toMatchObject({
       code: 2,
       stderr: expect.stringContaining(
@@ -166,11 +176,15 @@ describe.concurrent('a module without a system is refused in a sentence', () => 
     ['missing.ts', undefined, 'There is no file missing.ts; give a module that exports a system'],
     ['folder.ts', '', 'folder.ts is a folder; give the module in it that exports a system'],
     ['syntax.ts', 'const a = 1;\nlet b: = 2;', 'syntax.ts, line 2, does not compile: '],
-    ['other.ts', 'export default { name: "a" };', 'other.ts exports no system; its default export'],
+    [
+      'other.mjs',
+      'export default { name: "a" };',
+      'other.mjs exports no system; its default export',
+    ],
     ['throws.ts', '\nthrow new Error("no");', 'throws.ts, line 2, failed while it was loaded: no'],
-    ['timer.ts', `setInterval(() => {}, 9);\n${ring()}`, 'timer.ts keeps something running'],
-    ['waits.ts', 'await new Promise(() => {});', 'waits.ts ended before it was loaded'],
-    ['loops.ts', 'while (true);', 'loops.ts was not loaded within 10 seconds of'],
+    ['timer.mjs', `setInterval(() => {}, 9);\n${ring()}`, 'timer.mjs keeps something running'],
+    ['waits.mjs', 'await new Promise(() => {});', 'waits.mjs ended before it was loaded'],
+    ['loops.mjs', 'while (true);', 'loops.mjs was not loaded within 10 seconds of'],
     ['ring', undefined, 'There is no system "ring"; did you mean ./ring.ts?'],
   ])('%s', async (name, content, message) => {
     if (content === '') mkdirSync(join(folder, name));

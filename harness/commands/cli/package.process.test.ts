@@ -3,7 +3,6 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -12,23 +11,24 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import {
   type Ended,
   killServers,
   ServerProcess,
   vacantPorts,
 } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
+import { TestService } from '../../testing/testService.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const SOURCES = ['spec', 'protocol', 'impl', 'refinement', 'harness'];
 const FILES = ['package.json', 'package-lock.json', 'tsconfig.json', 'README.md', 'LICENSE'];
 const INSTALLED = join(ROOT, 'node_modules');
 
-let directory: string;
+const directory = testFolder();
 /** Where the user works. */
 let home: string;
 let packed: readonly string[];
@@ -36,7 +36,6 @@ let packed: readonly string[];
 let complaints: string;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   const tarball = pack(join(directory, 'build'));
   home = join(directory, 'home');
   packed = install(tarball, home);
@@ -55,13 +54,7 @@ beforeAll(async () => {
   writeFileSync(join(home, 'drawn.test.ts'), fastCheck);
 }, 600_000);
 
-afterEach(() => {
-  killServers();
-});
-
-afterAll(() => {
-  rmSync(directory, { recursive: true, force: true });
-});
+afterEach(killServers);
 
 /**
  * Commits what stands here to a repository, and lets npm make a package of that as it does for those who
@@ -74,8 +67,10 @@ function pack(folder: string): string {
   for (const name of [...SOURCES, ...FILES]) {
     cpSync(join(ROOT, name), join(repository, name), { recursive: true, filter: isWanted });
   }
+  // The registry may need them; see vitest.config.ts.
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] };
   const run = (command: string, ...args: readonly string[]) =>
-    execFileSync(command, args, { cwd: repository, stdio: ['ignore', 'ignore', 'inherit'] });
+    execFileSync(command, args, { cwd: repository, env, stdio: ['ignore', 'ignore', 'inherit'] });
   run('npm', 'pkg', 'delete', ...ONLY_TO_CHECK.map((name) => `devDependencies.${name}`));
   run('git', 'init', '--quiet');
   run('git', 'add', '.');
@@ -351,20 +346,12 @@ describe("a system of one's own", () => {
   });
 
   test('runs as servers, whose traces are checked', async () => {
-    const addresses = (await vacantPorts(2)).map(
-      (port, at) => `addr${at + 1}=127.0.0.1 port${at + 1}=${port}`,
-    );
-    const settings = `name=My type=TwoPhaseCommit outputdir=two ${addresses.join(' ')}`;
-    expect(await node(CLI, 'create-certs', ...settings.split(' '))).toMatchObject({ code: 0 });
-    const file = (name: string) => join(home, 'two', `My.TwoPhaseCommit.${name}.txt`);
-    const servers = [1, 2].map((number) => {
-      const files = [file('service'), file(`server${number}.private`)];
-      const trace = `trace=${join(home, `${number}.trace`)}`;
-      return new ServerProcess(
-        [join(home, CLI), 'serve', join(home, 'twoPhase.ts'), ...files, trace],
-        {},
-      );
+    const program = [join(home, CLI), 'serve', join(home, 'twoPhase.ts')];
+    const service = await TestService.create('TwoPhaseCommit' as never, home, {
+      count: 2,
+      program,
     });
+    const servers = await service.startAll((number) => [`trace=${service.traceFile(number)}`]);
     await Promise.all(servers.map((each) => each.printed('Connected to 1 of 1')));
     for (const { code, stdout } of await Promise.all(servers.map((each) => each.stop('SIGTERM')))) {
       expect(code).toBe(0);

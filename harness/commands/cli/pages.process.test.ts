@@ -22,7 +22,8 @@ function subject(command: string, word = ''): readonly string[] {
   const path = [word, join('harness', 'examples', word)].find((each) =>
     existsSync(join(ROOT, each)),
   );
-  return path?.endsWith('.ts') ? [path] : [];
+  // As it was built, it is loaded sooner.
+  return path?.endsWith('.ts') ? [join('dist', path.replace(/\.ts$/, '.js'))] : [];
 }
 
 const helps = new Map<string, string>();
@@ -31,7 +32,7 @@ async function help(words: readonly string[]): Promise<string> {
   const known = helps.get(words.join(' '));
   if (known !== undefined) return known;
   // A module is loaded for the first time in a thread, which runs what was built.
-  const command = words.some((word) => word.endsWith('.ts')) ? asProcess : ironfleet;
+  const command = words.some((word) => word.endsWith('.js')) ? asProcess : ironfleet;
   const { stdout } = await command(...words, '--help');
   helps.set(words.join(' '), stdout);
   return stdout;

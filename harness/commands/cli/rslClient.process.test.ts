@@ -1,30 +1,23 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { ironfleet } from '../../testing/commandLine.ts';
 import { CLI, killServers, ServerProcess } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-let directory: string;
+const directory = testFolder();
 let keyValue: TestService;
 let counter: TestService;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   [keyValue, counter] = await Promise.all([
     TestService.create('IronRSLKV', join(directory, 'kv')),
-    TestService.create('IronRSLCounter', join(directory, 'counter'), { useSsl: false }),
+    TestService.create('IronRSLCounter', join(directory, 'counter'), { useSsl: false, count: 1 }),
   ]);
 });
 
-afterEach(() => {
-  killServers();
-});
-
-afterAll(() => {
-  rmSync(directory, { recursive: true, force: true });
-});
+afterEach(killServers);
 
 const client = (...args: readonly string[]): ServerProcess => new ServerProcess([CLI, ...args], {});
 
@@ -39,12 +32,10 @@ const callsOf = (path: string): readonly Record<string, string>[] =>
 describe('a client of a counter', () => {
   test('prints what the original prints, and a summary', async () => {
     await counter.startAll();
-    const options = ['nthreads=2', 'duration=2', 'print=true', 'sleep=0', 'seed=1'];
-    const { code, stdout, stderr } = await ironfleet(
-      'rsl-counter-client',
-      counter.serviceFile,
-      ...options,
-    );
+    const options = ['nthreads=2', 'duration=0', 'print=true', 'sleep=0', 'seed=1'];
+    const running = client('rsl-counter-client', counter.serviceFile, ...options);
+    for (const thread of [0, 1]) await running.printed(`#req ${thread} 11 `);
+    const { code, stdout, stderr } = await running.stop('SIGINT');
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     const lines = stdout.trimEnd().split('\n');
     expect([lines[0], lines.at(-1)]).toEqual(['[[READY]]', '[[DONE]]']);
@@ -63,7 +54,7 @@ describe('a client of a counter', () => {
     const answered = Number(/^ +answered +([\d,]+),/m.exec(stdout)?.[1]?.replaceAll(',', ''));
     expect(answered).toBe(counts.length);
     expect(stdout).toMatch(
-      /^Summary: \d\.\d s of requests by 2 clients, 1 in flight in each; seed 1$/m,
+      /^Summary: [\d.]+ m?s of requests by 2 clients, 1 in flight in each; seed 1$/m,
     );
     expect(stdout).toMatch(/^ +latency +p50 .* p90 .* p99 .* p99.9 .* max /m);
   });
@@ -96,6 +87,8 @@ describe('a client of a key-value store over TLS', () => {
     expect(stdout).toMatch(/^ +leaders +changed \d+ times?, as \d+ clients? saw$/m);
     expect(stdout).toMatch(/^ +longest silence +[\d.]+ m?s without/m);
     const calls = callsOf(path);
+    expect(stdout).toMatch(/^ +wrong answers +0$/m);
+    expect((await ironfleet('check-history', path)).code).toBe(0);
     expect(calls.length).toBeGreaterThan(500);
     expect(new Set(calls.map((call) => call['client'])).size).toBe(10);
     expect(calls.filter(({ reply }) => reply !== undefined).length).toBeGreaterThanOrEqual(
@@ -103,22 +96,15 @@ describe('a client of a key-value store over TLS', () => {
     );
   });
 
-  test('says nothing of each request if it is to be quiet, and how fast requests were', async () => {
+  test('can be quiet, keep a rate, and let time count from when all clients are connected', async () => {
     await keyValue.startAll();
-    const options = ['quiet=true', 'duration=2', 'sleep=0', 'rate=200', 'valuesize=1000'];
+    const load = ['nthreads=20', 'rate=200', 'valuesize=1000'];
+    const options = ['quiet=true', 'duration=1', 'sleep=0', 'together=true', ...load];
     const { code, stdout } = await ironfleet('rsl-kv-client', keyValue.serviceFile, ...options);
     expect(code).toBe(0);
     expect(stdout).not.toContain('#req');
-    expect(stdout).toMatch(/by 1 client, 200 a second;/);
-  });
-
-  test('has all clients begin at once, and lets time count from then, if that is asked', async () => {
-    await keyValue.startAll();
-    const options = ['quiet=true', 'duration=1', 'sleep=0', 'together=true', 'nthreads=20'];
-    const { code, stdout } = await ironfleet('rsl-kv-client', keyValue.serviceFile, ...options);
-    expect(code).toBe(0);
     // However long it took to connect, the time of the requests is the second asked for, or hardly more.
-    expect(stdout).toMatch(/^Summary: 1\.\d s of requests by 20 clients/m);
+    expect(stdout).toMatch(/^Summary: 1\.\d s of requests by 20 clients, 200 a second;/m);
   });
 });
 

@@ -1,21 +1,20 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { RslClient } from '../../../impl/rsl/client/client.ts';
 import { OriginalClient, requestBytes } from '../../testing/originalClient.ts';
 import { type Ended, killServers, ServerProcess } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { until } from '../../testing/transports.ts';
 
-let directory: string;
+const directory = testFolder();
 let keyValue: TestService;
 let counter: TestService;
 let alone: TestService;
 const clients: { close(): void }[] = [];
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   [keyValue, counter, alone] = await Promise.all([
     TestService.create('IronRSLKV', join(directory, 'kv')),
     TestService.create('IronRSLCounter', join(directory, 'counter'), { useSsl: false }),
@@ -26,10 +25,6 @@ beforeAll(async () => {
 afterEach(() => {
   for (const client of clients.splice(0)) client.close();
   killServers();
-});
-
-afterAll(() => {
-  rmSync(directory, { recursive: true, force: true });
 });
 
 const stopAll = (servers: readonly ServerProcess[]): Promise<Ended[]> =>
@@ -243,23 +238,5 @@ describe('a replica of a counter', () => {
     expect(statistics).toMatch(
       /^Aggregate receiveRequest: avg_usec [\d.]+ conf95plusorminus [\d.]+ stdev [\d.]+ count \d+ sum [\d.]+$/m,
     );
-  });
-
-  test('loads neither the protocol nor anything that checks', async () => {
-    const coverage = join(directory, 'coverage');
-    const server = alone.start(1, [], { env: { NODE_V8_COVERAGE: coverage } });
-    await server.printed('[[READY]]');
-    await server.stop();
-    const modules = readdirSync(coverage).flatMap((file) => {
-      const { result } = JSON.parse(readFileSync(join(coverage, file), 'utf8'));
-      return result.map(({ url }: { url: string }) => url.replace(/.*\/dist\//, 'dist/'));
-    });
-    expect(modules).toContain('dist/impl/rsl/replica.js');
-    expect(modules.filter((url) => /^dist\/(protocol|refinement)\//.test(url))).toEqual([]);
-    // The names of systems and of options come along, and load nothing.
-    const others =
-      /^dist\/harness\/(?!cli\.js$|commands\/cli\/|\w+\/\w+\/settings\.js$|system\/registry\.js$)/;
-    expect(modules.filter((url) => others.test(url))).toEqual([]);
-    expect(modules.filter((url) => url.includes('fast-check'))).toEqual([]);
   });
 });

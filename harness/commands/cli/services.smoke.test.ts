@@ -1,20 +1,12 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { ironfleet, killServers, type ServerProcess } from '../../testing/serverProcess.ts';
+import { describe, expect, test } from 'vitest';
+import { ironfleet } from '../../testing/commandLine.ts';
+import { CLI, ServerProcess } from '../../testing/serverProcess.ts';
+import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
+import { until } from '../../testing/transports.ts';
 
-let directory: string;
-
-beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
-});
-
-afterEach(() => {
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
-});
+const directory = folderOfEachTest();
 
 const trace = (number: number): string => join(directory, `${number}.trace`);
 const NUMBERS = [1, 2, 3];
@@ -24,6 +16,17 @@ async function succeed(...args: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await ironfleet(...args);
   expect({ command: args[0], code, stderr }).toEqual({ command: args[0], code: 0, stderr: '' });
   return stdout;
+}
+
+/** Starts a client program, and waits until it has had some answers. */
+async function use(command: string, { serviceFile }: TestService, options: readonly string[]) {
+  const client = new ServerProcess([CLI, command, serviceFile, 'rate=200', ...options]);
+  await client.printed(/^#req \d 20 /m);
+  return client;
+}
+
+async function stop(client: ServerProcess): Promise<void> {
+  expect(await client.stop('SIGINT')).toMatchObject({ code: 0, stderr: '' });
 }
 
 /** Stops the servers and checks what they did, at every boundary. */
@@ -48,8 +51,8 @@ describe('three servers over TLS, and programs that use them', () => {
     const servers = NUMBERS.map((number) => service.start(number, [`trace=${trace(number)}`]));
     await Promise.all(servers.map((server) => server.printed('[[READY]]')));
     const history = join(directory, 'clients.history');
-    const options = ['together=true', 'sleep=0', 'duration=1', 'quiet=true', `history=${history}`];
-    await succeed('rsl-kv-client', service.serviceFile, ...options);
+    const options = ['sleep=0', 'duration=0', `history=${history}`];
+    await stop(await use('rsl-kv-client', service, options));
     await succeed('check-history', history);
     await expectLegal(servers);
   });
@@ -59,11 +62,14 @@ describe('three servers over TLS, and programs that use them', () => {
     const servers = NUMBERS.map((number) => service.start(number, [`trace=${trace(number)}`]));
     await Promise.all(servers.map((server) => server.printed('[[READY]]')));
     const history = join(directory, 'table.history');
-    const options = ['workload=m', 'nthreads=2', 'duration=2', 'quiet=true', `history=${history}`];
-    const used = succeed('sht-client', service.serviceFile, ...options);
+    const options = ['workload=m', 'nthreads=2', 'duration=0', `history=${history}`];
+    const client = await use('sht-client', service, [...options, 'numkeys=100']);
     const key = `key=${service.administratorFile(1)}`;
     await succeed('sht-admin', 'rebalance', service.serviceFile, key);
-    await used;
+    const answers = () => client.stdout.split('#req').length;
+    const before = answers();
+    await until(() => answers() > before + 20);
+    await stop(client);
     await succeed('check-history', history);
     await expectLegal(servers);
   });

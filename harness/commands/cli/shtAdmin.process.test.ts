@@ -1,18 +1,19 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { ironfleet } from '../../testing/commandLine.ts';
 import { killServers, type ServerProcess } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-let directory: string;
+const directory = testFolder();
 let table: TestService;
+let tls: TestService;
 let administered: TestService;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
-  [table, administered] = await Promise.all([
+  [table, tls, administered] = await Promise.all([
+    TestService.create('IronSHT', join(directory, 'plain'), { useSsl: false }),
     TestService.create('IronSHT', join(directory, 'tls')),
     TestService.create('IronSHT', join(directory, 'administered'), {
       useSsl: false,
@@ -21,13 +22,7 @@ beforeAll(async () => {
   ]);
 });
 
-afterEach(() => {
-  killServers();
-});
-
-afterAll(() => {
-  rmSync(directory, { recursive: true, force: true });
-});
+afterEach(killServers);
 
 /** Hosts with so many keys, all with the first of them. */
 async function filled(
@@ -36,11 +31,9 @@ async function filled(
   options: readonly string[] = [],
 ): Promise<readonly ServerProcess[]> {
   const hosts = await service.startAll(options);
-  const { code } = await ironfleet(
-    ...['sht-client', service.serviceFile, `numkeys=${keys}`, 'valuesize=10', 'quiet=true'],
-    ...['duration=1', 'workload=g'],
-  );
-  expect(code).toBe(0);
+  const client = await ShtClient.connect(service.serviceFile);
+  await Promise.all(Array.from({ length: keys }, (_, key) => client.set(key, new Uint8Array(10))));
+  client.close();
   return hosts;
 }
 
@@ -152,17 +145,17 @@ describe('the administrators’ program', () => {
   });
 
   test('says which host does not answer, and shows what the others say', async () => {
-    const [, second, third] = await filled(table, 10);
+    const [, second, third] = await filled(tls, 10);
     third?.pause();
     const options = ['timeout=2'];
-    const { code, stdout } = await ironfleet('sht-admin', 'show', table.serviceFile, ...options);
+    const { code, stdout } = await ironfleet('sht-admin', 'show', tls.serviceFile, ...options);
     expect(code).toBe(1);
     expect(stdout).toMatch(/^ {2}Test\.IronSHT\.server1 +10 keys in 1 range$/m);
     expect(stdout).toMatch(
       /^ {2}Test\.IronSHT\.server3 +unknown: it is not connected: still connecting$/m,
     );
     const moved = await ironfleet(
-      ...['sht-admin', 'move', table.serviceFile, '0', '5', '2', ...options],
+      ...['sht-admin', 'move', tls.serviceFile, '0', '5', '2', ...options],
     );
     expect(moved.code).toBe(1);
     expect(moved.stderr).toMatch(
@@ -170,7 +163,7 @@ describe('the administrators’ program', () => {
     );
     third?.resume();
     await second?.stop('SIGKILL');
-    const lost = await ironfleet('sht-admin', 'show', table.serviceFile, ...options);
+    const lost = await ironfleet('sht-admin', 'show', tls.serviceFile, ...options);
     expect(lost.code).toBe(1);
     expect(lost.stdout).toMatch(/server2 +unknown: it is not connected: .*ECONNREFUSED/);
   });

@@ -1,35 +1,31 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { ironfleet } from '../../testing/commandLine.ts';
 import { CLI, killServers, ServerProcess } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-let directory: string;
+const directory = testFolder();
 let tls: TestService;
 let plain: TestService;
+let alone: TestService;
 let administered: TestService;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
-  [tls, plain, administered] = await Promise.all([
+  [tls, plain, alone, administered] = await Promise.all([
     TestService.create('IronSHT', join(directory, 'tls')),
-    TestService.create('IronSHT', join(directory, 'plain'), { useSsl: false }),
+    TestService.create('IronSHT', join(directory, 'plain'), { useSsl: false, count: 2 }),
+    TestService.create('IronSHT', join(directory, 'alone'), { useSsl: false, count: 1 }),
     TestService.create('IronSHT', join(directory, 'administered'), {
       useSsl: false,
+      count: 2,
       administrators: 1,
     }),
   ]);
 });
 
-afterEach(() => {
-  killServers();
-});
-
-afterAll(() => {
-  rmSync(directory, { recursive: true, force: true });
-});
+afterEach(killServers);
 
 const fileIn = (name: string): string => join(directory, name);
 
@@ -44,9 +40,11 @@ describe('a client of the hash table', () => {
   test.each(['s', 'g'])(
     'prints what the original prints at workload %s, and a summary',
     async (name) => {
-      await tls.startAll();
-      const options = ['nthreads=2', 'duration=2', `workload=${name}`, 'numkeys=50', 'seed=1'];
-      const { code, stdout, stderr } = await ironfleet('sht-client', tls.serviceFile, ...options);
+      await alone.startAll();
+      const options = ['nthreads=2', 'duration=0', `workload=${name}`, 'numkeys=50', 'seed=1'];
+      const running = new ServerProcess([CLI, 'sht-client', alone.serviceFile, ...options]);
+      for (const thread of [0, 1]) await running.printed(`#req ${thread} 51 `);
+      const { code, stdout, stderr } = await running.stop('SIGINT');
       expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
       const lines = stdout.trimEnd().split('\n');
       expect(lines.slice(0, 2)).toEqual(['[[READY]]', '[[SETUP COMPLETE]]']);
@@ -60,7 +58,7 @@ describe('a client of the hash table', () => {
       }
       expect(answered(stdout)).toBe(stdout.match(/^#req/gm)?.length);
       expect(stdout).toMatch(
-        /^Summary: 2\.\d s of requests by 2 clients, 1 in flight in each; seed 1$/m,
+        /^Summary: [\d.]+ m?s of requests by 2 clients, 1 in flight in each; seed 1$/m,
       );
       expect(stdout).toMatch(/^ +latency +p50 .* p90 .* p99 .* p99.9 .* max /m);
       expect(redirected(stdout)).toBe(0);
@@ -127,11 +125,12 @@ describe('a client of the hash table', () => {
   });
 
   test('a history in which a value is wrong is refused', async () => {
-    await plain.startAll();
+    await alone.startAll();
     const path = fileIn('wrong.history');
-    const options = ['workload=m', 'duration=1', 'numkeys=5', 'valuesize=20', `history=${path}`];
-    const { code } = await ironfleet('sht-client', plain.serviceFile, ...options, 'quiet=true');
-    expect(code).toBe(0);
+    const options = ['workload=m', 'duration=0', 'numkeys=5', 'valuesize=20', `history=${path}`];
+    const running = new ServerProcess([CLI, 'sht-client', alone.serviceFile, ...options]);
+    await running.printed('#req 0 100 ');
+    expect((await running.stop('SIGINT')).code).toBe(0);
     const text = readFileSync(path, 'utf8');
     // The last digit of the reply to a get that found something.
     const changed = text.replace(
@@ -163,8 +162,8 @@ describe('a client that cannot do its work says why in one line', () => {
   });
 
   test('where a value is longer than hosts take', async () => {
-    await plain.startAll(['valuebytes=100']);
-    const { code, stderr } = await ironfleet('sht-client', plain.serviceFile, 'duration=1');
+    await alone.startAll(['valuebytes=100']);
+    const { code, stderr } = await ironfleet('sht-client', alone.serviceFile, 'duration=1');
     expect(code).toBe(1);
     expect(stderr).toMatch(
       /^ERROR - Not all keys could be set: .*the value is too long, it has 1000 .*\n$/,

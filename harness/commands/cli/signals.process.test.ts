@@ -1,23 +1,21 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { CLI, killServers, ServerProcess } from '../../testing/serverProcess.ts';
 import { CTRL_C, CTRL_Q, CTRL_S, hasTerminals, Terminal } from '../../testing/terminal.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { until } from '../../testing/transports.ts';
 
-let directory: string;
+const directory = testFolder();
 let alone: TestService;
 /** Far more than can be explored while a test waits. */
 const ENDLESS = ['explore', 'lock', '--hosts', '20', '--epochs', '500'];
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'signals-'));
   alone = await TestService.create('IronLock', directory, { count: 1 });
 });
 afterEach(killServers);
-afterAll(() => rmSync(directory, { recursive: true }));
 
 const server = (trace: string, ...options: readonly string[]): readonly string[] => [
   CLI,

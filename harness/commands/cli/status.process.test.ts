@@ -1,20 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { ironfleet, killServers } from '../../testing/serverProcess.ts';
+import { expect, test } from 'vitest';
+import { ironfleet } from '../../testing/commandLine.ts';
+import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-let directory: string;
-
-beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
-});
-
-afterEach(() => {
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
-});
+const directory = folderOfEachTest();
 
 test('all servers are asked, and one that has stopped is named', async () => {
   const service = await TestService.create('IronSHT', directory);

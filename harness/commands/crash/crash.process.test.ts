@@ -1,18 +1,14 @@
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { HistoryReader } from '../../evidence/history/reader.ts';
 import { ironfleet } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { findService } from '../local/services.ts';
 import { nameClock } from './check.ts';
 import { runCrashes } from './program.ts';
 
-let home: string;
-beforeAll(() => {
-  home = mkdtempSync(join(tmpdir(), 'crash-'));
-});
-afterAll(() => rmSync(home, { recursive: true }));
+const home = testFolder();
 
 describe('ironfleet crash', () => {
   test('names the clock of a history, so that it is checked with others', () => {

@@ -1,26 +1,22 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test } from 'vitest';
 import { readServiceIdentity } from '../../../impl/identity/identity.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
 import { CLI, ironfleet } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { until } from '../../testing/transports.ts';
 
-let home: string;
+const home = testFolder();
 const commands = new Set<ChildProcess>();
 
-beforeAll(() => {
-  home = mkdtempSync(join(tmpdir(), 'local-'));
-});
 afterEach(() => {
   // Its servers end with it.
   for (const child of commands) child.kill('SIGKILL');
 });
-afterAll(() => rmSync(home, { recursive: true }));
 
 type Event = { readonly event: string; readonly server?: string } & Record<string, unknown>;
 

@@ -1,24 +1,20 @@
-import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { SealChain } from '../../../impl/trace/traceFormat.ts';
 import { CLI, killServers, ServerProcess } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-let directory: string;
-beforeAll(() => {
-  directory = mkdtempSync(join(tmpdir(), 'monitor-'));
-});
+const directory = testFolder();
 afterEach(killServers);
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 const ironfleet = (...args: readonly string[]): ServerProcess => new ServerProcess([CLI, ...args]);
 
-/** Clients that use a key-value store for so many seconds. */
-const load = ({ serviceFile }: TestService, seconds: number): ServerProcess =>
-  ironfleet('rsl-kv-client', serviceFile, 'nthreads=4', 'sleep=10', `duration=${seconds}`);
+/** Clients that use a key-value store until they are stopped. */
+const load = ({ serviceFile }: TestService): ServerProcess =>
+  ironfleet('rsl-kv-client', serviceFile, 'nthreads=4', 'sleep=0', 'rate=200', 'duration=0');
 
 const lines = (text: string): readonly string[] => text.split('\n').filter(Boolean);
 
@@ -30,13 +26,13 @@ test('servers that serve, are killed and start again are checked meanwhile', asy
   ];
   const monitor = ironfleet('monitor', '--json', ...service.traceFiles);
   const servers = [...(await service.startAll(options))];
-  const clients = load(service, 12);
+  const clients = load(service);
   await monitor.printed(/"steps":\d{3}/);
   await servers[1]?.stop('SIGKILL');
   servers[1] = service.start(2, options(2));
   await servers[1].printed('[[READY]]');
   await monitor.printed('"server":"server2","event":"has started again"');
-  expect((await clients.ended).code).toBe(0);
+  expect((await clients.stop('SIGINT')).code).toBe(0);
   expect(monitor.hasEnded).toBe(false);
   await Promise.all(servers.map((server) => server.stop()));
   const { code, stdout, stderr } = await monitor.ended;
@@ -52,7 +48,7 @@ test('a wrong step is refused and shown, and the servers serve on', async () => 
   const forged = join(directory, 'forged.trace');
   const folder = join(directory, 'report');
   const servers = await service.startAll((number) => [`trace=${service.traceFile(number)}`]);
-  const clients = load(service, 15);
+  const clients = load(service);
   const [first = '', second = '', third = ''] = service.traceFiles;
   const monitor = ironfleet('monitor', '--report', folder, first, second, forged);
   const chain = new SealChain();
@@ -72,12 +68,12 @@ test('a wrong step is refused and shown, and the servers serve on', async () => 
   expect(stdout).toMatch(/at +\.complete/);
   expect(readdirSync(folder)).not.toEqual([]);
   expect(servers.map(({ hasEnded }) => hasEnded)).toEqual([false, false, false]);
-  expect((await clients.ended).code).toBe(0);
+  expect((await clients.stop('SIGINT')).code).toBe(0);
 });
 
 test('it ends at Ctrl-C, and says what it has checked', async () => {
   const service = await TestService.create('IronLock', join(directory, 'lock'));
-  await service.startAll((number) => [`trace=${service.traceFile(number)}`]);
+  await service.startAll((number) => ['hold=5', `trace=${service.traceFile(number)}`]);
   const monitor = ironfleet('monitor', service.directory);
   await monitor.printed(/\d steps checked, all allowed/);
   const { code, stdout } = await monitor.stop('SIGINT');

@@ -1,10 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { browserBundle } from '../../testing/browserBundle.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import type { HistoryRecord } from '../record/history.ts';
 import type { BehaviourRecord, RecordedPacket, RecordedStep } from '../record/record.ts';
 import { behaviourData } from './behaviourData.ts';
@@ -60,17 +58,15 @@ const HISTORY: HistoryRecord = {
   ],
 };
 
-let folder: string;
+const folder = testFolder();
 let browser: Browser;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'ironfleet-page-'));
   browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] });
 });
 
 afterAll(async () => {
   await browser.close();
-  rmSync(folder, { recursive: true });
 });
 
 /** Opens a report, and notes all that it asks for and all that goes wrong in it. */

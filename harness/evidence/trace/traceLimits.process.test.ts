@@ -1,21 +1,17 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { afterEach, beforeAll, expect, test } from 'vitest';
 import { ironfleet } from '../../testing/commandLine.ts';
 import { killServers } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { until } from '../../testing/transports.ts';
 
-let directory: string;
+const directory = testFolder();
 let service: TestService;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'trace-limits-'));
   service = await TestService.create('IronLock', directory);
 });
 afterEach(killServers);
-afterAll(() => rmSync(directory, { recursive: true }));
 
 test('a server whose trace file can take no more serves on, and the trace says so', async () => {
   // The shell's limit on the size of files, in units of 512 or 1024 bytes.

@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
+import { testFolder } from '../../testing/testFolder.ts';
 import { StopFlag } from './stopFlag.ts';
 
 /** Compiled, as threads are. */
@@ -28,15 +28,11 @@ export default defineSystem({
 
 const HANGS = { batch: 1_000, batchAtEnd: 500, carefulBatch: 60_000, step: 100 };
 
-let folder = '';
+const folder = testFolder();
 let module = '';
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'threads-'));
   module = join(folder, 'counting.mjs');
   writeFileSync(module, COUNTING);
-});
-afterAll(() => {
-  rmSync(folder, { recursive: true });
 });
 
 async function run(interrupt: { readonly aborted: boolean }, hangs: typeof HANGS) {

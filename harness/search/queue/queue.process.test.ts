@@ -1,7 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
@@ -10,6 +9,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { CuttingProxy } from '../../testing/cuttingProxy.ts';
 import { RedisServer } from '../../testing/redisServer.ts';
 import { vacantPorts } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { StopFlag } from '../campaign/stopFlag.ts';
 import { BatchQueue } from './batchQueue.ts';
 import { KEY_PREFIX } from './campaignQueue.ts';
@@ -21,16 +21,14 @@ const EXAMPLES = fileURLToPath(new URL('../../../dist/harness/examples', import.
 const LONG = { timeout: 60_000, interval: 50 };
 
 let redis: RedisServer;
-let folder = '';
+const folder = testFolder();
 const running = new Set<ChildProcess>();
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'queue-'));
   redis = await RedisServer.start();
 });
 afterAll(async () => {
   for (const process of running) process.kill('SIGKILL');
   await redis.stop();
-  rmSync(folder, { recursive: true });
 });
 
 /** Starts it in the folder of the examples. */

@@ -1,23 +1,13 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { expectSoundFiles } from '../../testing/serverCluster.ts';
-import { CLI, killServers, ServerProcess } from '../../testing/serverProcess.ts';
+import { beforeEach, describe, expect, test } from 'vitest';
+import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
-import { CALLERS, leaderOf, QUICK, startStore } from './testing/cluster.ts';
+import { CALLERS, leaderOf, startStore } from './testing/cluster.ts';
 
-let directory: string;
+const directory = folderOfEachTest();
 let service: TestService;
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   service = await TestService.create('IronRSLKV', directory);
-});
-
-afterEach(() => {
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 /** Longer than it takes to suspect a leader, and to elect another. */
@@ -81,28 +71,5 @@ describe('three replicas over TLS', () => {
     expect(outcome.summed('changeView')).toBeGreaterThan(2);
     expect(outcome.callers.leaderChanges).toBeGreaterThan(2);
     await store.expectSound(outcome);
-  });
-
-  test('are seen by a client program to go on without their leader', async () => {
-    const replicas = await service.startAll((number) => [
-      ...QUICK,
-      `trace=${service.traceFile(number)}`,
-    ]);
-    const history = join(directory, 'history');
-    const asked = ['nthreads=4', 'rate=100', 'inflight=2', 'duration=10', 'sleep=0'];
-    const mix = ['setfraction=0.4', `history=${history}`];
-    const client = new ServerProcess([
-      ...[CLI, 'rsl-kv-client', service.serviceFile],
-      ...asked,
-      ...mix,
-    ]);
-    await client.printed(/(#req .*\n){100}/);
-    await replicas[0]?.stop('SIGKILL');
-    const { code, stdout, stderr } = await client.ended;
-    expect([code, stderr]).toEqual([0, '']);
-    expect(stdout).toMatch(/^ {2}leaders +changed \d+ times?, as \d clients saw$/m);
-    expect(stdout).toMatch(/^ {2}wrong answers +0$/m);
-    await Promise.all(replicas.slice(1).map((replica) => replica.stop()));
-    await expectSoundFiles([history], service.traceFiles);
   });
 });

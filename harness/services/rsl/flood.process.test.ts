@@ -1,32 +1,28 @@
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createServer, connect as dial, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ServiceIdentity } from '../../../impl/identity/identity.ts';
 import { RslClient } from '../../../impl/rsl/client/client.ts';
 import { Flooder } from '../../testing/flooder.ts';
 import { OriginalClient, requestBytes } from '../../testing/originalClient.ts';
 import { framed } from '../../testing/originalSockets.ts';
-import { killServers, type ServerProcess } from '../../testing/serverProcess.ts';
+import type { ServerProcess } from '../../testing/serverProcess.ts';
+import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { until } from '../../testing/transports.ts';
 
-let directory: string;
+const directory = folderOfEachTest();
 let replicas: readonly ServerProcess[];
 /** What is to be closed in the end. */
 let opened: { close(): unknown }[];
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   opened = [];
 });
 
 afterEach(() => {
   for (const each of opened) each.close();
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 async function start(

@@ -1,10 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { RequestRefusedError } from '../../../impl/client/errors.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
-import { CLI, killServers } from '../../testing/serverProcess.ts';
+import { CLI } from '../../testing/serverProcess.ts';
+import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
 /** With so small a heap, a store takes 16 MiB; without a budget, it ended the servers at 60 MB. */
@@ -13,17 +13,11 @@ const SMALL_HEAP = '--max-old-space-size=64';
 const LARGER_HEAP = '--max-old-space-size=144';
 const VALUE = 'x'.repeat(500_000);
 
-let directory: string;
+const directory = folderOfEachTest();
 let store: KvClient | undefined;
-
-beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
-});
 
 afterEach(() => {
   store?.close();
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 test('a server without a budget warns before its heap is full', async () => {

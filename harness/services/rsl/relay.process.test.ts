@@ -1,24 +1,12 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ServerCluster } from '../../testing/serverCluster.ts';
-import { killServers } from '../../testing/serverProcess.ts';
+import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { storeCallers } from './testing/callers.ts';
 import { CALLERS, QUICK, type StoreCluster } from './testing/cluster.ts';
 
-let directory: string;
+const directory = folderOfEachTest();
 let service: TestService;
-
-beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
-});
-
-afterEach(() => {
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
-});
 
 /** Starts all with clients that are relayed. */
 async function start(useSsl: boolean): Promise<StoreCluster> {

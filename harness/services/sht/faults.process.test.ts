@@ -1,22 +1,13 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { killServers } from '../../testing/serverProcess.ts';
+import { beforeEach, describe, expect, test } from 'vitest';
+import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { TableCluster } from './testing/cluster.ts';
 
-let directory: string;
+const directory = folderOfEachTest();
 let service: TestService;
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   service = await TestService.create('IronSHT', directory, { administrators: 1 });
-});
-
-afterEach(() => {
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));

@@ -1,23 +1,16 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { ironfleet } from '../../testing/commandLine.ts';
 import { killServers } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-let directory: string;
+const directory = testFolder();
 let service: TestService;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   service = await TestService.create('IronSHT', directory, { count: 2, useSsl: false });
-});
-
-afterAll(() => {
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 const start = async (options: readonly (readonly string[])[]) => {

@@ -1,27 +1,21 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { NamespaceWires } from '../../testing/namespaceWires.ts';
 import { disturb } from '../../testing/serverCluster.ts';
-import { killServers } from '../../testing/serverProcess.ts';
+import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { CLIENTS, ProxyWires, type Wires } from '../../testing/wires.ts';
 import { TableCluster } from './testing/cluster.ts';
 
-let directory: string;
+const directory = folderOfEachTest();
 let service: TestService;
 let wires: Wires | undefined;
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   service = await TestService.create('IronSHT', directory, { administrators: 1 });
 });
 
 afterEach(() => {
-  killServers();
   wires?.close();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));

@@ -1,7 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { ironfleet } from '../../testing/commandLine.ts';
 import {
@@ -12,19 +9,10 @@ import {
 } from '../../testing/originalShtClient.ts';
 import { framed, word } from '../../testing/originalSockets.ts';
 import { summedIn } from '../../testing/serverCluster.ts';
-import { killServers } from '../../testing/serverProcess.ts';
+import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-let directory: string;
-
-beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
-});
-
-afterEach(() => {
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
-});
+const directory = folderOfEachTest();
 
 const KEYS = Array.from({ length: 200 }, (_, index) => BigInt(index));
 

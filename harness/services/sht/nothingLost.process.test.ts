@@ -1,28 +1,23 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { ironfleet } from '../../testing/commandLine.ts';
 import { killServers } from '../../testing/serverProcess.ts';
+import { testFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-let directory: string;
+const directory = testFolder();
 let service: TestService;
 let table: ShtClient | undefined;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   service = await TestService.create('IronSHT', directory, { count: 2, useSsl: false });
 });
 
 afterEach(() => {
   table?.close();
   killServers();
-});
-
-afterAll(() => {
-  rmSync(directory, { recursive: true, force: true });
 });
 
 /** Starts both hosts, gives the first so many keys of 100 bytes, and connects. */

@@ -1,9 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { connect as dial } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { readCredentials } from '../../../impl/identity/identity.ts';
 import { ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
@@ -19,23 +17,21 @@ import {
 } from '../../testing/originalShtClient.ts';
 import { framed, word } from '../../testing/originalSockets.ts';
 import { summedIn } from '../../testing/serverCluster.ts';
-import { killServers, type ServerProcess } from '../../testing/serverProcess.ts';
+import type { ServerProcess } from '../../testing/serverProcess.ts';
+import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { until } from '../../testing/transports.ts';
 
-let directory: string;
+const directory = folderOfEachTest();
 /** What is to be closed in the end. */
 let opened: { close(): unknown }[];
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   opened = [];
 });
 
 afterEach(() => {
   for (const each of opened) each.close();
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 function opens<T extends { close(): unknown }>(each: T): T {

@@ -1,30 +1,19 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import {
-  killServers,
-  type ServerProcess,
-  vacantPorts,
-} from '../../../harness/testing/serverProcess.ts';
+import { beforeAll, expect, test } from 'vitest';
+import { type ServerProcess, vacantPorts } from '../../../harness/testing/serverProcess.ts';
+import { testFolder } from '../../../harness/testing/testFolder.ts';
 import { TestService } from '../../../harness/testing/testService.ts';
 import { readCredentials } from '../../identity/identity.ts';
 import { RslAdministrator } from './administrator.ts';
 import { newcomer } from './newcomer.ts';
 
-let directory: string;
+const directory = testFolder();
 let service: TestService;
 let servers: readonly ServerProcess[];
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   service = await TestService.create('IronRSLKV', directory, { administrators: 1 });
   servers = await service.startAll();
-});
-
-afterAll(() => {
-  killServers();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 test('who has no key of an administrator sees the members, and cannot change them', async () => {

@@ -1,7 +1,5 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { systemTimers } from '../../../../impl/framework/timers.ts';
 import { transientIdentity } from '../../../../impl/identity/transientIdentity.ts';
 import { ShtAdministrator } from '../../../../impl/sht/client/administrator.ts';
@@ -13,25 +11,16 @@ import { checkHistories } from '../../../released/builtIn.ts';
 import { Random } from '../../../simulation/random.ts';
 import { CuttingProxy } from '../../../testing/cuttingProxy.ts';
 import { killServers } from '../../../testing/serverProcess.ts';
+import { testFolder } from '../../../testing/testFolder.ts';
 import { TestService } from '../../../testing/testService.ts';
 import { shtWorkload } from './workload.ts';
 
 const CLIENTS = 3;
 const ROUNDS = 12;
 
-let directory: string;
+const directory = testFolder();
 
-beforeAll(() => {
-  directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
-});
-
-afterEach(() => {
-  killServers();
-});
-
-afterAll(() => {
-  rmSync(directory, { recursive: true, force: true });
-});
+afterEach(killServers);
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));
 
