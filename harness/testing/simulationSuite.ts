@@ -6,7 +6,6 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Host, Io } from '../../impl/framework/io.ts';
 import type { BoundaryRefusal } from '../../refinement/framework/refusal.ts';
 import type { Behaviours } from '../search/campaign/behaviour.ts';
 import type { Schedule } from '../search/campaign/schedule.ts';
@@ -99,20 +98,3 @@ export function expectShrinks({ behaviours, schedule, refusal }: Refused, most: 
   const again = behaviours.replay(onPaper(short.schedule)).refusal;
   expect(again?.message).toBe(short.outcome.refusal?.message);
 }
-
-/** Changes what a host does to the world. */
-export const withIo =
-  (change: (io: Io) => Partial<Io>) =>
-  (host: Host): undefined => {
-    const step = host.step.bind(host);
-    host.step = (io, wake) =>
-      step(
-        {
-          receive: () => io.receive(),
-          readClock: () => io.readClock(),
-          send: (dst, bytes) => io.send(dst, bytes),
-          ...change(io),
-        },
-        wake,
-      );
-  };
