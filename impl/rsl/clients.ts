@@ -35,7 +35,7 @@ const ORIGINAL_REACH = 10;
 
 /** Whether to answer with the client's latest reply, that to request `latest`. */
 const isAnswered = (seqno: number, latest: number, compatible: boolean): boolean =>
-  latest >= seqno && (!compatible || latest < ORIGINAL_REACH || seqno > latest - ORIGINAL_REACH);
+  latest >= seqno && (!compatible || seqno > latest - ORIGINAL_REACH);
 
 export function hearRequest(
   r: Serving,

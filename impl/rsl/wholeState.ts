@@ -158,7 +158,7 @@ export const advertised = ({ executor }: Pick<Knowing, 'executor'>): number =>
 
 /** Whether this number of operations is worth telling, or writing down, at once. */
 export const isNews = (operations: number, { constants }: Pick<Knowing, 'constants'>): boolean =>
-  operations >= 1 && operations >= constants.parameters.maxLogLength / 4;
+  operations >= constants.parameters.maxLogLength / 4;
 
 export function mayTakeCheckpoint(r: Saving): boolean {
   const { journal, executor, acceptor, constants } = r;
