@@ -1,13 +1,6 @@
 import { expect, test } from 'vitest';
 import { HeldShtHost } from '../../harness/testing/heldShtHost.ts';
-import {
-  type Content,
-  KEY_INF,
-  MAX_ASKED,
-  type Message,
-  marshal,
-  type Request,
-} from './messages.ts';
+import { type Content, MAX_ASKED, type Message, marshal, type Request } from './messages.ts';
 
 const get = (key: bigint): Request => ({ type: 'get', key });
 const set = (key: bigint, value: string | undefined): Request => ({ type: 'set', key, value });
@@ -23,54 +16,6 @@ const ask = (seqno: number, arrived: number, ...requests: readonly Request[]): M
 const answer = (seqno: number, ...contents: readonly Content[]) => ({
   dst: '01',
   msg: { type: 'answer', seqno, contents },
-});
-const single = (seqno: number, content: Content) => ({
-  dst: '01',
-  msg: { type: 'single', seqno, dst: '01', content },
-});
-
-test('what is asked in one message is done in its order and answered in one, in one step', () => {
-  const held = new HeldShtHost({ maxUnacked: 9, maxUnackedBytes: 99 });
-  held.host.delegationMap.assign({ low: 20n, high: KEY_INF }, 'b0');
-  const requests = [get(5n), set(5n, 'ab'), get(5n), set(5n, undefined), get(5n), get(20n)];
-  expect(held.hear('01', ask(1, 0, ...requests, set(6n, '123456789')))).toBe('serve');
-  expect(held.sent()).toEqual([
-    answer(
-      1,
-      ...[reply(5n, undefined), DONE, reply(5n, 'ab'), DONE, reply(5n, undefined)],
-      { type: 'redirect', key: 20n, owner: 'b0' },
-      { type: 'refusal', reason: 'the value is too long' },
-    ),
-  ]);
-  expect(held.host.peers.get('01')).toMatchObject({ accepted: 7, acked: 0, unackedBytes: 2 });
-  expect(held.host.nextDeadline()).toBe(Number.POSITIVE_INFINITY);
-});
-
-test('what was accepted before is answered again and not done again', () => {
-  const held = new HeldShtHost();
-  held.hear('01', ask(1, 0, set(1n, 'a'), get(1n)));
-  held.hear('02', ask(1, 0, set(1n, 'b')));
-  held.sent();
-  expect(held.hear('01', ask(1, 0, set(1n, 'a'), get(1n), get(1n)))).toBe('serve');
-  expect(held.sent()).toEqual([
-    single(1, DONE),
-    single(2, reply(1n, 'a')),
-    answer(3, reply(1n, 'b')),
-  ]);
-  expect(held.hear('01', ask(2, 0, get(1n)))).toBe('ignore');
-  expect(held.sent()).toEqual([]);
-});
-
-test('an ask tells which answers have arrived, and is not believed about others', () => {
-  const held = new HeldShtHost();
-  const left = () => held.host.peers.get('01')?.unacked.map(({ seqno }) => seqno);
-  held.hear('01', ask(1, 0, get(1n), get(2n)));
-  held.hear('01', ask(3, 1, get(3n)));
-  expect(left()).toEqual([2, 3]);
-  held.hear('01', ask(4, 9, get(4n)));
-  expect(left()).toEqual([2, 3, 4]);
-  expect(held.hear('01', ask(5, 4))).toBe('serve');
-  expect(left()).toEqual([]);
 });
 
 test('requests behind one that is missing are left', () => {
@@ -116,19 +61,6 @@ test('long values are answered in several messages, and the host hears how long 
     answer(5, reply(9n, undefined)),
   ]);
   expect(told).toEqual([800_000]);
-});
-
-test('a client that may have been forgotten is told where to begin', () => {
-  const held = new HeldShtHost();
-  for (const client of ['01', '02', '03', '04', '05', '06']) held.hear(client, ask(1, 0, get(1n)));
-  const { forgotten } = held.host;
-  expect([forgotten > 0, [...held.host.peers.keys()]]).toEqual([true, ['06']]);
-  held.sent();
-  expect(held.hear('01', ask(2, 1, get(1n)))).toBe('tellBeginning');
-  expect(held.sent()).toEqual([
-    { dst: '01', msg: { type: 'beginAfter', seqno: 2, last: forgotten } },
-  ]);
-  expect(held.hear('01', ask(forgotten + 1, forgotten, get(1n)))).toBe('serve');
 });
 
 test('of a message that is cut off, or has too many requests, nothing is done', () => {

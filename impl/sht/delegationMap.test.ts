@@ -26,35 +26,3 @@ test('a map says of every key whom it was given to last', () => {
     { numRuns: 2000 },
   );
 });
-
-test('its ranges begin at key 0 and rise, and neighbours have different owners', () => {
-  const moves = fc.array(fc.record({ range, owner }), { maxLength: 12 });
-  fc.assert(
-    fc.property(moves, (moved) => {
-      const map = DelegationMap.allTo('a');
-      for (const move of moved) {
-        map.assign(move.range, move.owner);
-        const { ranges } = map;
-        expect(ranges[0]?.low).toBe(0n);
-        for (const [place, each] of ranges.slice(1).entries()) {
-          expect(ranges[place]?.low).toBeLessThan(each.low);
-          expect(ranges[place]?.owner).not.toBe(each.owner);
-        }
-      }
-    }),
-    { numRuns: 2000 },
-  );
-});
-
-test('what moves away in pieces and comes back leaves no pieces', () => {
-  const map = DelegationMap.allTo('a');
-  for (let low = 0n; low < 100n; low += 10n) map.assign({ low, high: low + 10n }, 'b');
-  expect(map.ranges).toEqual([
-    { low: 0n, owner: 'b' },
-    { low: 100n, owner: 'a' },
-  ]);
-  expect(map.placeOf(99n)).toBe(0);
-  expect(map.placeOf(100n)).toBe(1);
-  map.assign({ low: KEY_ZERO, high: KEY_INF }, 'a');
-  expect(map.ranges).toEqual([{ low: 0n, owner: 'a' }]);
-});

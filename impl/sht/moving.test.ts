@@ -73,13 +73,18 @@ test('only so many are on their way to one host; meanwhile another gets its own'
   expect(held.sent()).toMatchObject([{ dst: 'c0' }]);
 });
 
-test('what has not moved is served meanwhile, and what has moved is elsewhere', () => {
-  const held = filled(8n);
+test.each([8, -1])('after a client was served, the next piece waits until %i ms later', (later) => {
+  const held = filled(30n, { maxDelegationsUnderWay: 9 });
+  const act = () => held.step(0, 'deadline');
+  expect(held.host.isPatient).toBe(false);
   held.ask('01', shard(ALL));
-  held.step(0, 'deadline');
-  expect(held.ask('02', { type: 'get', key: 2n })).toBe('redirect');
-  expect(held.ask('02', { type: 'set', key: 5n, value: 'w' })).toBe('set');
-  expect(held.ask('02', { type: 'set', key: 99n, value: 'w' })).toBe('set');
+  held.ask('02', { type: 'get', key: 29n });
+  expect([held.host.isPatient, act(), act(), act()]).toEqual([true, 'delegate', 'idle', 'idle']);
+  expect(held.host.nextDeadline()).toBe(held.now + 8);
+  // A clock that was set back ends the pause, too.
+  held.now += later;
+  expect([act(), act(), act()]).toEqual(['idle', 'delegate', 'delegate']);
+  expect(held.host.nextDeadline()).toBe(Number.NEGATIVE_INFINITY);
 });
 
 test('the original hands on at once what one message can carry, and nothing else', () => {
@@ -104,21 +109,6 @@ test('it counts a delegation for which no number is left, and keeps the keys', (
   expect(held.host.isMine(1n)).toBe(true);
 });
 
-test.each<[string, Content]>([
-  ['the range is empty', shard({ low: 5n, high: 5n })],
-  ['the recipient is no host', shard(ALL, '01')],
-  ['the recipient is this host itself', shard(ALL, 'a0')],
-  ['the keys are not all here', shard({ low: 5n, high: 1_001n })],
-  ['some of the keys are on the move already', shard({ low: 99n, high: 101n })],
-])('an order is refused: %s', (reason, content) => {
-  const held = new HeldShtHost();
-  held.host.delegationMap.assign({ low: 1_000n, high: 2_000n }, 'c0');
-  held.ask('01', shard({ low: 100n, high: 200n }));
-  held.sent();
-  expect(held.ask('02', content)).toBe('refuse');
-  expect(held.said()).toEqual([{ type: 'refusal', reason }]);
-});
-
 test('an order is refused: there are too many, or too many ranges', () => {
   const held = new HeldShtHost();
   for (const low of [0n, 10n]) held.ask('01', shard({ low, high: low + 1n }));
@@ -137,12 +127,6 @@ test('where there are administrators, only they may give orders', () => {
   expect(held.ask('01', shard(ALL))).toBe('refuse');
   expect(held.said()).toMatchObject([{ reason: 'only an administrator may move keys' }]);
   expect(held.ask('ad', shard(ALL))).toBe('shard');
-});
-
-test('an order may name the recipient by another name of it', () => {
-  const held = new HeldShtHost();
-  expect(held.ask('01', shard(ALL, 'beef'))).toBe('shard');
-  expect(held.host.orders).toEqual([{ range: ALL, recipient: 'b0' }]);
 });
 
 test('what another host hands on is adopted: the range is as the message says', () => {
@@ -170,6 +154,20 @@ test('of a repeated key the first value counts', () => {
   expect([...held.host.table].map(([, value]) => value)).toEqual(['c', 'b', 'a']);
 });
 
+test.each([
+  ['in order', 2n ** 33n],
+  ['with a repeated key', 2n ** 32n + 99n],
+  ['with a key whose low half is too low', 2n ** 32n],
+  ['with a key whose high half is too low', 500n],
+])('a long delegation %s is adopted as a short one is', (_, last) => {
+  const held = new HeldShtHost();
+  const keys = [...Array.from({ length: 99 }, (_, place) => 2n ** 32n + BigInt(place + 1)), last];
+  const entries = keys.map((key, place): [bigint, string] => [key, `${place}`]);
+  expect(held.ask('b0', delegation(ALL, ...entries))).toBe('adopt');
+  const expected = [...new Map(entries.toReversed())].sort(([a], [b]) => Number(a - b));
+  expect([...held.host.table]).toEqual(expected);
+});
+
 test('whatever a host hands on is adopted, beyond the limits of this host, too', () => {
   const held = new HeldShtHost();
   const { maxDelegationKeys, maxValueBytes } = held.host.constants.parameters;
@@ -180,23 +178,6 @@ test('whatever a host hands on is adopted, beyond the limits of this host, too',
   ).toBe('adopt');
   expect([...held.host.table]).toEqual(entries);
   expect(held.ask('02', delegation({ low: 0n, high: 9n }))).toBe('discard');
-});
-
-test('keys stay where they are until their recipient is connected, and others move', () => {
-  let away = 'b0';
-  const links = { isRefused: () => false, isConnected: (host: string) => host !== away };
-  const held = new HeldShtHost({}, { links });
-  held.ask('01', shard({ low: 0n, high: 5n }));
-  expect([held.step(0, 'deadline'), held.host.isMine(1n)]).toEqual(['idle', true]);
-  expect(held.host.nextDeadline()).toBe(held.now + 100);
-  held.ask('01', shard({ low: 5n, high: 9n }, 'c0'));
-  expect([held.step(0, 'deadline'), held.host.isMine(1n), held.host.isMine(5n)]).toEqual([
-    'delegate',
-    true,
-    false,
-  ]);
-  away = 'none';
-  expect([held.step(0, 'deadline'), held.host.isMine(1n)]).toEqual(['delegate', false]);
 });
 
 test('an order is refused if its recipient was started with other options', () => {
@@ -229,6 +210,7 @@ test('a host that has taken part in too many delegations keeps the next for ever
   expect(held.ask('01', shard({ low: 0n, high: 1n }))).toBe('shard');
   expect(held.step(0, 'deadline')).toBe('delegate');
   expect(held.host.numDelegations).toBe(2);
+  expect(held.ask('01', { type: 'get', key: 5n })).toBe('get');
   expect(held.ask('01', shard({ low: 5n, high: 6n }))).toBe('resend');
   expect(held.host.nextDeadline()).toBe(held.host.resentAt + 100);
   expect(

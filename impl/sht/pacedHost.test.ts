@@ -46,7 +46,7 @@ test('a client that was sent much again is held, the longer the more it was', ()
   expect(askAgain('01', 10 * PACE)).toEqual(['acceptAgain', 'idle']);
   expect(askAgain('02', 20 * PACE)).toEqual(['acceptAgain', 'idle']);
   expect(events).toEqual(['hold 01', 'hold 02']);
-  expect(memory.hosts[0].counters['clientsHeld']).toBe(2);
+  expect(memory.hosts[0].counters).toMatchObject({ clientsHeld: 2, resent: 2 });
   expect(memory.hosts[0].nextDeadline()).toBeGreaterThan(10);
   expect(memory.hosts[0].nextDeadline()).toBeLessThan(11);
   memory.now = 10;
@@ -58,6 +58,13 @@ test('a client that was sent much again is held, the longer the more it was', ()
   expect(memory.settle()).toEqual(['idle']);
   expect(events.slice(3)).toEqual(['release 02']);
   expect(memory.hosts[0].nextDeadline()).toBe(Number.POSITIVE_INFINITY);
+});
+
+test('so is a client that asks for several things at once', () => {
+  const requests = [{ type: 'get', key: 1n }] as const;
+  memory.hosts[0].table.set(1n, 'x'.repeat(10 * PACE));
+  for (const _ of [1, 2]) hear('01', { type: 'ask', seqno: 1, arrived: 0, requests });
+  expect(events).toEqual(['hold 01']);
 });
 
 test('others are served meanwhile', () => {
@@ -130,6 +137,14 @@ test('a client that does not begin as it is told is refused in the end, and no o
   expect(hear('e0', get(memory.hosts[0].forgotten + 1))).toEqual(['accept', 'get']);
   for (let times = 0; times < 4; times++) expect(hear('c0', get(2))).toEqual(['tellBeginning']);
   expect(events).toEqual([expect.stringMatching(/^c0: .* ironfleet 0\.2 or later$/)]);
+});
+
+test('a host whose records were replayed still holds clients', () => {
+  const bytes = marshal(single(1, { type: 'get', key: 1n }));
+  memory.hosts[0].redo(Buffer.concat(memory.hosts[0].recordOf({ src: '02', bytes }) ?? []));
+  memory.hosts[0].restarted();
+  askAgain('01', 10 * PACE);
+  expect(events).toEqual(['hold 01']);
 });
 
 test('keys go only to hosts that are connected and take them', () => {

@@ -14,26 +14,6 @@ function withSome(parameters = {}): HeldShtHost {
   return held;
 }
 
-test('a key has the value that it was set to last, until it is set to nothing', () => {
-  const held = new HeldShtHost();
-  const asked = [
-    get(5n),
-    set(5n, 'ab'),
-    get(5n),
-    set(5n, ''),
-    get(5n),
-    set(5n, undefined),
-    get(5n),
-  ];
-  for (const content of asked) {
-    expect(held.ask('01', content)).toBe(content.type);
-    held.hear('01', { type: 'ack', seqno: held.host.peers.get('01')?.lastSent ?? 0 });
-  }
-  const values = held.said().map((content) => (content.type === 'reply' ? content.value : 'none'));
-  expect(values).toEqual([undefined, 'ab', 'ab', '', '', undefined, undefined]);
-  expect(held.host.table.size).toBe(0);
-});
-
 test('keys are exact to the last of 64 bits', () => {
   const held = new HeldShtHost();
   held.ask('01', set(KEY_INF - 1n, 'a'));
@@ -41,19 +21,6 @@ test('keys are exact to the last of 64 bits', () => {
   held.sent();
   held.ask('01', get(KEY_INF - 1n));
   expect(held.said()).toEqual([{ type: 'reply', key: KEY_INF - 1n, value: 'a' }]);
-});
-
-test('whoever asks for a key of another host is told who has it, and nothing is set', () => {
-  const held = withSome();
-  expect(held.ask('01', get(20n))).toBe('redirect');
-  expect(held.ask('01', set(9n, 'x'))).toBe('redirect');
-  expect(held.ask('01', set(10n, 'y'))).toBe('set');
-  expect(held.said()).toEqual([
-    { type: 'redirect', key: 20n, owner: 'b0' },
-    { type: 'redirect', key: 9n, owner: 'b0' },
-    { type: 'reply', key: 10n, value: 'y' },
-  ]);
-  expect([...held.host.table]).toEqual([[10n, 'y']]);
 });
 
 test('a value that is too long is refused, whoever has the key; the original says nothing', () => {
@@ -87,6 +54,7 @@ test('a full host refuses what would take more room, and does everything else', 
     held.hear('01', { type: 'ack', seqno: held.host.peers.get('01')?.lastSent ?? 0 });
   }
   expect(held.said()).toContainEqual({ type: 'refusal', reason: 'the store is full' });
+  expect(held.host.counters.writesRefused).toBe(3);
   expect([...held.host.table]).toEqual([
     [11n, 'c'],
     [12n, 'ef'],
@@ -103,45 +71,6 @@ test('where no number is left for the answer, nothing is done', () => {
   held.hear('01', { type: 'ack', seqno: 2 });
   expect(asked.map((content) => held.ask('01', content))).toEqual(asked.map(() => 'discard'));
   expect([...held.host.table]).toEqual([[10n, 'a']]);
-});
-
-test('answers, and what is not for hosts, are done with', () => {
-  const held = new HeldShtHost();
-  const rest: Content[] = [
-    { type: 'reply', key: 1n, value: 'x' },
-    { type: 'redirect', key: 1n, owner: 'a0' },
-    { type: 'refusal', reason: 'the range is empty' },
-    { type: 'status', keys: 0, ranges: [], until: KEY_INF, orders: [], samples: [] },
-    { type: 'delegate', range: MINE, entries: [[11n, 'x']] },
-  ];
-  expect(rest.map((content) => held.ask('01', content))).toEqual(rest.map(() => 'discard'));
-  expect(held.said()).toEqual([]);
-  expect(held.host.table.size).toBe(0);
-});
-
-test('a status tells of keys, ranges, orders, and where the keys lie', () => {
-  const held = new HeldShtHost();
-  for (let key = 0n; key < 10n; key++) held.host.table.set(key, 'v');
-  held.host.delegationMap.assign({ low: 100n, high: 200n }, 'b0');
-  held.ask('01', { type: 'shard', range: MINE, recipient: 'beef' });
-  held.ask('01', { type: 'statusRequest', from: KEY_ZERO, samples: 4 });
-  const [status] = held.said();
-  expect(status).toEqual({
-    type: 'status',
-    keys: 10,
-    ranges: [
-      { low: 0n, owner: 'a0' },
-      { low: 100n, owner: 'b0' },
-      { low: 200n, owner: 'a0' },
-    ],
-    until: KEY_INF,
-    orders: [{ range: MINE, recipient: 'b0' }],
-    samples: [0n, 2n, 5n, 7n],
-  });
-  held.ask('01', { type: 'statusRequest', from: 150n, samples: 99 });
-  expect(held.said()).toMatchObject([
-    { ranges: [{ low: 100n }, { low: 200n }], samples: [0n, 1n, 2n, 3n, 4n, 5n, 6n, 7n, 8n, 9n] },
-  ]);
 });
 
 test('of very many ranges it tells those from the bound on', () => {

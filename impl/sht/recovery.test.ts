@@ -129,6 +129,14 @@ test('an order stays declined that waits when a whole state is due', () => {
   expect(held.restart().orders).toEqual([]);
 });
 
+test('a whole state has the message that waits for ever, with a host that may move no more keys', () => {
+  const { held, storage, savingIn } = scene();
+  held.host.numDelegations = held.host.constants.parameters.maxDelegations;
+  savingIn(() => held.ask('02', toB));
+  expect(storage.saved).toBeGreaterThan(0);
+  expect(held.restart().received?.msg.content).toEqual(toB);
+});
+
 test('a whole state has what was there when it began, in pieces, and records go on from it', () => {
   const { held, storage, act, savingIn } = scene();
   const { host } = held;

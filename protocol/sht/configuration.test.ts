@@ -3,9 +3,7 @@ import {
   COMPATIBLE,
   type Configuration,
   DEFAULT,
-  hostNamed,
   isAdministrator,
-  isHost,
   objections,
   type Parameters,
 } from './configuration.ts';
@@ -81,22 +79,11 @@ describe('a service', () => {
 });
 
 describe('a configuration', () => {
-  test('says who is a host', () => {
-    expect(['a', 'b', 'x'].map((id) => isHost(HOSTS, id))).toEqual([true, true, false]);
-  });
-
   test('says who may have keys moved; if it does not, anybody may', () => {
     const may = (configuration: Configuration) =>
       ['admin1', 'a', 'x'].map((id) => isAdministrator(configuration, id));
     expect(may(HOSTS)).toEqual([true, true, true]);
     expect(may({ ...HOSTS, administrators: ['admin1'] })).toEqual([true, false, false]);
     expect(may({ ...HOSTS, administrators: [] })).toEqual([false, false, false]);
-  });
-
-  test('knows hosts by other names, and everybody by his own', () => {
-    const aliases = new Map([['rawB', 'b']]);
-    const named = ['rawB', 'b', 'x'].map((name) => hostNamed({ ...HOSTS, aliases }, name));
-    expect(named).toEqual(['b', 'b', 'x']);
-    expect(hostNamed(HOSTS, 'rawB')).toBe('rawB');
   });
 });

@@ -15,11 +15,13 @@ import {
   take,
 } from '../../harness/testing/singleSteps.ts';
 import { serve } from './asking.ts';
+import { LEFT_OUT, withRoom } from './forgetting.ts';
 import { mayDelegate, peerAt } from './host.ts';
 import { MAX_RANGES_TOLD } from './messages.ts';
-import { delegate, shard } from './moving.ts';
+import { delegate, objectionTo, shard } from './moving.ts';
 import { accept, ignore } from './receiving.ts';
-import { discard } from './sht.ts';
+import { discard, sht } from './sht.ts';
+import { peerOf } from './singleDelivery.ts';
 import { refuse, tellStatus } from './telling.ts';
 
 // What campaigns seldom or never come to: long values, the last numbers, and hosts with as much as they may have. Every
@@ -88,6 +90,29 @@ describe('a host with as many clients as it may have', () => {
   test('forgets clients, but no host: its numbers begin with 1', () => {
     const h = host({ forgotten: 9 });
     expect(['a', 'x'].map((id) => peerAt(h, id).accepted)).toEqual([0, 9]);
+    expect(peerOf(h.peers, 'a')).toEqual(peer(0));
+  });
+
+  const full = (changes) =>
+    host({ peers: new Map(crowd) }, { ...PARAMETERS, maxSeqno: LEFT_OUT + 1, ...changes });
+
+  test.each([
+    [accept, (seqno) => single(seqno, GET)],
+    [serve, (seqno) => ask(seqno, GET)],
+  ])('forgets clients for a new one, and not for one that it knows', (action, msg) => {
+    const forgotten = ['u', 'x'].map(
+      (src) => receive(action, full({}), src, msg(1)).state.forgotten,
+    );
+    expect(forgotten).toEqual([LEFT_OUT, 0]);
+  });
+
+  test.each([
+    ['it is compatible', { compatible: true }],
+    ['the first release ran, which did not do so', { forgetsClients: false }],
+    ['no numbers would be left', { maxSeqno: LEFT_OUT }],
+  ])('forgets no client if %s', (_, changes) => {
+    const h = full(changes);
+    expect(withRoom(h)).toBe(h);
   });
 });
 
@@ -107,6 +132,19 @@ describe('a host that moves keys', () => {
   ])('hands on no more %s at a time than may be', (_, limits, high) => {
     const h = host({ ...owning, orders: [order(3n, 9n)] }, { ...PARAMETERS, ...limits });
     expect(take(delegate, h).state.orders).toEqual([order(high, 9n)]);
+  });
+
+  test.each([
+    ['orders', { ...PARAMETERS, maxOrders: 1 }],
+    ['ranges', { ...PARAMETERS, maxRanges: 3 }],
+    ['keys for one message of the original', COMPATIBLE],
+  ])('refuses an order if there would be too many %s', (_, parameters) => {
+    const h = host({ ...owning, orders: [order(3n, 4n)] }, parameters);
+    expect(objectionTo(h, order(4n, 9n), 'x')).toBe('there are too many orders');
+  });
+
+  test('takes an order for what is before all keys, as the original does', () => {
+    expect(objectionTo(host(owning, COMPATIBLE), order(-1n, 0n), 'x')).toBeUndefined();
   });
 
   test('may keep the keys of an order, and carry out a later one', () => {
@@ -174,4 +212,22 @@ describe('a host of the original makes no use of', () => {
     const h = host({ delegationMap: MAP, received: waiting('x', content) }, COMPATIBLE);
     expect(guardOfTaking(discard, h)).toBeUndefined();
   });
+});
+
+test.each([
+  ['the next message', 'x', single(3, GET)],
+  ['a message that it has accepted', 'x', single(2, GET)],
+  ['a message of a client that it may have forgotten', 'y', single(2, GET)],
+  ['a new acknowledgement', 'x', { type: 'ack', seqno: 1 }],
+  ['a request for numbers', 'x', { type: 'numbersRequest' }],
+  ['several requests at once', 'x', ask(3, GET)],
+])('a host may not ignore %s', (_, src, msg) => {
+  const h = host({ forgotten: 9, peers: new Map([['x', peer(2, 0, answers(1))]]) });
+  expect(guardOfReceiving(ignore, h, src, msg)).toBeDefined();
+});
+
+test('a protocol needs hosts, and only durable ones restart', () => {
+  expect(() => sht({ hosts: [] }, PARAMETERS)).toThrow('there must be at least one host');
+  expect(sht({ hosts: ['a'] }, PARAMETERS).restart).toBeUndefined();
+  expect(sht({ hosts: ['a'], durable: true }, PARAMETERS).restart).toBeDefined();
 });
