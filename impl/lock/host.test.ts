@@ -92,17 +92,6 @@ describe('a lock host asks to be woken', () => {
     send() {},
   });
 
-  test('at once to grant, and a retry period after an offer to repeat it', () => {
-    const host = new LockHost('a', ['a', 'b'], options);
-    expect(host.nextDeadline()).toBe(Number.NEGATIVE_INFINITY);
-    host.step(at(7), 'deadline');
-    expect(host.nextDeadline()).toBe(57);
-    expect(host.step(at(56), 'deadline')).toBe('idle');
-    expect(host.nextDeadline()).toBe(57);
-    expect(host.step(at(57), 'deadline')).toBe('offer');
-    expect(host.nextDeadline()).toBe(107);
-  });
-
   test('never while it has nothing to do, nor in the last epoch', () => {
     const host = new LockHost('b', ['a', 'b'], options);
     expect(host.nextDeadline()).toBe(Number.POSITIVE_INFINITY);

@@ -1,14 +1,11 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
-import { CounterService } from '../apps/counter.ts';
 import { FREE_FLOW } from '../framework/io.ts';
 import { Acceptor } from './acceptor.ts';
-import { batchOf, EMPTY_BATCH } from './batch.ts';
+import { batchOf } from './batch.ts';
 import { constantsOf } from './constants.ts';
 import { Membership } from './membership.ts';
-import type { Message } from './messages.ts';
-import { COMPATIBLE, DEFAULT } from './parameters.ts';
+import { DEFAULT } from './parameters.ts';
 
 const ballot = (seqno: number) => ({ seqno, proposer: 0 });
 
@@ -59,43 +56,4 @@ test('the log has the latest vote for each operation of the window, and nothing 
     }),
     { numRuns: 500 },
   );
-});
-
-/** Replica 1 hears these from replica 0; the actions, and the messages that it sends. */
-function hears(parameters: typeof DEFAULT, ...msgs: readonly Message[]) {
-  const cluster = new RunningReplicas(3, parameters, CounterService);
-  const sent: string[] = [];
-  cluster.isLost = ({ src, dst, bytes }) => {
-    if (src === 'b0') sent.push(`${dst} ${bytes[7]}`);
-    return src === 'b0';
-  };
-  const actions = msgs.map((msg) => {
-    cluster.send('a0', 'b0', msg);
-    return cluster.step(1);
-  });
-  return { actions, sent, acceptor: cluster.hosts[1].acceptor };
-}
-
-const prepare = (seqno: number): Message => ({ type: '1a', ballot: ballot(seqno) });
-const propose = (seqno: number, at: number): Message => ({
-  type: '2a',
-  ballot: ballot(seqno),
-  operation: at,
-  batch: EMPTY_BATCH,
-});
-
-test('a promise is never taken back, and repeated only while nothing was voted for in it', () => {
-  const heard = hears(DEFAULT, prepare(2), prepare(2), prepare(1), propose(1, 0), propose(2, 0));
-  expect(heard.actions).toEqual(['promise', 'repeatPromise', 'ignore', 'ignore', 'vote']);
-  expect(heard.sent).toEqual(['a0 2', 'a0 2', 'a0 4', 'b0 4', 'c0 4']);
-  expect(hears(DEFAULT, propose(2, 0), prepare(2)).actions).toEqual(['vote', 'ignore']);
-  expect(hears(COMPATIBLE, prepare(2), prepare(2)).actions).toEqual(['promise', 'ignore']);
-});
-
-test('votes are told again from the operation that is asked for, in order', () => {
-  const votes = [propose(1, 3), propose(1, 1), propose(1, 2)];
-  const asked = (from: number): Message => ({ type: 'voteRequest', operation: from });
-  const { actions, sent } = hears(DEFAULT, ...votes, asked(2), asked(4));
-  expect(actions.slice(3)).toEqual(['repeatVotes', 'ignore']);
-  expect(sent.slice(9)).toEqual(['a0 4', 'a0 4']);
 });

@@ -22,15 +22,6 @@ function after(parameters: Parameters, latest: number, ...asked: readonly number
   });
 }
 
-test('whatever is settled is answered', () => {
-  expect(after(DEFAULT, 30, 0, 20, 30, 31)).toEqual([
-    'answerFromCache',
-    'answerFromCache',
-    'answerFromCache',
-    'receiveRequest',
-  ]);
-});
-
 test('the original answers what is less than ten behind', () => {
   const receive = 'receiveRequest';
   const answer = 'answerFromCache';

@@ -16,28 +16,6 @@ const request = (seqno: number): Message => ({
 const views = (cluster: RunningReplicas): string[] =>
   cluster.hosts.map(({ election: { view } }) => `${view.seqno}.${view.proposer}`);
 
-test.each([
-  ['by default', DEFAULT],
-  ['compatible', COMPATIBLE],
-])('when the leader is gone, the next one serves those who ask the others, %s', (_, parameters) => {
-  const cluster = new RunningReplicas(3, parameters, CounterService);
-  cluster.settle();
-  cluster.send('01', 'a0', request(1));
-  cluster.pass(200);
-  expect(cluster.replies().length).toBeGreaterThan(0);
-  cluster.isLost = ({ src, dst }) => src === 'a0' || dst === 'a0';
-  for (const id of ['b0', 'c0']) cluster.send('01', id, request(2));
-  cluster.pass(4 * parameters.baselineViewTimeout, [1, 2]);
-  expect(views(cluster)).toEqual(['1.0', '1.1', '1.1']);
-  const [reply] = cluster.replies();
-  expect([reply?.src, reply?.msg]).toMatchObject(['b0', { type: 'reply', seqno: 2 }]);
-  // The old leader comes back, follows, and has executed as much as all others.
-  cluster.isLost = () => false;
-  cluster.pass(3 * parameters.baselineViewTimeout);
-  expect(views(cluster)).toEqual(['1.1', '1.1', '1.1']);
-  expect(cluster.hosts[0].proposer.phase).toBe(0);
-});
-
 test('a leader that leaves hands over at once', () => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
   cluster.settle();

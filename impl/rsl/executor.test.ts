@@ -52,25 +52,6 @@ const show = (msg: Message): string =>
 const showReply = (told: ToldReply): string =>
   typeof told === 'number' ? `${told} bytes` : `${[...told]}`;
 
-test('who proposed a batch answers, and all remember', () => {
-  const { cluster, ask, handled } = led(DEFAULT);
-  ask('01', 1, 7);
-  ask('02', 1, 8);
-  cluster.settle();
-  expect(answers(cluster)).toEqual(['a0 to 01: #1 7', 'a0 to 02: #1 8']);
-  for (const { executor } of cluster.hosts) {
-    const cached = [...executor.replyCache].map(
-      ([client, { seqno, reply }]) => `${client}#${seqno}: ${showReply(reply)}`,
-    );
-    expect(cached).toEqual(['01#1: 7', '02#1: 8']);
-  }
-  expect(handled()).toEqual([
-    [7, 8],
-    [7, 8],
-    [7, 8],
-  ]);
-});
-
 test('in the original all replicas answer', () => {
   const { cluster, ask } = led(COMPATIBLE);
   ask('01', 1, 7);

@@ -105,3 +105,19 @@ describe('a replica that leads again', () => {
     expect(replica.proposer.batchDeadline).toBeUndefined();
   });
 });
+
+describe('a new leader', () => {
+  const OLDER: Vote = { ballot: { seqno: 0, proposer: 1 }, batch: batchOf([ask('02')]) };
+
+  test.each([
+    [OLD, OLDER],
+    [OLDER, OLD],
+  ])('proposes the vote of the highest ballot, whichever promise comes first', (first, second) => {
+    const { proposed, step } = alone();
+    step();
+    step({ src: 'b0', msg: promise(FIRST, 0, [[0, first]]) });
+    step({ src: 'c0', msg: promise(FIRST, 0, [[0, second]]) });
+    expect([step(), step()]).toEqual(['startPhase2', 'proposeVoted']);
+    expect(proposed.map(({ batch }) => batch.requests[0]?.client)).toEqual(['01']);
+  });
+});

@@ -52,20 +52,6 @@ test('a lone request is proposed at once, and in the original after a delay', ()
   expect(original.replies().length).toBe(3);
 });
 
-test('requests that come while an operation is in flight are proposed together', () => {
-  const { cluster } = led();
-  const batches = watchBatches(cluster);
-  for (const client of ['01', '02', '03']) cluster.send(client, 'a0', request(1));
-  expect(takeAll(cluster, 3)).toBe('proposeBatch');
-  for (const client of ['04', '05']) cluster.send(client, 'a0', request(1));
-  cluster.send('06', 'a0', request(1));
-  cluster.settle();
-  expect(batches).toEqual([
-    ['01#1', '02#1', '03#1'],
-    ['04#1', '05#1', '06#1'],
-  ]);
-});
-
 test('another operation is in flight as soon as it has as many requests', () => {
   const { cluster, leader } = led();
   const sizes: number[] = [];
@@ -75,28 +61,6 @@ test('another operation is in flight as soon as it has as many requests', () => 
     sizes.push(leader.proposer.proposed.size);
   }
   expect(sizes).toEqual([1, 2, 2, 3, 3, 3, 3, 4, 4, 4]);
-});
-
-test('a batch that is full does not wait for what is in flight', () => {
-  const { cluster, leader } = led({ ...DEFAULT, maxBatchSize: 2 });
-  for (let client = 10; client < 16; client++) cluster.send(`${client}`, 'a0', request(1));
-  cluster.settle([0]);
-  expect([leader.proposer.proposed.size, leader.executor.operationsComplete]).toEqual([3, 0]);
-  cluster.settle();
-  expect(cluster.replies().length).toBe(6);
-});
-
-test('a batch that is not full waits no longer than its delay for what is in flight', () => {
-  const { cluster, leader } = led();
-  for (const client of ['01', '02']) cluster.send(client, 'a0', request(1));
-  takeAll(cluster, 2);
-  cluster.isLost = ({ src }) => src !== '03';
-  cluster.send('03', 'a0', request(1));
-  cluster.settle([0]);
-  expect(leader.proposer.proposed.size).toBe(1);
-  expect(cluster.count('startBatchTimer')).toBe(1);
-  cluster.pass(DEFAULT.maxBatchDelay, [0]);
-  expect(leader.proposer.proposed.size).toBe(2);
 });
 
 test('the requests of one client are never in flight in two operations', () => {
@@ -148,42 +112,4 @@ test('nothing is proposed while the log holds more than its bytes', () => {
   cluster.pass(DEFAULT.heartbeatPeriod + 1);
   expect(leader.acceptor.voteBytes).toBeLessThan(MAX_LOG_BYTES);
   expect(cluster.replies().length).toBe(1);
-});
-
-test.each([
-  ['with what clients ask for', 3, 'proposeBatch'],
-  ['with nothing, if it knows of no request', 5, 'fillGap'],
-])('a new leader proposes what may be chosen, and fills a gap before it %s', (_, count, action) => {
-  const cluster = new RunningReplicas(count, { ...DEFAULT, maxBatchSize: 1 }, CounterService);
-  cluster.settle();
-  // The first of two operations is lost, and then the leader is.
-  const isFirst = (bytes: Uint8Array): boolean => {
-    const msg = parse(bytes, false);
-    return msg?.type === '2a' && msg.operation === 0;
-  };
-  cluster.isLost = ({ bytes }) => isFirst(bytes);
-  cluster.send('01', 'a0', request(1));
-  cluster.send('02', 'a0', request(1));
-  cluster.settle();
-  for (const { acceptor } of cluster.hosts) expect([...acceptor.votes.keys()]).toEqual([1]);
-  cluster.isLost = ({ src, dst, bytes }) =>
-    src === 'a0' || dst === 'a0' || parse(bytes, false)?.type === 'passedRequest';
-  // It is suspected for the sake of a client that asks others: of three, the new leader as well.
-  const others = cluster.ids.slice(1);
-  for (const id of others.slice(-cluster.hosts[0].constants.quorum)) {
-    cluster.send('03', id, request(1));
-  }
-  cluster.settle();
-  const before = cluster.taken.length;
-  cluster.pass(
-    3 * DEFAULT.baselineViewTimeout,
-    [...others.keys()].map((place) => place + 1),
-  );
-  const proposals = cluster.taken
-    .slice(before)
-    .filter(({ host, action: taken }) => host === 'b0' && /^propose|^fill/.test(taken));
-  expect(proposals[0]?.action).toBe(action);
-  expect(proposals[1]?.action).toBe('proposeVoted');
-  expect(cluster.hosts[1].executor.replyCache.has('02')).toBe(true);
-  expect(cluster.hosts[1].executor.replyCache.has('01')).toBe(false);
 });

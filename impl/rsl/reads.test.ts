@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
+import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
+import { StoreService } from '../apps/store.ts';
+import { encodeRequest } from '../apps/storeMessages.ts';
 import type { Request } from './batch.ts';
+import { DEFAULT } from './parameters.ts';
 import { Reads } from './reads.ts';
 import { BackPressure, MAX_CLIENT_LOAD } from './waiting.ts';
 
@@ -28,12 +32,28 @@ test('a client with too many reads waiting is held until they are answered', () 
   expect(backPressure.total).toBe(0);
 });
 
-test('reads are given up in the order in which they came', () => {
-  const reads = new Reads(new BackPressure({ hold() {}, release() {} }));
-  reads.add(read('01', 1));
-  reads.start({ ballot: { seqno: 1, proposer: 0 }, operation: 0, deadline: 1 });
-  reads.add(read('02', 1));
-  reads.add(read('01', 2));
-  expect(reads.takeAll()).toEqual([read('01', 1), read('02', 1), read('01', 2)]);
-  expect([reads.round, reads.waiting.length]).toEqual([undefined, 0]);
+/** Three replicas of a store, whose leader is asked for a key. */
+function reading(): RunningReplicas {
+  const cluster = new RunningReplicas(3, DEFAULT, StoreService);
+  cluster.settle();
+  const request = encodeRequest({ type: 'get', key: 'k' });
+  cluster.send('01', 'a0', { type: 'request', seqno: 1, request, isRead: true });
+  return cluster;
+}
+
+test('a read is answered without a place in the log', () => {
+  const cluster = reading();
+  cluster.settle();
+  expect(cluster.replies()).toHaveLength(1);
+  expect(cluster.hosts[0].executor.operationsComplete).toBe(0);
+});
+
+test('a read that no quorum confirms in time becomes an ordinary request', () => {
+  const cluster = reading();
+  cluster.pass(1, [0]);
+  cluster.isLost = ({ src, dst }) => src !== dst;
+  const { round } = cluster.hosts[0].reads;
+  expect(cluster.hosts[0].nextDeadline()).toBeLessThanOrEqual(round?.deadline ?? Number.NaN);
+  cluster.pass(DEFAULT.retryPeriod, [0]);
+  expect([cluster.replies(), cluster.hosts[0].proposer.proposed.size]).toEqual([[], 1]);
 });

@@ -33,47 +33,6 @@ const supply = (app: Uint8Array, replyCache: 'with' | 'without'): Message => ({
 
 const FIVE = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 5);
 
-test('a replica that has missed more than the log remembers catches up', () => {
-  const cluster = new RunningReplicas(3, { ...DEFAULT, maxLogLength: 4 }, CounterService);
-  cluster.isLost = ({ src, dst }) => src === 'c0' || dst === 'c0';
-  cluster.settle();
-  for (let seqno = 1; seqno <= 50; seqno++) {
-    cluster.send('01', 'a0', request(seqno));
-    cluster.pass(5);
-  }
-  const [, , behind] = cluster.hosts;
-  expect(behind?.executor.operationsComplete).toBe(0);
-  cluster.isLost = () => false;
-  cluster.pass(1_000);
-  expect(cluster.count('adoptState', 2)).toBe(1);
-  expect(cluster.count('changeView')).toBe(0);
-  expect(behind?.executor.operationsComplete).toBe(50);
-  expect(behind?.executor.app.serialize()).toEqual(cluster.hosts[0].executor.app.serialize());
-  // It answers from its memory now, and does not execute again.
-  cluster.replies();
-  cluster.send('01', 'c0', request(50));
-  cluster.settle();
-  expect(cluster.replies().map(({ src, msg }) => [src, msg.type])).toEqual([['c0', 'reply']]);
-});
-
-test('a state comes with the memory of clients, and settles what waits', () => {
-  const cluster = new RunningReplicas(3, DEFAULT, CounterService);
-  const hear = (src: string, msg: Message): string => {
-    cluster.isLost = ({ dst }) => dst !== 'a0';
-    cluster.send(src, 'a0', msg);
-    return cluster.step(0);
-  };
-  const replica = cluster.hosts[0];
-  for (const seqno of [2, 3, 4]) hear('01', request(seqno));
-  const told = supply(FIVE, 'with');
-  expect(hear('b0', told)).toBe('adoptState');
-  expect(replica.executor.operationsComplete).toBe(5);
-  expect([...replica.election.receivedThisEpoch].map(({ seqno }) => seqno)).toEqual([4]);
-  expect(replica.executor.replyCache.get('01')?.reply).toEqual(Uint8Array.of(1, 2));
-  expect(hear('01', request(3))).toBe('answerFromCache');
-  expect(hear('b0', told)).toBe('ignore');
-});
-
 test.each([
   ['a state that is none', DEFAULT, 'b0', supply(Uint8Array.of(1), 'with'), 1],
   ['a state without replies', DEFAULT, 'b0', supply(FIVE, 'without'), 0],

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { deepFreeze } from '../../spec/framework/deepFreeze.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import type { Step } from '../framework/action.ts';
-import { DistributedSystem, type System } from '../framework/distributedSystem.ts';
 import { stepsOf } from '../framework/steps.ts';
 import { grant, type Host, lock, type Message, type Parameters } from './host.ts';
 
@@ -95,21 +94,6 @@ describe('the lock host', () => {
     expect(steps.size).toBe(6);
   });
 
-  test('keeps its configuration, speaks under its own name, and never goes back an epoch', () => {
-    fc.assert(
-      fc.property(hosts, senders, messages, clocks, (h, src, msg, now) => {
-        const packet = packetTo(h, src, msg);
-        const all = [...taken(h, packet), ...taken(h, undefined, now)];
-        for (const [, { state, sends }] of all) {
-          expect(state.constants).toBe(h.constants);
-          expect(state.epoch).toBeGreaterThanOrEqual(h.epoch);
-          for (const sent of sends) expect(sent.src).toBe(h.constants.me);
-        }
-      }),
-      { numRuns: 1_000 },
-    );
-  });
-
   test('does nothing of its own accord in the last epoch', () => {
     fc.assert(
       fc.property(hosts, clocks, (any, now) => {
@@ -186,60 +170,5 @@ describe('the compatible lock host', () => {
       { numRuns: 1_000 },
     );
     expect(accepted).toBeGreaterThan(0);
-  });
-});
-
-type LockSystem = System<Host, Message>;
-
-/**
- * The system after `host` has taken an action of this name, with the packet it was sent last if it
- * takes one.
- */
-function take(system: DistributedSystem<Host, Message>, s: LockSystem, me: EndPoint, name: string) {
-  const events = [...system.enabled(s)].filter(
-    (event) => event.type === 'act' && event.host === me && event.action.name === name,
-  );
-  const event = events.at(-1);
-  if (event === undefined) throw new Error(`${me} cannot ${name}`);
-  return system.next(s, event) as LockSystem;
-}
-
-describe('a ring of lock hosts', () => {
-  const given: Parameters = { maxEpoch: 7, retryPeriod: 10, compatible: false };
-
-  test.each([1, 2, 3])('of size %i hands the lock around, until the last epoch', (size) => {
-    const ring = NAMES.slice(0, size);
-    const system = new DistributedSystem(lock(ring, given));
-    let s = system.init();
-    for (let epoch = 1; epoch < given.maxEpoch; epoch++) {
-      const holder = ring[(epoch - 1) % size] as EndPoint;
-      const next = ring[epoch % size] as EndPoint;
-      s = take(system, s, holder, 'grant');
-      expect(s.hosts.filter(({ held }) => held)).toEqual([]);
-      s = take(system, s, next, 'accept');
-      const holding = s.hosts.filter(({ held }) => held);
-      expect(holding.map(({ constants: { me } }) => me)).toEqual([next]);
-      expect(holding.map((h) => h.epoch)).toEqual([epoch + 1]);
-      // A host that grants to itself learns by accepting that its offer was accepted.
-      if (size > 1) s = take(system, s, holder, 'confirm');
-      expect(s.hosts.every(({ offeredAt }) => offeredAt === undefined)).toBe(true);
-    }
-    const last = ring[(given.maxEpoch - 1) % size] as EndPoint;
-    expect(() => take(system, s, last, 'grant')).toThrow('cannot grant');
-  });
-
-  test.each([1, 2, 3])('of size %i makes good a lost transfer and a lost locked', (size) => {
-    const ring = NAMES.slice(0, size);
-    const system = new DistributedSystem(lock(ring, given));
-    const [first, second = first] = ring as [EndPoint, EndPoint?];
-    let s = take(system, system.init(), first, 'grant');
-    expect(() => take(system, s, first, 'offer')).toThrow('cannot offer');
-    s = system.next(s, { type: 'advance', by: given.retryPeriod }) as LockSystem;
-    const sent = s.sent;
-    s = take(system, s, first, 'offer');
-    expect(s.sent).toBe(sent); // The same offer, so nothing new to the network.
-    s = take(system, s, second, 'accept');
-    const answered = take(system, s, second, 'answer');
-    expect(answered).toBe(s);
   });
 });

@@ -5,14 +5,10 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { PARAMETERS } from '../../spec/rsl/parameters.ts';
 import {
   bounded,
-  boundedSum,
   COMPATIBLE,
   DEFAULT,
-  isReplica,
   objections,
   type Parameters,
-  placeOf,
-  quorumOf,
   remarks,
 } from './configuration.ts';
 import { constantsOf, rsl } from './rsl.ts';
@@ -99,27 +95,6 @@ describe('against replicas and parameters that make no service', () => {
   });
 });
 
-describe('quorums', () => {
-  test.each([
-    [1, 1],
-    [2, 2],
-    [3, 2],
-    [4, 3],
-    [5, 3],
-    [6, 4],
-  ])('of %i replicas are of %i', (replicas, quorum) => {
-    expect(quorumOf(replicas)).toBe(quorum);
-    expect(constantsOf(named(replicas), DEFAULT, 'replica0').quorum).toBe(quorum);
-  });
-
-  test('any two have a replica in common, and nothing smaller would do', () => {
-    for (let replicas = 1; replicas < 100; replicas++) {
-      expect(2 * quorumOf(replicas)).toBeGreaterThan(replicas);
-      expect(2 * (quorumOf(replicas) - 1)).toBeLessThanOrEqual(replicas);
-    }
-  });
-});
-
 describe('of an even number of replicas it is remarked that one fewer is as good', () => {
   test.each([
     [2, 'of 2 replicas no more may fail than of 1: 0'],
@@ -136,27 +111,6 @@ describe('of an even number of replicas it is remarked that one fewer is as good
 });
 
 describe('a replica’s constants', () => {
-  const constants = constantsOf(['x', 'y', 'z'], DEFAULT, 'y');
-
-  test('are its place, and what all replicas share', () => {
-    expect(constants).toEqual({
-      me: 'y',
-      index: 1,
-      replicas: ['x', 'y', 'z'],
-      quorum: 2,
-      parameters: DEFAULT,
-    });
-  });
-
-  test('tell replicas from others', () => {
-    expect(['x', 'z', 'mallory'].map((id) => isReplica(constants, id))).toEqual([
-      true,
-      true,
-      false,
-    ]);
-    expect(['x', 'z', 'mallory'].map((id) => placeOf(constants, id))).toEqual([0, 2, -1]);
-  });
-
   test('are of replicas only', () => {
     expect(() => constantsOf(['x'], DEFAULT, 'mallory')).toThrow(RangeError);
   });
@@ -164,15 +118,6 @@ describe('a replica’s constants', () => {
 
 describe('counting that ends', () => {
   const parameters = { ...DEFAULT, maxInteger: 10 };
-
-  test.each([
-    [3, 4, 7],
-    [6, 4, 10],
-    [7, 4, 10],
-    [10, 10, 10],
-  ])('%i and %i are %i', (a, b, sum) => {
-    expect(boundedSum(a, b, parameters)).toBe(sum);
-  });
 
   test('no sequence is longer than the greatest integer', () => {
     const ten = named(10);

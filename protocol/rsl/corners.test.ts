@@ -8,15 +8,22 @@ import {
   request,
   votesOf,
 } from '../../harness/testing/rslReplicas.ts';
-import { guardOfReceiving, guardOfTaking, take } from '../../harness/testing/singleSteps.ts';
+import {
+  guardOfReceiving,
+  guardOfTaking,
+  receive,
+  take,
+} from '../../harness/testing/singleSteps.ts';
+import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { counter } from '../../spec/apps/counter.ts';
 import { vote } from './acceptor.ts';
+import { answerFromCache, receiveRequest } from './clients.ts';
 import { changeView, handOver, leadAnew } from './election.ts';
-import { execute } from './executor.ts';
-import { hearChosen, learnAccepted } from './learner.ts';
+import { decide, execute } from './executor.ts';
+import { hearChosen, learn, learnAccepted } from './learner.ts';
 import { restartReplica, sendHeartbeat } from './replica.ts';
 import { askForState, askForVotes, noteProgress, repeat1a, repeat2a } from './retry.ts';
-import { requestState, supplyState } from './stateTransfer.ts';
+import { adoptState, requestState, supplyState } from './stateTransfer.ts';
 
 // What campaigns seldom or never come to: the last numbers that there are, and actions that do no harm where they are
 // taken too often. Every other step is compared with that of a running replica.
@@ -55,6 +62,7 @@ describe('the last number is', () => {
   test('still voted for', () => {
     const msg = { type: '2a', ballot: VIEW, operation: LAST, batch: [] };
     expect(guardOfReceiving(vote, replica(), 'a', msg)).toBeUndefined();
+    expect(guardOfReceiving(vote, replica(), 'a', { ...msg, operation: LAST + 1 })).toBeDefined();
   });
 
   test.each([
@@ -108,6 +116,61 @@ test.each([
 ])('a replica asks for no state and supplies none, because ✗ %s', (because, action, msg) => {
   const r = replica({ executor: { ...EXECUTED, maxBallotReflected: ballot(3, 0) } });
   expect(guardOfReceiving(action, r, 'a', msg)).toEqual({ failed: because });
+});
+
+const SUPPLY = { type: 'appStateSupply', ballot: VIEW, operation: 3, app: 0n };
+
+test.each([
+  ['the state includes the reply cache, or the mode is compatible', adoptState, replica(), SUPPLY],
+  [
+    'the state says who the members are, if these may change',
+    adoptState,
+    member([]),
+    { ...SUPPLY, replyCache: [] },
+  ],
+  [
+    'its operation is not too far ahead',
+    learn,
+    replica(),
+    { type: '2b', ballot: VIEW, operation: 2 * PARAMETERS.maxLogLength, batch: [] },
+  ],
+])('a replica makes no use of a message, because ✗ %s', (because, action, r, msg) => {
+  expect(guardOfReceiving(action, r, 'a', msg)).toEqual({ failed: because });
+});
+
+test('a vote is chosen only if it is of the ballot that the leader speaks of', () => {
+  const told = (seqno) =>
+    replica({
+      acceptor: { votes: votesOf([0, 1, 'x']) },
+      learner: { chosen: { ballot: ballot(seqno, 0), before: 1 } },
+    });
+  expect(guardOfTaking(decide, told(1))).toBeUndefined();
+  expect(guardOfTaking(decide, told(2))).toBeDefined();
+});
+
+describe('a request', () => {
+  const ask = (length) => ({ type: 'request', seqno: 1, request: 'x'.repeat(length) });
+
+  test.each([
+    ['x', answerFromCache],
+    ['z', receiveRequest],
+  ])('of %s is taken unless it is too long', (client, action) => {
+    const r = replica({ executor: EXECUTED });
+    expect(guardOfReceiving(action, r, client, ask(MAX_REQUEST_BYTES))).toBeUndefined();
+    expect(guardOfReceiving(action, r, client, ask(MAX_REQUEST_BYTES + 1))).toEqual({
+      failed: 'the request is not too long',
+    });
+  });
+
+  test('that is known already changes nothing', () => {
+    const { state } = receive(receiveRequest, replica(leading(2)), 'x', ask(1));
+    expect(receive(receiveRequest, state, 'x', ask(1)).state).toBe(state);
+  });
+
+  test('that is executed may be queued again by the original', () => {
+    const r = replica({ ...leading(2), executor: EXECUTED }, COMPATIBLE);
+    expect(receive(receiveRequest, r, 'x', ask(1)).state.proposer.requestQueue).toHaveLength(1);
+  });
 });
 
 test('the original chooses which of too many replies it forgets', () => {

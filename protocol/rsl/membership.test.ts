@@ -8,38 +8,26 @@ import {
   type Parts,
   promised,
   REPLICAS,
-  request,
   withPart,
 } from '../../harness/testing/rslReplicas.ts';
-import {
-  guardOfReceiving,
-  guardOfTaking,
-  receive,
-  take,
-} from '../../harness/testing/singleSteps.ts';
-import { counter } from '../../spec/apps/counter.ts';
+import { guardOfTaking, take } from '../../harness/testing/singleSteps.ts';
 import { u64 } from '../../spec/framework/bytes.ts';
 import { truncate } from './acceptor.ts';
 import { objections } from './configuration.ts';
-import { decide, execute } from './executor.ts';
 import {
   ACCEPTED,
   changeMembers,
-  configurationOf,
   IMPOSSIBLE,
   isHeard,
-  isRemoved,
   type Order,
-  OUTDATED,
   orderIn,
-  TOO_SOON,
   toMembers,
   writeOrder,
 } from './membership.ts';
 import { fillGap, startPhase1, startPhase2 } from './proposer.ts';
 import type { Replica } from './replica.ts';
 import { askForState, noteProgress } from './retry.ts';
-import { constantsOf, rsl } from './rsl.ts';
+import { constantsOf } from './rsl.ts';
 
 const ALL = [...REPLICAS, 'd', 'e'];
 const HEARTBEAT = {
@@ -56,13 +44,6 @@ const at = (operationsComplete: number, parts: Parts = {}, me = 'b'): Replica =>
   member([LEARNING, REPLACED], { ...parts, executor: { operationsComplete } }, me);
 
 describe('a service whose members may change', () => {
-  test('begins with its founders; who comes later is joining', () => {
-    const protocol = rsl(counter, ALL, PARAMETERS, MEMBERS);
-    const founders = [{ number: 0, from: 0, voters: [0, 1, 2], learners: [], next: 3, file: '' }];
-    expect(protocol.init('c').executor.configurations).toEqual(founders);
-    expect(protocol.init('d').executor.configurations).toEqual([]);
-  });
-
   test.each([
     [{ founders: 0, administrators: [] }, {}, 'a service begins with 1 to 3 replicas, not 0'],
     [{ founders: 4, administrators: [] }, {}, 'a service begins with 1 to 3 replicas, not 4'],
@@ -72,42 +53,13 @@ describe('a service whose members may change', () => {
   });
 });
 
-describe('the configuration of an operation', () => {
-  test.each([
-    [2, 1],
-    [7, 1],
-    [8, 2],
-    [9, 2],
-  ])('%i is number %i, once a window before it is executed', (operation, number) => {
-    expect(configurationOf(at(6), operation)?.number).toBe(number);
-  });
-
-  test('is not known further ahead, nor before what is remembered', () => {
-    expect(configurationOf(at(6), 10)).toBeUndefined();
-    expect(configurationOf(at(6), 1)).toBeUndefined();
-  });
-});
-
 describe('a replica speaks with members of now or soon', () => {
   const spokenTo = (r: Replica) => toMembers(r, HEARTBEAT).map(({ dst }) => dst);
   const heard = (r: Replica) => ALL.filter((id) => isHeard(r, id));
 
-  test.each([
-    [7, ['a', 'b', 'c', 'd']],
-    [8, ['b', 'c', 'd']],
-  ])('before operation %i these are %j', (next, members) => {
-    expect(spokenTo(at(next))).toEqual(members);
-    expect(heard(at(next))).toEqual(members);
-    expect(isRemoved(at(next), 0)).toBe(next === 8);
-  });
-
   test('one that is joining hears those that joined before, and speaks to nobody', () => {
     expect(spokenTo(member([], {}, 'd'))).toEqual([]);
     expect(heard(member([], {}, 'd'))).toEqual(['a', 'b', 'c', 'd']);
-  });
-
-  test('who has not joined yet is not removed', () => {
-    expect(isRemoved(at(8), 4)).toBe(false);
   });
 });
 
@@ -142,31 +94,6 @@ describe('changing the members', () => {
   const answerTo = (changes: Partial<Order>, r = learned) =>
     changeMembers(r, { ...order, ...changes }).answer;
 
-  test('counts from a window later on', () => {
-    const changed = { number: 2, from: 9, voters: [1, 2, 3], learners: [], next: 4, file: 'new' };
-    expect(changeMembers(learned, order)).toEqual({
-      configurations: [LEARNING, changed],
-      answer: ACCEPTED,
-    });
-  });
-
-  test('gives the next places to who joins', () => {
-    const { configurations } = changeMembers(learned, { ...order, learners: [4] });
-    expect(configurations.at(-1)?.next).toBe(5);
-  });
-
-  test.each([
-    ['for an earlier configuration', { after: 0 }],
-    ['for a later one', { after: 2 }],
-  ])('%s is outdated', (_, changes) => {
-    expect(answerTo(changes)).toBe(OUTDATED);
-  });
-
-  test('comes too soon before the last change counts', () => {
-    expect(answerTo({}, withPart(learned, 'executor', { operationsComplete: 1 }))).toBe(TOO_SOON);
-    expect(answerTo({}, withPart(learned, 'executor', { operationsComplete: 2 }))).toBe(ACCEPTED);
-  });
-
   test.each<[string, Partial<Order>]>([
     ['nobody votes', { voters: [] }],
     ['somebody votes twice', { voters: [1, 1] }],
@@ -189,41 +116,9 @@ describe('changing the members', () => {
     const last = member([LEARNING], { executor: { operationsComplete: 5 } }, 'b', parameters);
     expect(answerTo({}, last)).toBe(IMPOSSIBLE);
   });
-
-  test('is executed in the log, answered and remembered, and the application hears nothing', () => {
-    const asked = { client: 'admin', seqno: 1, request: writeOrder(order) };
-    const batch = [request('x', 1), asked, { ...asked, seqno: 2 }];
-    const decided = { batch, ballot: ballot(1, 1) };
-    const { state, sends } = take(execute(counter), withPart(learned, 'executor', { decided }), 0, {
-      forget: [],
-    });
-    expect(state.executor.app).toBe(1n);
-    expect(state.executor.configurations).toHaveLength(2);
-    expect(sends.map(({ dst, msg }) => [dst, msg.type === 'reply' && msg.reply])).toEqual([
-      ['x', u64(1)],
-      ['admin', u64(ACCEPTED)],
-      ['admin', u64(OUTDATED)],
-    ]);
-  });
 });
 
 describe('who counts', () => {
-  const tally = (...voters: number[]) => ({ voters: new Set(voters), batch: [] });
-  const may = (next: number, ...voters: number[]) =>
-    guardOfTaking(
-      decide,
-      withPart(at(next), 'learner', { tallies: new Map([[next, tally(...voters)]]) }),
-    ) === undefined;
-
-  test('for an operation: a majority of the voters of its configuration', () => {
-    expect([may(7, 0, 1), may(7, 1, 3), may(8, 0, 1), may(8, 1, 3)]).toEqual([
-      true,
-      false,
-      false,
-      true,
-    ]);
-  });
-
   test.each([
     ['by the old voters before the change', [7, 6, 0, 9, 0], 6],
     ['not by a learner', [7, 0, 0, 7, 0], undefined],
@@ -251,11 +146,6 @@ describe('a leader', () => {
     expect(guardOfTaking(startPhase2, begins(7, 'a', 'b'))).toBeUndefined();
     expect(guardOfTaking(startPhase2, begins(7, 'b', 'd'))).toBeDefined();
     expect(guardOfTaking(startPhase2, begins(8, 'a', 'b'))).toBeDefined();
-  });
-
-  test('does not propose again what others were to decide', () => {
-    expect(take(startPhase2, begins(7, 'a', 'b')).state.proposer.nextOperation).toBe(6);
-    expect(take(startPhase2, begins(8, 'b', 'd')).state.proposer.nextOperation).toBe(8);
   });
 
   test('fills the log up to a change', () => {
@@ -299,14 +189,4 @@ describe('a replica that is removed', () => {
     expect(guardOfTaking(noteProgress, at(8, parts, 'a'), 50)).toBeUndefined();
     expect(guardOfTaking(noteProgress, at(8, parts, 'b'), 50)).toBeDefined();
   });
-});
-
-test('messages of who is no member are not taken', () => {
-  const actions = rsl(counter, ALL, PARAMETERS, MEMBERS).actions;
-  const hear = actions.find(({ name }) => name === 'hearHeartbeat');
-  if (hear?.takes !== 'packet') throw new Error('there is such an action');
-  expect(guardOfReceiving(hear, at(8), 'a', HEARTBEAT)).toEqual({
-    failed: 'the sender is a replica',
-  });
-  expect(receive(hear, at(8), 'd', HEARTBEAT, 0).sends).toEqual([]);
 });

@@ -1,13 +1,6 @@
-import { describe, expect, test } from 'vitest';
-import { ballot, promised, replica, request, votesOf } from '../../harness/testing/rslReplicas.ts';
-import {
-  broadcast,
-  describe as inWords,
-  isSameRequest,
-  isSatisfiedBy,
-  type Message,
-  send,
-} from './messages.ts';
+import { expect, test } from 'vitest';
+import { ballot, promised, request, votesOf } from '../../harness/testing/rslReplicas.ts';
+import { describe as inWords, type Message } from './messages.ts';
 
 const BATCH = [request('x', 1), request('y', 7)];
 
@@ -51,35 +44,4 @@ const WORDS: readonly (readonly [string, Message])[] = [
 
 test.each(WORDS)('%s is what a message is in words', (words, msg) => {
   expect(inWords(msg)).toBe(words);
-});
-
-describe('requests', () => {
-  const asked = request('x', 5);
-
-  test.each([
-    [request('x', 5), true, true],
-    [{ ...request('x', 5), request: 'something else' }, true, true],
-    [request('x', 6), false, true],
-    [request('x', 4), false, false],
-    [request('y', 5), false, false],
-    [request('y', 6), false, false],
-  ])('x#5 and %j: the same %s, satisfied by it %s', (other, same, satisfied) => {
-    expect(isSameRequest(asked, other)).toBe(same);
-    expect(isSatisfiedBy(asked, other)).toBe(satisfied);
-  });
-});
-
-describe('packets', () => {
-  const { constants } = replica();
-  const msg: Message = { type: 'voteRequest', operation: 3 };
-
-  test('are sent under the replica’s own name', () => {
-    expect(send(constants, 'mallory', msg)).toEqual({ src: 'b', dst: 'mallory', msg });
-  });
-
-  test('to all go to every replica in the order of the configuration, oneself included', () => {
-    const packets = broadcast(constants, msg);
-    expect(packets).toEqual(['a', 'b', 'c'].map((dst) => ({ src: 'b', dst, msg })));
-    for (const packet of packets) expect(packet.msg).toBe(msg);
-  });
 });

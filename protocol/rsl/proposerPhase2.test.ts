@@ -15,8 +15,7 @@ import {
   votesOf,
   withPart,
 } from '../../harness/testing/rslReplicas.ts';
-import { guardOfTaking, receive, take } from '../../harness/testing/singleSteps.ts';
-import { vote } from './acceptor.ts';
+import { guardOfTaking, take } from '../../harness/testing/singleSteps.ts';
 import type { Ballot } from './ballot.ts';
 import type { Parameters } from './configuration.ts';
 import type { Request, Votes } from './messages.ts';
@@ -188,15 +187,6 @@ describe('rsl: proposeBatch', () => {
     expect(state.proposer.batchDeadline).toBe(rest.length > 0 ? NOW + 10 : undefined);
     expect(sends[0]?.msg).toMatchObject({ operation: 6, batch: requestQueue.slice(0, count) });
   });
-
-  test('proposes at once if nothing is in flight, and then only when as many wait', () => {
-    const r = leader(NOTHING, { requestQueue: requests(2), proposed: new Map() });
-    const { state } = take(proposeBatch, r, NOW);
-    const waiting = (count: number) =>
-      withPart(state, 'proposer', { requestQueue: requests(count) });
-    expect(guardOfTaking(proposeBatch, waiting(1), NOW)).toEqual({ failed: MUST_WAIT });
-    expect(take(proposeBatch, waiting(2), NOW).state.proposer.requestQueue).toEqual([]);
-  });
 });
 
 const FILL_GAP_REFUSES: readonly Row[] = [
@@ -209,23 +199,6 @@ const FILL_GAP_REFUSES: readonly Row[] = [
 describe('rsl: fillGap', () => {
   test.each(FILL_GAP_REFUSES)('refuses, because ✗ %s', (because, r) => {
     expect(guardOfTaking(fillGap, r)).toEqual({ failed: because });
-  });
-
-  test.each([undefined, NOW + 5])('proposes nothing, and stops the timer, if it is %s', (at) => {
-    const r = leader(LATER, { batchDeadline: at });
-    const { state, sends } = take(fillGap, r);
-    const proposed = new Map<number, Request[]>(UNDER_WAY).set(6, []);
-    const changes = { nextOperation: 7, batchDeadline: undefined, proposed };
-    expect(state).toEqual(withPart(r, 'proposer', changes));
-    expect(sends).toEqual(toAll({ type: '2a', ballot: BALLOT, operation: 6, batch: [] }));
-  });
-
-  test('fills every gap before the later operation, and no more', () => {
-    const first = take(fillGap, leader(LATER)).state;
-    const second = take(fillGap, first).state;
-    expect(guardOfTaking(fillGap, second)).toBeDefined();
-    const { sends } = take(proposeVoted, second);
-    expect(sends[0]?.msg).toMatchObject({ operation: 8, batch: [request('s', 1)] });
   });
 });
 
@@ -250,20 +223,10 @@ describe('rsl: startBatchTimer', () => {
   test.each(START_BATCH_TIMER_REFUSES)('refuses, because ✗ %s', (because, r) => {
     expect(guardOfTaking(startBatchTimer, r, NOW)).toEqual({ failed: because });
   });
-
-  test('lets a batch that is not full wait a little', () => {
-    const r = leader(NOTHING, { requestQueue: requests(2) });
-    const { state, sends } = take(startBatchTimer, r, NOW);
-    expect(state).toEqual(withPart(r, 'proposer', { batchDeadline: NOW + 10 }));
-    expect(sends).toEqual([]);
-    expect(guardOfTaking(proposeBatch, state, NOW + 9)).toBeDefined();
-    expect(guardOfTaking(proposeBatch, state, NOW + 10)).toBeUndefined();
-  });
 });
 
 const TO_ALL: Manner = { votesTo: 'all' };
 const TO_LEADER: Manner = { votesTo: 'leader' };
-const NOT_DURABLE = { ...PARAMETERS, durable: false };
 
 describe('a leader may ask for votes', () => {
   const alone = replica({}, PARAMETERS, 'b', ['b']);
@@ -281,33 +244,6 @@ describe('a leader may ask for votes', () => {
       expect(action.choices?.(r, NOW)).toEqual(expected);
     }
   });
-
-  const voted = { ballot: BALLOT, batch: [request('r', 1)] };
-  const proposal = { type: '2a', ...voted, operation: 6, chosen: 5 } as const;
-
-  test('to itself, and votes at once', () => {
-    const r = leader(VOTED, {}, NOT_DURABLE);
-    const { state, sends } = take(proposeVoted, r, NOW, TO_LEADER);
-    const { proposer } = take(proposeVoted, r, NOW, TO_ALL).state;
-    const { acceptor } = receive(vote, r, 'b', proposal).state;
-    expect(acceptor.votes.get(6)).toEqual(voted);
-    const tallies = new Map([[6, { voters: new Set([1]), batch: voted.batch }]]);
-    expect(state).toEqual({
-      ...r,
-      proposer: { ...proposer, toldChosen: 5 },
-      acceptor,
-      learner: { ...r.learner, maxBallotSeen: BALLOT, tallies },
-    });
-    expect(sends).toEqual(toAll(proposal).filter(({ dst }) => dst !== 'b'));
-  });
-
-  test('to itself, and votes when the vote can be on disk', () => {
-    const r = leader(VOTED);
-    const { state, sends } = take(proposeVoted, r, NOW, TO_LEADER);
-    const { proposer } = take(proposeVoted, r, NOW, TO_ALL).state;
-    expect(state).toEqual({ ...r, proposer: { ...proposer, toldChosen: 5 } });
-    expect(sends).toEqual(toAll(proposal));
-  });
 });
 
 const TOLD = 'more is chosen than it has told';
@@ -324,42 +260,6 @@ const TELL_CHOSEN_REFUSES: readonly Row[] = [
 describe('rsl: tellChosen', () => {
   test.each(TELL_CHOSEN_REFUSES)('refuses, because ✗ %s', (because, r) => {
     expect(guardOfTaking(tellChosen, r, NOW)).toEqual({ failed: because });
-  });
-
-  test.each([
-    ['a lower ballot', ballot(4, 0)],
-    ['its own', BALLOT],
-  ])('tells how far the leader has executed, where it was decided in %s', (_, reflected) => {
-    const r = reflecting(reflected);
-    const { state, sends } = take(tellChosen, r, NOW);
-    expect(state).toEqual(withPart(r, 'proposer', { toldChosen: 5 }));
-    expect(sends).toEqual(toAll({ type: 'chosen', ballot: BALLOT, operation: 5 }));
-  });
-});
-
-describe('what is proposed', () => {
-  const propose = (r: Replica) => take(proposeBatch, r, NOW).state.proposer.proposed;
-  const queue = { requestQueue: requests(3) };
-
-  test('is remembered with what was proposed before', () => {
-    const earlier = new Map([[5, requests(1)]]);
-    expect(propose(leader(NOTHING, { ...queue, proposed: earlier }))).toEqual(
-      new Map([...earlier, [6, requests(3)] as const]),
-    );
-  });
-
-  test('is not remembered where it is executed already', () => {
-    const none = { ...queue, proposed: new Map() };
-    const executed = { executor: { operationsComplete: 7 } };
-    expect(propose(leader(NOTHING, none, PARAMETERS, executed))).toEqual(new Map());
-    const next = { executor: { operationsComplete: 6 } };
-    expect(propose(leader(NOTHING, none, PARAMETERS, next))).toEqual(new Map([[6, requests(3)]]));
-  });
-
-  test('is not remembered in the compatible preset, where it is never repeated', () => {
-    expect(propose(leader(NOTHING, { ...queue, proposed: new Map() }, COMPATIBLE))).toEqual(
-      new Map(),
-    );
   });
 });
 

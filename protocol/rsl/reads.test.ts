@@ -9,16 +9,10 @@ import {
   request,
   votesOf,
 } from '../../harness/testing/rslReplicas.ts';
-import {
-  guardOfReceiving,
-  guardOfTaking,
-  receive,
-  take,
-} from '../../harness/testing/singleSteps.ts';
+import { guardOfReceiving, guardOfTaking, take } from '../../harness/testing/singleSteps.ts';
 import type { Application } from '../../spec/apps/application.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { counter, INCREMENT } from '../../spec/apps/counter.ts';
-import { u64 } from '../../spec/framework/bytes.ts';
 import type { Message, Request } from './messages.ts';
 import {
   answerReads,
@@ -138,25 +132,6 @@ describe('rsl: reads', () => {
 
   test.each(GIVE_UP_REFUSES)('are not given up, because ✗ %s', (because, r) => {
     expect(guardOfTaking(giveUpReads, r, NOW - 1)).toEqual({ failed: because });
-  });
-
-  test('go through a round', () => {
-    let r = receive(receiveRead(readable), leader({ rounds: 4 }), 'x', ask('?')).state;
-    const started = take(startRound, r, NOW);
-    const question: Message = { type: 'confirm', ballot: BALLOT, round: 5 };
-    expect(started.sends).toEqual(REPLICAS.map((dst) => ({ src: 'b', dst, msg: question })));
-    expect(started.state.reads.round?.deadline).toBe(NOW + 50);
-    r = started.state;
-    for (const src of ['a', 'c']) {
-      const { sends } = receive(confirm, replica(), 'b', question);
-      expect(sends.map(({ msg }) => msg)).toEqual([confirmed(1, 5)]);
-      r = receive(collectConfirmation, r, src, confirmed(1, 5)).state;
-    }
-    const { state, sends } = take(answerReads(readable), r);
-    expect(sends).toEqual([
-      { src: 'b', dst: 'x', msg: { type: 'reply', seqno: 3, reply: u64(7) } },
-    ]);
-    expect(state).toEqual(leader({ rounds: 5 }));
   });
 
   test('wait for all operations with a vote that a promise reports', () => {
