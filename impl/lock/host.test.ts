@@ -31,6 +31,10 @@ test('a lock host keeps the lock for as long as it is told, by its own clock', (
   expect(host.nextDeadline()).toBe(1_100);
   expect([wakeAt(1_099), host.held]).toEqual(['idle', true]);
   expect([wakeAt(1_100), host.held]).toEqual(['grant', false]);
+  // The time counts anew when the lock comes back.
+  const back = { src: 'b', bytes: marshal({ type: 'transfer', epoch: 3 }) };
+  host.step({ receive: () => back, readClock: () => 2_000, send() {} }, 'packet');
+  expect([wakeAt(2_000), wakeAt(2_100)]).toEqual(['idle', 'grant']);
 });
 
 describe('a lock host with a storage', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { HeldShtHost } from '../../harness/testing/heldShtHost.ts';
-import { type Content, KEY_INF, KEY_ZERO, type KeyRange } from './messages.ts';
+import { type Content, KEY_INF, KEY_ZERO, type KeyRange, marshal } from './messages.ts';
 
 const ALL: KeyRange = { low: KEY_ZERO, high: KEY_INF };
 const shard = (range: KeyRange, recipient = 'b0'): Content => ({ type: 'shard', range, recipient });
@@ -163,7 +163,10 @@ test.each([
   const held = new HeldShtHost();
   const keys = [...Array.from({ length: 99 }, (_, place) => 2n ** 32n + BigInt(place + 1)), last];
   const entries = keys.map((key, place): [bigint, string] => [key, `${place}`]);
-  expect(held.ask('b0', delegation(ALL, ...entries))).toBe('adopt');
+  // Entries stay in their message only if it has its memory to itself.
+  const content = delegation(ALL, ...entries);
+  held.hear('b0', Uint8Array.from(marshal({ type: 'single', seqno: 1, dst: 'a0', content })));
+  expect(held.step(0, 'deadline')).toBe('adopt');
   const expected = [...new Map(entries.toReversed())].sort(([a], [b]) => Number(a - b));
   expect([...held.host.table]).toEqual(expected);
 });
