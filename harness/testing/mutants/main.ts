@@ -46,8 +46,8 @@ const HELP = `Lets every mutant live until a boundary refuses it.
 Or tries the mistakes that programmers ordinarily make, in behaviours of campaigns. A program makes them.
 
   --ordinary PATH in a folder or a module of impl/ or protocol/, such as protocol/rsl; with --service,
-                  --level, --every, --seed and --json as above
-  --keep          write down which survive; only others fail the command then
+                  --level, --every, --seed and --json as above; in a client/ folder only if it is named
+  --keep          try known survivors too, and write down which survive; only others fail the command then
 `;
 
 /** Whether a campaign should refuse it, and does not only count that nothing was checked. */

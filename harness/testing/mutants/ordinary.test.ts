@@ -1,9 +1,15 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { parseAst } from 'vite';
 import { describe, expect, test } from 'vitest';
-import { isMade, reachedBy, withMistake } from './chosen.ts';
+import { fixedBy, isMade, reachedBy, withMistake } from './chosen.ts';
 import { withOrdinaryMistakes } from './ordinary.ts';
 import { isKnown, withSurvivors } from './survivors.ts';
+
+/** A function of a, b and c that returns this code, with all its mistakes. */
+function functionOf(code: string) {
+  const { source, mistakes } = withOrdinaryMistakes('a.ts', `const f = (a, b, c) => ${code};`, 7);
+  return { f: new Function('isMade', 'fixedBy', `${source} return f;`)(isMade, fixedBy), mistakes };
+}
 
 describe('ordinary mistakes', () => {
   test.each([
@@ -25,23 +31,39 @@ describe('ordinary mistakes', () => {
       'a && b && c',
       0,
       [
-        ['c', '', 2],
+        ['c', '', true],
         ['b', '', 0],
         ['a', '', 0],
       ],
     ],
     ['a statement, by leaving it out', '(() => { a.x; })()', undefined, [['a.x;', '', undefined]]],
   ])('change %s, and nothing else', (_, code, right, wrong) => {
-    const { source, mistakes } = withOrdinaryMistakes('a.ts', `const f = (a, b, c) => ${code};`, 7);
-    const f = new Function('isMade', `${source} return f;`)(isMade);
+    const { f, mistakes } = functionOf(code);
     const outcomes = mistakes.map(({ id, was, is }) => [
       was,
       is,
       withMistake(id, () => f(2, 2, 0)),
     ]);
     expect(outcomes).toEqual(wrong);
-    const reached = reachedBy(() => expect(f(2, 2, 0)).toBe(right));
-    expect(reached).toEqual(mistakes.map(({ id }) => id));
+    expect(f(2, 2, 0)).toBe(right);
+  });
+
+  test.each([
+    ['a < b', ['a < b']],
+    ['a < c', []],
+    ['a && c', ['c']],
+    ['c || a', ['a']],
+    ['c ? a : b', []],
+    ['a ?? b', ['a']],
+    ['a && { b }', ['{ b }']],
+    // A call may have an effect, so it is not made once more to find out.
+    ['Math.abs(a) < c', ['Math.abs(a) < c']],
+  ])('of %s are reached only where they make a difference', (code, expected) => {
+    const { f, mistakes } = functionOf(code);
+    const reached = reachedBy(() => f(2, 2, 0));
+    expect(mistakes.filter(({ id }) => reached.includes(id)).map(({ was }) => was)).toEqual(
+      expected,
+    );
   });
 
   test('are named by the function or method that has them', () => {

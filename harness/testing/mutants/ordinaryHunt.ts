@@ -1,8 +1,9 @@
 /**
  * # Whether ordinary mistakes are refused
  *
- * One build has all those of some modules. Each is tried in behaviours that come to its place, at every level that has
- * the module. What survives is code that campaigns do not check. `survivors.txt` has what is known of that.
+ * One build has all those of some modules. Each is tried in behaviours that reach it, at every level that has the
+ * module. What survives is code that campaigns do not check. `survivors.txt` lists the known survivors. They would take
+ * most of the time, so they are tried only when the list is written anew.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -18,6 +19,9 @@ import { tryAll } from './tryAll.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 const SURVIVORS = join(ROOT, 'harness/testing/mutants/survivors.txt');
+
+/** Default campaigns run little of a client library, so its mistakes are made only if it is named. */
+const CLIENT = /\/client(?:\/|$)/;
 
 /** How many behaviours are drawn at each level of a service. */
 const DRAWN = 60;
@@ -35,7 +39,7 @@ export interface OrdinaryRequest {
   readonly seed: number;
   /** Tries every n-th mistake: 1 for all. */
   readonly every: number;
-  /** Writes down what survives, so that it is known. */
+  /** Tries known survivors as well, and writes down what survives. */
   readonly keep: boolean;
   readonly json: boolean;
 }
@@ -43,7 +47,7 @@ export interface OrdinaryRequest {
 interface Result extends OrdinaryMistake {
   /** The boundary and the clause that refuse the mistake; nothing if it survives. */
   readonly refusedBy: string | undefined;
-  /** Whether any behaviour comes to its place. */
+  /** Whether it makes a difference in any behaviour. */
   readonly isReached: boolean;
   readonly complaint: string | undefined;
 }
@@ -52,7 +56,8 @@ interface Result extends OrdinaryMistake {
 export async function tryOrdinary(request: OrdinaryRequest): Promise<void> {
   const build = new PatchedBuild('harness/testing/mutants/ordinaryTrial.js');
   const path = relative(ROOT, resolve(request.path));
-  const files = /^(impl|protocol)\b/.test(path) ? build.filesIn(path) : [];
+  const inPath = /^(impl|protocol)\b/.test(path) ? build.filesIn(path) : [];
+  const files = inPath.filter((file) => CLIENT.test(path) || !CLIENT.test(file));
   if (files.length === 0) {
     throw new RangeError(`"${request.path}" is no part of impl/ or protocol/ that campaigns run`);
   }
@@ -61,7 +66,7 @@ export async function tryOrdinary(request: OrdinaryRequest): Promise<void> {
   for (const file of files) {
     const made = withOrdinaryMistakes(file, readFileSync(join(ROOT, file), 'utf8'), all.length);
     const chosen = relative(dirname(file), 'harness/testing/mutants/chosen.ts');
-    sources.set(file, `import { isMade } from '${chosen}'; ${made.source}`);
+    sources.set(file, `import { fixedBy, isMade } from '${chosen}'; ${made.source}`);
     all.push(...made.mistakes);
   }
   const known = readFileSync(SURVIVORS, 'utf8').split('\n').filter(Boolean);
@@ -83,8 +88,9 @@ export async function tryOrdinary(request: OrdinaryRequest): Promise<void> {
     const trier = () => {
       const thread = new MutantThread();
       const judge = async (mistake: OrdinaryMistake): Promise<Result> => {
-        const isReached = behaviours.some(([, reached]) => reached.has(mistake.id));
-        const refusedBy = await refusalOf(thread, main, mistake, behaviours);
+        const isReached = behaviours.some(([, { byMistake }]) => byMistake.has(mistake.id));
+        const isTried = request.keep || !isKnown(known, mistake);
+        const refusedBy = isTried ? await refusalOf(thread, main, mistake, behaviours) : undefined;
         const isNew = refusedBy === undefined && !isKnown(known, mistake);
         return { ...mistake, refusedBy, isReached, complaint: isNew ? 'survives' : undefined };
       };
@@ -94,7 +100,7 @@ export async function tryOrdinary(request: OrdinaryRequest): Promise<void> {
   });
 }
 
-/** What is drawn of the services and levels in question, and which of that comes to which mistakes. */
+/** What is drawn of the services and levels in question, and which of that reaches which mistakes. */
 type Behaviours = readonly (readonly [Drawn, Reached])[];
 
 async function behavioursFor(
@@ -128,10 +134,10 @@ async function refusalOf(
   { id }: OrdinaryMistake,
   all: Behaviours,
 ): Promise<string | undefined> {
-  for (const [drawn, reached] of all) {
-    const behaviours = reached.get(id);
+  for (const [drawn, { byMistake, shortest }] of all) {
+    const behaviours = byMistake.get(id);
     if (behaviours === undefined) continue;
-    const order: OrdinaryOrder = { drawn, trial: { mistake: id, behaviours } };
+    const order: OrdinaryOrder = { drawn, trial: { mistake: id, behaviours, control: shortest } };
     // What breaks the thread down has not gone unnoticed either.
     const refusal = await thread.live<string | undefined>(main, order, LIMIT).catch(String);
     if (refusal !== undefined) return refusal;
@@ -146,7 +152,7 @@ function describe(results: readonly Result[]): string {
   return [
     ...news.map((result) => {
       const place = `${result.file}:${result.line}`;
-      const note = result.isReached ? '' : ' (no behaviour comes here)';
+      const note = result.isReached ? '' : ' (no behaviour reaches it)';
       return `✗ ${place} ${describeMistake(result)}${note}`;
     }),
     `${refused} of ${results.length} ordinary mistakes are refused, ${known} are known to survive, ${news.length} survive and are new`,

@@ -1,10 +1,12 @@
 /**
  * # The program that tries ordinary mistakes in behaviours
  *
- * It is loaded from modules that have them all. Until a behaviour comes to the place of a mistake, it is the same with
- * and without it. So it is first seen without any which behaviours come to which places, and a mistake is tried in these.
+ * It is loaded from modules that have them all. Until a behaviour reaches a mistake, it is the same with and without it.
+ * So all behaviours first run without any, and then each mistake is tried in those that reach it.
  */
 import fc from 'fast-check';
+import type { Outcome } from '../../search/campaign/behaviour.ts';
+import type { Shape } from '../../search/campaign/services.ts';
 import type { Level } from '../../search/campaign/simulatedLevel.ts';
 import { campaignAt } from '../../system/system.ts';
 import { reachedBy, withMistake } from './chosen.ts';
@@ -20,46 +22,78 @@ export interface Drawn {
 
 export interface OrdinaryOrder {
   readonly drawn: Drawn;
-  /** A mistake, and in which of the behaviours to try it; without it, all run with none. */
-  readonly trial?: { readonly mistake: number; readonly behaviours: readonly number[] };
+  /** Without it, all behaviours run with no mistake. */
+  readonly trial?: {
+    readonly mistake: number;
+    /** In which of the behaviours to try it. */
+    readonly behaviours: readonly number[];
+    /** A short behaviour that runs without the mistake afterwards. */
+    readonly control: number;
+  };
 }
 
-/** By mistake, the behaviours that come to its place, the shortest first. */
-export type Reached = ReadonlyMap<number, readonly number[]>;
+export interface Reached {
+  /** By mistake, the behaviours that reach it, the shortest first. */
+  readonly byMistake: ReadonlyMap<number, readonly number[]>;
+  /** The shortest of all behaviours. */
+  readonly shortest: number;
+}
 
 /** After how many steps a mistake is given up on at a level. */
 const STEPS = 10_000;
 
-/** What refuses the mistake, if anything does; or where behaviours come by without any. */
+/** What was drawn for earlier orders: drawing takes longer than most trials. */
+const SHAPES = new Map<string, readonly Shape<unknown>[]>();
+
+/** What refuses the mistake, if anything does; or, without a mistake, which behaviours reach which. */
 export async function live({ drawn, trial }: OrdinaryOrder): Promise<string | undefined | Reached> {
   const { system } = await systemNamed(drawn.service);
   const service = campaignAt(system, drawn.level);
-  const shapes = fc.sample(service.shapes({}), { seed: drawn.seed, numRuns: drawn.count });
-  const run = ({ config, plan }: (typeof shapes)[number]) => service.behaviours(config).run(plan);
-  if (trial === undefined) {
-    const seen = shapes.map((shape, index) => {
-      let steps = 0;
-      const mistakes = reachedBy(() => {
-        steps = run(shape).seen.steps;
-      });
-      return { index, steps, mistakes };
-    });
-    const reached = new Map<number, number[]>();
-    for (const { index, mistakes } of seen.toSorted((a, b) => a.steps - b.steps)) {
-      for (const mistake of mistakes) {
-        const shorter = reached.get(mistake);
-        if (shorter === undefined) reached.set(mistake, [index]);
-        else shorter.push(index);
-      }
-    }
-    return reached;
+  const key = JSON.stringify(drawn);
+  const shapes =
+    SHAPES.get(key) ?? fc.sample(service.shapes({}), { seed: drawn.seed, numRuns: drawn.count });
+  SHAPES.set(key, shapes);
+  const run: Run = (index) => {
+    const { config, plan } = shapes[index] as Shape<unknown>;
+    return service.behaviours(config).run(plan);
+  };
+  if (trial === undefined) return reachedIn(run, shapes.length);
+  const refusal = refusalOf(run, trial.mistake, trial.behaviours);
+  // Otherwise all later mistakes would seem to be refused. After an exception they get a new thread.
+  if (run(trial.control).refusal !== undefined) {
+    throw new Error('the mistake has changed a value that all behaviours share');
   }
+  return refusal;
+}
+
+/** Runs one of the behaviours that were drawn. */
+type Run = (index: number) => Outcome;
+
+function reachedIn(run: Run, count: number): Reached {
+  const seen = Array.from({ length: count }, (_, index) => {
+    let steps = 0;
+    const mistakes = reachedBy(() => {
+      steps = run(index).seen.steps;
+    });
+    return { index, steps, mistakes };
+  }).sort((a, b) => a.steps - b.steps);
+  const byMistake = new Map<number, number[]>();
+  for (const { index, mistakes } of seen) {
+    for (const mistake of mistakes) {
+      const shorter = byMistake.get(mistake);
+      if (shorter === undefined) byMistake.set(mistake, [index]);
+      else shorter.push(index);
+    }
+  }
+  return { byMistake, shortest: seen[0]?.index ?? 0 };
+}
+
+function refusalOf(run: Run, mistake: number, behaviours: readonly number[]): string | undefined {
   try {
     let steps = 0;
-    for (const index of trial.behaviours) {
+    for (const index of behaviours) {
       if (steps >= STEPS) break;
-      const shape = shapes[index] as (typeof shapes)[number];
-      const { refusal, seen } = withMistake(trial.mistake, () => run(shape));
+      const { refusal, seen } = withMistake(mistake, () => run(index));
       if (refusal !== undefined) return `${refusal.boundary}, ${refusal.clause}`;
       steps += seen.steps;
     }
