@@ -35,6 +35,7 @@ import type { ArbitraryStates, Situation } from '../../simulation/arbitraryState
 import { contentsOf } from '../../simulation/contents.ts';
 import { clientInBytes, STRANGERS_IN_BYTES } from '../../simulation/names.ts';
 import type { Random } from '../../simulation/random.ts';
+import { forgedMessage } from './forgedMessages.ts';
 import { CHANGING, rslModel, SMALL_CONFIGS, type SmallConfig } from './induction/model.ts';
 
 /** How many steps are taken from one system, each alone, and then how many in a row. */
@@ -43,6 +44,8 @@ const IN_A_ROW = 32;
 /** What share of the steps is with a packet; and of those that are taken alone, a made-up one. */
 const RECEIVES = 0.7;
 const MADE_UP = 0.5;
+/** What share of made-up packets is forged. Altered ones have only the types that short behaviours send. */
+const FORGED = 0.5;
 /** How often, in a row, a packet arrives that was sent in it, and how often another one goes on. */
 const FRESH = 0.6;
 const OTHERS = 0.1;
@@ -72,13 +75,15 @@ function systemsOf(application: Application): readonly SmallSystem[] {
   return systems;
 }
 
+const CLIENTS = [clientInBytes(1), clientInBytes(2)] as const;
+
 /** The names of participants where names are bytes. */
 const NAMES: ReadonlyMap<EndPoint, EndPoint> = new Map([
   ['a', 'a0'],
   ['b', 'b0'],
   ['c', 'c0'],
-  ['x', clientInBytes(1)],
-  ['y', clientInBytes(2)],
+  ['x', CLIENTS[0]],
+  ['y', CLIENTS[1]],
   ['mallory', STRANGERS_IN_BYTES[0] ?? ''],
 ]);
 
@@ -100,7 +105,10 @@ export function anyReplicas(
   const start = { system, refinement, service, parameters, names: replicas, wire };
   const anything = () => {
     const { altered } = induction;
-    return renamed(altered.packet(altered.draw(random), random));
+    const packet = renamed(altered.packet(altered.draw(random), random));
+    if (!random.happens(FORGED)) return packet;
+    const scenery = { replicas, application: service.application, clients: CLIENTS, inBytes: true };
+    return { ...packet, src: random.pick(replicas), msg: forgedMessage(scenery, random) };
   };
   return { refinement, situations: situationsIn(start, anything, random) };
 }

@@ -6,7 +6,16 @@
 import { BEGINS, SENDS, STATE, unless } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, by, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { READING } from '../../mistakes/reads.ts';
-import { ACCEPTOR, BALLOT, ELECTION, HEARTBEAT, PROPOSER, READS, RETRY } from './terms.ts';
+import {
+  ACCEPTOR,
+  BALLOT,
+  ELECTION,
+  HEARTBEAT,
+  PROPOSER,
+  READS,
+  RETRY,
+  TRANSFER,
+} from './terms.ts';
 
 export const steps: readonly ServiceMutant[] = [
   ...bugsIn(ACCEPTOR, by(unless('its ballot is above the promise')), {
@@ -36,6 +45,21 @@ export const steps: readonly ServiceMutant[] = [
       'says that its proposals are chosen where a higher ballot decided': [
         'isBelow(proposer.maxBallotSent1a, executor.maxBallotReflected) ? 0 : executor',
         'executor',
+      ],
+    },
+  ),
+  ...bugsIn(
+    TRANSFER,
+    by(
+      unless('the state includes the reply cache, or the mode is compatible'),
+      {},
+      'arbitrary states',
+    ),
+    {
+      // Only a forged message shows this, and too seldom for an ordinary mistake.
+      'takes over a state without replies': [
+        "  if (!compatible && msg.replyCache === undefined) return 'ignore';\n",
+        '',
       ],
     },
   ),
