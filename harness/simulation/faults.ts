@@ -74,8 +74,14 @@ export const faultPlan = z.strictObject({
   jumpBy: time.optional(),
 }) as z.ZodType<FaultPlan>;
 
-/** A network that does what it can. */
-export const NO_FAULTS: FaultPlan = { ...eachRate(() => 0), latency: 1, skew: 0 };
+const required = Object.entries(RATES).filter(([, rate]) => !('isOptional' in rate));
+
+/** A network that does what it can. It has no optional rate, because failure files of all releases are compared with it. */
+export const NO_FAULTS = {
+  ...Object.fromEntries(required.map(([name]) => [name, 0])),
+  latency: 1,
+  skew: 0,
+} as FaultPlan;
 
 /** Faults of a link in one direction, and of a host, which last for a time. Pages show them by these words. */
 export type LinkFault = 'link cut';
