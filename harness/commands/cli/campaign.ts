@@ -69,7 +69,7 @@ export function register(program: Command): void {
     .option('--require-coverage', 'fail if a coverage goal was missed')
     .option('--wrong-steps', 'alter steps, and name invariants that refuse none')
     .option('--failure-file <path>', 'where to write a refused behaviour')
-    .option('--keep-going', 'find other refusals after the first (default with --corpus)')
+    .option('--keep-going', 'go on after a refusal (default with --corpus)')
     .addOption(new Option('--no-keep-going').hideHelp())
     .option('--guided', 'end behaviours that reach nothing rare any more')
     .option('--corpus <folder>', 'keep behaviours and failures for the next one')
