@@ -108,6 +108,12 @@ describe('mistakes that survive', () => {
     expect(isKnown(known, { ...comparison, file: 'b.ts' })).toBe(false);
   });
 
+  test('do not stand for others of their function that read the same', () => {
+    const twice = withOrdinaryMistakes('a.ts', 'const pair = () => [0, 0];', 0).mistakes;
+    const second = withSurvivors([], ['a.ts'], twice.slice(1));
+    expect(twice.map((mistake) => isKnown(second, mistake))).toEqual([false, true]);
+  });
+
   test('take the place of those that were known of the same files', () => {
     expect(withSurvivors(known, ['a.ts'], [number])).toEqual([
       'a.ts isLate: 2 → 2 + 1',

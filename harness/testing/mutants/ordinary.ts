@@ -21,6 +21,8 @@ export interface OrdinaryMistake {
   /** A piece of code, and what is written in its place; nothing if it is left out. */
   readonly was: string;
   readonly is: string;
+  /** Its number among the mistakes of its function that read the same, from 1. */
+  readonly nth: number;
 }
 
 interface Node {
@@ -78,7 +80,9 @@ export function withOrdinaryMistakes(
     for (const { place, is, around } of isRun ? mistakesAt(node, textOf) : []) {
       const id = first + mistakes.length;
       const line = source.slice(0, place.start).split('\n').length;
-      mistakes.push({ id, file, line, within, was: textOf(place), is });
+      const was = textOf(place);
+      const same = mistakes.filter((m) => m.within === within && m.was === was && m.is === is);
+      mistakes.push({ id, file, line, within, was, is, nth: same.length + 1 });
       const [before, after] = around(id);
       const { start, end } = place;
       opens.set(start, (opens.get(start) ?? '') + before);

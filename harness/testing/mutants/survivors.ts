@@ -11,7 +11,8 @@ const onOneLine = (code: string): string => code.replace(/\s+/g, ' ');
 export const describeMistake = ({ within, was, is }: OrdinaryMistake): string =>
   `${within}: ${is === '' ? `without ${onOneLine(was)}` : `${onOneLine(was)} → ${onOneLine(is)}`}`;
 
-const lineOf = (mistake: OrdinaryMistake): string => `${mistake.file} ${describeMistake(mistake)}`;
+const lineOf = (mistake: OrdinaryMistake): string =>
+  `${mistake.file} ${describeMistake(mistake)}${mistake.nth > 1 ? ` #${mistake.nth}` : ''}`;
 
 export const isKnown = (known: readonly string[], mistake: OrdinaryMistake): boolean =>
   known.includes(lineOf(mistake));
@@ -23,5 +24,5 @@ export function withSurvivors(
   survivors: readonly OrdinaryMistake[],
 ): readonly string[] {
   const others = known.filter((line) => !files.some((file) => line.startsWith(`${file} `)));
-  return [...new Set([...others, ...survivors.map(lineOf)])].sort();
+  return [...others, ...survivors.map(lineOf)].sort();
 }
