@@ -57,3 +57,16 @@ test('a read that no quorum confirms in time becomes an ordinary request', () =>
   cluster.pass(DEFAULT.retryPeriod, [0]);
   expect([cluster.replies(), cluster.hosts[0].proposer.proposed.size]).toEqual([[], 1]);
 });
+
+test('a confirmation counts only for the ballot of its round, whose number a restart repeats', () => {
+  const cluster = reading();
+  cluster.pass(1, [0]);
+  const { round, rounds } = cluster.hosts[0].reads;
+  const confirmedBy = (ballot) => {
+    cluster.send('b0', 'a0', { type: 'confirmed', ballot, round: rounds });
+    cluster.pass(1, [0]);
+    return round.confirmedBy.has(1);
+  };
+  expect(confirmedBy({ seqno: round.ballot.seqno - 1, proposer: 0 })).toBe(false);
+  expect(confirmedBy(round.ballot)).toBe(true);
+});
