@@ -13,7 +13,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformWithOxc } from 'vite';
 import { applyPatch, type Patch } from './mutant.ts';
 
-/** The compiled form of this module lies in dist/harness/mutants. */
+/** The compiled form of this module lies in dist/harness/testing/mutants. */
 const DIST = fileURLToPath(new URL('../../../', import.meta.url));
 const ROOT = join(DIST, '..');
 
