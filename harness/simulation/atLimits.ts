@@ -93,7 +93,7 @@ function weightOf(grammar: Grammar): number {
   }
 }
 
-// Bytes that are almost messages. What somebody might send who knows how messages are written: a number in the place
+// Bytes that are almost messages. A sender that knows the wire format might send them: a number in the place
 // of another, or one that is just too large. A message is a row of numbers of eight bytes as long as nothing in it
 // has a name or contents, so any row of eight is taken for a number.
 

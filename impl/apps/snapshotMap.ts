@@ -170,7 +170,7 @@ const PART = 2 ** 20;
 /**
  * Large maps. A map of the platform holds at most 2²⁴ entries, and whenever it doubles it stands still: about a
  * second for four million of them, in which a replica would seem dead. So this one is made of several, of which none
- * becomes large. Nobody may ask in which order its entries are.
+ * becomes large. The order of its entries is not defined.
  */
 export class LargeMap<K, V> {
   readonly #part: number;

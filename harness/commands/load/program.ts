@@ -282,7 +282,7 @@ export async function forEachNumber(
   await Promise.all(Array.from({ length: Math.min(atATime, count) }, workOnOthers));
 }
 
-/** What a client program prints. Lines for whoever watches, all those of one turn at once; and complaints, at once. */
+/** What a client program prints: its lines together once a turn, and complaints at once. */
 export class ProgramOutput {
   readonly #output: LineOutput;
   readonly #errors: LineOutput;

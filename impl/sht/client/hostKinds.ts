@@ -125,7 +125,7 @@ class OriginalHost extends HostKind {
   }
 }
 
-/** A host of an earlier release. It answers every get and set, so many may be in flight. */
+/** A host of an earlier release. It answers every get and set, so several may be in flight. */
 class PipeliningHost extends HostKind {
   readonly isOriginal = false;
   readonly maxInFlight = Number.POSITIVE_INFINITY;

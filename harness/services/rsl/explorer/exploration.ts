@@ -108,8 +108,8 @@ export function instancesFor(mistake: string): readonly Settings[] {
 // can take an action for ever takes it, the network delivers as its kind does, and clients repeat what they ask. Then
 // every replica that has not stopped executes all operations of the instance.
 //
-// Views end here, as everything does in an instance: whoever leads in the last one leads for ever. That stands for
-// the time from which on nobody suspects a leader wrongly.
+// Views end here, as everything does in an instance: the leader of the last one leads for ever. That stands for
+// the time from which on no replica suspects a leader wrongly.
 
 /** The property, for a model in which steps that change nothing are visited as well. */
 export function requestsAreExecuted(
