@@ -1,11 +1,13 @@
 /**
  * # The package, for who describes a system of one's own
  *
- *     import { defineSystem } from 'ironfleet/harness';
+ *     import { definePrograms, defineSystem } from 'ironfleet/harness';
  */
 export { decode, encode } from '../impl/framework/messageBytes.ts';
 export type { RunningHost, World } from '../impl/framework/runningHost.ts';
 export type { Place } from '../protocol/framework/handlers.ts';
 export type { MessageOf } from '../spec/framework/messages.ts';
+export { definePrograms, redisStandIn } from './programs/definePrograms.ts';
+export { observe } from './programs/observe.ts';
 export { defineMessages, defineSystem } from './system/defineSystem.ts';
 export type { System } from './system/system.ts';

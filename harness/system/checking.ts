@@ -65,7 +65,7 @@ const USUAL_SEED = 1;
  */
 export function check(
   system: System,
-  exploration: SystemExploration,
+  exploration: SystemExploration | undefined,
   options: CheckOptions = {},
 ): void {
   try {
@@ -75,18 +75,25 @@ export function check(
   }
 }
 
-function search(system: System, exploration: SystemExploration, options: CheckOptions): void {
+function search(
+  system: System,
+  exploration: SystemExploration | undefined,
+  options: CheckOptions,
+): void {
   const { seed = fc.readConfigureGlobal().seed, runs, ...others } = options;
   const { level, ...fixed } = others;
   const campaign = campaignAt(system, level);
-  const protocol = campaignAt(system, 'protocol');
   const limit = runs === undefined ? timeLimit(SECONDS) : undefined;
-  const failure = firstFailure(exploration, protocol, fixed, limit && FIRST_SECONDS);
-  if (failure !== undefined) throw new Error(retell(protocol, failure).text);
+  if (exploration !== undefined) {
+    const protocol = campaignAt(system, 'protocol');
+    const failure = firstFailure(exploration, protocol, fixed, limit && FIRST_SECONDS);
+    if (failure !== undefined) throw new Error(retell(protocol, failure).text);
+  }
   const tally = emptyTally();
   const isOver = (): boolean => limit?.aborted === true && tally.behaviours > 0;
   const tryFrom = (from: number): void => {
-    const request = { options: fixed, seed: from, runs: runs ?? RUNS };
+    const repeatsFirst = campaign.programs !== undefined && tally.behaviours === 0;
+    const request = { options: fixed, seed: from, runs: runs ?? RUNS, repeatsFirst };
     const again = (count: number): string =>
       `Repeat it with check(${show({ seed: from, runs: count, ...others })}).`;
     addTally(tally, run(campaign, request, limit, again));
@@ -154,7 +161,7 @@ const tellShape = ({ name }: System, { config, plan }: Shape<unknown>): string =
  */
 function run(
   campaign: AnyCampaignService,
-  request: Pick<BatchRequest, 'options' | 'seed' | 'runs'>,
+  request: Pick<BatchRequest, 'options' | 'seed' | 'runs' | 'repeatsFirst'>,
   limit?: Pick<AbortSignal, 'aborted'>,
   again?: (runs: number) => string,
 ): Tally {

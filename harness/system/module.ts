@@ -53,7 +53,7 @@ export async function importSystem(path: string): Promise<System> {
     return ownService(service, exported.application, exported.request);
   }
   throw new UsageError(
-    `${path} exports no system; its default export must be what defineSystem returns, and is `
+    `${path} exports no system; its default export must be what defineSystem or definePrograms returns, and is `
       + describe(exported.default),
   );
 }

@@ -9,7 +9,7 @@ import { showBoth } from '../../spec/framework/difference.ts';
 import { explain, type Refusal } from '../../spec/framework/verdict.ts';
 import type { History } from './linearizability.ts';
 
-/** The boundaries between the levels, and what is compared at each; and liveness. */
+/** The boundaries between the levels, and what is compared at each; liveness; and what whole programs must not do. */
 export const BOUNDARIES = {
   B0: 'bytes on the wire to messages',
   B1: 'implementation step to protocol step',
@@ -20,9 +20,14 @@ export const BOUNDARIES = {
   B6: 'implementation application to specification application',
   B7: 'what clients saw to one order of their calls',
   liveness: 'a fair behaviour to progress',
+  runtime: 'a program to what its process may do',
 } as const;
 
 export type Boundary = keyof typeof BOUNDARIES;
+
+/** What is compared at a boundary. Whole programs have no protocol. */
+export const betweenAt = (boundary: Boundary, level: string): string =>
+  boundary === 'B3' && level === 'program' ? 'observations to specification' : BOUNDARIES[boundary];
 
 /** Where in a behaviour a refusal happened. */
 export interface Place {
@@ -40,6 +45,8 @@ export abstract class BoundaryRefusal extends Error {
   place: Place;
   /** Further lines that help a reader to see why. */
   story: readonly string[] = [];
+  /** What is compared, if that is not the usual at this boundary. */
+  declare between?: string;
   readonly refusal: Refusal;
   readonly difference: Difference | undefined;
 
@@ -67,7 +74,7 @@ export abstract class BoundaryRefusal extends Error {
 
   override get message(): string {
     const { host, step, action, about } = this.place;
-    const where = `${this.boundary} (${BOUNDARIES[this.boundary]}) refuses step ${step}, ${host} ${action}`;
+    const where = `${this.boundary} (${this.between ?? BOUNDARIES[this.boundary]}) refuses step ${step}, ${host} ${action}`;
     const lines = [where, explain(this.refusal, '  ')];
     if (about !== undefined) lines.push(`    about     ${about}`);
     if (this.difference !== undefined) {
@@ -161,4 +168,10 @@ export class HistoryRefusal extends BoundaryRefusal {
 export class LivenessRefusal extends BoundaryRefusal {
   readonly boundary = 'liveness';
   override readonly name = 'LivenessRefusal';
+}
+
+/** Runtime: a whole program has ended, hangs, or does what cannot be simulated. */
+export class RuntimeRefusal extends BoundaryRefusal {
+  readonly boundary = 'runtime';
+  override readonly name = 'RuntimeRefusal';
 }

@@ -7,7 +7,7 @@ import { optionValue, wholeNumber } from './keyValueArguments.ts';
 import { addSystemCommand } from './systemCommand.ts';
 
 /** As campaigns have them, which are loaded only when one begins. */
-const LEVELS = ['impl', 'protocol'] as const satisfies readonly Level[];
+const LEVELS = ['impl', 'protocol', 'program'] as const satisfies readonly Level[];
 
 export interface CampaignCommandOptions {
   readonly level?: Level;
@@ -51,10 +51,9 @@ export function register(program: Command): void {
     forAll: true,
   })
     .addOption(
-      new Option(
-        '--level <level>',
-        'impl: the hosts that run; protocol: those of the protocol',
-      ).choices(LEVELS),
+      new Option('--level <level>', 'hosts that run, the protocol, or whole programs').choices(
+        LEVELS,
+      ),
     )
     .option('--runs <count>', 'how many behaviours', wholeNumber(1))
     .option('--time <time>', 'how long, instead of how many, such as 10m', optionValue(seconds(1)))

@@ -21,8 +21,13 @@ import { failuresIn } from '../../search/campaign/foundRefusals.ts';
 import { LiveCounts } from '../../search/campaign/liveCounts.ts';
 import { report, reportJson, verdictOf } from '../../search/campaign/report.ts';
 import { repeated, retell } from '../../search/campaign/retell.ts';
-import type { AnyCampaignService, CampaignOptions } from '../../search/campaign/services.ts';
+import type {
+  AnyCampaignService,
+  CampaignOptions,
+  OfPrograms,
+} from '../../search/campaign/services.ts';
 import { flagOf, type Settings } from '../../search/campaign/settings.ts';
+import { timeLimit } from '../../search/campaign/shrink.ts';
 import type { Level } from '../../search/campaign/simulatedLevel.ts';
 import { hintAtNode } from '../../search/campaign/speed.ts';
 import { StopFlag } from '../../search/campaign/stopFlag.ts';
@@ -30,8 +35,10 @@ import { ThreadPool } from '../../search/campaign/threadPool.ts';
 import type { FirstFound } from '../../search/explorer/firstStates.ts';
 import type { FirstStatesOrder } from '../../search/explorer/firstStatesThread.ts';
 import type { OpenQueue } from '../../search/queue/openQueue.ts';
+import { Stopped } from '../../simulation/endless.ts';
 import { loadSystem } from '../../system/load.ts';
 import { isModule } from '../../system/registry.ts';
+import { isOfClass } from '../../system/sameClass.ts';
 import { campaignAt, type System } from '../../system/system.ts';
 import type { CampaignCommandOptions } from './campaign.ts';
 import { annotationOf, writeJunitFile } from './ciReport.ts';
@@ -81,7 +88,12 @@ export async function campaignCommand(
     : await exploreAndRun(
         { ...request, known: known.map(({ refusal }) => nameOfRefusal(refusal)) },
         !options.json,
-        { queue, corpus, onFailure: (each) => corpus?.saveFailure(each, module) },
+        {
+          programs: service.programs,
+          queue,
+          corpus,
+          onFailure: (each) => corpus?.saveFailure(each, module),
+        },
       );
   queue?.requireWork(found);
   const fresh = failuresIn(found).map((each) => repeated(campaignOf(system, each.level), each));
@@ -191,6 +203,7 @@ function requestFor(
     jobs,
     requireCoverage: requireCoverage ?? false,
     usualRuns: service.runs,
+    batch: service.programs?.batch,
     keepGoing: options.keepGoing ?? options.corpus !== undefined,
     guided: options.guided || options.corpus !== undefined,
   };
@@ -221,6 +234,7 @@ const settingsAmong = ({ settings }: AnyCampaignService, options: object): Setti
   Object.fromEntries(Object.entries(options).filter(([name]) => Object.hasOwn(settings, name)));
 
 interface Means {
+  readonly programs?: OfPrograms | undefined;
   readonly queue?: OpenQueue | undefined;
   readonly corpus?: Corpus | undefined;
   readonly onFailure: NonNullable<Watch['onFailure']>;
@@ -233,7 +247,9 @@ async function exploreAndRun(
   means: Means,
 ): Promise<CampaignResult> {
   const began = performance.now();
-  const { explored, failure } = await exploreFirst(request, shown);
+  const { explored, failure } = await (means.programs
+    ? prepare(means.programs, request, shown)
+    : exploreFirst(request, shown));
   const spent = (performance.now() - began) / 1_000;
   const name = failure && nameOfRefusal(failure.refusal);
   const { known = [], seconds } = request;
@@ -346,6 +362,28 @@ const SHARE = 0.5;
 /** After how many milliseconds a thread hangs that shows no sign of life. The campaign names the step that never ends. */
 const HANGS_MS = 10_000;
 const LOOK_MS = 100;
+
+/** Programs are not explored. Their files are prepared instead. */
+async function prepare(
+  programs: OfPrograms,
+  { service, seconds }: CampaignRequest,
+  shown: boolean,
+): Promise<FirstFound> {
+  const progress = showProgress(`campaign ${service}`, 1, shown);
+  const timer = setInterval(
+    () => progress.update(undefined, 'preparing the files of programs'),
+    LOOK_MS,
+  );
+  try {
+    await programs.prepare(timeLimit(seconds ?? Number.POSITIVE_INFINITY, stopSignal()));
+  } catch (error) {
+    if (!isOfClass(error, Stopped)) throw error;
+  } finally {
+    clearInterval(timer);
+    progress.stop();
+  }
+  return NOTHING;
+}
 
 /** Finds nothing where there is nothing to explore, or where that does not come to its end. */
 export async function exploreFirst(

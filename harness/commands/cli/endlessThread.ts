@@ -5,6 +5,7 @@
  * endless loop: a handler, an invariant, a guard. The debugger knows where, and it costs nothing until then.
  */
 import { Session } from 'node:inspector';
+import { isMainThread } from 'node:worker_threads';
 import type { LiveCounts } from '../../search/campaign/liveCounts.ts';
 
 /** For how long a thread may not look at its signals, in milliseconds, and when it is to stop. */
@@ -41,12 +42,24 @@ export class LifeWatch {
 }
 
 /** Where a thread is in a user’s program: the function and its place. Nothing if it is elsewhere. */
-export function placeOfThread(threadId: number): Promise<string | undefined> {
+export async function placeOfThread(threadId: number): Promise<string | undefined> {
+  // Unlike what the debugger says, the places in a stack are those in the source.
+  const stack = await evaluateInThread(threadId, 'new Error().stack', ANSWER_MS);
+  return stack && userPlaceIn(stack);
+}
+
+/** Interrupts a thread, and gives the text of an expression there. Nothing if that takes more milliseconds. */
+export function evaluateInThread(
+  threadId: number,
+  expression: string,
+  patience: number,
+): Promise<string | undefined> {
   const session = new Session();
-  session.connect();
-  let place: string | undefined;
+  if (isMainThread) session.connect();
+  else session.connectToMainThread();
+  let text: string | undefined;
   return new Promise<string | undefined>((resolve) => {
-    const timer = setTimeout(resolve, ANSWER_MS, undefined);
+    const timer = setTimeout(resolve, patience, undefined);
     const send = (sessionId: string, id: number, method: string, params = {}): void => {
       const message = JSON.stringify({ id, method, params });
       session.post('NodeWorker.sendMessageToWorker', { sessionId, message });
@@ -60,19 +73,17 @@ export function placeOfThread(threadId: number): Promise<string | undefined> {
     session.on('NodeWorker.receivedMessageFromWorker', ({ params: { sessionId, message } }) => {
       const { id, method, params, result } = JSON.parse(message);
       if (method === 'Debugger.paused') {
-        // Unlike what the debugger says, the places in a stack are those in the source.
         const [{ callFrameId }] = params.callFrames;
-        const expression = 'new Error().stack';
         send(sessionId, 3, 'Debugger.evaluateOnCallFrame', { callFrameId, expression });
       }
       if (id === 3) {
-        place = userPlaceIn(String(result?.result?.value));
+        text = String(result?.result?.value);
         send(sessionId, 4, 'Debugger.resume');
       }
       // Until then the thread could not even be ended.
       if (id !== 4) return;
       clearTimeout(timer);
-      resolve(place);
+      resolve(text);
     });
     session.post('NodeWorker.enable', { waitForDebuggerOnStart: false });
   }).finally(() => session.disconnect());

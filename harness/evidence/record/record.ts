@@ -78,6 +78,8 @@ export interface RecordedStep {
   readonly after?: unknown;
   /** What the host that runs did: its operations, in order, each in a few words. */
   readonly io?: readonly string[] | undefined;
+  /** What a whole program did besides receiving and sending, in words. Its `io` has the lines that it printed. */
+  readonly output?: readonly string[] | undefined;
   /** The specification after the step; nothing where the step was refused. */
   readonly spec?: RecordedSpec | undefined;
   /** What else there is to say of it. */
@@ -142,7 +144,7 @@ export interface RecordedRefusal {
   /** What it is about, where that is not the host itself: another host, or a packet. */
   readonly about?: string | undefined;
   readonly difference?: Difference | undefined;
-  /** Where it is no single step: the latest steps of those that it is about. */
+  /** Other steps that it is about; where it is no single step, the latest of them. */
   readonly dependsOn?: readonly Dependency[] | undefined;
   /** All of it as text, as the command line prints it. */
   readonly message: string;

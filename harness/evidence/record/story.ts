@@ -16,6 +16,7 @@ export interface StoryStep {
   /** The values that were chosen, where a handler left something open. */
   readonly chose?: string;
   readonly sent: readonly string[];
+  readonly output?: readonly string[];
   /** What else there is to say of it. */
   readonly note?: string;
   /** The state of the specification after the step; nothing where the step was refused. */
@@ -35,9 +36,22 @@ export function storyOf(record: BehaviourRecord): readonly StoryStep[] {
 }
 
 function tellStep(record: BehaviourRecord, step: RecordedStep): StoryStep {
-  const { number, participant, action = '', clock, received, chose, sent, io, note, spec } = step;
+  const {
+    number,
+    participant,
+    action = '',
+    clock,
+    received,
+    chose,
+    sent,
+    io,
+    output,
+    note,
+    spec,
+  } = step;
   // A host that broke down may have been given a packet, but was not seen to receive it.
-  const packet = io?.length === 0 ? undefined : record.packets[received ?? -1];
+  const packet =
+    io?.length === 0 && output === undefined ? undefined : record.packets[received ?? -1];
   return {
     step: number,
     host: nameOf(record, participant),
@@ -49,17 +63,19 @@ function tellStep(record: BehaviourRecord, step: RecordedStep): StoryStep {
       record,
       sent.flatMap((place) => record.packets[place] ?? []),
     ),
+    ...(output && { output }),
     ...(note !== undefined && { note }),
     spec: spec?.text,
   };
 }
 
 /** What a step did besides, in one line. */
-export const tellDeed = ({ received, chose, sent, note }: StoryStep): string =>
+export const tellDeed = ({ received, chose, sent, output = [], note }: StoryStep): string =>
   [
     ...(note === undefined ? [] : [note]),
     ...(received === undefined ? [] : [`receives ${received}`]),
     ...(chose === undefined ? [] : [`chooses ${chose}`]),
+    ...output,
     ...sent.map((packet) => `sends ${packet}`),
   ].join(', ');
 

@@ -3,6 +3,8 @@ import type { BehaviourRecord } from './record.ts';
 
 /** How many steps a reader can be shown. */
 const FEW = 20;
+/** Steps of programs have longer lines. */
+const FEW_OF_PROGRAMS = 15;
 
 export interface WhatLed {
   /** The steps that led there, each with how far back it is. */
@@ -15,32 +17,34 @@ export interface WhatLed {
  * The steps on which a refusal depended, directly and indirectly; without one, those on which the last
  * step did. How far back a step is, is how many fields lie between, each written by one step and used by
  * a later one; packets bring their sender along. What only decided whether a step was possible is no
- * cause of what it did.
+ * cause of what it did. Programs have no fields: there each packet and each timer counts.
  *
  * If something did not come about in a network that works, the few steps before that are all needed: a restart
  * changes nothing that a later step uses, but without it the others would have had their effect.
  */
-export function whatLedTo({ steps, refusal, healed = 0 }: BehaviourRecord): WhatLed {
+export function whatLedTo({ steps, refusal, healed = 0, level }: BehaviourRecord): WhatLed {
+  const arePrograms = level === 'program';
   const distances = new Map<number, number>();
   const { step, dependsOn = [] } = refusal ?? {};
   const latest = dependsOn.flatMap((each) => each.steps);
-  let edge = step === undefined && latest.length > 0 ? latest : [step ?? steps.length - 1];
+  let edge =
+    step === undefined && latest.length > 0 ? latest : [step ?? steps.length - 1, ...latest];
   for (let distance = 0; edge.length > 0; distance++) {
     const farther: number[] = [];
     for (let at = edge.pop(); at !== undefined; at = edge.pop()) {
       if (distances.has(at) || at < 0) continue;
       distances.set(at, distance);
       for (const { field, steps: earlier, onlyGuard } of steps[at]?.dependsOn ?? []) {
-        if (!onlyGuard) (field === undefined ? edge : farther).push(...earlier);
+        if (!onlyGuard) (field === undefined && !arePrograms ? edge : farther).push(...earlier);
       }
     }
     edge = farther;
   }
-  if (step === undefined && healed <= FEW) {
+  if (step === undefined && healed <= FEW && !arePrograms) {
     for (let at = 0; at < healed; at++) distances.set(at, 0);
   }
   const sorted = [...distances.values()].sort((a, b) => a - b);
-  const next = sorted[FEW];
+  const next = sorted[arePrograms ? FEW_OF_PROGRAMS : FEW];
   const near = next === undefined ? sorted.at(-1) : Math.max(sorted[1] ?? 0, next - 1);
   return { distances, near: near ?? 0 };
 }

@@ -1,7 +1,7 @@
 /** # The record of a behaviour as a page gets it */
 
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
-import { BOUNDARIES, type Boundary } from '../../../refinement/framework/refusal.ts';
+import { type Boundary, betweenAt } from '../../../refinement/framework/refusal.ts';
 import { isBinary, show } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { kindOf } from '../../../spec/framework/kind.ts';
@@ -44,7 +44,7 @@ export function behaviourData(
       ...(state !== undefined && { initial: shown(state) }),
     })),
     initial: { state: shown(initial.state), text: initial.text },
-    refusal: refusal && refusalData(refusal, sources),
+    refusal: refusal && refusalData(refusal, level, sources),
     led: { distances: [...distances], near },
     notes: notesOf(sources, steps, new Set(packets.flatMap(({ type }) => type ?? []))),
   };
@@ -80,13 +80,14 @@ function stepsOf({ participants, steps, initial }: BehaviourRecord): readonly Pa
 
 function refusalData(
   { step, boundary, place, refusal, message }: RecordedRefusal,
+  level: string,
   sources: readonly Source[],
 ): PageRefusal {
   const awaited = boundary === 'liveness' ? place?.host : undefined;
   const clause = clauseIn(sources, refusal, awaited);
   return {
     ...{ step, boundary },
-    between: BOUNDARIES[boundary as Boundary],
+    between: betweenAt(boundary as Boundary, level),
     clauses: clausesOf(refusal).toReversed(),
     facts: message
       .split('\n')

@@ -1,6 +1,6 @@
 /** # What a campaign has seen: what was checked, what happened, and what never did */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
-import { BOUNDARIES, type Boundary } from '../../../refinement/framework/refusal.ts';
+import { type Boundary, betweenAt } from '../../../refinement/framework/refusal.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
 import { refusingClause } from '../../search/campaign/coverage.ts';
 import { verdictOf } from '../../search/campaign/report.ts';
@@ -32,7 +32,7 @@ export function campaignSection(request: CampaignRequest, result: CampaignResult
   // A refusal ends a campaign early.
   const never = failure === undefined ? result.never : [];
   const boundaries = Object.entries(tally.checked).map(
-    ([name, count]) => [`${name}: ${BOUNDARIES[name as Boundary]}`, count] as const,
+    ([name, count]) => [`${name}: ${betweenAt(name as Boundary, request.level)}`, count] as const,
   );
   return html`<p class="quiet">${summary(request, result)}</p>
 ${never.length > 0 ? html`<div class="refusal"><strong>Never happened, so it was not checked</strong><ul>${never.map((each) => html`<li>${each}</li>`)}</ul></div>` : undefined}

@@ -147,17 +147,15 @@ function writeFailure(
   const signal = request.shrinkSignal ?? request.signal;
   const patience = first && Math.min(first, PATIENCE_AGAIN_MS);
   const wasEndless = isEndless(refused?.clause);
-  // This has to be done in any case. Who looks at a signal shows that the batch goes on.
-  const lasting: Stop = {
-    get aborted() {
-      signal?.aborted;
-      return false;
-    },
-  };
+  const lasting = lastingBeside(signal);
+  const { name, level, programs } = service;
+  const common = { version: 1, service: name, level, config, plan } as const;
+  if (programs !== undefined) {
+    const limit = timeLimit(SHRINKING_SECONDS, signal);
+    return { ...common, ...programs.shrink(shape, { signal: limit, lasting, onShrink }) };
+  }
   const found = behaviours.run(plan, { schedule: true, signal: lasting, patience });
   const { refusal, schedule, seen, anyState } = found;
-  const { name, level } = service;
-  const common = { version: 1, service: name, level, config, plan } as const;
   if (wasEndless && refusal === undefined) return undefined;
   const difference = wasEndless ? undefined : differenceIn(behaviours, plan, lasting);
   if (difference !== undefined || refusal === undefined || schedule === undefined) {
@@ -199,6 +197,14 @@ function writeFailure(
     ...(short.endedEarly && { endedEarly: true }),
   };
 }
+
+/** For work that has to be done in any case. A look at the signal shows that the batch goes on. */
+const lastingBeside = (signal: Stop | undefined): Stop => ({
+  get aborted() {
+    signal?.aborted;
+    return false;
+  },
+});
 
 /** The simplest configuration in which the same single step from an arbitrary state is refused. */
 function simplestStep(

@@ -10,7 +10,7 @@ import type { StopFlag } from './stopFlag.ts';
 
 /** What has to be run. Plain data: equal orders give equal results, wherever they are run. */
 export interface BatchOrder
-  extends Pick<BatchRequest, 'options' | 'seed' | 'runs' | 'known' | 'again'> {
+  extends Pick<BatchRequest, 'options' | 'seed' | 'runs' | 'known' | 'again' | 'repeatsFirst'> {
   /** A built-in system, or a user's module by its absolute path. */
   readonly system: string;
   readonly level: Level;

@@ -26,6 +26,7 @@ import type { SimulatedProtocol, SimulatedService } from '../../simulation/servi
 import type { Parcel, World } from '../../simulation/world.ts';
 import type { WrongSteps } from '../../simulation/wrongSteps.ts';
 import { Run, resultOf } from './behaviourRun.ts';
+import type { Failure } from './failure.ts';
 import type { Schedule } from './schedule.ts';
 import type { SentOn } from './shrinkEvents.ts';
 import type { Level } from './simulatedLevel.ts';
@@ -117,6 +118,8 @@ export interface Behaviours {
   readonly never: readonly string[];
   run(plan: Plan, keep?: Keep): Outcome;
   replay(schedule: Schedule, keep?: Keep): Outcome;
+  /** Says where two runs of a plan part, if these behaviours know that better than their stories do. */
+  difference?(plan: Plan, signal: Keep['signal']): Failure['refusal'] | undefined;
   /** Runs events that the caller chooses. */
   drive?(driver: Driver, keep?: Keep): Outcome;
 }

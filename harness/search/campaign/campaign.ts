@@ -55,6 +55,8 @@ export interface CampaignRequest {
    */
   readonly keepGoing?: boolean | undefined;
   readonly known?: readonly string[] | undefined;
+  /** For whole programs: how many behaviours a batch has. Their first behaviour is run twice. */
+  readonly batch?: number | undefined;
   /** Whether behaviours end early that reach nothing rare any more. */
   readonly guided?: boolean | undefined;
 }
@@ -119,6 +121,7 @@ export async function runCampaign(
   { onProgress, onFailure, signal, runnerFor, corpus }: Watch = {},
 ): Promise<CampaignResult> {
   const { service, level, options, seed, runs = Number.POSITIVE_INFINITY, seconds } = request;
+  const { batch: size = BATCH } = request;
   const end = new End(seconds, signal);
   const runner = runnerFor?.(end) ?? new BatchThreads(request.jobs ?? availableParallelism(), end);
   const finished = emptyTally();
@@ -128,7 +131,7 @@ export async function runCampaign(
   const refusals = new FoundRefusals(request.known);
   const speed = new Speed();
   let next = 0;
-  const guide = corpus && new Guide(seed, corpus.behaviours);
+  const guide = corpus && new Guide(seed, corpus.behaviours, size / 2);
   // Summed up in their order, so that nothing depends on which thread was the first to report. The
   // earliest batch with a refusal decides which behaviour shows it; those after the last do not count.
   const results = new ReorderBuffer<BatchResult & { readonly isWhole: boolean }>((result) => {
@@ -136,9 +139,10 @@ export async function runCampaign(
     if (refusals.failures.length >= mostRefusals) return;
     addTally(tally, result.tally);
     refusals.add(result);
+    if (refusals.failures.length >= mostRefusals && request.batch !== undefined) end.now();
   });
   const goesOn = (): boolean =>
-    !end.search.aborted && next * BATCH < runs && known.failures.length < mostRefusals;
+    !end.search.aborted && next * size < runs && known.failures.length < mostRefusals;
   const tell = () => {
     const { behaviours, steps, shrinking } = runner.progress();
     const soFar = { behaviours: finished.behaviours + behaviours, steps: finished.steps + steps };
@@ -153,19 +157,20 @@ export async function runCampaign(
   const work = async (): Promise<void> => {
     while (goesOn()) {
       const batch = next++;
-      const count = Math.min(BATCH, runs - batch * BATCH);
+      const count = Math.min(size, runs - batch * size);
       const result = await runner.run({
         system: request.module ?? service,
         level,
         options,
         seed: seedOf(seed, batch),
         runs: count,
+        ...(batch === 0 && request.batch !== undefined && { repeatsFirst: true }),
         ...(request.keepGoing && { known: known.names }),
         ...(request.guided && { again: guide?.shapesFor(batch) ?? [] }),
       });
       addTally(finished, result.tally);
       for (const failure of known.add(result)) onFailure?.(failure);
-      results.add(batch, { ...result, isWhole: result.tally.behaviours === BATCH });
+      results.add(batch, { ...result, isWhole: result.tally.behaviours === size });
     }
   };
   try {
@@ -191,26 +196,26 @@ class End implements BatchStop {
   readonly shrinking = new StopFlag();
   readonly interrupt: AbortSignal | undefined;
   readonly #cancel: readonly (() => void)[];
-  readonly #now = (): void => {
+  readonly now = (): void => {
     this.search.abort();
     this.shrinking.abort();
   };
 
   constructor(seconds: number | undefined, signal: AbortSignal | undefined) {
     this.interrupt = signal;
-    if (signal?.aborted) this.#now();
-    else signal?.addEventListener('abort', this.#now);
+    if (signal?.aborted) this.now();
+    else signal?.addEventListener('abort', this.now);
     this.#cancel =
       seconds === undefined
         ? []
         : [
             systemTimers.after(seconds * 1_000, () => this.search.abort()),
-            systemTimers.after((seconds + SHRINKING_SECONDS) * 1_000, this.#now),
+            systemTimers.after((seconds + SHRINKING_SECONDS) * 1_000, this.now),
           ];
   }
 
   forget(): void {
     for (const cancel of this.#cancel) cancel();
-    this.interrupt?.removeEventListener('abort', this.#now);
+    this.interrupt?.removeEventListener('abort', this.now);
   }
 }

@@ -94,7 +94,9 @@ export function vacuityOf({
   checked,
   faults,
 }: Pick<Tally, 'specSteps' | 'checked' | 'faults'>): string | undefined {
-  if (specSteps === 0) return 'the specification never took a step';
+  // Programs need not have a specification.
+  if (specSteps === 0 && checked['runtime'] === undefined)
+    return 'the specification never took a step';
   const idle = Object.keys(checked).filter(
     (boundary) =>
       !(Number(checked[boundary]) > 0) && (boundary !== 'B5' || faults[RESTARTED] !== 0),

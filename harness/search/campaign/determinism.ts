@@ -19,6 +19,7 @@ export function differenceIn(
   plan: Plan,
   signal?: Pick<AbortSignal, 'aborted'>,
 ): Failure['refusal'] | undefined {
+  if (behaviours.difference) return behaviours.difference(plan, signal);
   const { digest, seen } = behaviours.run(plan, { digest: true, signal });
   const repeats = Math.max(1, Math.min(REPEATS, Math.floor(STEPS / (seen.steps + 1))));
   const differs = (): boolean => behaviours.run(plan, { digest: true, signal }).digest !== digest;
@@ -32,14 +33,24 @@ export function differenceIn(
   return refuse('two runs were not the same');
 }
 
-export function refuse(...detail: readonly (string | undefined)[]): Failure['refusal'] {
+const ADVICE = [
+  '  Hosts must not use Date.now, Math.random or anything else from outside, nor change what',
+  '  outlives a behaviour. Use `after` for time and `choose` for chance.',
+];
+
+export const refuse = (...detail: readonly (string | undefined)[]): Failure['refusal'] =>
+  refuseWith(ADVICE, ...detail);
+
+export function refuseWith(
+  advice: readonly string[],
+  ...detail: readonly (string | undefined)[]
+): Failure['refusal'] {
   const clause = 'the same seed leads to the same behaviour';
   const message = [
     'determinism refuses this system',
     `  ✗ ${clause}`,
     ...detail.map((line, index) => (index === 0 ? `    ${line}` : `      ${line}`)),
-    '  Hosts must not use Date.now, Math.random or anything else from outside, nor change what',
-    '  outlives a behaviour. Use `after` for time and `choose` for chance.',
+    ...advice,
   ].join('\n');
   return { boundary: 'determinism', clause, message };
 }

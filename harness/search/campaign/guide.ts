@@ -15,9 +15,6 @@ export interface Reached {
   readonly cells: readonly number[];
 }
 
-/** How many behaviours a batch is given to run again, or varied. */
-const AGAIN = 50;
-
 interface Cell {
   readonly shape: Shape<unknown>;
   /** How many batches reached it. */
@@ -32,7 +29,11 @@ export class Guide {
   readonly #again: readonly Shape<unknown>[];
   readonly #unconfirmed: Set<Shape<unknown>>;
 
-  constructor(seed: number, again: readonly Shape<unknown>[]) {
+  /** How many behaviours a batch is given to run again, or varied. */
+  readonly #share: number;
+
+  constructor(seed: number, again: readonly Shape<unknown>[], share = 50) {
+    this.#share = share;
     this.#seed = seed;
     this.#again = again;
     this.#unconfirmed = new Set(again);
@@ -43,7 +44,7 @@ export class Guide {
     const again = this.#againIn(batch);
     if (again.length > 0 || this.#again.length === 0) return again;
     const random = new Random(this.#seed ^ batch);
-    return Array.from({ length: AGAIN }, () => {
+    return Array.from({ length: this.#share }, () => {
       const { config, plan } = random.pick(this.#again);
       return { config, plan: { ...plan, seed: random.below(2 ** 31) } };
     });
@@ -70,7 +71,7 @@ export class Guide {
   }
 
   #againIn(batch: number): readonly Shape<unknown>[] {
-    return this.#again.slice(batch * AGAIN, (batch + 1) * AGAIN);
+    return this.#again.slice(batch * this.#share, (batch + 1) * this.#share);
   }
 
   #add({ shape, cells }: Reached): void {

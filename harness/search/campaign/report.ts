@@ -16,6 +16,7 @@ import type { CampaignRequest, CampaignResult } from './campaign.ts';
 import { givenUp, leftUnclear, vacuityOf } from './coverage.ts';
 import type { Failure } from './failure.ts';
 import { failuresIn } from './foundRefusals.ts';
+import type { OfPrograms } from './services.ts';
 import type { Level } from './simulatedLevel.ts';
 import { tellSpeed } from './speed.ts';
 
@@ -108,9 +109,7 @@ export function report(request: CampaignRequest, result: CampaignResult): string
     '',
     ...actions(tally),
     '',
-    'Faults:',
-    table(counts(tally.faults)),
-    '',
+    ...(Object.keys(tally.faults).length === 0 ? [] : ['Faults:', table(counts(tally.faults)), '']),
     ...(Object.keys(tally.sometimes).length === 0
       ? []
       : [
@@ -142,7 +141,7 @@ function boundaries({ level }: CampaignRequest, tally: Tally): readonly Row[] {
     ['B1', checked('B1'), `steps, ${BOUNDARIES.B1}; ${anyState}`],
     ['B2', checked('B2'), `steps, ${BOUNDARIES.B2}`],
   ];
-  return [
+  const hosts: readonly Row[] = [
     ...(level === 'impl' ? impl : []),
     [
       'B3',
@@ -150,6 +149,13 @@ function boundaries({ level }: CampaignRequest, tally: Tally): readonly Row[] {
       `system steps, of which ${showCount(tally.specSteps)} are steps of the specification`,
     ],
     ['B4', checked('B4'), `different packets, ${BOUNDARIES.B4}`],
+  ];
+  const programs: readonly Row[] = [
+    ['runtime', checked('runtime'), `steps, ${BOUNDARIES.runtime}`],
+    ['B3', checked('B3'), 'observations, each a step of the specification'],
+  ];
+  return [
+    ...(level === 'program' ? programs : hosts),
     ...ofServices(tally),
     [
       'liveness',
@@ -291,7 +297,7 @@ export const tellLeftOut = ({ leftOut, like }: LeftOut): string =>
 /**
  * A behaviour, a step a line: what a host did, and the specification's state after it.
  */
-export function tell(steps: readonly ToldStep[]): string {
+export function tell(steps: readonly ToldStep[], level?: Level): string {
   const rows = steps.map((each) => {
     if ('leftOut' in each) return ['…', tellLeftOut(each), '', '', ''];
     const { step, host, action, clock, spec } = each;
@@ -304,7 +310,12 @@ export function tell(steps: readonly ToldStep[]): string {
     ];
   });
   const drawn = new Table({
-    head: ['step', 'action', 'clock', 'packets', 'specification'],
+    head: [
+      'step',
+      'action',
+      ...(level === 'program' ? ['ms', 'what it does'] : ['clock', 'packets']),
+      'specification',
+    ],
     chars: PLAIN,
     style: { 'padding-left': 0, 'padding-right': 0, head: [], border: [] },
   });
@@ -322,11 +333,13 @@ export const nameOf = ({
 }): string => (level === 'protocol' ? `${service}'s protocol` : service);
 
 /** What a failure is about, before its behaviour is told; what is usual in its configuration is not. */
-export const headline = (failure: Failure, usual?: unknown): string => {
+export const headline = (failure: Failure, usual?: unknown, programs?: OfPrograms): string => {
+  const early = failure.endedEarly ? ' (shrinking ended early; a shorter one may exist)' : '';
+  if (programs)
+    return `A behaviour of ${failure.service} ${programs.tell(failure.config)}${early}:`;
   const unusual = JSON.stringify(unusualIn(failure.config, usual));
   const rest = usual === undefined ? '' : ' and otherwise as usual';
   const config = usual !== undefined && unusual === '{}' ? 'usual' : `${unusual}${rest}`;
-  const early = failure.endedEarly ? ' (shrinking ended early; a shorter one may exist)' : '';
   return `A behaviour of ${nameOf(failure)} ${lengthOf(failure)}${early}, configured as ${config}:`;
 };
 

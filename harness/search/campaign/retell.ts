@@ -1,9 +1,11 @@
 /** # A failure told step by step, as it goes today */
 
+import { plural } from '../../../impl/commandLine/counts.ts';
 import { foldStory, type ToldStep } from '../../evidence/record/foldStory.ts';
 import { rerun } from '../../evidence/record/ofFailure.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import { type StoryStep, storyOf } from '../../evidence/record/story.ts';
+import { nearest, whatLedTo } from '../../evidence/record/whatLedTo.ts';
 import { legend } from '../../simulation/names.ts';
 import type { Failure } from './failure.ts';
 import { headline, nameOf, tell } from './report.ts';
@@ -48,7 +50,7 @@ export function retell(
   const { record, refusal, differs, roles } = rerun(service, written, { full, why });
   if (written.refusal.boundary === 'determinism') {
     const outcome = differs?.message ?? 'All runs of it are the same now.';
-    const text = `${headline(failure, service.usual)}\n\n${outcome}`;
+    const text = `${headline(failure, service.usual, service.programs)}\n\n${outcome}`;
     return { text, refusal: differs, story: [], record, place: undefined };
   }
   const story = storyOf(record);
@@ -61,11 +63,15 @@ export function retell(
     );
     return { text, refusal, story, record, place };
   }
-  const told = tell(shortened(story, record));
+  const told =
+    record.level === 'program' ? tellCauses(story, record) : tell(shortened(story, record));
   const who = legend(told, roles);
-  const source = refusal === undefined ? [] : sourceOf(refusal, failure.service);
+  // The steps of programs are no actions that a source names.
+  const source = (refusal === undefined ? [] : sourceOf(refusal, failure.service)).filter(
+    (line) => record.level !== 'program' || line.startsWith(CLAUSE),
+  );
   const text = [
-    headline(failure, service.usual),
+    headline(failure, service.usual, service.programs),
     ...(who === '' ? [] : [`Names: ${who}.`]),
     '',
     told,
@@ -86,6 +92,16 @@ function shortened(
   const told = isAwaited ? foldStory(story, healed, TOLD) : story.slice(-TOLD);
   const leftOut = omitted + (isAwaited ? 0 : story.length - told.length);
   return leftOut > 0 ? [{ leftOut }, ...told] : told;
+}
+
+/** Programs take many steps. Those that led to the refusal are told. */
+function tellCauses(story: readonly StoryStep[], record: BehaviourRecord): string {
+  const steps = nearest(whatLedTo(record))
+    .flatMap((step) => story[step] ?? [])
+    // The text of a packet is told once, where it is sent.
+    .map((step) => ({ ...step, received: step.received?.replace(/ bytes ".*"/, ' bytes') }));
+  const rest = `These are ${steps.length} of ${plural(record.steps.length, 'step')}; the page of --report has all.`;
+  return [tell(steps, 'program'), ...(steps.length < record.steps.length ? [rest] : [])].join('\n');
 }
 
 /** The steps are left out, for they do not explain the refusal. */

@@ -21,6 +21,8 @@ export interface SearchRequest {
   readonly options: CampaignOptions;
   readonly seed: number;
   readonly runs: number;
+  /** Whether the first behaviour is run twice in any case. */
+  readonly repeatsFirst?: boolean | undefined;
   /** For a search that is guided: what to run, to its end, besides the behaviours that are drawn. */
   readonly again?: readonly Shape<unknown>[] | undefined;
   /** Ends the search; a behaviour that was not over is left out. */
@@ -58,7 +60,9 @@ export function* search(service: AnyCampaignService, request: SearchRequest): Ge
     const old = turn % 2 === 1 ? again?.[(turn - 1) / 2] : undefined;
     const shape = old ?? drawn;
     coverage?.begin(old !== undefined || (shape.plan.seed >>> 0) % WHOLE === 0);
-    const found = unlessStopped(() => runShape(service, shape, request, coverage));
+    const twice =
+      (shape.plan.seed >>> 0) % REPEAT === 0 || (turn === 0 && request.repeatsFirst === true);
+    const found = unlessStopped(() => runShape(service, shape, request, coverage, twice));
     if (found === undefined) return;
     const { faults, sometimes, clauses } = found.outcome;
     for (const counts of [faults, sometimes, clauses]) coverage?.happened(counts);
@@ -82,10 +86,10 @@ function runShape(
   { config, plan: planned }: Shape<unknown>,
   { options, signal, patience }: SearchRequest,
   coverage: StateCoverage | undefined,
+  twice: boolean,
 ): Found {
   const behaviours = service.behaviours(config);
   const { never } = behaviours;
-  const twice = (planned.seed >>> 0) % REPEAT === 0;
   const keep = { digest: twice, signal, coverage, patience };
   const outcome = options.wrongSteps
     ? withWrongSteps(behaviours, planned, keep)

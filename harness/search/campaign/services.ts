@@ -8,6 +8,7 @@ import type { z } from 'zod';
 import type { Plan } from '../../simulation/plan.ts';
 import { type Arbitrary, ownArbitrary } from './arbitrary.ts';
 import type { Behaviours } from './behaviour.ts';
+import type { Failure } from './failure.ts';
 import type { DescribedSettings, Settings } from './settings.ts';
 import type { Level } from './simulatedLevel.ts';
 
@@ -30,11 +31,35 @@ export interface Shape<Config> {
   readonly plan: Plan;
 }
 
+type Stop = Pick<AbortSignal, 'aborted'>;
+
+/** What shrinking is given. `lasting` never ends it, but shows that it goes on. */
+export interface Shrinking {
+  readonly signal: Stop;
+  readonly lasting: Stop;
+  readonly onShrink?: ((events: number) => void) | undefined;
+}
+
+/** What differs for whole programs. Their behaviours take long, and their configuration has all that befalls them. */
+export interface OfPrograms {
+  /** How many behaviours a batch has. */
+  readonly batch: number;
+  /** Does what all threads would otherwise do before their first behaviour. Throws `Stopped` at the signal. */
+  prepare(signal: Stop): Promise<void>;
+  shrink(
+    shape: Shape<unknown>,
+    shrinking: Shrinking,
+  ): Omit<Failure, 'version' | 'service' | 'level' | 'plan'>;
+  /** A configuration in a few words. */
+  tell(config: unknown): string;
+}
+
 interface Described<Told> {
   readonly name: string;
   readonly level: Level;
   /** How many behaviours a campaign tries unless it is told. */
   readonly runs: number;
+  readonly programs?: OfPrograms;
   /** The settings that this service has. */
   readonly settings: DescribedSettings;
   /** Why no configuration can be as these options want it, each reason in a sentence. */

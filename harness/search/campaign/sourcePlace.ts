@@ -87,8 +87,14 @@ export const clauseIn = (
   (awaited === undefined ? undefined : awaitedIn(sources, awaited))
   ?? clausesOf(refusal)
     // That a step ends is written nowhere: what matters is the step.
-    .map((clause) => (isEndless(clause) ? undefined : textIn(sources, clause)))
+    .map((clause) =>
+      isEndless(clause) ? undefined : textIn(sources, ALLOWING.exec(clause)?.[1] ?? clause),
+    )
     .find((found) => found !== undefined);
+
+/** The clause that programs may observe something. A description has it under the name of that. */
+export const allowing = (observed: string): string => `the specification allows \`${observed}\``;
+const ALLOWING = /^the specification allows `(.*)`$/;
 
 /** Where the first of some sentences is, which have commas between them, and perhaps in them. */
 function awaitedIn(sources: readonly Source[], awaited: string): SourceLine | undefined {

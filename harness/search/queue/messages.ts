@@ -90,6 +90,7 @@ const batchOrder = z.looseObject({
   options: z.looseObject({}),
   seed: z.int(),
   runs: z.int().min(1).max(1_000_000),
+  repeatsFirst: z.boolean().optional(),
 });
 
 export const write = (message: Announcement | FromWorker | Job): string =>

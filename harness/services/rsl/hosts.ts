@@ -68,7 +68,7 @@ const FORGED_EVERY = 3;
 /** What runs in arbitrary states. */
 const COUNTER: Replicated = { service: CounterService, application: counter };
 
-const ADMINISTRATORS: Readonly<Record<Level, readonly EndPoint[]>> = {
+const ADMINISTRATORS: Readonly<Record<'impl' | 'protocol', readonly EndPoint[]>> = {
   impl: ['ad', 'ae'],
   protocol: ['admin', 'admin2'],
 };
@@ -104,7 +104,7 @@ function simulated(
   const { service, application } = replicated;
   const replicas = runs ? hostsInBytes(config.replicas) : replicasOf(config.replicas);
   const clientNamed = runs ? clientInBytes : (place: number) => `client${place}`;
-  const administrators = ADMINISTRATORS[level];
+  const administrators = ADMINISTRATORS[level === 'protocol' ? level : 'impl'];
   const members = founders === undefined ? undefined : { founders, administrators };
   const isPromised = parameters.maxInteger === Number.MAX_SAFE_INTEGER;
   const scenery = runs

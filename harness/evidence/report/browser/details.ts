@@ -29,10 +29,11 @@ export function detailsOf(
   const step = behaviour.steps[at];
   if (step === undefined) return [];
   const { action, clock, time, note } = step;
-  const notes = action === undefined ? [] : (behaviour.notes.actions[action] ?? []);
+  const isProgram = behaviour.level === 'program';
+  const notes = action === undefined || isProgram ? [] : (behaviour.notes.actions[action] ?? []);
   const says = notes[0]?.text?.split('\n\n')[0];
   const facts = [
-    ...(clock === undefined ? [] : [`its clock read ${clock}`]),
+    ...(clock === undefined ? [] : [isProgram ? `after ${clock} ms` : `its clock read ${clock}`]),
     ...(time === undefined ? [] : [`time ${time}`]),
     ...(note === undefined ? [] : [note]),
   ];
@@ -55,9 +56,12 @@ export function detailsOf(
       { class: 'levels' },
       areDependenciesKnown && level('Depends on', ...dependencies(behaviour, at, choose)),
       isHost
+        && !isProgram
         && step.io !== undefined
         && level('Implementation', ...implementation(step, notes[1], isRefusedHere)),
-      level(isHost ? 'Protocol' : 'Packets', ...protocol(behaviour, at, choose, notes[0])),
+      isProgram
+        ? level('Program', ...program(behaviour, at, choose))
+        : level(isHost ? 'Protocol' : 'Packets', ...protocol(behaviour, at, choose, notes[0])),
       isHost && level('Specification', ...specification(behaviour, at)),
     ),
   ];
@@ -75,6 +79,7 @@ const stepLink = (behaviour: PageBehaviour, at: number, choose: Choose, text?: s
 function dependencies(behaviour: PageBehaviour, at: number, choose: Choose): readonly Part[] {
   const { dependsOn = [], received } = behaviour.steps[at] ?? {};
   const packet = received === undefined ? undefined : behaviour.packets[received];
+  const cause = behaviour.level === 'program' ? dependsOn[0]?.steps[0] : undefined;
   const before = stateBefore(behaviour, at);
   const sorted = [...dependsOn].sort((a, b) => Number(!!a.onlyGuard) - Number(!!b.onlyGuard));
   const rows = sorted.flatMap(({ field, steps, onlyGuard }) => {
@@ -104,7 +109,10 @@ function dependencies(behaviour: PageBehaviour, at: number, choose: Choose): rea
   return [
     packet && packetLine(behaviour, 'received', [packet], at, choose),
     rows.length > 0 && element('dl', {}, ...rows),
-    !packet && rows.length === 0 && quiet('Nothing that came before.'),
+    !packet
+      && cause !== undefined
+      && element('p', {}, 'follows from ', stepLink(behaviour, cause, choose)),
+    !packet && cause === undefined && rows.length === 0 && quiet('Nothing that came before.'),
   ];
 }
 
@@ -183,6 +191,20 @@ function protocol(
         `The state of ${nameOf(behaviour, participant)} ${isOpen ? 'before' : 'after'} the step`,
         () => showValue(changes.reduce(apply, stateBefore(behaviour, at)), 2),
       ),
+  ];
+}
+
+/** What a whole program did, with all that it printed. */
+function program(behaviour: PageBehaviour, at: number, choose: Choose): readonly Part[] {
+  const step = behaviour.steps[at];
+  if (step === undefined) return [];
+  const { output = [], io = [] } = step;
+  return [
+    ...output.map((text) => !text.startsWith('prints ') && element('p', {}, text)),
+    ...sentBy(behaviour, step).map((group) => packetLine(behaviour, 'sent', group, at, choose)),
+    io.length > 0
+      ? element('pre', { 'aria-label': 'What it printed' }, io.join('\n'))
+      : quiet('It prints nothing.'),
   ];
 }
 

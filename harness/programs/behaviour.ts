@@ -1,0 +1,190 @@
+/** # One behaviour of programs: the world takes steps, and the judge checks them */
+import { createHash } from 'node:crypto';
+import { showCount } from '../../impl/commandLine/counts.ts';
+import { UsageError } from '../../impl/commandLine/usageError.ts';
+import { BoundaryRefusal } from '../../refinement/framework/refusal.ts';
+import { show } from '../../spec/framework/difference.ts';
+import { storyOf } from '../evidence/record/story.ts';
+import {
+  type Behaviours,
+  emptyOutcome,
+  type Keep,
+  type Outcome,
+} from '../search/campaign/behaviour.ts';
+import { refuseWith } from '../search/campaign/determinism.ts';
+import type { FaultCounts } from '../simulation/faults.ts';
+import type { Testimony } from '../simulation/historyRecorder.ts';
+import type { Deployment } from './deployment.ts';
+import { Judge } from './judge.ts';
+import { recordOf, tellOutput } from './record.ts';
+import { FAULTS, type Scenario } from './scenario.ts';
+import type { Step, WorldOrder } from './world/messages.ts';
+import { ask, begin, blocking, HANGS, type Stop } from './worldThread.ts';
+
+export interface Run {
+  readonly order: WorldOrder;
+  readonly judge: Judge;
+  readonly events: number;
+  readonly testimony?: Testimony | undefined;
+  readonly refusal?: BoundaryRefusal | undefined;
+}
+
+/** The judge sees the steps after this much virtual time at the latest, in milliseconds. */
+const SLICE_MS = 250;
+const MOST_STEPS = 500_000;
+
+/** With `until`, it ends at that time at the latest, and nothing is awaited. */
+export function run(
+  deployment: Deployment,
+  scenario: Scenario,
+  seed: number,
+  signal: Stop,
+  until = Number.POSITIVE_INFINITY,
+): Run {
+  const order = blocking(deployment.order(scenario, seed, signal));
+  const judge = new Judge(deployment, scenario);
+  const { healsAt, endsAt } = scenario;
+  const deadline = healsAt + deployment.within;
+  let [time, events] = [0, 0];
+  blocking(begin(order, signal));
+  try {
+    while (time < until && (time < endsAt || judge.awaited?.open.length !== 0)) {
+      if (time >= deadline && judge.awaited?.open.length) throw judge.overdue();
+      const next = Math.min(
+        time + SLICE_MS,
+        ...[healsAt, deadline].filter((limit) => limit > time),
+      );
+      const answer = blocking(ask({ until: next }, order, signal));
+      const before = time;
+      ({ time, events } = answer);
+      for (const step of answer.steps) judge.take({ ...step, time: Math.max(before, step.time) });
+      if (time >= healsAt && judge.awaited === undefined) judge.heal();
+      if (judge.steps.length > MOST_STEPS) {
+        throw new UsageError(
+          `a behaviour has more than ${showCount(MOST_STEPS)} steps after ${showCount(time)} ms; give a shorter \`duration\` and \`within\``,
+        );
+      }
+    }
+    return { order, judge, events, testimony: judge.checkHistory() };
+  } catch (error) {
+    if (!(error instanceof BoundaryRefusal)) throw error;
+    return { order, judge, events, refusal: error };
+  }
+}
+
+export const hangs = ({ refusal }: Run): boolean => refusal?.clause.endsWith(HANGS) === true;
+
+/** All of a step that the seed decides. */
+const lineOf = ({ time, program, action, sent, output }: Step): string =>
+  [
+    `at ${time.toFixed(1)} ms ${program} ${action}`,
+    ...sent.map(({ to, text, hash }) =>
+      hash === undefined ? `sends to ${to}` : `sends ${text} to ${to} (hash ${hash.toString(16)})`,
+    ),
+    ...output.flatMap((each) =>
+      each.type === 'observed'
+        ? `observes ${each.name} ${show(each.value, 10_000)}`
+        : tellOutput(each, 10_000),
+    ),
+  ].join(', ');
+
+export const CAUSES = [
+  '  Usual causes: a native module with its own clock, files or chance; Intl.DateTimeFormat or Temporal.Now, which read',
+  "  the real clock; a value that is kept on one of JavaScript's own prototypes; `args` or `env` that change.",
+];
+
+/** Says where two runs part. */
+function differenceOf(first: Run, second: Run) {
+  const [one, other] = [first.judge.steps.map(lineOf), second.judge.steps.map(lineOf)];
+  const at = (one.length < other.length ? other : one).findIndex(
+    (_, index) => one[index] !== other[index],
+  );
+  if (at < 0) return undefined;
+  const [a = 'nothing', b = 'nothing'] = [one[at], other[at]];
+  const same = [...a].findIndex((letter, index) => letter !== b[index]);
+  const part = (line: string): string =>
+    same < 150 ? line.slice(0, 200) : `${line.slice(0, 40)}…${line.slice(same - 40, same + 80)}`;
+  return refuseWith(CAUSES, `two runs part at step ${at}:`, part(a), part(b));
+}
+
+function outcomeOf(
+  { description }: Deployment,
+  { order, judge, events, testimony, refusal }: Run,
+  keep: Keep,
+): Outcome {
+  const { steps, observations } = judge;
+  const [actions, faults, pairs]: [
+    Record<string, number>,
+    Record<string, number>,
+    Record<string, true>,
+  ] = [{}, {}, {}];
+  const latest = new Map<string, string>();
+  for (const { program, action, fault, sent } of steps) {
+    const [counts, name] = fault ? [faults, FAULTS[fault.kind].counted] : [actions, action];
+    counts[name] = (counts[name] ?? 0) + 1;
+    if (keep.coverage === undefined) continue;
+    // What is new to a guided search: a kind of step after another one of the same program.
+    const kind = [program, action, ...sent.map(({ text }) => text)].join().replace(/\d+/g, '');
+    pairs[`${latest.get(program)} ${kind}`] = true;
+    latest.set(program, kind);
+  }
+  keep.coverage?.happened(pairs);
+  const observed = Object.keys(description.spec?.next ?? {}).map((name) => [
+    `${name} is observed`,
+    observations.some((each) => each.name === name),
+  ]);
+  const record =
+    keep.record || keep.story ? recordOf(description.name, order, judge, refusal) : undefined;
+  const packets = steps.reduce((sum, { sent }) => sum + sent.length, 0);
+  return {
+    ...emptyOutcome(),
+    seen: { steps: events, specSteps: observations.length, messages: packets, packets, actions },
+    checked: {
+      runtime: events,
+      ...(description.spec && { B3: observations.length }),
+      ...(testimony && { B7: testimony.calls }),
+    },
+    ...{ faults: faults as FaultCounts, testimony, refusal },
+    sometimes: { ...Object.fromEntries(observed), ...judge.sometimes.met },
+    promise: description.eventually && refusal === undefined ? 'kept' : undefined,
+    digest: keep.digest
+      ? createHash('sha256').update(steps.map(lineOf).join('\n')).digest('hex')
+      : '',
+    ...(record && { record, story: storyOf(record) }),
+  };
+}
+
+/** The latest refused run of each description. A campaign looks at it several times, and each would take seconds. */
+const refusedRuns = new WeakMap<Deployment, { readonly key: string; readonly run: Run }>();
+
+export function runOnce(
+  deployment: Deployment,
+  scenario: Scenario,
+  seed: number,
+  signal: Stop,
+  isFresh = false,
+): Run {
+  const key = JSON.stringify([seed, scenario]);
+  const kept = refusedRuns.get(deployment);
+  if (kept?.key === key && !isFresh) return kept.run;
+  const made = run(deployment, scenario, seed, signal);
+  if (made.refusal !== undefined) refusedRuns.set(deployment, { key, run: made });
+  return made;
+}
+
+export function behavioursOf(deployment: Deployment, scenario: Scenario): Behaviours {
+  return {
+    never: [],
+    run: ({ seed }, keep = {}) =>
+      outcomeOf(deployment, runOnce(deployment, scenario, seed, keep.signal, keep.digest), keep),
+    replay() {
+      throw new UsageError('the failure file has a schedule, and is not one of programs');
+    },
+    difference({ seed }, signal) {
+      const first = runOnce(deployment, scenario, seed, signal);
+      return hangs(first)
+        ? undefined
+        : differenceOf(first, run(deployment, scenario, seed, signal));
+    },
+  };
+}

@@ -1,0 +1,148 @@
+/** # The record of a behaviour of programs, from which stories and pages are made */
+import { terminalLine } from '../../impl/commandLine/terminalText.ts';
+import type { BoundaryRefusal } from '../../refinement/framework/refusal.ts';
+import { show } from '../../spec/framework/difference.ts';
+import type {
+  BehaviourRecord,
+  RecordedFault,
+  RecordedPacket,
+  RecordedStep,
+} from '../evidence/record/record.ts';
+import type { Judge } from './judge.ts';
+import { type FaultKind, tellFault } from './scenario.ts';
+import type { Output, Step, WorldOrder } from './world/messages.ts';
+
+/** How many characters of a value or a line a story shows, and how many lines of one step. */
+const [SHOWN, LINES] = [60, 2];
+
+/** The faults that pages draw beside a lane. */
+const DRAWN: Partial<Record<FaultKind, RecordedFault['kind']>> = {
+  ...{
+    cut: 'link cut',
+    partition: 'link cut',
+    pause: 'host paused',
+    crash: 'host crashed',
+    jump: 'clock set',
+  },
+};
+
+/** What a step did besides sending and receiving, in words. */
+export function tellOutput(output: Output, most = SHOWN): readonly string[] {
+  switch (output.type) {
+    case 'line':
+      return [
+        `prints "${output.text.length > most ? `${output.text.slice(0, most)}…` : output.text}"`,
+      ];
+    case 'note':
+      return [output.text];
+    case 'call':
+      return [`calls ${show(output.value, most)}`];
+    case 'reply':
+      return [`gets the reply ${show(output.value, most)}`];
+    case 'exit':
+      return ['exits'];
+    default:
+      return [];
+  }
+}
+
+function outputOf({ output, fault }: Step, observed: readonly string[]): readonly string[] {
+  const lines = output.filter(({ type }) => type === 'line');
+  const more = lines.length > LINES ? [`prints ${lines.length - LINES} more lines`] : [];
+  const told = output
+    .filter((each) => !lines.includes(each, LINES))
+    .flatMap((each) => tellOutput(each));
+  return [...(fault ? [tellFault(fault)] : []), ...told, ...more, ...observed].map(terminalLine);
+}
+
+export function recordOf(
+  system: string,
+  { machines, healsAt }: WorldOrder,
+  judge: Judge,
+  refusal: BoundaryRefusal | undefined,
+): BehaviourRecord {
+  const { steps, observations, states, refused, causes } = judge;
+  const present = machines.filter(
+    ({ name, isLeftOut }) => !isLeftOut || steps.some(({ program }) => program === name),
+  );
+  const names = present.map(({ name }) => name);
+  const packets: (RecordedPacket & { receivedBy: number[]; text: string })[] = [];
+  const specOf = (state: unknown) => ({ state, text: judge.tellState(state) });
+  const refusedStep = refusal?.boundary === 'liveness' ? undefined : refusal?.place.step;
+  let [seen, spec] = [0, specOf(states[0])];
+  const recorded = steps.map((step, number): RecordedStep => {
+    const { program, time, action, cause, received, output } = step;
+    const participant = names.indexOf(program);
+    const packet = packets[received ?? -1];
+    packet?.receivedBy.push(number);
+    for (const each of output)
+      if (packet && each.type === 'decrypted') packet.text = terminalLine(each.text);
+    const sent = step.sent.map(({ to, text }) => {
+      const route = { from: participant, to: names.includes(to) ? names.indexOf(to) : to };
+      return packets.push({ ...route, message: text, text, sentBy: number, receivedBy: [] }) - 1;
+    });
+    const first = seen;
+    while (observations[seen]?.step === number) seen++;
+    if (seen > first) spec = specOf(states[seen]);
+    const observed = [
+      ...observations.slice(first, seen),
+      ...(refused?.step === number ? [refused] : []),
+    ];
+    return {
+      ...{ participant, number, action, clock: Math.floor(time), received, sent },
+      output: outputOf(
+        step,
+        observed.map(
+          ({ name, value }) =>
+            `observes ${name}${value === undefined ? '' : ` ${show(value, SHOWN)}`}`,
+        ),
+      ),
+      io: output.flatMap((each) => (each.type === 'line' ? [each.text] : [])),
+      spec: number === refusedStep ? undefined : spec,
+      dependsOn: cause === undefined ? [] : [{ steps: [cause] }],
+    };
+  });
+  const stepAt = (time: number): number | undefined => {
+    const found = steps.findIndex((step) => step.time >= time);
+    return found < 0 ? undefined : found;
+  };
+  const faults = steps.flatMap(({ fault }, before): RecordedFault[] => {
+    const kind = fault && DRAWN[fault.kind];
+    if (kind === undefined || fault === undefined) return [];
+    const participants = [fault.program, fault.peer]
+      .map((name) => names.indexOf(name ?? ''))
+      .filter((at) => at >= 0);
+    return [
+      {
+        kind: kind === 'link cut' && !fault.peer ? 'host cut off' : kind,
+        participants,
+        before,
+        until: stepAt(fault.at + fault.for),
+      },
+    ];
+  });
+  const about = [...causes, ...steps.flatMap(({ fault }, number) => (fault ? [number] : []))];
+  return {
+    ...{
+      system,
+      level: 'program',
+      source: 'simulation',
+      steps: recorded,
+      packets,
+      faults,
+      omitted: 0,
+    },
+    participants: present.map(({ name, client }) => ({ name, kind: client ? 'client' : 'host' })),
+    initial: specOf(states[0]),
+    healed: refusal?.boundary === 'liveness' ? stepAt(healsAt) : undefined,
+    refusal: refusal && {
+      ...{
+        step: refusedStep,
+        place: refusal.place,
+        boundary: refusal.boundary,
+        refusal: refusal.refusal,
+      },
+      ...{ dependsOn: [{ steps: about.filter((step) => step >= 0) }], message: refusal.message },
+    },
+  };
+}

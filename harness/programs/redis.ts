@@ -1,0 +1,40 @@
+/**
+ * # A stand-in for Redis
+ *
+ * One server of this project's store, without a disk, that takes commands of Redis at port 6379. Its first run makes
+ * the keys of the service and ends; that is the stand-in's `prepare`.
+ */
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { StoreService } from '../../impl/apps/store.ts';
+import { runRslServer } from '../../impl/rsl/server.ts';
+import { SERVER_KEYS } from '../../impl/rsl/serverOptions.ts';
+import { serverArguments } from '../../impl/server/serverArguments.ts';
+
+const prefix = `${homedir()}/Redis.IronRSLStore`;
+
+if (existsSync(`${prefix}.service.txt`)) {
+  const args = [
+    `${prefix}.service.txt`,
+    `${prefix}.server1.private.txt`,
+    'resp=0.0.0.0:6379',
+    'safeguard=false',
+  ];
+  const { stdout, stderr } = process;
+  await runRslServer(StoreService, serverArguments(args, SERVER_KEYS), {
+    stdout,
+    stderr,
+    signal: new AbortController().signal,
+  });
+} else {
+  const { createCerts } = await import('../../impl/identity/createCerts.ts');
+  const args = [
+    'name=Redis',
+    'type=IronRSLStore',
+    `outputdir=${homedir()}`,
+    'usessl=false',
+    'addr1=127.0.0.1',
+    'port1=4001',
+  ];
+  await createCerts(args, { now: new Date(), print() {}, keyBits: 2_048 });
+}

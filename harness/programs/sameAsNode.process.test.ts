@@ -1,0 +1,199 @@
+/** Each program runs in a real process and in the simulated world, and must print the same. */
+import { execFile } from 'node:child_process';
+import { generateKeyPairSync, X509Certificate } from 'node:crypto';
+import { readdirSync } from 'node:fs';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { selfSign } from '../../impl/identity/certificate.ts';
+import { projectWith, simulate } from '../testing/programs.ts';
+
+const keys = generateKeyPairSync('rsa', { modulusLength: 2_048 });
+const TLS = JSON.stringify({
+  key: keys.privateKey.export({ type: 'pkcs8', format: 'pem' }),
+  cert: new X509Certificate(selfSign('localhost', keys, new Date(0), new Date(2049, 0))).toString(),
+});
+
+const HEAD = `
+  import { once } from 'node:events';
+  import { setTimeout as sleep } from 'node:timers/promises';
+  const listening = async (server) => (await once(server.listen(0, '127.0.0.1'), 'listening'), server.address().port);
+  const tried = async (work) => { try { console.log(await work()); } catch (error) { console.log('throws', error.code); } };
+`;
+
+const PROGRAMS = {
+  'order of timers, immediates and ticks': `
+    import { AsyncLocalStorage } from 'node:async_hooks';
+    const store = new AsyncLocalStorage();
+    await sleep(1);
+    setImmediate(() => console.log('immediate'));
+    process.nextTick(() => console.log('tick'));
+    queueMicrotask(() => console.log('microtask'));
+    clearTimeout(setTimeout(() => console.log('cleared'), 5));
+    setTimeout(() => console.log('without a reference'), 4000).unref();
+    await sleep(10);
+    let count = 0;
+    await new Promise((done) => store.run('kept', () => {
+      const timer = setInterval(() => { console.log(store.getStore()); if (++count === 3) done(clearInterval(timer)); }, 5);
+    }));
+    await new Promise((done) => { const timer = setTimeout(() => (++count < 6 ? timer.refresh() : done()), 2); });
+    await tried(() => sleep(3000, 0, { signal: AbortSignal.timeout(10) }));
+    const began = Date.now();
+    while (Date.now() < began + 3);
+    console.log(count, new Date() instanceof Date, new (class extends Date {})(5).getTime(), typeof Date());
+    process.once('uncaughtException', ({ message }) => console.log('caught', message));
+    setTimeout(() => { throw new Error('in a timer'); }, 1);
+    process.once('beforeExit', () => setTimeout(() => console.log('after all'), 1));
+    process.on('exit', (code) => console.log('exit', code));`,
+
+  files: `
+    import fs from 'node:fs';
+    import { pipeline } from 'node:stream/promises';
+    import { promisify } from 'node:util';
+    const forms = {
+      sync: (name) => fs[name + 'Sync'], callback: (name) => promisify(fs[name]), promise: (name) => fs.promises[name],
+    };
+    for (const [at, form] of Object.entries(forms)) {
+      const call = (name, ...args) => form(name)(...args);
+      for (const [name, ...args] of [
+        ['mkdir', at], ['mkdir', at], ['mkdir', at + '/no/way'], ['writeFile', at + '/a', 'één'], ['appendFile', at + '/a', Buffer.from('!')],
+        ['readFile', at + '/a', 'utf8'], ['readFile', at + '/a'], ['writeFile', at + '/a', '', { flag: 'wx' }], ['readFile', at + '/b'],
+        ['readFile', at], ['copyFile', 'package.json', at + '/p'], ['link', at + '/a', at + '/l'], ['rename', at + '/a', at + '/b'],
+        ['truncate', at + '/b', 7], ['readFile', at + '/l'], ['access', at + '/a'], ['access', at + '/b/c'], ['rmdir', at], ['unlink', at + '/l'],
+        ['chmod', at + '/b', 0o600], ['utimes', at + '/b', 5, 7], ['readlink', at + '/b'], ['readFile', at + '/p', 'utf8'], ['readdir', at],
+      ]) await tried(() => call(name, ...args));
+      await call('mkdir', at + '/x/y', { recursive: true });
+      const { size, mode, mtimeMs } = await call('stat', at + '/b');
+      console.log(size, mode, mtimeMs, (await call('lstat', at, { bigint: true })).isDirectory());
+      console.log((await call('readdir', at, { recursive: true })).sort(), (await call('realpath', at)) === process.cwd() + '/' + at);
+      console.log((await call('readdir', at, { withFileTypes: true, recursive: true })).map((each) => each.name + each.isFile()).sort());
+      const names = [];
+      for await (const { name } of await call('opendir', at)) names.push(name);
+      console.log(names.sort(), (await call('mkdtemp', at + '/t')).length);
+      await call('rm', at, { recursive: true });
+      console.log(fs.existsSync(at), fs.statSync(at, { throwIfNoEntry: false }));
+    }
+    const file = await fs.promises.open('log', 'w+');
+    await file.writev([Buffer.from('ab'), Buffer.from('cd')]);
+    await file.write('XY', 6);
+    await file.sync();
+    console.log(await file.read(Buffer.alloc(6), 1, 5, 3), (await file.stat()).size);
+    await file.close();
+    await pipeline(fs.createReadStream('log', { start: 1, highWaterMark: 2 }), fs.createWriteStream('copy'));
+    fs.appendFileSync('package.json', ' ');
+    console.log(fs.readFileSync('copy'), fs.readFileSync('package.json', 'utf8').length);
+    fs.writeSync(1, 'by its descriptor\\n');`,
+
+  'zlib and crypto': `
+    import crypto from 'node:crypto';
+    import { promisify } from 'node:util';
+    import zlib from 'node:zlib';
+    const text = 'many words '.repeat(20000);
+    for (const [to, from] of [['gzip', 'gunzip'], ['brotliCompress', 'brotliDecompress']]) {
+      console.log(String(await promisify(zlib[from])(await promisify(zlib[to])(text))) === text);
+    }
+    await tried(() => promisify(zlib.gunzip)('no gzip'));
+    console.log(await promisify(crypto.scrypt)('a', 'b', 8), await promisify(crypto.pbkdf2)('a', 'b', 9, 8, 'sha256'));
+    console.log(Buffer.from(await crypto.subtle.digest('SHA-256', Buffer.from('a'))));
+    const pair = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, ['sign', 'verify']);
+    const how = { name: 'ECDSA', hash: 'SHA-256' };
+    console.log(await crypto.subtle.verify(how, pair.publicKey, await crypto.subtle.sign(how, pair.privateKey, Buffer.from('a')), Buffer.from('a')));
+    console.log((await promisify(crypto.randomBytes)(5)).length, crypto.randomUUID().length, crypto.randomInt(7, 8));
+    await tried(() => crypto.randomInt(3, 3));`,
+
+  sockets: `
+    import net from 'node:net';
+    const all = async (socket) => { let length = 0; for await (const chunk of socket) length += chunk.length; return length; };
+    let serve;
+    const server = net.createServer({ allowHalfOpen: true }, (socket) => serve(socket.on('error', () => {})));
+    const port = await listening(server);
+    serve = (socket) => socket.on('data', () => {}).on('end', () => socket.end('after your end'));
+    await tried(() => all(net.connect(port).end('a')));
+    serve = (socket) => { socket.write('a'); socket.write('b'); socket.destroy(); };
+    await tried(() => all(net.connect(port, 'localhost')));
+    serve = (socket) => socket.on('data', () => socket.resetAndDestroy());
+    await tried(() => { const socket = net.connect(port); socket.write('a'); return all(socket); });
+    serve = async (socket) => {
+      let count = 0;
+      for (; socket.write(Buffer.alloc(65536)); count++);
+      await once(socket, 'drain');
+      socket.end(() => console.log('the writer waited', count < 1000));
+    };
+    await tried(async () => { const socket = net.connect(port); await sleep(50); const length = await all(socket); await sleep(20); return length % 65536; });
+    serve = (socket) => socket.setTimeout(20, () => socket.end('idle for too long'));
+    const onread = { buffer: Buffer.alloc(10), callback: (length, bytes) => console.log(bytes.toString('utf8', 0, length)) };
+    await once(net.connect({ port, onread }), 'close');
+    await tried(() => once(net.createServer().listen(port, '127.0.0.1'), 'listening'));
+    await once(server.close(), 'close');
+    await tried(() => all(net.connect(port, '127.0.0.1')));`,
+
+  'HTTP, TLS, HTTP/2 and WebSockets': `
+    import http from 'node:http';
+    import http2 from 'node:http2';
+    import https from 'node:https';
+    import { text } from 'node:stream/consumers';
+    import express from 'express';
+    import { WebSocket, WebSocketServer } from 'ws';
+    const big = 'x'.repeat(1000000);
+    const server = http.createServer(express().use(express.json()).post('/:name', (q, r) => r.status(201).json([q.params, q.body])));
+    const port = await listening(server);
+    const reply = await fetch('http://localhost:' + port + '/a', { method: 'POST', body: '{"b":1}', headers: { 'content-type': 'application/json' } });
+    console.log(reply.status, await reply.json(), Math.abs(Date.parse(reply.headers.get('date')) - Date.now()) < 3000);
+    new WebSocketServer({ server, perMessageDeflate: true }).on('connection', (socket) => socket.on('message', (data) => socket.send(data)));
+    const socket = new WebSocket('ws://localhost:' + port);
+    await once(socket, 'open');
+    socket.send(big);
+    console.log((await once(socket, 'message'))[0].length);
+    const secure = await listening(http2.createSecureServer({ ...${TLS}, allowHTTP1: true }, (q, r) => q.pipe(r)));
+    await tried(() => fetch('https://localhost:' + secure).catch(({ cause }) => cause.code));
+    const [response] = await once(https.request({ port: secure, method: 'PUT', rejectUnauthorized: false }).end(big), 'response');
+    console.log((await text(response)).length);
+    for (const url of ['https://localhost:' + secure, 'http://localhost:' + (await listening(http2.createServer((q, r) => q.pipe(r))))]) {
+      const stream = http2.connect(url, { rejectUnauthorized: false }).request({ ':method': 'POST' });
+      console.log((await text(stream.end(big))).length);
+    }
+    process.exit();`,
+
+  modules: `
+    import './first.js';
+    import whole, { named } from './common.cjs';
+    import { count, raise } from './counter.js';
+    import late, * as all from './late.js';
+    import { ping } from './ping.js';
+    import { createRequire } from 'node:module';
+    const require = createRequire(import.meta.url);
+    raise();
+    console.log(whole, named, count, late, Object.keys(all).sort(), ping(3), require('./data.json'), require('./counter.js').count);
+    console.log((await import('./later.js')).value, import.meta.url.endsWith('/main.js'), typeof __dirname, process.argv.length);
+    await tried(() => import('no-such-package'));
+    await tried(() => require('./none'));`,
+};
+
+const MODULES = {
+  'first.js': "console.log('first');",
+  'common.cjs':
+    "console.log('second', require.main === module); exports.named = 1; exports.default = 2;",
+  'counter.js': 'export let count = 0; export const raise = () => count++;',
+  'late.js': `import { setTimeout } from 'node:timers/promises'; export * from './counter.js'; export { ping as p } from './ping.js';
+    export const own = 1; export default await setTimeout(5, 'late');`,
+  'later.js': "import late from './late.js'; export const value = late + (await 'r');",
+  'ping.js':
+    "import { pong } from './pong.js'; export function ping(n) { return n ? pong(n - 1) : 'ping'; }",
+  'pong.js':
+    "import { ping } from './ping.js'; console.log(ping(0)); export const pong = (n) => (n ? ping(n - 1) : 'pong');",
+  'data.json': '{ "a": [1] }',
+};
+
+test.for(Object.entries(PROGRAMS))('as in a real process: %s', async ([, source]) => {
+  const folder = projectWith({ ...MODULES, 'main.js': HEAD + source });
+  const before = readdirSync(folder);
+  const { lines, refusal } = simulate(folder, {
+    programs: { a: { run: 'main.js', exit: 'done' } },
+  });
+  expect(readdirSync(folder)).toEqual(before);
+  const { stdout } = await promisify(execFile)(process.execPath, ['main.js'], {
+    cwd: folder,
+    env: {},
+  });
+  expect(refusal?.message).toBeUndefined();
+  expect(lines.map((line) => line.slice('a: '.length))).toEqual(stdout.trimEnd().split('\n'));
+});

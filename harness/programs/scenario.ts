@@ -1,0 +1,193 @@
+/**
+ * # Scenarios
+ *
+ * All that befalls programs in one behaviour: how many there are, which faults happen when, and what clients ask. It
+ * is drawn before the behaviour begins, so any part of it can be left out. Times are in milliseconds.
+ */
+import { z } from 'zod';
+import { showCount } from '../../impl/commandLine/counts.ts';
+import type { Random } from '../simulation/random.ts';
+
+interface Kind {
+  /** How a campaign counts it, and how a story tells it. */
+  readonly counted: string;
+  told(fault: { readonly peer: string; readonly time: string; readonly by: number }): string;
+  /** Whether it concerns the links to other programs, and whether it is over at once. */
+  readonly hasPeer?: true;
+  readonly isInstant?: true;
+  /** The values that its `by` can have. */
+  readonly by?: readonly number[];
+}
+
+const FAULT_TABLE = {
+  cut: {
+    counted: 'a link was cut one way',
+    hasPeer: true,
+    told: ({ peer, time }) => `nothing reaches ${peer} from it for ${time}`,
+  },
+  partition: {
+    counted: 'a link was cut both ways',
+    hasPeer: true,
+    told: ({ peer, time }) => `is cut off from ${peer} for ${time}`,
+  },
+  delay: {
+    counted: 'packets were late',
+    hasPeer: true,
+    by: [30, 300, 1_500],
+    told: ({ peer, time, by }) => `its packets to ${peer} take ${by} ms longer for ${time}`,
+  },
+  split: {
+    counted: 'packets arrived in two parts',
+    hasPeer: true,
+    by: [1, 50, 90],
+    told: ({ peer, time }) => `its packets to ${peer} arrive in two parts for ${time}`,
+  },
+  refuse: {
+    counted: 'connections were refused',
+    hasPeer: true,
+    told: ({ peer, time }) => `refuses connections from ${peer} for ${time}`,
+  },
+  reset: {
+    counted: 'connections were reset',
+    hasPeer: true,
+    isInstant: true,
+    told: ({ peer }) => `its connections with ${peer} are reset`,
+  },
+  halfOpen: {
+    counted: 'connections were half open',
+    hasPeer: true,
+    isInstant: true,
+    told: ({ peer }) => `its connections with ${peer} are reset at its end only`,
+  },
+  dns: {
+    counted: 'names did not resolve',
+    hasPeer: true,
+    told: ({ peer, time }) => `cannot resolve ${peer} for ${time}`,
+  },
+  slow: {
+    counted: 'a program was slow',
+    by: [10, 100, 500],
+    told: ({ time, by }) => `each of its steps takes ${by} ms for ${time}`,
+  },
+  pause: { counted: 'a program was paused', told: ({ time }) => `is paused for ${time}` },
+  crash: { counted: 'a program was killed', told: ({ time }) => `is killed, and down for ${time}` },
+  drift: {
+    counted: 'a clock drifted',
+    isInstant: true,
+    by: [-20, -1, 1, 20],
+    told: ({ by }) => `its clocks run ${Math.abs(by)} % too ${by > 0 ? 'fast' : 'slowly'}`,
+  },
+  jump: {
+    counted: 'a clock was set',
+    isInstant: true,
+    by: [-5_000, -1_000, -50, 50, 1_000, 5_000],
+    told: ({ by }) =>
+      `its clock is set ${by > 0 ? 'forward' : 'back'} by ${showCount(Math.abs(by))} ms`,
+  },
+} as const satisfies Readonly<Record<string, Kind>>;
+
+export type FaultKind = keyof typeof FAULT_TABLE;
+export const FAULTS: Readonly<Record<FaultKind, Kind>> = FAULT_TABLE;
+export const FAULT_KINDS = Object.keys(FAULTS) as [FaultKind, ...FaultKind[]];
+
+const time = z.number().min(0).max(1e9);
+
+const fault = z.strictObject({
+  kind: z.enum(FAULT_KINDS),
+  program: z.string(),
+  /** Without it, a fault of links concerns all of them. */
+  peer: z.string().optional(),
+  at: time,
+  for: time,
+  by: z.number().min(-1e9).max(1e9),
+  /** Whether it waits for the next step in which the program sends something. */
+  afterSending: z.boolean().optional(),
+});
+
+export const scenario = z.strictObject({
+  counts: z.record(z.string(), z.int().min(1).max(50)),
+  /** Programs that are never started. */
+  leftOut: z.array(z.string()),
+  /** An ordinary packet takes up to this long. */
+  latency: z.number().min(1).max(10_000),
+  /** When the last fault is over, and until when programs run at least. */
+  healsAt: time,
+  endsAt: time,
+  faults: z.array(fault).max(10_000),
+  /** Requests of clients. Each is drawn from its seed, and made after a wait. */
+  calls: z
+    .array(z.strictObject({ client: z.string(), id: z.int(), seed: z.int(), wait: time }))
+    .max(10_000),
+});
+
+export type Fault = Readonly<z.infer<typeof fault>>;
+export type Scenario = Readonly<z.infer<typeof scenario>>;
+
+export const tellFault = ({ kind, peer = 'the others', for: lasts, by }: Fault): string =>
+  FAULTS[kind].told({ peer, time: `${showCount(lasts)} ms`, by });
+
+/** What scenarios are drawn from. */
+export interface Choices {
+  readonly counts: Readonly<Record<string, readonly number[]>>;
+  /** The programs that there are with these counts, and those that may be killed. */
+  namesOf(counts: Scenario['counts']): {
+    readonly all: readonly string[];
+    readonly mortal: readonly string[];
+  };
+  readonly clients: readonly string[];
+  readonly kinds: readonly FaultKind[];
+  readonly duration: number;
+  readonly within: number;
+}
+
+const MOST_FAULTS = 8;
+const MOST_CALLS = 12;
+
+/**
+ * A behaviour has only a few kinds of faults, for a bug may need the others to be absent. Programs often do their work
+ * early, so in many behaviours all faults begin early.
+ */
+export function drawScenario(random: Random, choices: Choices): Scenario {
+  const { clients, duration, within } = choices;
+  const counts = Object.fromEntries(
+    Object.entries(choices.counts).map(([name, each]) => [name, random.pick(each)]),
+  );
+  const { all, mortal } = choices.namesOf(counts);
+  const possible = choices.kinds.filter((kind) => kind !== 'crash' || mortal.length > 0);
+  // A crash is asked for, program by program, so it gets the weight of several kinds.
+  const weighted = possible.flatMap((kind) => (kind === 'crash' ? [kind, kind, kind] : [kind]));
+  const kinds = Array.from({ length: 1 + random.below(4) }, () => random.pick(weighted));
+  const span = Math.ceil(duration * random.pick([0.04, 0.1, 0.3, 1]));
+  const faults = Array.from(
+    { length: possible.length === 0 ? 0 : random.below(MOST_FAULTS + 1) },
+    (): Fault => {
+      const kind = random.pick(kinds);
+      const { hasPeer, isInstant, by = [0] } = FAULTS[kind];
+      const program = random.pick(kind === 'crash' ? mortal : all);
+      const peer = random.pick([...all, ...clients]);
+      const at = kind === 'drift' ? 0 : 1 + random.below(span);
+      const longest = Math.min(duration - at, duration * random.pick([0.02, 0.2, 0.6, 0.6]));
+      return {
+        ...{
+          kind,
+          program,
+          at,
+          for: isInstant ? 0 : Math.ceil(longest * (0.3 + 0.7 * random.fraction())),
+          by: random.pick(by),
+        },
+        ...(hasPeer && peer !== program && random.happens(0.6) && { peer }),
+        ...(kind !== 'drift' && random.happens(0.4) && { afterSending: true }),
+      };
+    },
+  ).sort((a, b) => a.at - b.at);
+  const healsAt = Math.max(span, ...faults.map((each) => each.at + each.for));
+  const each = 2 + random.below(MOST_CALLS - 1);
+  const calls = clients.flatMap((client, place) =>
+    Array.from({ length: each }, (_, turn) => {
+      const wait = random.happens(0.3) ? 1 : 1 + random.below((3 * span) / each);
+      return { client, id: 1 + place + turn * clients.length, seed: random.below(2 ** 31), wait };
+    }),
+  );
+  const endsAt = healsAt + Math.ceil(within * random.pick([0.2, 0.2, 0.2, 1]));
+  return { counts, leftOut: [], latency: random.pick([1, 5, 20]), healsAt, endsAt, faults, calls };
+}

@@ -1,0 +1,220 @@
+import { expect, test } from 'vitest';
+import { projectWith, simulate } from '../testing/programs.ts';
+import { redisStandIn } from './definePrograms.ts';
+import { observe } from './observe.ts';
+
+const ECHO = `
+  import net from 'node:net';
+  net.createServer((socket) => socket.on('error', ({ code }) => console.log(code)).pipe(socket)).listen(7);`;
+
+/** Prints when something comes back, in whole tenths of a second. */
+const CALLER = `
+  import net from 'node:net';
+  const say = (what) => console.log(what, 'at', Math.floor(performance.now() / 100) * 100);
+  setTimeout(() => {
+    const socket = net.connect(7, 'echo').on('data', (data) => say(String(data))).on('error', ({ code }) => say(code)).on('end', () => say('end'));
+    setTimeout(() => socket.write('ping'), 1000);
+  }, 100);
+  setInterval(() => {}, 1000);`;
+
+test.for([
+  [{ kind: 'cut', program: 'echo', peer: 'other', at: 500, for: 1_000 }, ['caller: ping at 1100']],
+  [{ kind: 'cut', program: 'echo', peer: 'caller', at: 500, for: 1_000 }, ['caller: ping at 1500']],
+  [{ kind: 'partition', program: 'echo', at: 50, for: 2_000 }, ['caller: ping at 2000']],
+  [{ kind: 'delay', program: 'caller', at: 500, for: 1_000, by: 300 }, ['caller: ping at 1400']],
+  [
+    { kind: 'split', program: 'echo', at: 500, for: 1_000, by: 50 },
+    ['caller: pi at 1100', 'caller: ng at 1100'],
+  ],
+  [{ kind: 'refuse', program: 'echo', for: 500 }, ['caller: ECONNREFUSED at 100']],
+  [{ kind: 'dns', program: 'caller', for: 500 }, ['caller: EAI_AGAIN at 100']],
+  [{ kind: 'reset', program: 'echo', at: 500 }, ['echo: ECONNRESET', 'caller: ECONNRESET at 500']],
+  [
+    { kind: 'halfOpen', program: 'echo', at: 500 },
+    ['echo: ECONNRESET', 'caller: ECONNRESET at 1100'],
+  ],
+  [{ kind: 'pause', program: 'echo', at: 500, for: 2_000 }, ['caller: ping at 2500']],
+  [
+    { kind: 'pause', program: 'caller', at: 500, for: 700, afterSending: true },
+    ['caller: ping at 1800'],
+  ],
+  [{ kind: 'slow', program: 'caller', at: 1_050, for: 100, by: 500 }, ['caller: ping at 1600']],
+  [{ kind: 'crash', program: 'echo', at: 500, for: 100 }, ['caller: end at 500']],
+])('a fault, as programs see it: %j', ([fault, seen]) => {
+  const folder = projectWith({ 'echo.js': ECHO, 'caller.js': CALLER });
+  const { lines, refusal } = simulate(
+    folder,
+    { programs: { echo: 'echo.js', caller: 'caller.js' } },
+    [fault],
+  );
+  expect([lines, refusal]).toEqual([seen, undefined]);
+});
+
+test('a clock that drifts changes timers, and one that is set does not', () => {
+  const folder = projectWith({
+    'a.js': 'setTimeout(() => console.log(new Date().toISOString(), performance.now()), 1200)',
+  });
+  const faults = [
+    { kind: 'drift', program: 'a', by: 20 },
+    { kind: 'jump', program: 'a', at: 10, by: -5_000 },
+  ];
+  const { judge, lines } = simulate(
+    folder,
+    { programs: { a: { run: 'a.js', exit: 'done' } } },
+    faults,
+  );
+  expect([judge.steps.at(-1)?.time, lines]).toEqual([1_000, ['a: 2029-12-31T23:59:56.200Z 1200']]);
+});
+
+test('a program that is killed keeps its files and nothing else; programs and behaviours share nothing', () => {
+  const folder = projectWith({
+    'state.cjs': 'exports.count = 0;',
+    'seed.js': "import fs from 'node:fs'; fs.writeFileSync('log', 'prepared');",
+    'a.js': `
+      import fs from 'node:fs';
+      import state from './state.cjs';
+      fs.appendFileSync('log', '+');
+      globalThis.own = (globalThis.own ?? 0) + 1;
+      process.on('SIGTERM', () => {});
+      setTimeout(() => console.log(fs.readFileSync('log', 'utf8'), ++state.count, own, process.listenerCount('SIGTERM'), fs.patched), 10);
+      setTimeout(() => { fs.patched = true; }, 4000);
+      setInterval(() => {}, 1000);`,
+  });
+  const programs = { a: { run: 'a.js', prepare: 'seed.js' }, b: 'a.js' };
+  for (const _ of [1, 2]) {
+    expect(
+      simulate(folder, { programs }, [{ kind: 'crash', program: 'a', at: 100, for: 100 }]).lines,
+    ).toEqual([
+      'a: prepared+ 1 1 1 undefined',
+      'b: + 1 1 1 undefined',
+      'a: prepared++ 1 1 1 undefined',
+    ]);
+  }
+});
+
+test('chance follows from the seed', () => {
+  const folder = projectWith({
+    'a.js': `import crypto from 'node:crypto';
+      for (const each of [Math.random(), crypto.randomUUID(), globalThis.crypto.randomUUID(), crypto.randomInt(1e9),
+        crypto.randomBytes(8).join(), crypto.getRandomValues(new Uint32Array(2)).join()]) console.log(each);`,
+  });
+  const [first, again, other] = [1, 1, 2].map(
+    (seed) => simulate(folder, { programs: { a: { run: 'a.js', exit: 'done' } } }, [], seed).lines,
+  );
+  expect(again).toEqual(first);
+  expect(new Set([...first, ...other]).size).toBe(12);
+});
+
+test('TypeScript in both kinds of packages, with its lines in a stack', () => {
+  const main = `import { Colour } from './colour.js';
+    import { twice } from './twice';
+    interface Unused { a: 1 }
+
+    console.log(Colour.Red, twice(2 as number), typeof __dirname);
+    throw new RangeError('here');`;
+  const files = {
+    'main.ts': main,
+    'colour.ts': 'export enum Colour { Red = 7 }',
+    'twice.ts': 'export const twice = (n: number) => 2 * n;',
+  };
+  for (const [type, dirname] of [
+    ['module', 'undefined'],
+    ['commonjs', 'string'],
+  ]) {
+    const folder = projectWith({ ...files, 'package.json': JSON.stringify({ type }) });
+    const { lines, refusal } = simulate(folder, { programs: { a: 'main.ts' } });
+    expect(lines).toEqual([`a: 7 4 ${dirname}`]);
+    expect(refusal?.message).toMatch(
+      /✗ a does not end with an uncaught RangeError\n +RangeError: here\n +at main.ts:6:11/,
+    );
+  }
+});
+
+test('lines and requests are observed without a change of the program', () => {
+  const folder = projectWith({
+    'server.js':
+      "import http from 'node:http'; http.createServer((_, r) => r.end(console.log('served'))).listen(80);",
+    'user.js': "await fetch('http://shop.example/pay?x', { method: 'POST', body: 'two' });",
+  });
+  const server = {
+    run: 'server.js',
+    onLine: (line, { name }) => observe('seen', `${name} ${line}`),
+    onRequest: ({ method, path, body }) => observe('seen', `${method} ${path} ${body}`),
+  };
+  const spec = { initial: [], next: { seen: (all, what) => [...all, what] } };
+  const { judge } = simulate(folder, {
+    programs: { 'shop.example': server, user: { run: 'user.js', exit: 'done' } },
+    spec,
+  });
+  expect(judge.states.at(-1)).toEqual(['shop.example served', 'POST /pay?x two']);
+  expect(judge.steps.flatMap(({ sent }) => sent.map(({ text }) => text)).slice(0, 2)).toEqual([
+    'POST /pay?x',
+    '200 OK',
+  ]);
+});
+
+test('the stand-in for Redis serves ioredis', () => {
+  const folder = projectWith({
+    'user.js': `import { Redis } from 'ioredis';
+      const redis = new Redis({ host: 'redis' });
+      await Promise.all(Array.from({ length: 20 }, () => redis.incr('a')));
+      console.log(await redis.get('a'));`,
+  });
+  const { lines, refusal } = simulate(folder, {
+    programs: { redis: redisStandIn, user: { run: 'user.js', after: 'redis' } },
+  });
+  expect([lines.at(-1), refusal?.message]).toEqual(['user: 20', undefined]);
+});
+
+test.for([
+  ['const again = () => setImmediate(again);\nagain();', /✗ a comes to rest\n.*\n +at .*a.js:1:/],
+  [
+    "import net from 'node:net';\nfor (const _ of [1, 2]) net.createServer().listen(80);",
+    /uncaught EADDRINUSE\n.*:80\n +at .*a.js:2:/,
+  ],
+  [
+    "import fs from 'node:fs';\ntry { fs.readFileSync('/etc/passwd'); } catch {}",
+    /✗ a reads only files of its project\n +It reads \/etc\/passwd.*\n +at .*a.js:2:/,
+  ],
+  ['', /✗ a does not exit\n +It exits with code 0.\n +It ends because it has nothing to wait for/],
+  ['await new Promise(() => {});', /its top-level await never ends/],
+  [
+    "console.error('no key');\nif (!process.env.KEY) process.exit(3);",
+    /code 3.\n +at .*a.js:2:.*\n +It read the variable KEY at a.js:2:.*\n +It printed last:\n +no key/,
+  ],
+  [
+    "setTimeout(() => Promise.reject(new TypeError('late')), 10);",
+    /uncaught TypeError\n +TypeError: late\n +at .*a.js:1:/,
+  ],
+  [
+    "import { execSync } from 'node:child_process';\nexecSync('true');",
+    /It uses child_process.execSync.*\n +at .*a.js:2:/,
+  ],
+  [
+    "import { Worker } from 'node:worker_threads';\nnew Worker('./a.js');",
+    /It uses worker_threads.Worker/,
+  ],
+  ["import dgram from 'node:dgram';\ndgram.createSocket('udp4');", /It uses dgram.createSocket/],
+  ["import net from 'node:net';\nnet.connect('./socket');", /It uses a Unix domain socket/],
+  ["import fs from 'node:fs';\nfs.symlinkSync('a', 'b');", /It uses fs.symlink/],
+  ['const a = 1;\nconst = 2;', /SyntaxError: .*a.js:2/],
+  ["import 'no-such-package';", /Cannot find package 'no-such-package'/],
+])('is refused, with program and place: %s', ([source, message]) => {
+  const { refusal } = simulate(projectWith({ 'a.js': source }), { programs: { a: 'a.js' } });
+  expect(refusal?.message).toMatch(message);
+});
+
+test('a supervisor starts a program again, but not one that fails at once', () => {
+  const folder = projectWith({
+    'a.js': "console.log('up'); setTimeout(() => process.exit(1), 2000);",
+    'b.js': 'process.exit(1);',
+  });
+  const [a, b] = ['a.js', 'b.js'].map((run) =>
+    simulate(folder, { programs: { a: { run, exit: 'restart' } } }),
+  );
+  expect([a.lines, a.refusal, b.refusal?.clause]).toEqual([
+    ['a: up', 'a: up', 'a: up'],
+    undefined,
+    'a does not exit',
+  ]);
+});

@@ -1,0 +1,381 @@
+/**
+ * # `node:fs`
+ *
+ * Its three forms call the same binding, so each operation is written once. One with a callback or a promise takes
+ * effect at once and completes in the same instant; only a flush takes time. No operation reaches the real disk.
+ */
+import fs from 'node:fs';
+import { join, resolve } from 'node:path';
+import { getSystemErrorMap } from 'node:util';
+import { type Disk, Errno, FILE, FOLDER, type Inode, type OpenFile, realStat } from './disk.ts';
+import { print } from './globals.ts';
+import type { Program } from './program.ts';
+import { errno, internalBinding, refuseCalls, replace, running } from './seams.ts';
+
+type Path = string | Buffer;
+type Position = number | bigint | null | undefined;
+
+const { O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, COPYFILE_EXCL } = fs.constants;
+
+/** How long a flush takes, in milliseconds. */
+const FLUSH_MS = 1;
+
+const current = (): Program => running.program as Program;
+const disk = (): Disk => current().machine.disk;
+const absolute = (path: Path): string => resolve(String(path));
+const inodeAt = (path: Path): Inode => disk().get(absolute(path));
+const bytesOf = (view: ArrayBufferView): Uint8Array =>
+  new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
+const encoded = (text: string, encoding: unknown) =>
+  encoding === 'buffer' ? Buffer.from(text) : text;
+const typeOf = ({ entries }: Inode): number => (entries ? 2 : 1);
+
+function fail(code: string): never {
+  throw new Errno(code);
+}
+
+const fileOf = (fd: number): OpenFile => current().files.get(fd) ?? fail('EBADF');
+
+function open(given: Path, flags: number, mode = 0o666): number {
+  const [program, path] = [current(), absolute(given)];
+  const found = disk().find(path);
+  const isOutside = !(
+    found
+    || flags & O_CREAT
+    || disk().isVisible(path)
+    || /^\/(?:proc|sys|dev)\//.test(path)
+  );
+  if (isOutside && realStat(path)) {
+    const way = 'Move the file there, or name its folder under `reads`.';
+    program.refuseCall(
+      'reads only files of its project',
+      `It reads ${path}, outside of ${program.world.order.folder}. ${way}`,
+    );
+  }
+  if (found && flags & O_CREAT && flags & O_EXCL) fail('EEXIST');
+  const inode = found ?? (flags & O_CREAT ? disk().create(path, FILE | mode) : fail('ENOENT'));
+  if (inode.entries && flags & (O_WRONLY | O_RDWR)) fail('EISDIR');
+  if (flags & O_TRUNC) inode.resize(0);
+  let fd = 3;
+  while (program.files.has(fd)) fd++;
+  program.files.set(fd, { inode, flags, position: 0 });
+  return fd;
+}
+
+const close = (fd: number): void => void (fd < 3 || current().files.delete(fd) || fail('EBADF'));
+
+/** Reads or writes at a position, or else at the file's own, which moves. */
+function transfer(file: OpenFile, position: Position, move: (at: number) => number): number {
+  const isGiven = position !== null && position !== undefined && position >= 0;
+  const count = move(isGiven ? Number(position) : file.position);
+  if (!isGiven) file.position += count;
+  return count;
+}
+
+function read(fd: number, buffers: readonly ArrayBufferView[], position: Position): number {
+  if (fd === 0) return 0;
+  const file = fileOf(fd);
+  if (file.flags & O_WRONLY) fail('EBADF');
+  return transfer(file, position, (start) =>
+    buffers.reduce((count, buffer) => {
+      const part = file.inode.bytes.subarray(start + count, start + count + buffer.byteLength);
+      bytesOf(buffer).set(part);
+      return count + part.length;
+    }, 0),
+  );
+}
+
+function write(fd: number, bytes: Uint8Array, position?: Position): number {
+  if (fd === 1 || fd === 2) {
+    print(current(), fd, Buffer.from(bytes).toString());
+    return bytes.length;
+  }
+  const file = fileOf(fd);
+  if (!(file.flags & (O_WRONLY | O_RDWR))) fail('EBADF');
+  if (file.flags & O_APPEND) file.position = file.inode.size;
+  return transfer(file, file.flags & O_APPEND ? null : position, (at) => {
+    file.inode.write(bytes, at);
+    return bytes.length;
+  });
+}
+
+function withFile<Result>(
+  file: Path | number,
+  flags: number,
+  mode: number,
+  use: (fd: number) => Result,
+): Result {
+  const fd = typeof file === 'number' ? file : open(file, flags, mode);
+  try {
+    return use(fd);
+  } finally {
+    if (fd !== file) close(fd);
+  }
+}
+
+/** The fields of `fs.Stats`, in the order of the binding. */
+function stats({ mode, number, size, modified }: Inode, isBig: boolean) {
+  const time = [Math.floor(modified / 1_000), (modified % 1_000) * 1e6];
+  const owner = [process.getuid?.() ?? 0, process.getgid?.() ?? 0];
+  const fields = [
+    1,
+    mode,
+    1,
+    ...owner,
+    0,
+    4_096,
+    number,
+    size,
+    Math.ceil(size / 512),
+    ...time,
+    ...time,
+    ...time,
+    ...time,
+  ];
+  return isBig ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
+}
+
+const stat = (path: Path, isBig: boolean, _: unknown, mustExist = true) =>
+  mustExist || disk().find(absolute(path)) ? stats(inodeAt(path), isBig) : undefined;
+
+function remove(path: Path, objection: (inode: Inode) => string | false): void {
+  const code = objection(inodeAt(path));
+  if (code) fail(code);
+  disk().set(absolute(path), undefined);
+}
+
+const isFull = (folder: Inode): string | false => disk().list(folder).length > 0 && 'ENOTEMPTY';
+const isFolder = ({ entries }: Inode): string | false => entries !== undefined && 'EISDIR';
+const chmod = (inode: Inode, mode: number): void =>
+  void Object.assign(inode, { mode: (inode.mode & ~0o7777) | (mode & 0o7777) });
+const touch = (inode: Inode, seconds: number): void =>
+  void Object.assign(inode, { modified: Math.round(seconds * 1_000) });
+const exists = (path: Path): void => void inodeAt(path);
+const isOpen = (fd: number): void => void (fd < 3 || fileOf(fd));
+
+const OPERATIONS = {
+  ...{ open, close, stat, lstat: stat, access: exists, chown: exists, lchown: exists },
+  ...{ fsync: isOpen, fdatasync: isOpen, fchown: isOpen },
+  openFileHandle(path: Path, flags: number, mode: number) {
+    const fd = open(path, flags, mode);
+    return {
+      fd,
+      getAsyncId: () => 0,
+      releaseFD: () => fd,
+      close: async () => close(fd),
+      closeSync: () => close(fd),
+    };
+  },
+  read: (fd: number, into: ArrayBufferView, offset: number, length: number, at: Position) =>
+    read(fd, [bytesOf(into).subarray(offset, offset + length)], at),
+  readBuffers: read,
+  readFileUtf8: (file: Path | number, flags: number) =>
+    withFile(file, flags, 0o666, (fd) => {
+      const into = Buffer.alloc(fd === 0 ? 0 : fileOf(fd).inode.size);
+      return into.toString('utf8', 0, read(fd, [into], null));
+    }),
+  writeBuffer: (
+    fd: number,
+    from: ArrayBufferView,
+    offset: number | null,
+    length: number | null,
+    at: Position,
+  ) =>
+    write(
+      fd,
+      bytesOf(from)
+        .subarray(offset ?? 0)
+        .subarray(0, length ?? undefined),
+      at,
+    ),
+  writeBuffers: (fd: number, from: readonly ArrayBufferView[], at: Position) =>
+    write(fd, Buffer.concat(from.map(bytesOf)), at),
+  writeString: (fd: number, text: string, at: Position, encoding?: BufferEncoding) =>
+    write(fd, Buffer.from(text, encoding), at),
+  writeFileUtf8: (file: Path | number, text: string, flags: number, mode: number) =>
+    void withFile(file, flags, mode, (fd) => write(fd, Buffer.from(text))),
+  copyFile(from: Path, to: Path, mode = 0) {
+    const { bytes } = withFile(from, 0, 0, (fd) => fileOf(fd).inode);
+    const flags = O_WRONLY | O_CREAT | O_TRUNC | (mode & COPYFILE_EXCL ? O_EXCL : 0);
+    const copy = bytes.slice();
+    withFile(to, flags, 0o666, (fd) => write(fd, copy));
+  },
+  ftruncate: (fd: number, size: number) => fileOf(fd).inode.resize(size),
+  fstat: (fd: number, isBig: boolean) =>
+    stats(fd < 3 ? inodeAt('/proc/self/limits') : fileOf(fd).inode, isBig),
+  statfs: (_: Path, isBig: boolean) => {
+    const fields = [0, 4_096, ...Array<number>(6).fill(2 ** 24)];
+    return isBig ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
+  },
+  existsSync: (path: Path) => OPERATIONS.internalModuleStat(path) >= 0,
+  internalModuleStat(...args: unknown[]): number {
+    try {
+      return typeOf(inodeAt(args.at(-1) as Path)) - 1;
+    } catch {
+      return errno('ENOENT');
+    }
+  },
+  realpath: (path: Path, encoding: unknown) => inodeAt(path) && encoded(absolute(path), encoding),
+  readlink: (path: Path) => inodeAt(path) && fail('EINVAL'),
+  mkdir: (path: Path, mode: number, isRecursive: boolean) =>
+    isRecursive
+      ? disk().makeFolders(absolute(path), mode)
+      : void disk().create(absolute(path), FOLDER | mode),
+  mkdtemp(prefix: Path, encoding: unknown) {
+    const path = `${prefix}${current()
+      .random.below(36 ** 6)
+      .toString(36)
+      .padStart(6, '0')}`;
+    disk().create(absolute(path), FOLDER | 0o700);
+    return encoded(path, encoding);
+  },
+  readdir(path: Path, encoding: unknown, withTypes: boolean) {
+    const entries = disk().list(inodeAt(path));
+    const names = entries.map(([name]) => encoded(name, encoding));
+    return withTypes ? [names, entries.map(([, inode]) => typeOf(inode))] : names;
+  },
+  readdirRecursive(path: Path, _: unknown, withTypes: boolean) {
+    const folders = [''];
+    const lists: ReturnType<Disk['list']>[] = [];
+    for (const folder of folders) {
+      lists.push(disk().list(inodeAt(join(String(path), folder))));
+      for (const [name, { entries }] of lists.at(-1) ?? [])
+        if (entries) folders.push(join(folder, name));
+    }
+    if (!withTypes)
+      return lists.flatMap((list, at) => list.map(([name]) => join(folders[at] ?? '', name)));
+    const all = lists.flat();
+    return [
+      all.map(([name]) => name),
+      all.map(([, inode]) => typeOf(inode)),
+      lists.map(({ length }) => length),
+      folders,
+    ];
+  },
+  opendir(path: Path) {
+    let rest: unknown[] = disk()
+      .list(inodeAt(path))
+      .flatMap(([name, inode]) => [name, typeOf(inode)]);
+    const next = (): unknown[] | null => {
+      const entries = rest;
+      rest = [];
+      return entries.length > 0 ? entries : null;
+    };
+    return {
+      read: (...args: unknown[]) => perform('readdir', next, args),
+      close: (...args: unknown[]) => perform('closedir', () => {}, args),
+    };
+  },
+  opendirSync: (path: Path): object => OPERATIONS.opendir(path),
+  rename(from: Path, to: Path) {
+    const [inode, old] = [inodeAt(from), disk().find(absolute(to))];
+    if (old === inode) return;
+    if (old) remove(to, inode.entries ? isFull : isFolder);
+    disk().set(absolute(to), inode);
+    disk().set(absolute(from), undefined);
+  },
+  link: (from: Path, to: Path) =>
+    disk().find(absolute(to)) ? fail('EEXIST') : disk().set(absolute(to), inodeAt(from)),
+  unlink: (path: Path) => remove(path, isFolder),
+  rmdir: (path: Path) => remove(path, isFull),
+  rmSync: (path: Path) => void (disk().find(absolute(path)) && remove(path, () => false)),
+  chmod: (path: Path, mode: number) => chmod(inodeAt(path), mode),
+  fchmod: (fd: number, mode: number) => chmod(fileOf(fd).inode, mode),
+  utimes: (path: Path, _: number, seconds: number) => touch(inodeAt(path), seconds),
+  lutimes: (path: Path, _: number, seconds: number) => touch(inodeAt(path), seconds),
+  futimes: (fd: number, _: number, seconds: number) => touch(fileOf(fd).inode, seconds),
+};
+
+interface Callback {
+  oncomplete(error: unknown, result?: unknown): void;
+}
+
+const binding = internalBinding<{ FSReqCallback: new () => Callback; kUsePromises: symbol }>('fs');
+
+function errorOf(thrown: unknown, name: string, [path]: readonly unknown[]): unknown {
+  if (!(thrown instanceof Errno)) throw thrown;
+  const { code } = thrown;
+  const syscall = /^(?:open$|openFile|readFile|writeFile)/.test(name) ? 'open' : name;
+  const where = typeof path === 'string' ? { path } : undefined;
+  const message = `${code}: ${getSystemErrorMap().get(errno(code))?.[1]}, ${syscall}${where ? ` '${path}'` : ''}`;
+  return Object.assign(new Error(message), { errno: errno(code), code, syscall }, where);
+}
+
+/** Runs an operation in the form that its arguments ask for. */
+function perform(
+  name: string,
+  operation: (...args: never[]) => unknown,
+  args: readonly unknown[],
+): unknown {
+  const program = current();
+  const form = args.find(
+    (arg) => arg === binding.kUsePromises || arg instanceof binding.FSReqCallback,
+  );
+  let [error, result]: unknown[] = [null, undefined];
+  try {
+    // What a program does after its end has no effect.
+    if (program.isOver) fail('EIO');
+    result = operation(...(args.map((arg) => (arg === form ? undefined : arg)) as never[]));
+  } catch (thrown) {
+    error = errorOf(thrown, name, args);
+  }
+  if (form === undefined && error !== null) throw error;
+  if (form === undefined) return result;
+  const complete = (done: () => void): void =>
+    /^f(?:data)?sync$/.test(name)
+      ? program.later(FLUSH_MS, 'flush', done)
+      : void setImmediate(done);
+  if (form instanceof binding.FSReqCallback) {
+    return complete(() =>
+      result === undefined ? form.oncomplete(error) : form.oncomplete(error, result),
+    );
+  }
+  return new Promise((fulfil, reject) =>
+    complete(() => (error === null ? fulfil(result) : reject(error))),
+  );
+}
+
+export function simulateFiles(): void {
+  for (const each of [binding, internalBinding<object>('fs_dir')]) {
+    for (const name of Object.keys(each)) {
+      const operation = Reflect.get(OPERATIONS, name);
+      if (operation) replace(each, name, (_, ...args: unknown[]) => perform(name, operation, args));
+      else if (name !== 'FSReqCallback' && name !== 'FileHandle') refuseCalls(each, 'fs.', [name]);
+    }
+  }
+  refuseCalls(fs, 'fs.', ['watch', 'watchFile', 'openAsBlob']);
+  refuseCalls(fs.promises, 'fs.promises.', ['watch']);
+  if ('ReadFileJob' in binding) openWholeFiles();
+}
+
+/** Newer versions of Node read and write a whole file in native code, unless it is open already. */
+function openWholeFiles(): void {
+  const isPath = (file: unknown): file is fs.PathLike =>
+    typeof file === 'string' || file instanceof URL || Buffer.isBuffer(file);
+  for (const [name, usual, at] of [
+    ['readFile', 'r', 0],
+    ['writeFile', 'w', 1],
+    ['appendFile', 'a', 1],
+  ] as const) {
+    const how = (args: readonly unknown[]) =>
+      [Object(args[at]).flag ?? usual, Object(args[at]).mode] as const;
+    replace(fs.promises, name, async ({ real }, file: unknown, ...args: unknown[]) => {
+      if (!isPath(file)) return real(file, ...args);
+      const handle = await fs.promises.open(file, ...how(args));
+      return (real(handle, ...args) as Promise<unknown>).finally(() => handle.close());
+    });
+    replace(fs, name, ({ real }, file: unknown, ...args: unknown[]) => {
+      const done = args.at(-1);
+      if (!isPath(file) || typeof done !== 'function') return real(file, ...args);
+      return fs.open(file, ...how(args), (error, fd) => {
+        if (error) done(error);
+        else if (fileOf(fd).inode.entries)
+          fs.close(fd, () => done(errorOf(new Errno('EISDIR'), 'read', [])));
+        else
+          real(fd, ...args.slice(0, -1), (...results: unknown[]) =>
+            fs.close(fd, () => done(...results)),
+          );
+      });
+    });
+  }
+}

@@ -1,0 +1,98 @@
+/** # HTTP: connection pools for each program, and the requests that servers get */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { compileFunction } from 'node:vm';
+import type { Program } from './program.ts';
+import { builtIn, internalBinding, perProgram, replace } from './seams.ts';
+
+/** How much of a body is observed, in bytes. */
+const MOST_OF_BODY = 1_000_000;
+
+/** What Node takes from its copy of undici. */
+const OF_FETCH = [
+  'fetch',
+  'FormData',
+  'Headers',
+  'Request',
+  'Response',
+  'MessageEvent',
+  'CloseEvent',
+  'WebSocket',
+  'EventSource',
+];
+
+export function simulateHttp(): void {
+  for (const name of ['_http_agent', 'node:https']) {
+    const module = builtIn<{
+      Agent: new (options: object) => object;
+      globalAgent: { options: object };
+    }>(name);
+    const { options } = module.globalAgent;
+    perProgram(module, 'globalAgent', () => new module.Agent(options));
+  }
+  // The parser measures these time limits by the real clock.
+  const { ConnectionsList } = internalBinding<{ ConnectionsList: { prototype: object } }>(
+    'http_parser',
+  );
+  replace(ConnectionsList.prototype, 'expired', () => []);
+  const { Server } = builtIn<typeof import('node:net')>('node:net');
+  replace(
+    Server.prototype,
+    'emit',
+    ({ program, real }, ...args: [string, IncomingMessage, ServerResponse]) => {
+      if (args[0] === 'request' && args[1]?.method !== undefined) watch(program, args[1], args[2]);
+      return real(...args);
+    },
+  );
+  simulateFetch();
+}
+
+/** Undici has pools and timers in its module, so each program runs it anew. */
+function simulateFetch(): void {
+  const name = 'internal/deps/undici/undici';
+  const source =
+    internalBinding<{ natives: Record<string, string> }>('builtins').natives[name] ?? '';
+  const copies = new WeakMap<Program, Record<string, unknown>>();
+  let run: ReturnType<typeof compileFunction> | undefined;
+  const undiciOf = (program: Program): Record<string, unknown> => {
+    const module = { exports: copies.get(program) ?? {} };
+    run ??= compileFunction(source, ['exports', 'require', 'module', 'internalBinding'], {
+      filename: `node:${name}`,
+    });
+    if (!copies.has(program)) run(module.exports, builtIn, module, internalBinding);
+    copies.set(program, module.exports);
+    return module.exports;
+  };
+  for (const each of OF_FETCH.filter((global) => global in globalThis)) {
+    perProgram(globalThis, each, (program) => undiciOf(program)[each]);
+  }
+}
+
+function watch(program: Program, request: IncomingMessage, response: ServerResponse): void {
+  const { method = '', url: path = '', headers, httpVersionMajor, socket } = request;
+  // The packets do not show what these are.
+  if (httpVersionMajor > 1 || 'encrypted' in socket) {
+    program.tell({ type: 'decrypted', text: `${method} ${path}` });
+    replace(response, 'end', ({ real }, ...args: unknown[]) => {
+      program.tell({ type: 'note', text: `answers ${method} ${path} with ${response.statusCode}` });
+      return real(...args);
+    });
+  }
+  if (!program.machine.order.tellsRequests) return;
+  const chunks: Buffer[] = [];
+  let length = 0;
+  // The parser gives the body to this method, whether or not the program reads it. HTTP/2 has a stream below.
+  const { stream = request } = request as { stream?: object };
+  replace(stream, 'push', ({ real }, chunk: Buffer | null) => {
+    if (chunk === null) {
+      const body = Buffer.concat(chunks).toString();
+      program.tell({ type: 'request', request: { method, path, headers: { ...headers }, body } });
+    } else if (length < MOST_OF_BODY) {
+      length += chunk.length;
+      chunks.push(Buffer.from(chunk));
+    }
+    return real(chunk);
+  });
+  if ((stream as { endAfterHeaders?: boolean }).endAfterHeaders) {
+    program.tell({ type: 'request', request: { method, path, headers: { ...headers }, body: '' } });
+  }
+}

@@ -1,0 +1,125 @@
+/**
+ * # The thread in which programs run
+ *
+ * Each order is answered once, after the steps that it led to. A step lasts until no tick, promise, immediate or job
+ * of the thread pool is left. Nothing else of Node's event loop reaches a program.
+ */
+import { getHeapStatistics } from 'node:v8';
+import { answer, port, shared } from './answer.ts';
+import { simulateClocks } from './clocks.ts';
+import { framesOf } from './compile.ts';
+import { simulateFiles } from './files.ts';
+import { restoreShared, simulateProcess, switchTo } from './globals.ts';
+import { simulateHttp } from './http.ts';
+import { EVENTS, FRAMES, MACHINE, type Order } from './messages.ts';
+import type { Program } from './program.ts';
+import { builtIn, internalBinding, replace } from './seams.ts';
+import { simulateNetwork } from './tcp.ts';
+import { simulateThreadPool } from './threadPool.ts';
+import { World } from './world.ts';
+
+/** An answer comes after this many steps at the latest, so that a refusal ends a behaviour soon. */
+const MOST_STEPS = 200;
+/** A program that needs more turns of the event loop in one step never comes to rest. */
+const MOST_TURNS = 100_000;
+
+const { immediateInfo } = internalBinding<{ immediateInfo: Uint32Array }>('timers');
+const { immediateQueue } = builtIn<{ immediateQueue: object }>('internal/timers');
+const { _tickCallback: runTicks, _fatalException: uncaught } = process as unknown as {
+  _tickCallback(): void;
+  _fatalException(error: unknown): void;
+};
+const { setImmediate } = globalThis;
+
+// In this order: a module of Node keeps what it finds in its bindings when it is loaded.
+Reflect.set(process, Symbol.for(FRAMES), framesOf);
+simulateClocks();
+simulateThreadPool();
+simulateNetwork();
+simulateFiles();
+simulateHttp();
+simulateProcess();
+
+let world: World;
+let [until, lastStep, turns] = [0, 0, 0];
+/** The program whose step it is, and whether it has been told that it is about to end. */
+let current: Program | undefined;
+let isEnding = false;
+
+replace(immediateQueue, 'append', ({ program, real }, immediate: { _onImmediate(): void }) => {
+  const run = immediate._onImmediate;
+  if (run === advance) return real(immediate);
+  if (turns > MOST_TURNS) {
+    const what = `Its event loop has turned ${MOST_TURNS} times while no time passed. Let it wait with a timer.`;
+    program.refuse('comes to rest', [what, ...framesOf(new Error(), world.order.folder)]);
+  }
+  immediate._onImmediate = function (...args) {
+    if (!program.isOver) run.apply(this, args);
+  };
+  return real(immediate);
+});
+
+function attempt(run: () => void): void {
+  try {
+    run();
+  } catch (error) {
+    uncaught(error);
+    attempt(runTicks);
+  }
+}
+
+/** Whether the step is over. If not, `advance` is called again later. */
+function settle(program: Program): boolean {
+  attempt(runTicks);
+  // Those of programs, and those that TLS and HTTP/2 have in native code.
+  if (immediateInfo[0] || immediateInfo[1]) {
+    turns++;
+    setImmediate(advance);
+    return false;
+  }
+  const job = program.jobs.shift();
+  if (job !== undefined) {
+    turns++;
+    job(() => setImmediate(advance));
+    return false;
+  }
+  let goesOn = false;
+  attempt(() => {
+    goesOn = program.endIfIdle(isEnding);
+  });
+  isEnding = true;
+  return !goesOn || settle(program);
+}
+
+function advance(): void {
+  for (;;) {
+    if (current !== undefined) {
+      if (!settle(current)) return;
+      world.finish(current);
+    }
+    const next = world.steps < lastStep ? world.next(until) : undefined;
+    current = next?.program;
+    if (next?.run === undefined || current === undefined) break;
+    [turns, isEnding] = [0, false];
+    shared[MACHINE] = current.machine.index;
+    Atomics.add(shared, EVENTS, 1);
+    attempt(next.run);
+  }
+  switchTo(undefined);
+  answer({ time: world.time, events: world.events });
+}
+
+port.on('message', (order: Order) => {
+  if ('begin' in order) {
+    world?.end();
+    restoreShared();
+    world = new World(order.begin, (step) => port.postMessage(step));
+    const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics();
+    answer({ isWorn: used > limit / 3 });
+  } else if ('save' in order) {
+    answer({ saved: world.machines[0]?.disk.save() });
+  } else {
+    [until, lastStep] = [order.until, world.steps + MOST_STEPS];
+    advance();
+  }
+});

@@ -1,0 +1,105 @@
+/** # What the world's thread is told, and what it answers: plain data */
+import type { Fault } from '../scenario.ts';
+
+/** A folder or a file of a disk, with its place in `bytes`. */
+export type SavedFile = readonly [path: string, mode: number, start: number, end: number];
+
+/** What a program has written. Threads share the bytes. */
+export interface SavedFiles {
+  readonly files: readonly SavedFile[];
+  readonly bytes: Uint8Array;
+}
+
+export interface MachineOrder {
+  /** Such as `worker2`, and the name in the description: `worker`. */
+  readonly name: string;
+  readonly group: string;
+  readonly file: string;
+  readonly args: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  readonly after?: string | undefined;
+  readonly exit?: 'done' | 'restart' | undefined;
+  /** Whether the program is never started. */
+  readonly isLeftOut?: boolean;
+  readonly saved?: SavedFiles | undefined;
+  readonly tellsRequests?: boolean;
+  /** For a client: the name of the description in `file`, and what it calls, each after a wait. */
+  readonly client?: {
+    readonly system: string;
+    readonly calls: readonly { readonly wait: number; readonly request: unknown }[];
+  };
+}
+
+export interface WorldOrder {
+  /** The working directory of all programs, and what they may read of the real disk. */
+  readonly folder: string;
+  readonly readable: readonly string[];
+  readonly seed: number;
+  readonly latency: number;
+  readonly healsAt: number;
+  readonly machines: readonly MachineOrder[];
+  readonly faults: readonly Fault[];
+}
+
+export type Order =
+  | { readonly begin: WorldOrder }
+  /** Takes steps up to this time, or fewer if they are many. */
+  | { readonly until: number }
+  /** Gives the files of the first machine. */
+  | { readonly save: true };
+
+export interface Answer {
+  readonly time: number;
+  /** How many events there were, also those that showed nothing. */
+  readonly events: number;
+  readonly saved?: SavedFiles | undefined;
+  /** Whether the thread has kept so much memory that another should take its place. */
+  readonly isWorn?: boolean;
+  /** A bug of the simulator. */
+  readonly error?: string;
+}
+
+/** The places in the memory that both threads share. */
+export const [ANSWERS, EVENTS, MACHINE] = [0, 1, 2];
+
+/** Under this symbol `process` has a function that tells a stack, for the debugger. */
+export const FRAMES = 'ironfleet.frames';
+
+export interface HttpRequest {
+  readonly method: string;
+  /** With the query. */
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
+  readonly body: string;
+}
+
+export type Output =
+  | { readonly type: 'line' | 'note'; readonly text: string }
+  | { readonly type: 'observed'; readonly name: string; readonly value: unknown }
+  | { readonly type: 'request'; readonly request: HttpRequest }
+  /** What the packet that was received turned out to be. */
+  | { readonly type: 'decrypted'; readonly text: string }
+  | { readonly type: 'call' | 'reply'; readonly call: number; readonly value: unknown }
+  | { readonly type: 'exit' }
+  | { readonly type: 'refused'; readonly clause: string; readonly detail: readonly string[] };
+
+/** Packets are numbered in the order in which they are sent. */
+export interface Sent {
+  readonly to: string;
+  text: string;
+  /** Equal for equal bytes; absent where they depend on keys that no seed decides. */
+  readonly hash?: number | undefined;
+}
+
+/** All that a program does at one instant. Only steps that show something are told, and numbered. */
+export interface Step {
+  readonly program: string;
+  readonly time: number;
+  readonly action: string;
+  /** The step that set its timer, or began what it completes. */
+  readonly cause: number | undefined;
+  readonly received?: number | undefined;
+  readonly fault?: Fault | undefined;
+  readonly sent: Sent[];
+  readonly output: Output[];
+}
