@@ -5,7 +5,7 @@
  * event of the world instead. When it is due, Node's own code runs it.
  */
 import type { Handle, Program } from './program.ts';
-import { builtIn, internalBinding, perProgram, replace, running } from './seams.ts';
+import { builtIn, internalBinding, outside, perProgram, replace, running } from './seams.ts';
 import type { Event } from './world.ts';
 
 interface Linked {
@@ -44,6 +44,14 @@ export function simulateClocks(): void {
     const passed = nanoseconds(program) - seconds * 1e9 - rest;
     return [Math.floor(passed / 1e9), passed % 1e9];
   });
+  // The garbage collector may cancel the timer of Node's own.
+  replace(AbortSignal, 'timeout', ({ real }, delay: number) => {
+    outside(() => real(delay));
+    const controller = new AbortController();
+    const reason = new DOMException('The operation was aborted due to timeout', 'TimeoutError');
+    setTimeout(() => controller.abort(reason), delay).unref();
+    return controller.signal;
+  });
   const http = builtIn<object>('internal/http');
   replace(http, 'utcDate', () => new Date().toUTCString());
   replace(http, 'utcDateHeader', () => `Date: ${new Date().toUTCString()}\r\n`);
@@ -64,6 +72,7 @@ function simulateTimers(): void {
     const event = events.get(timer);
     if (event === undefined) return;
     event.run = undefined;
+    events.delete(timer);
     event.program?.handles.delete(timer as Timer);
   };
   lists.remove = (timer) => {

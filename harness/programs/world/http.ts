@@ -43,7 +43,26 @@ export function simulateHttp(): void {
       return real(...args);
     },
   );
+  const { parsers } = builtIn<{ parsers: object }>('_http_common');
+  replace(parsers, 'alloc', ({ real }) => {
+    const parser = real() as Parser;
+    used.add(parser);
+    return parser;
+  });
   simulateFetch();
+}
+
+interface Parser {
+  readonly socket: unknown;
+}
+
+const used = new Set<Parser>();
+
+/** After a behaviour. The parser of an open connection is never collected, and nor is the program that it refers to. */
+export function freeParsers(): void {
+  const { freeParser } = builtIn<{ freeParser(parser: Parser): void }>('_http_common');
+  for (const parser of used) if (parser.socket) freeParser(parser);
+  used.clear();
 }
 
 /** Undici has pools and timers in its module, so each program runs it anew. */

@@ -10,7 +10,7 @@ import { simulateClocks } from './clocks.ts';
 import { framesOf } from './compile.ts';
 import { simulateFiles } from './files.ts';
 import { restoreShared, simulateProcess, switchTo } from './globals.ts';
-import { simulateHttp } from './http.ts';
+import { freeParsers, simulateHttp } from './http.ts';
 import { EVENTS, FRAMES, MACHINE, type Order } from './messages.ts';
 import type { Program } from './program.ts';
 import { builtIn, internalBinding, replace } from './seams.ts';
@@ -22,6 +22,8 @@ import { World } from './world.ts';
 const MOST_STEPS = 200;
 /** A program that needs more turns of the event loop in one step never comes to rest. */
 const MOST_TURNS = 100_000;
+/** What packages have put into shared objects for good is never freed. A thread may keep this many bytes, in its heap and beside it. */
+const [MOST_KEPT, MOST_EXTERNAL] = [600_000_000, 2_000_000_000];
 
 const { immediateInfo } = internalBinding<{ immediateInfo: Uint32Array }>('timers');
 const { immediateQueue } = builtIn<{ immediateQueue: object }>('internal/timers');
@@ -112,10 +114,11 @@ function advance(): void {
 port.on('message', (order: Order) => {
   if ('begin' in order) {
     world?.end();
+    freeParsers();
     restoreShared();
     world = new World(order.begin, (step) => port.postMessage(step));
-    const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics();
-    answer({ isWorn: used > limit / 3 });
+    const { used_heap_size: used, heap_size_limit: limit, external_memory: external } = getHeapStatistics();
+    answer({ isWorn: used > Math.min(limit / 3, MOST_KEPT) || external > MOST_EXTERNAL });
   } else if ('save' in order) {
     answer({ saved: world.machines[0]?.disk.save() });
   } else {

@@ -187,24 +187,24 @@ export class World {
 
   /** The program is at rest. */
   finish({ machine }: Program): void {
-    const hasSent = this.#finish();
-    const slow = this.faultOf(['slow'], machine);
+    const shown = this.#finish();
+    const slow = shown && this.faultOf(['slow'], machine);
     if (slow !== undefined) machine.busyUntil = this.time + slow.by;
-    for (const fault of hasSent ? this.#armed : []) {
+    for (const fault of shown?.sent.length ? this.#armed : []) {
       if (fault.program === machine.order.name && this.#armed.delete(fault)) this.#begin(fault);
     }
   }
 
-  #finish(): boolean {
+  /** Gives the step if it shows anything. How many others there are depends on the version of Node. */
+  #finish(): Step | undefined {
     for (const socket of this.unsent) socket.flush();
     const step = this.step as Step;
     this.step = undefined;
     const isShown = step.received !== undefined || step.output.length > 0 || step.sent.length > 0;
-    if (isShown || step.fault !== undefined || step.action.endsWith('start')) {
-      this.#origin.number = this.steps++;
-      this.#report(step);
-    }
-    return step.sent.length > 0;
+    if (!isShown && step.fault === undefined && !step.action.endsWith('start')) return undefined;
+    this.#origin.number = this.steps++;
+    this.#report(step);
+    return step;
   }
 
   /** A fault of one of these kinds that a machine has now, or that its link to another has. */
