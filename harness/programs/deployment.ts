@@ -62,7 +62,8 @@ export class Deployment {
     const packages = projects
       .flatMap(foldersFrom)
       .map((folder) => join(folder, 'node_modules'))
-      .filter(existsSync);
+      .filter(existsSync)
+      .flatMap((folder) => [folder, realpathSync(folder)]);
     const readable = [
       ...projects,
       ...packages,

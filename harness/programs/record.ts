@@ -102,25 +102,7 @@ export function recordOf(
       dependsOn: cause === undefined ? [] : [{ steps: [cause] }],
     };
   });
-  const stepAt = (time: number): number | undefined => {
-    const found = steps.findIndex((step) => step.time >= time);
-    return found < 0 ? undefined : found;
-  };
-  const faults = steps.flatMap(({ fault }, before): RecordedFault[] => {
-    const kind = fault && DRAWN[fault.kind];
-    if (kind === undefined || fault === undefined) return [];
-    const participants = [fault.program, fault.peer]
-      .map((name) => names.indexOf(name ?? ''))
-      .filter((at) => at >= 0);
-    return [
-      {
-        kind: kind === 'link cut' && !fault.peer ? 'host cut off' : kind,
-        participants,
-        before,
-        until: stepAt(fault.at + fault.for),
-      },
-    ];
-  });
+  const faults = faultsOf(steps, names);
   const about = [...causes, ...steps.flatMap(({ fault }, number) => (fault ? [number] : []))];
   return {
     ...{
@@ -134,7 +116,7 @@ export function recordOf(
     },
     participants: present.map(({ name, client }) => ({ name, kind: client ? 'client' : 'host' })),
     initial: specOf(states[0]),
-    healed: refusal?.boundary === 'liveness' ? stepAt(healsAt) : undefined,
+    healed: refusal?.boundary === 'liveness' ? stepAt(steps, healsAt) : undefined,
     refusal: refusal && {
       ...{
         step: refusedStep,
@@ -145,4 +127,28 @@ export function recordOf(
       ...{ dependsOn: [{ steps: about.filter((step) => step >= 0) }], message: refusal.message },
     },
   };
+}
+
+/** The first step from a time on. */
+function stepAt(steps: readonly Step[], time: number): number | undefined {
+  const found = steps.findIndex((step) => step.time >= time);
+  return found < 0 ? undefined : found;
+}
+
+function faultsOf(steps: readonly Step[], names: readonly string[]): readonly RecordedFault[] {
+  return steps.flatMap(({ fault }, before): RecordedFault[] => {
+    const kind = fault && DRAWN[fault.kind];
+    if (kind === undefined || fault === undefined) return [];
+    const participants = [fault.program, fault.peer]
+      .map((name) => names.indexOf(name ?? ''))
+      .filter((at) => at >= 0);
+    return [
+      {
+        kind: kind === 'link cut' && !fault.peer ? 'host cut off' : kind,
+        participants,
+        before,
+        until: stepAt(steps, fault.at + fault.for),
+      },
+    ];
+  });
 }

@@ -25,6 +25,7 @@ interface Picture {
 
 const ALL: readonly Picture[] = [
   { name: 'ring', campaign: ['harness/examples/ring.ts'], colorScheme: 'light' },
+  { name: 'jobs', campaign: ['harness/examples/jobs/jobs.ts'], colorScheme: 'light' },
   { name: 'failover', campaign: ['primary-backup', '--failover'], colorScheme: 'dark' },
 ];
 

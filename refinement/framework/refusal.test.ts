@@ -9,6 +9,7 @@ import {
   LivenessRefusal,
   PacketRefusal,
   RecoveryRefusal,
+  RuntimeRefusal,
   SystemRefusal,
   WireRefusal,
 } from './refusal.ts';
@@ -115,6 +116,12 @@ const EXAMPLES: readonly [BoundaryRefusal, string, string][] = [
     'LivenessRefusal',
     `liveness (a fair behaviour to progress) refuses step 99, a, c wait
   ✗ every host comes to accept in time`,
+  ],
+  [
+    new RuntimeRefusal({ host: 'db', step: 0, action: 'start' }, { failed: 'db does not exit' }),
+    'RuntimeRefusal',
+    `runtime (a program to what its process may do) refuses step 0, db start
+  ✗ db does not exit`,
   ],
 ];
 

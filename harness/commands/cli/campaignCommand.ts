@@ -88,12 +88,7 @@ export async function campaignCommand(
     : await exploreAndRun(
         { ...request, known: known.map(({ refusal }) => nameOfRefusal(refusal)) },
         !options.json,
-        {
-          programs: service.programs,
-          queue,
-          corpus,
-          onFailure: (each) => corpus?.saveFailure(each, module),
-        },
+        { service, queue, corpus, onFailure: (each) => corpus?.saveFailure(each, module) },
       );
   queue?.requireWork(found);
   const fresh = failuresIn(found).map((each) => repeated(campaignOf(system, each.level), each));
@@ -234,7 +229,7 @@ const settingsAmong = ({ settings }: AnyCampaignService, options: object): Setti
   Object.fromEntries(Object.entries(options).filter(([name]) => Object.hasOwn(settings, name)));
 
 interface Means {
-  readonly programs?: OfPrograms | undefined;
+  readonly service: AnyCampaignService;
   readonly queue?: OpenQueue | undefined;
   readonly corpus?: Corpus | undefined;
   readonly onFailure: NonNullable<Watch['onFailure']>;
@@ -247,8 +242,9 @@ async function exploreAndRun(
   means: Means,
 ): Promise<CampaignResult> {
   const began = performance.now();
-  const { explored, failure } = await (means.programs
-    ? prepare(means.programs, request, shown)
+  const { programs } = means.service;
+  const { explored, failure } = await (programs
+    ? prepare(programs, request, shown)
     : exploreFirst(request, shown));
   const spent = (performance.now() - began) / 1_000;
   const name = failure && nameOfRefusal(failure.refusal);

@@ -117,7 +117,11 @@ port.on('message', (order: Order) => {
     freeParsers();
     restoreShared();
     world = new World(order.begin, (step) => port.postMessage(step));
-    const { used_heap_size: used, heap_size_limit: limit, external_memory: external } = getHeapStatistics();
+    const {
+      used_heap_size: used,
+      heap_size_limit: limit,
+      external_memory: external,
+    } = getHeapStatistics();
     answer({ isWorn: used > Math.min(limit / 3, MOST_KEPT) || external > MOST_EXTERNAL });
   } else if ('save' in order) {
     answer({ saved: world.machines[0]?.disk.save() });

@@ -23,6 +23,7 @@ import { benchMemory } from './memory.ts';
 import { benchMetrics } from './metrics.ts';
 import { benchMutants } from './mutants.ts';
 import { benchJoining, benchReplacing } from './newReplicas.ts';
+import { benchPrograms } from './programs.ts';
 import { benchQueue } from './queue.ts';
 import { benchResp } from './resp.ts';
 import { benchRsl, benchRslData, benchRslReads } from './rsl.ts';
@@ -44,6 +45,7 @@ const BENCHES: Readonly<Record<string, readonly Bench[]>> = {
   memory: [benchMemory],
   metrics: [benchMetrics],
   mutants: [benchMutants],
+  programs: [benchPrograms],
   queue: [benchQueue],
   replacing: [benchReplacing],
   resp: [benchResp],

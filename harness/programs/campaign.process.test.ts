@@ -1,0 +1,149 @@
+import { execFile } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { ROOT } from '../testing/pages.ts';
+import { projectWith } from '../testing/programs.ts';
+
+const ironfleet = (cwd: string, ...args: string[]) =>
+  new Promise((done) =>
+    execFile(
+      process.execPath,
+      [join(ROOT, 'dist/harness/cli.js'), ...args],
+      { cwd },
+      (error, stdout, stderr) => done({ code: error?.code ?? 0, stdout, stderr }),
+    ),
+  );
+
+const described = (parts: string) =>
+  `import { definePrograms } from 'ironfleet/harness';\nexport default definePrograms({ name: 'mine', ${parts} });`;
+
+test('the job queue charges a card twice, and its page shows the description', async () => {
+  const jobs = join(ROOT, 'harness/examples/jobs');
+  const files = Object.fromEntries(
+    readdirSync(jobs).map((name) => [name, readFileSync(join(jobs, name), 'utf8')]),
+  );
+  const folder = projectWith(files);
+  const { code, stdout } = await ironfleet(
+    folder,
+    'campaign',
+    'jobs.ts',
+    '--seed',
+    '1',
+    '--report',
+    '.',
+  );
+  const story = stdout.match(/^ {2}\d+ +(?:db|pay|worker\d) .*/gm);
+  expect([code, story.length <= 15]).toEqual([1, true]);
+  expect(stdout).toMatch(
+    /with 1 fault:[\s\S]*observes charged \{job: (\d)\}[\s\S]*observes charged \{job: \1\}.*✗ refused[\s\S]*clause: jobs.ts:\d+/,
+  );
+  expect(readFileSync(join(folder, 'report.html'), 'utf8')).toContain('POST /charges?job=');
+  expect(readFileSync(join(ROOT, 'harness/programs/README.md'), 'utf8')).toContain(
+    files['jobs.ts'].slice(files['jobs.ts'].indexOf('export default')),
+  );
+});
+
+/** A register whose writes reach a copy in the background. */
+const REGISTER = {
+  'server.js': `import http from 'node:http';
+    let value = '0';
+    http.createServer(({ method, url }, response) => {
+      if (method === 'PUT') value = url.slice(1);
+      if (method === 'PUT' && process.env.COPY) fetch('http://copy' + url, { method }).catch(() => {});
+      response.end(value);
+    }).listen(80);`,
+  'system.ts': described(`
+    programs: { main: { run: 'server.js', env: { COPY: 'yes' } }, copy: 'server.js', idle: 'server.js' },
+    duration: 500, within: 500,
+    clients: {
+      request: ({ id, choose }) => choose([{ write: id }, {}]),
+      async call({ write }) {
+        const url = write ? 'http://main/' + write : 'http://READS/';
+        return Number(await (await fetch(url, { method: write ? 'PUT' : 'GET' })).text());
+      },
+      machine: { initial: 0, handle: (value, { write = value }) => ({ state: write, reply: write }) },
+    }`),
+};
+
+const register = (reads: string) =>
+  projectWith({ ...REGISTER, 'system.ts': REGISTER['system.ts'].replace('READS', reads) });
+
+test('a stale read is refused, shrunk and replayed; the repaired system allows it', async () => {
+  const [folder, repaired] = [register('copy'), register('main')];
+  const found = await ironfleet(
+    folder,
+    'campaign',
+    'system.ts',
+    '--seed',
+    '1',
+    '--jobs',
+    '1',
+    '--ci',
+  );
+  expect(found.stdout).toMatch(
+    /REFUSED at B7[\s\S]*without idle\) with [01] faults? and [23] requests/,
+  );
+  const replay = (...args: string[]) => ironfleet(folder, 'replay', 'system.failure.json', ...args);
+  const [again, after] = await Promise.all([
+    replay(),
+    replay('--system', join(repaired, 'system.ts')),
+  ]);
+  expect([found.code, again.code, after.code]).toEqual([1, 1, 0]);
+  expect(found.stdout).toContain(again.stdout);
+});
+
+test('check and the arbitrary run programs in a test', async () => {
+  const [wrong, right] = await Promise.all(
+    ['copy', 'main'].map((reads) => import(join(register(reads), 'system.ts'))),
+  );
+  expect(() => wrong.default.check({ seed: 1, runs: 30 })).toThrow(
+    /the history is linearizable[\s\S]*Repeat it with/,
+  );
+  right.default.check({ seed: 1, runs: 5 });
+  fc.assert(
+    fc.property(right.default.behaviours(), (behaviour) => behaviour.check()),
+    { numRuns: 2 },
+  );
+});
+
+const IDLE = 'setInterval(() => {}, 1000);';
+
+test.for([
+  [
+    'a difference between two runs',
+    `Array.prototype.runs = ([].runs ?? 0) + 1; console.log([].runs); ${IDLE}`,
+    '',
+    [1, /two runs part at step 0:\n +at 0.0 ms a start, prints "\d"\n.*\n +Usual causes/],
+  ],
+  [
+    'progress that never comes',
+    IDLE,
+    "spec: { initial: 0, next: { done: () => 1 } }, eventually: { 'it is done': (now) => now === 1 }",
+    [1, /REFUSED at liveness.*it is done[\s\S]*with 0 faults/],
+  ],
+  [
+    'a name that the specification lacks',
+    `import { observe } from 'ironfleet/harness'; observe('dome'); ${IDLE}`,
+    'spec: { initial: 0, next: { done: () => 1 } }',
+    [2, /a observes "dome", which `spec.next` does not have; did you mean done\?/],
+  ],
+  ['a part that no description has', IDLE, 'fault: []', [2, /definePrograms: .*fault/]],
+])('a campaign tells %s', async ([, source, parts, [code, message]]) => {
+  const folder = projectWith({
+    'a.js': source,
+    'system.js': described(`programs: { a: 'a.js' }, ${parts}`),
+  });
+  const ended = await ironfleet(folder, 'campaign', 'system.js', '--seed', '1', '--jobs', '1');
+  expect([ended.code, ended.stdout + ended.stderr]).toEqual([code, expect.stringMatching(message)]);
+});
+
+test('--time ends a program that hangs', async () => {
+  const folder = projectWith({
+    'a.js': 'for (;;);',
+    'system.js': described("programs: { a: 'a.js' }"),
+  });
+  const { stdout } = await ironfleet(folder, 'campaign', 'system.js', '--time', '1', '--jobs', '1');
+  expect(stdout).toContain('Checked 0 steps of 0 behaviours');
+});
