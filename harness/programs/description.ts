@@ -43,6 +43,9 @@ export interface Moment {
   readonly time: number;
 }
 
+// biome-ignore lint/suspicious/noExplicitAny: programs observe any value, and a parameter's type may say which
+type Next<State> = (state: State, value: any, at: Moment) => State | false;
+
 type Sentences<Args extends readonly unknown[]> = Readonly<
   Record<string, (...args: Args) => boolean>
 >;
@@ -55,10 +58,7 @@ export interface ProgramsDescription<State, Request, Register> {
   readonly spec?: {
     readonly initial: State;
     /** For each name that is observed: the next state, or `false` if that must not happen now. */
-    // biome-ignore lint/suspicious/noExplicitAny: programs observe any value, and a parameter's type may say which
-    readonly next: Readonly<
-      Record<string, (state: NoInfer<State>, value: any, at: Moment) => NoInfer<State> | false>
-    >;
+    readonly next: Readonly<Record<string, Next<NoInfer<State>>>>;
     show?(state: NoInfer<State>): string;
   };
   /** What is true of every state of the specification, and what should be true in some behaviours. */

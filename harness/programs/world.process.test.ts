@@ -33,6 +33,10 @@ test.for([
     { kind: 'halfOpen', program: 'echo', at: 500 },
     ['echo: ECONNRESET', 'caller: ECONNRESET at 1100'],
   ],
+  [
+    { kind: 'reset', program: 'echo', afterSending: true, at: 500 },
+    ['echo: ECONNRESET', 'caller: ECONNRESET at 1100'],
+  ],
   [{ kind: 'pause', program: 'echo', at: 500, for: 2_000 }, ['caller: ping at 2500']],
   [
     { kind: 'pause', program: 'caller', at: 500, for: 700, afterSending: true },

@@ -21,11 +21,12 @@ interface Picture {
   /** What `ironfleet campaign` is given. */
   readonly campaign: readonly string[];
   readonly colorScheme: 'light' | 'dark';
+  readonly height?: number;
 }
 
 const ALL: readonly Picture[] = [
   { name: 'ring', campaign: ['harness/examples/ring.ts'], colorScheme: 'light' },
-  { name: 'jobs', campaign: ['harness/examples/jobs/jobs.ts'], colorScheme: 'light' },
+  { name: 'jobs', campaign: ['harness/examples/jobs/jobs.ts'], colorScheme: 'light', height: 1100 },
   { name: 'failover', campaign: ['primary-backup', '--failover'], colorScheme: 'dark' },
 ];
 
@@ -45,7 +46,7 @@ const browser = await chromium.launch({
 });
 try {
   for (const picture of ALL) {
-    const viewport = { width: 1200, height: 760 };
+    const viewport = { width: 1200, height: picture.height ?? 760 };
     const page = await browser.newPage({ viewport, colorScheme: picture.colorScheme });
     await page.goto(pathToFileURL(reportOn(picture, join(folder, picture.name))).href);
     await page.screenshot({ path: join(PICTURES, `${picture.name}.png`) });

@@ -287,7 +287,8 @@ export class Tcp extends JSStream {
 
   /** The oldest packet in flight has reached the peer's machine. */
   #deliver(peer: Tcp): void {
-    const { packet, number } = this.#inFlight.shift() ?? { packet: 'end' };
+    const { packet, number } = this.#inFlight.shift() ?? {};
+    if (packet === undefined) return;
     if (peer.#state !== 'closed' && peer.#state !== 'broken') peer.#receive(packet, number);
     else if (typeof packet !== 'string') peer.#send('reset');
   }
@@ -338,11 +339,15 @@ export class Tcp extends JSStream {
     (Reflect.get(this, OWNER) as { destroy(error: Error): void } | undefined)?.destroy(error);
   }
 
-  /** A fault ends the connection here. The peer is told, or else learns it when it sends, or by its keep-alive. */
+  /**
+   * A fault ends the connection here, and what is on its way to the peer is lost. The peer is told, or else learns it
+   * when it sends, or by its keep-alive.
+   */
   breakOff(name: string | undefined, kind: FaultKind): void {
     const peer = this.#peer;
     if (peer === undefined || this.#state !== 'open' || peer.#machine === this.#machine) return;
     if (name !== undefined && name !== peer.#machine.order.name) return;
+    this.#inFlight.length = 0;
     this.#receive('reset');
     if (kind === 'reset') this.#send('reset');
     else if (peer.#keepAliveMs !== undefined)
