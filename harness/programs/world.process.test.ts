@@ -96,6 +96,23 @@ test('a program that is killed keeps its files and nothing else; programs and be
   }
 });
 
+test('each program has its own connections for fetch, in every behaviour', () => {
+  const folder = projectWith({
+    'server.js':
+      "import http from 'node:http'; http.createServer((q, r) => r.end(q.socket.remoteAddress)).listen(80);",
+    'user.js':
+      "setTimeout(async () => console.log(await (await fetch('http://server')).text()), process.argv[2]);",
+  });
+  const user = { run: 'user.js', exit: 'done' };
+  const programs = {
+    server: 'server.js',
+    a: { ...user, args: ['10'] },
+    b: { ...user, args: ['500'] },
+  };
+  for (const _ of [1, 2])
+    expect(simulate(folder, { programs }).lines).toEqual(['a: 10.0.0.2', 'b: 10.0.0.3']);
+});
+
 test('chance follows from the seed', () => {
   const folder = projectWith({
     'a.js': `import crypto from 'node:crypto';

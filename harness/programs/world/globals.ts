@@ -219,7 +219,10 @@ export function simulateProcess(): void {
     running.program?.tell({ type: 'observed', name, value: structuredClone(value) }),
   );
   Error.stackTraceLimit = 30;
-  ownKeys = new Set(Reflect.ownKeys(globalThis));
+  // Node may have loaded its own undici by now, whose pool of connections is a global that cannot be deleted.
+  const pools = Reflect.ownKeys(globalThis).filter((key) => String(key).includes('(undici.'));
+  for (const key of pools) Reflect.set(globalThis, key, undefined);
+  ownKeys = new Set(Reflect.ownKeys(globalThis).filter((key) => !pools.includes(key)));
   for (const object of [globalThis, process, Error, Date, Math, JSON, Promise, Reflect])
     keepShared(object);
 }
