@@ -10,5 +10,6 @@ const { threadId, folder, patience } = workerData as {
   patience: number;
 };
 
-const expression = `process[Symbol.for('${FRAMES}')](new Error(), ${JSON.stringify(folder)}).join('\\n')`;
+// The first frame is that of the expression itself.
+const expression = `process[Symbol.for('${FRAMES}')](new Error(), ${JSON.stringify(folder)}).slice(1).join('\\n')`;
 answer(await evaluateInThread(threadId, expression, patience));
