@@ -7,7 +7,7 @@ describe('ironfleet campaign', () => {
       ['campaign', 'chess'],
       'There is no system "chess". Give one of lock, rsl, primary-backup, sht, or',
     ],
-    [['campaign', 'rsl', '--level', 'spec'], 'Allowed choices are impl, protocol.'],
+    [['campaign', 'rsl', '--level', 'spec'], 'Allowed choices are impl, protocol, program.'],
     [['campaign', 'rsl', '--window', '0'], 'maxLogLength must be a whole number of at least 1'],
     [['campaign', 'rsl', '--view-timeout', '-5'], 'baselineViewTimeout must be a whole number'],
     [['campaign', 'rsl', '--batch', 'all'], 'It must be a whole number.'],

@@ -67,11 +67,14 @@ export const hostActionIn = (sources: readonly Source[], action: string): Source
     /^impl/,
   );
 
+const keyOrString = (text: string): RegExp =>
+  new RegExp(`${quoted(text)}|(?:^|[{,])\\s*${escaped(text)}(?:: (?:async )?\\w*(?: =>)?)? ?\\(`);
+
 /** Where a text is written as a string, such as the name of a clause. A user may write one word without quotes. */
 const textIn = (sources: readonly Source[], text: string): SourceLine | undefined =>
   find(
     sources.filter(({ isBuiltIn }) => !isBuiltIn),
-    new RegExp(`${quoted(text)}|(?:^|[{,])\\s*${escaped(text)}(?:: (?:async )?\\w*(?: =>)?)? ?\\(`),
+    keyOrString(text),
     EXAMPLES,
   ) ?? find(sources, new RegExp(quoted(text)), /^(?!impl)/);
 
@@ -87,14 +90,19 @@ export const clauseIn = (
   (awaited === undefined ? undefined : awaitedIn(sources, awaited))
   ?? clausesOf(refusal)
     // That a step ends is written nowhere: what matters is the step.
-    .map((clause) =>
-      isEndless(clause) ? undefined : textIn(sources, ALLOWING.exec(clause)?.[1] ?? clause),
-    )
+    .map((clause) => (isEndless(clause) ? undefined : writtenIn(sources, clause)))
     .find((found) => found !== undefined);
 
 /** The clause that programs may observe something. A description has it under the name of that. */
 export const allowing = (observed: string): string => `the specification allows \`${observed}\``;
 const ALLOWING = /^the specification allows `(.*)`$/;
+
+function writtenIn(sources: readonly Source[], clause: string): SourceLine | undefined {
+  const observed = ALLOWING.exec(clause)?.[1];
+  return observed === undefined
+    ? textIn(sources, clause)
+    : find(sources, keyOrString(observed), EXAMPLES);
+}
 
 /** Where the first of some sentences is, which have commas between them, and perhaps in them. */
 function awaitedIn(sources: readonly Source[], awaited: string): SourceLine | undefined {
