@@ -13,59 +13,53 @@ import {
 } from '../search/campaign/behaviour.ts';
 import { refuseWith } from '../search/campaign/determinism.ts';
 import type { FaultCounts } from '../simulation/faults.ts';
-import type { Testimony } from '../simulation/historyRecorder.ts';
-import type { Deployment } from './deployment.ts';
-import { Judge } from './judge.ts';
+import type { Judge } from './judge.ts';
+import type { Programs } from './programs.ts';
 import { recordOf, tellOutput } from './record.ts';
-import { FAULTS, type Scenario } from './scenario.ts';
-import type { Step, WorldOrder } from './world/messages.ts';
+import { type AnyScenario, FAULTS } from './scenario.ts';
+import type { SavedFiles, Step, WorldOrder } from './world/messages.ts';
 import { ask, begin, blocking, HANGS, type Stop } from './worldThread.ts';
 
 export interface Run {
   readonly order: WorldOrder;
   readonly judge: Judge;
   readonly events: number;
-  readonly testimony?: Testimony | undefined;
   readonly refusal?: BoundaryRefusal | undefined;
 }
 
 /** The judge sees the steps after this much virtual time at the latest, in milliseconds. */
 const SLICE_MS = 250;
-const MOST_STEPS = 500_000;
+const MOST_STEPS = 2_000_000;
 
 /** With `until`, it ends at that time at the latest, and nothing is awaited. */
-export function run(
-  deployment: Deployment,
+export function run<Scenario extends AnyScenario>(
+  programs: Programs<Scenario>,
   scenario: Scenario,
   seed: number,
   signal: Stop,
   until = Number.POSITIVE_INFINITY,
 ): Run {
-  const order = blocking(deployment.order(scenario, seed, signal));
-  const judge = new Judge(deployment, scenario);
-  const { healsAt, endsAt } = scenario;
-  const deadline = healsAt + deployment.within;
+  const order = blocking(programs.order(scenario, seed, signal));
+  const judge = programs.judge(scenario);
   let [time, events] = [0, 0];
   blocking(begin(order, signal));
   try {
-    while (time < until && (time < endsAt || judge.awaited?.open.length !== 0)) {
-      if (time >= deadline && judge.awaited?.open.length) throw judge.overdue();
-      const next = Math.min(
-        time + SLICE_MS,
-        ...[healsAt, deadline].filter((limit) => limit > time),
-      );
-      const answer = blocking(ask({ until: next }, order, signal));
+    for (let next = judge.reach(0); next !== undefined && time < until; next = judge.reach(time)) {
+      const answer = blocking(ask({ until: Math.min(time + SLICE_MS, next) }, order, signal));
       const before = time;
       ({ time, events } = answer);
       for (const step of answer.steps) judge.take({ ...step, time: Math.max(before, step.time) });
-      if (time >= healsAt && judge.awaited === undefined) judge.heal();
       if (judge.steps.length > MOST_STEPS) {
         throw new UsageError(
-          `a behaviour has more than ${showCount(MOST_STEPS)} steps after ${showCount(time)} ms; give a shorter \`duration\` and \`within\``,
+          `a behaviour has more than ${showCount(MOST_STEPS)} steps after ${showCount(time)} ms; give it a shorter duration`,
         );
       }
     }
-    return { order, judge, events, testimony: judge.checkHistory() };
+    judge.finish((machine) => {
+      const save = order.machines.findIndex(({ name }) => name === machine);
+      return blocking(ask({ save }, order, signal)).saved as SavedFiles;
+    });
+    return { order, judge, events };
   } catch (error) {
     if (!(error instanceof BoundaryRefusal)) throw error;
     return { order, judge, events, refusal: error };
@@ -107,11 +101,7 @@ function differenceOf(first: Run, second: Run) {
   return refuseWith(CAUSES, `two runs part at step ${at}:`, part(a), part(b));
 }
 
-function outcomeOf(
-  { description }: Deployment,
-  { order, judge, events, testimony, refusal }: Run,
-  keep: Keep,
-): Outcome {
+function outcomeOf(system: string, { order, judge, events, refusal }: Run, keep: Keep): Outcome {
   const { steps, observations } = judge;
   const [actions, faults, pairs]: [
     Record<string, number>,
@@ -129,24 +119,20 @@ function outcomeOf(
     latest.set(program, kind);
   }
   keep.coverage?.happened(pairs);
-  const observed = Object.keys(description.spec?.next ?? {}).map((name) => [
-    `${name} is observed`,
-    observations.some((each) => each.name === name),
-  ]);
-  const record =
-    keep.record || keep.story ? recordOf(description.name, order, judge, refusal) : undefined;
+  const { checked, sometimes, promise, testimony } = judge.summary();
+  const record = keep.record || keep.story ? recordOf(system, order, judge, refusal) : undefined;
   const packets = steps.reduce((sum, { sent }) => sum + sent.length, 0);
   return {
     ...emptyOutcome(),
     seen: { steps: events, specSteps: observations.length, messages: packets, packets, actions },
     checked: {
       runtime: events,
-      ...(description.spec && { B3: observations.length }),
+      ...checked,
       ...(testimony && { B7: testimony.calls }),
     },
     ...{ faults: faults as FaultCounts, testimony, refusal },
-    sometimes: { ...Object.fromEntries(observed), ...judge.sometimes.met },
-    promise: description.eventually && refusal === undefined ? 'kept' : undefined,
+    sometimes,
+    promise: refusal === undefined ? promise : undefined,
     digest: keep.digest
       ? createHash('sha256').update(steps.map(lineOf).join('\n')).digest('hex')
       : '',
@@ -155,36 +141,37 @@ function outcomeOf(
 }
 
 /** The latest refused run of each description. A campaign looks at it several times, and each would take seconds. */
-const refusedRuns = new WeakMap<Deployment, { readonly key: string; readonly run: Run }>();
+const refusedRuns = new WeakMap<object, { readonly key: string; readonly run: Run }>();
 
-export function runOnce(
-  deployment: Deployment,
+export function runOnce<Scenario extends AnyScenario>(
+  programs: Programs<Scenario>,
   scenario: Scenario,
   seed: number,
   signal: Stop,
   isFresh = false,
 ): Run {
   const key = JSON.stringify([seed, scenario]);
-  const kept = refusedRuns.get(deployment);
+  const kept = refusedRuns.get(programs);
   if (kept?.key === key && !isFresh) return kept.run;
-  const made = run(deployment, scenario, seed, signal);
-  if (made.refusal !== undefined) refusedRuns.set(deployment, { key, run: made });
+  const made = run(programs, scenario, seed, signal);
+  if (made.refusal !== undefined) refusedRuns.set(programs, { key, run: made });
   return made;
 }
 
-export function behavioursOf(deployment: Deployment, scenario: Scenario): Behaviours {
+export function behavioursOf<Scenario extends AnyScenario>(
+  programs: Programs<Scenario>,
+  scenario: Scenario,
+): Behaviours {
   return {
     never: [],
     run: ({ seed }, keep = {}) =>
-      outcomeOf(deployment, runOnce(deployment, scenario, seed, keep.signal, keep.digest), keep),
+      outcomeOf(programs.name, runOnce(programs, scenario, seed, keep.signal, keep.digest), keep),
     replay() {
       throw new UsageError('the failure file has a schedule, and is not one of programs');
     },
     difference({ seed }, signal) {
-      const first = runOnce(deployment, scenario, seed, signal);
-      return hangs(first)
-        ? undefined
-        : differenceOf(first, run(deployment, scenario, seed, signal));
+      const first = runOnce(programs, scenario, seed, signal);
+      return hangs(first) ? undefined : differenceOf(first, run(programs, scenario, seed, signal));
     },
   };
 }

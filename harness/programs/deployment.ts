@@ -1,10 +1,10 @@
-/** # A description as the world needs it: files, names, arguments, and the disks that programs begin with */
-import { existsSync, realpathSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
-import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+/** # Programs that a user has described */
+import { realpathSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import type { z } from 'zod';
 import { firstIssue } from '../../impl/commandLine/firstIssue.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
+import type { CampaignOptions } from '../search/campaign/services.ts';
 import { Random } from '../simulation/random.ts';
 import { telling } from '../system/checkedFunctions.ts';
 import {
@@ -15,29 +15,31 @@ import {
   type ProgramDescription,
   programsOf,
 } from './description.ts';
-import type { Choices, FaultKind, Scenario } from './scenario.ts';
+import { type Project, prepared, projectOf } from './files.ts';
+import type { Programs, Smaller } from './programs.ts';
+import {
+  type Choices,
+  drawScenario,
+  FAULT_KINDS,
+  type FaultKind,
+  type Scenario,
+  scenario as schema,
+} from './scenario.ts';
+import { SpecJudge } from './specJudge.ts';
 import type { MachineOrder, SavedFiles, WorldOrder } from './world/messages.ts';
-import { ask, begin, type Stop, type Waiting } from './worldThread.ts';
+import type { Stop, Waiting } from './worldThread.ts';
 
-/** For how long `prepare` may run, in milliseconds of virtual time. */
-const PREPARE_MS = 600_000;
-
-const foldersFrom = (folder: string): readonly string[] =>
-  folder === dirname(folder) ? [folder] : [folder, ...foldersFrom(dirname(folder))];
-
-/** The nearest folder with a package.json. */
-const projectOf = (file: string): string =>
-  foldersFrom(dirname(file)).find((folder) => existsSync(join(folder, 'package.json')))
-  ?? dirname(file);
-
-export class Deployment {
+export class Deployment implements Programs<Scenario> {
+  readonly schema = schema;
+  readonly runs = { usual: 200, batch: 4, shrinking: 300 };
+  readonly settings = {};
   readonly description: AnyPrograms;
   readonly programs: Readonly<Record<string, ProgramDescription>>;
   readonly clients: readonly string[];
   readonly within: number;
   /** The module of the description. */
   readonly #module: string;
-  readonly #place: Pick<WorldOrder, 'folder' | 'readable'>;
+  readonly #project: Project;
 
   /** Throws a UsageError that says what is wrong with the description. */
   constructor(description: AnyPrograms, module: string) {
@@ -58,25 +60,56 @@ export class Deployment {
       );
     }
     const files = Object.values(this.programs).flatMap(({ run, prepare = run }) => [run, prepare]);
-    const projects = [module, ...files.map((file) => this.#fileOf(file))].map(projectOf);
-    const packages = projects
-      .flatMap(foldersFrom)
-      .map((folder) => join(folder, 'node_modules'))
-      .filter(existsSync)
-      .flatMap((folder) => [folder, realpathSync(folder)]);
-    const readable = [
-      ...projects,
-      ...packages,
-      ...reads.map((path) => resolve(dirname(module), path)),
-    ];
-    this.#place = { folder: projectOf(module), readable: [...new Set(readable)] };
+    this.#project = projectOf(
+      [module, ...files.map((file) => this.#fileOf(file))],
+      reads.map((path) => resolve(dirname(module), path)),
+    );
     const most = Object.fromEntries(
-      Object.entries(this.choices([]).counts).map(([name, all]) => [name, Math.max(...all)]),
+      Object.entries(this.#choices([]).counts).map(([name, all]) => [name, Math.max(...all)]),
     );
     const names = [...this.copies(most).map(({ name }) => name), ...this.clients];
     const twice = names.find((name, at) => names.indexOf(name) < at);
     if (twice !== undefined)
       throw new UsageError(`definePrograms: two programs would have the name ${twice}`);
+  }
+
+  get name(): string {
+    return this.description.name;
+  }
+
+  objections = ({ hosts, steps }: CampaignOptions): readonly string[] => [
+    ...(hosts === undefined ? [] : ['--hosts is not for programs; give them a `count`']),
+    ...(steps === undefined ? [] : ['--steps is not for programs; give them a `duration`']),
+  ];
+
+  draw(random: Random, kinds: readonly FaultKind[] | undefined): Scenario {
+    return drawScenario(random, this.#choices(kinds ?? this.description.faults ?? FAULT_KINDS));
+  }
+
+  judge = (scenario: Scenario): SpecJudge => new SpecJudge(this, scenario);
+
+  tell({ counts, leftOut }: Scenario): string {
+    const names = this.copies(counts).flatMap(({ name }) => (leftOut.includes(name) ? [] : [name]));
+    return names.join(', ') + (leftOut.length > 0 ? `, without ${leftOut.join(', ')}` : '');
+  }
+
+  simplify(smaller: Smaller<Scenario>): void {
+    for (const [group, counts] of Object.entries(this.#choices([]).counts)) {
+      const fewer = counts
+        .filter((count) => count < (smaller.scenario.counts[group] ?? 0))
+        .sort((a, b) => a - b);
+      fewer.some((count) =>
+        smaller.try({ counts: { ...smaller.scenario.counts, [group]: count } }),
+      );
+    }
+    // Without a program that is needed, others fail or make no progress, and that would explain nothing.
+    if (!['B3', 'B7'].includes(smaller.refusal.boundary)) return;
+    for (const { name } of this.copies(smaller.scenario.counts).toReversed()) {
+      const { faults, leftOut } = smaller.scenario;
+      const isInvolved =
+        faults.some(({ program }) => program === name) || smaller.refusal.place.host === name;
+      if (!isInvolved) smaller.try({ leftOut: [...leftOut, name] });
+    }
   }
 
   #fileOf(path: string): string {
@@ -99,7 +132,7 @@ export class Deployment {
     });
   }
 
-  choices(kinds: readonly FaultKind[]): Choices {
+  #choices(kinds: readonly FaultKind[]): Choices {
     const counts = Object.entries(this.programs).flatMap(([name, { count }]) =>
       count ? [[name, [count].flat()]] : [],
     );
@@ -118,7 +151,10 @@ export class Deployment {
     };
   }
 
-  #machineOf({ group, program, ...copy }: ReturnType<Deployment['copies']>[number]): MachineOrder {
+  #machineOf(
+    { group, program, ...copy }: ReturnType<Deployment['copies']>[number],
+    run = program.run,
+  ): MachineOrder {
     const given = <Value>(part: 'args' | 'env', schema: z.ZodType<Value>, usual: Value): Value => {
       const value: unknown = program[part] ?? usual;
       const parsed = schema.safeParse(
@@ -129,14 +165,12 @@ export class Deployment {
       if (parsed.success) return parsed.data;
       throw new UsageError(`\`${part}\` of ${group}: ${firstIssue(parsed.error)}`);
     };
-    const { run, after, exit, onRequest } = program;
+    const { after, exit, onRequest } = program;
     const [args, env] = [given('args', ARGS, []), given('env', ENV, {})];
     return {
       name: copy.name,
       group,
-      file: this.#fileOf(run),
-      args,
-      env,
+      command: { file: this.#fileOf(run), args, env },
       after,
       exit,
       tellsRequests: onRequest !== undefined,
@@ -151,7 +185,8 @@ export class Deployment {
     const machines: MachineOrder[] = [];
     for (const copy of this.copies(counts)) {
       const saved = yield* this.#prepared(copy.group, signal);
-      machines.push({ ...this.#machineOf(copy), saved, isLeftOut: leftOut.includes(copy.name) });
+      const isLeftOut = leftOut.includes(copy.name);
+      machines.push({ ...this.#machineOf(copy), saved, ...(isLeftOut && { command: undefined }) });
     }
     for (const name of this.clients) {
       const own = calls
@@ -165,18 +200,10 @@ export class Deployment {
           return { wait, request: telling('`clients.request`', draw) };
         });
       const client = { system: this.description.name, calls: own };
-      machines.push({
-        name,
-        group: 'client',
-        file: this.#module,
-        args: [],
-        env: {},
-        exit: 'done',
-        client,
-        isLeftOut: own.length === 0,
-      });
+      const command = own.length === 0 ? undefined : { file: this.#module, args: [], env: {} };
+      machines.push({ name, group: 'client', command, exit: 'done', client });
     }
-    return { ...this.#place, seed, latency, healsAt, machines, faults };
+    return { ...this.#project, seed, latency, healsAt, machines, faults };
   }
 
   /** Runs every `prepare`. Threads that start afterwards share what it wrote. */
@@ -188,43 +215,6 @@ export class Deployment {
     const copy = this.copies({}).find((each) => each.group === group);
     const { prepare } = copy?.program ?? {};
     if (copy === undefined || prepare === undefined) return undefined;
-    const machine = {
-      ...this.#machineOf(copy),
-      file: this.#fileOf(prepare),
-      after: undefined,
-      exit: 'done',
-    } as const;
-    const order = {
-      ...this.#place,
-      seed: 0,
-      latency: 1,
-      healsAt: 0,
-      machines: [machine],
-      faults: [],
-    };
-    const key = `ironfleet has prepared ${JSON.stringify(order)}`;
-    const known = getEnvironmentData(key);
-    if (known !== undefined) return known as SavedFiles;
-    yield* begin(order, signal);
-    const said: string[] = [];
-    for (let time = 0; time < PREPARE_MS; ) {
-      const answer = yield* ask({ until: PREPARE_MS }, order, signal);
-      for (const output of answer.steps.flatMap((step) => step.output)) {
-        if (output.type === 'line') said.push(output.text);
-        if (output.type === 'refused')
-          throw notPrepared(group, prepare, [...said.slice(-10), ...output.detail]);
-        if (output.type !== 'exit') continue;
-        const { saved } = yield* ask({ save: true }, order, signal);
-        setEnvironmentData(key, saved as SavedFiles);
-        return saved;
-      }
-      time = answer.time;
-    }
-    throw notPrepared(group, prepare, [
-      'It does not end. Let it close what it has opened, or call process.exit.',
-    ]);
+    return yield* prepared(this.#project, this.#machineOf(copy, prepare), prepare, signal);
   }
 }
-
-const notPrepared = (group: string, file: string, lines: readonly string[]): UsageError =>
-  new UsageError([`${file} could not prepare ${group}:`, ...lines].join('\n  '));

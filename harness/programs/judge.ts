@@ -1,26 +1,11 @@
-/** # What is checked of the steps of programs */
-import { UsageError } from '../../impl/commandLine/usageError.ts';
-import { type Call, History } from '../../refinement/framework/linearizability.ts';
-import {
-  type BoundaryRefusal,
-  betweenAt,
-  LivenessRefusal,
-  RuntimeRefusal,
-  SystemRefusal,
-} from '../../refinement/framework/refusal.ts';
-import { checkOne } from '../../refinement/framework/viewRefinement.ts';
-import { show } from '../../spec/framework/difference.ts';
-import type { AnyMessage } from '../../spec/framework/messages.ts';
-import { allowing } from '../search/campaign/sourcePlace.ts';
+/** # What is checked of the steps of any programs */
+import { type CallModel, History } from '../../refinement/framework/linearizability.ts';
+import { type Place, RuntimeRefusal } from '../../refinement/framework/refusal.ts';
+import type { Bytes } from '../../spec/framework/bytes.ts';
+import type { Outcome } from '../search/campaign/behaviour.ts';
 import type { Testimony } from '../simulation/historyRecorder.ts';
-import { telling } from '../system/checkedFunctions.ts';
-import { Goals } from '../system/goals.ts';
-import { machineCalls } from '../system/machineCalls.ts';
-import type { Deployment } from './deployment.ts';
-import { type Moment, otherThan } from './description.ts';
-import { OBSERVER } from './observe.ts';
-import type { Scenario } from './scenario.ts';
-import type { Output, Step } from './world/messages.ts';
+import type { Moment } from './description.ts';
+import type { Output, SavedFiles, Step } from './world/messages.ts';
 
 export interface Observation extends Moment {
   readonly step: number;
@@ -29,278 +14,122 @@ export interface Observation extends Moment {
 }
 
 /** A call of a client, by the steps in which it began and ended. */
-interface Made {
+export interface Made<Request = unknown> {
   readonly client: string;
-  readonly request: unknown;
+  readonly request: Request;
   readonly began: number;
   ended?: number;
   reply?: unknown;
 }
 
-/** Of this many observations before a refused one it is found out whether they matter. */
-const LOOKED_BACK = 200;
+/** A call as the model of a history reads it. Without a reply it may have taken effect. */
+export interface Encoded {
+  readonly made: Made;
+  readonly request: Bytes;
+  readonly reply: Bytes | undefined;
+}
+
+/** What a behaviour was checked for. */
+export type Summary = Pick<Outcome, 'checked' | 'sometimes' | 'promise' | 'testimony'>;
+
 /** How many of its last lines a refusal shows of a program that has ended. */
 const LAST_LINES = 5;
 
-export class Judge {
+/** Its methods throw a BoundaryRefusal at what is not allowed. */
+export abstract class Judge {
   readonly steps: Step[] = [];
   /** Those that were allowed, and the state of the specification before the first and after each. */
   readonly observations: Observation[] = [];
-  readonly states: unknown[];
+  readonly states: unknown[] = [];
   /** The observation that was refused. */
   refused: Observation | undefined;
-  readonly sometimes: Goals<[unknown]>;
-  /** What is awaited, from the end of the faults on. */
-  awaited: Goals<[unknown, unknown]> | undefined;
   /** The earlier steps that a refusal is about. */
   causes: readonly number[] = [];
-  readonly #deployment: Deployment;
-  readonly #copies: ReturnType<Deployment['copies']>;
-  readonly #calls = new Map<string, Made>();
-  #then: unknown;
+  /** By the client and its number for the call. */
+  protected readonly calls = new Map<string, Made>();
 
-  constructor(deployment: Deployment, { counts }: Scenario) {
-    const { spec, sometimes = {} } = deployment.description;
-    this.#deployment = deployment;
-    this.#copies = deployment.copies(counts);
-    this.states = [frozen(spec?.initial)];
-    this.sometimes = new Goals(sometimes);
-    this.sometimes.look(spec?.initial);
+  /** The world has come to this time. Gives the next one at which to look at the latest, or nothing at the end. */
+  abstract reach(time: number): number | undefined;
+
+  /** Checks what can only be checked at the end. */
+  abstract finish(filesOf: (machine: string) => SavedFiles): void;
+
+  abstract summary(): Summary;
+
+  protected abstract hear(step: Step, output: Output): void;
+
+  tellState(_state: unknown): string {
+    return '';
   }
 
-  /** Throws a BoundaryRefusal. */
   take(step: Step): void {
-    this.steps.push(step);
-    for (const output of step.output) this.#take(step, output);
-  }
-
-  #take({ program: name, time, action }: Step, output: Output): void {
-    const step = this.steps.length - 1;
-    const copy = this.#copies.find((each) => each.name === name);
-    const observe = (observed: string, value: unknown): void =>
-      this.#observe({ step, program: name, time, name: observed, value: frozen(value) });
-    if (output.type === 'observed') observe(output.name, output.value);
-    if (copy && output.type === 'line')
-      listen(`\`onLine\` of ${copy.group}`, observe, () =>
-        copy.program.onLine?.(output.text, copy),
-      );
-    if (copy && output.type === 'request')
-      listen(`\`onRequest\` of ${copy.group}`, observe, () =>
-        copy.program.onRequest?.(output.request, copy),
-      );
-    if (output.type === 'call')
-      this.#calls.set(`${name} ${output.call}`, {
-        client: name,
-        request: output.value,
-        began: step,
-      });
-    if (output.type === 'reply')
-      Object.assign(this.#calls.get(`${name} ${output.call}`) ?? {}, {
-        ended: step,
-        reply: output.value,
-      });
-    if (output.type !== 'refused') return;
-    const refusal = new RuntimeRefusal({ host: name, step, action }, { failed: output.clause });
-    const lines = this.steps
-      .flatMap((each) => (each.program === name ? each.output : []))
-      .flatMap((each) => (each.type === 'line' ? [`  ${each.text}`] : []));
-    refusal.story = [
-      ...output.detail,
-      ...(lines.length > 0 ? ['It printed last:'] : []),
-      ...lines.slice(-LAST_LINES),
-    ].map((line) => `    ${line}`);
-    throw refusal;
-  }
-
-  #observe(observation: Observation): void {
-    const { spec } = this.#deployment.description;
-    const { step, program, name, value } = observation;
-    if (spec === undefined) return;
-    if (!Object.hasOwn(spec.next, name)) {
-      throw new UsageError(
-        `${program} observes "${name}", which \`spec.next\` does not have${otherThan(String(name), Object.keys(spec.next))}`,
-      );
-    }
-    const before = this.states.at(-1);
-    const { state, wrong } = this.#after(before, observation);
-    if (wrong !== undefined) {
-      [this.refused, this.causes] = [observation, this.#neededFor(observation)];
-      const refusal = new SystemRefusal(
-        { host: program, step, action: this.steps[step]?.action ?? '' },
-        wrong,
-      );
-      refusal.between = betweenAt('B3', 'program');
-      refusal.story = [
-        `    observed  ${name} ${show(value, 300)}`,
-        `    state     ${this.tellState(before)}`,
-      ];
-      throw refusal;
-    }
-    this.observations.push(observation);
-    this.states.push(state);
-    this.sometimes.look(state);
-    this.awaited?.look(state, this.#then);
-  }
-
-  #after(before: unknown, { name, value, program, time }: Observation) {
-    const { spec, invariants = {} } = this.#deployment.description;
-    const state = telling(`\`spec.next.${name}\``, () =>
-      spec?.next[name]?.(before, value, { program, time }),
-    );
-    if (state === false)
-      return {
-        wrong: { failed: allowing(name) },
-      };
-    if (
-      state === undefined
-      || state instanceof Promise
-      || (state === true && typeof before !== 'boolean')
-    ) {
-      throw new UsageError(
-        `\`spec.next.${name}\` gives ${show(state)}, and must give the next state or false`,
-      );
-    }
-    const wrong = Object.entries(invariants)
-      .map(([sentence, holds]) => checkOne(sentence, holds, state))
-      .find(Boolean);
-    return { state: frozen(state), wrong };
-  }
-
-  /** The steps with observations without which this one would be allowed; if there is none, the latest. */
-  #neededFor(last: Observation): readonly number[] {
-    const { observations, states } = this;
-    const isNeeded = (left: number): boolean => {
-      const rest = observations
-        .slice(left + 1)
-        .reduce((state, each) => this.#after(state, each).state ?? state, states[left]);
-      return this.#after(rest, last).wrong === undefined;
-    };
-    const needed = [...observations.keys()].slice(-LOOKED_BACK).filter((left) => {
-      try {
-        return isNeeded(left);
-      } catch {
-        // A specification need not be ready for observations that no behaviour has.
-        return false;
+    const number = this.steps.push(step) - 1;
+    const { program: client } = step;
+    for (const output of step.output) {
+      if (output.type === 'refused') throw this.refuseProgram(output.clause, output.detail);
+      if (output.type === 'call')
+        this.calls.set(`${client} ${output.call}`, {
+          client,
+          request: output.value,
+          began: number,
+        });
+      if (output.type === 'reply') {
+        const end = { ended: number, reply: output.value };
+        Object.assign(this.calls.get(`${client} ${output.call}`) ?? {}, end);
       }
-    });
-    return (needed.length > 0 ? needed.slice(-2) : [observations.length - 1]).flatMap(
-      (at) => observations[at]?.step ?? [],
-    );
+      this.hear(step, output);
+    }
   }
 
-  tellState(state: unknown): string {
-    const { spec } = this.#deployment.description;
-    return spec === undefined
-      ? ''
-      : telling('`spec.show`', () => String(spec.show?.(state) ?? show(state)));
+  protected placeOf(step: number): Place {
+    const { program: host = '', action = '' } = this.steps[step] ?? {};
+    return { host, step, action };
   }
 
-  /** The last fault is over. */
-  heal(): void {
-    this.#then = this.states.at(-1);
-    this.awaited = new Goals(this.#deployment.description.eventually ?? {});
-    this.awaited.look(this.#then, this.#then);
+  /** The last lines that the programs of a machine have printed. */
+  protected lastLines(name: string, count: number): readonly string[] {
+    return this.steps
+      .flatMap(({ program, output }) => (program === name ? output : []))
+      .flatMap((each) => (each.type === 'line' ? [each.text] : []))
+      .slice(-count);
   }
 
-  /** The refusal of what is still awaited. */
-  overdue(): BoundaryRefusal {
-    const [sentence = ''] = this.awaited?.open ?? [];
-    const because = [{ failed: `not within ${this.#deployment.within} ms after the last fault` }];
-    const refusal = new LivenessRefusal(
-      { host: sentence, step: this.steps.length, action: 'wait' },
-      { failed: sentence, because },
+  /** The refusal of the latest step. */
+  protected refuseProgram(clause: string, detail: readonly string[]): RuntimeRefusal {
+    const refusal = new RuntimeRefusal(this.placeOf(this.steps.length - 1), { failed: clause });
+    const lines = this.lastLines(refusal.place.host, LAST_LINES).map((line) => `  ${line}`);
+    refusal.story = [...detail, ...(lines.length > 0 ? ['It printed last:'] : []), ...lines].map(
+      (line) => `    ${line}`,
     );
-    refusal.story = [`    state     ${this.tellState(this.states.at(-1))}`];
-    const lasts = this.#copies.map(({ name }) =>
-      this.steps.findLastIndex(({ program }) => program === name),
-    );
-    this.causes = [...lasts, this.observations.at(-1)?.step ?? -1];
     return refusal;
   }
 
-  /** Checks what clients saw. Throws a BoundaryRefusal. */
-  checkHistory(): Testimony | undefined {
-    const { clients, name } = this.#deployment.description;
-    if (clients === undefined) return undefined;
-    // The checker takes bytes, and messages that are never undefined. Here bytes are places in a list of values.
-    const values: unknown[] = [];
-    const bytesOf = (value: unknown): Call['request'] =>
-      Buffer.from(String(values.push(value ?? null) - 1)) as never;
-    const handle = (state: unknown, request: unknown) => {
-      const next = clients.machine.handle(state, request);
-      if (!('state' in Object(next)))
-        throw new Error('`clients.machine.handle` must give { state, reply }');
-      return { state: next.state, reply: (next.reply ?? null) as AnyMessage };
-    };
-    const conversation = {
-      machine: { initial: clients.machine.initial, handle },
-      answers: () => true,
-    };
-    const history = new History(
-      machineCalls(name, conversation, (bytes) => values[Number(String(bytes))] as AnyMessage),
-    );
-    const calls = [...this.#calls.values()];
-    const timeOf = (step: number): number => this.steps[step]?.time ?? 0;
-    for (const { client, request, began, ended, reply } of calls) {
-      const end =
-        ended === undefined
-          ? { completed: undefined, reply: undefined }
-          : { completed: timeOf(ended), reply: bytesOf(reply) };
-      history.add({ client, invoked: timeOf(began), request: bytesOf(request), ...end });
+  /** Checks what clients saw. */
+  protected checkHistory(model: CallModel, calls: readonly Encoded[]): Testimony {
+    const history = new History(model);
+    const timeOf = (step = 0): number => this.steps[step]?.time ?? 0;
+    for (const { made, request, reply } of calls) {
+      const completed = reply === undefined ? undefined : timeOf(made.ended);
+      history.add({ client: made.client, invoked: timeOf(made.began), completed, request, reply });
     }
     const outcome = history.check({ showTime: (time) => `${time.toFixed(1)} ms` });
-    if (outcome.verdict !== 'refused')
-      return {
-        calls: history.calls - history.unanswered,
-        undecided: +(outcome.verdict === 'undecided'),
-      };
-    const { refused = -1, unexplained = [], writers = [] } = outcome.refusal.calls ?? {};
-    const { client = '', ended = this.steps.length - 1 } = calls[refused] ?? {};
-    this.causes = [...unexplained, ...writers].flatMap((row) => [
-      calls[row]?.began ?? -1,
-      calls[row]?.ended ?? -1,
+    if (outcome.verdict !== 'refused') {
+      const undecided = +(outcome.verdict === 'undecided');
+      return { calls: history.calls - history.unanswered, undecided };
+    }
+    const { refusal } = outcome;
+    const { clients, partitions, impossible } = history.content;
+    const madeAt = (client: string | undefined, time: number | undefined): Made | undefined =>
+      calls.find(({ made }) => made.client === client && timeOf(made.began) === time)?.made;
+    const table = partitions.get(refusal.place.about ?? '');
+    const madeIn = (row: number) => madeAt(clients[table?.client[row] ?? -1], table?.invoked[row]);
+    const { refused = -1, unexplained = [], writers = [] } = refusal.calls ?? {};
+    const last = madeIn(refused) ?? madeAt(impossible?.call.client, impossible?.call.invoked);
+    this.causes = [last, ...[...unexplained, ...writers].map(madeIn)].flatMap((made) => [
+      made?.began ?? -1,
+      made?.ended ?? -1,
     ]);
-    throw Object.assign(outcome.refusal, {
-      place: { host: client, step: ended, action: this.steps[ended]?.action ?? '' },
-    });
+    refusal.place = { ...refusal.place, step: last?.ended ?? this.steps.length - 1 };
+    throw refusal;
   }
-}
-
-/** Calls a function of the description that may call `observe`. */
-function listen(
-  what: string,
-  observe: (name: string, value: unknown) => void,
-  call: () => void,
-): void {
-  const observed: [string, unknown][] = [];
-  Reflect.set(globalThis, OBSERVER, (name: string, value: unknown) =>
-    observed.push([name, structuredClone(value)]),
-  );
-  try {
-    telling(what, call);
-  } finally {
-    Reflect.deleteProperty(globalThis, OBSERVER);
-  }
-  for (const [name, value] of observed) observe(name, value);
-}
-
-/** A state that is changed in place would reach earlier steps and later behaviours. */
-function frozen(value: unknown): unknown {
-  if (
-    typeof value !== 'object'
-    || value === null
-    || Object.isFrozen(value)
-    || ArrayBuffer.isView(value)
-  )
-    return value;
-  if (value instanceof Set || value instanceof Map) {
-    for (const name of ['add', 'set', 'delete', 'clear'])
-      Object.defineProperty(value, name, { value: unchangeable });
-  }
-  for (const part of Object.values(Object.freeze(value))) frozen(part);
-  return value;
-}
-
-function unchangeable(): never {
-  throw new TypeError('a state cannot be changed; give a new one');
 }

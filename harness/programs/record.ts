@@ -22,6 +22,8 @@ const DRAWN: Partial<Record<FaultKind, RecordedFault['kind']>> = {
     partition: 'link cut',
     pause: 'host paused',
     crash: 'host crashed',
+    stop: 'host crashed',
+    powerCut: 'host crashed',
     jump: 'clock set',
   },
 };
@@ -34,13 +36,14 @@ export function tellOutput(output: Output, most = SHOWN): readonly string[] {
         `prints "${output.text.length > most ? `${output.text.slice(0, most)}…` : output.text}"`,
       ];
     case 'note':
+    case 'exit':
       return [output.text];
     case 'call':
-      return [`calls ${show(output.value, most)}`];
+      return [`calls ${output.text ?? show(output.value, most)}`];
     case 'reply':
-      return [`gets the reply ${show(output.value, most)}`];
-    case 'exit':
-      return ['exits'];
+      return [output.text ?? `gets the reply ${show(output.value, most)}`];
+    case 'failure':
+      return [`gets no reply: ${output.text}`];
     default:
       return [];
   }
@@ -63,7 +66,7 @@ export function recordOf(
 ): BehaviourRecord {
   const { steps, observations, states, refused, causes } = judge;
   const present = machines.filter(
-    ({ name, isLeftOut }) => !isLeftOut || steps.some(({ program }) => program === name),
+    ({ name, command }) => command || steps.some(({ program }) => program === name),
   );
   const names = present.map(({ name }) => name);
   const packets: (RecordedPacket & { receivedBy: number[]; text: string })[] = [];
@@ -114,7 +117,10 @@ export function recordOf(
       faults,
       omitted: 0,
     },
-    participants: present.map(({ name, client }) => ({ name, kind: client ? 'client' : 'host' })),
+    participants: present.map(({ name, group }) => ({
+      name,
+      kind: group === 'client' ? 'client' : 'host',
+    })),
     initial: specOf(states[0]),
     healed: refusal?.boundary === 'liveness' ? stepAt(steps, healsAt) : undefined,
     refusal: refusal && {

@@ -1,7 +1,7 @@
 /**
  * # Scenarios
  *
- * All that befalls programs in one behaviour: how many there are, which faults happen when, and what clients ask. It
+ * All that happens to programs in one behaviour: how many there are, which faults happen when, and what clients ask. It
  * is drawn before the behaviour begins, so any part of it can be left out. Times are in milliseconds.
  */
 import { z } from 'zod';
@@ -15,6 +15,8 @@ interface Kind {
   /** Whether it concerns the links to other programs, and whether it is over at once. */
   readonly hasPeer?: true;
   readonly isInstant?: true;
+  /** Whether it is only for programs that may be killed. */
+  readonly ends?: true;
   /** The values that its `by` can have. */
   readonly by?: readonly number[];
 }
@@ -70,7 +72,31 @@ const FAULT_TABLE = {
     told: ({ time, by }) => `each of its steps takes ${by} ms for ${time}`,
   },
   pause: { counted: 'a program was paused', told: ({ time }) => `is paused for ${time}` },
-  crash: { counted: 'a program was killed', told: ({ time }) => `is killed, and down for ${time}` },
+  crash: {
+    counted: 'a program was killed',
+    ends: true,
+    told: ({ time }) => `is killed, and down for ${time}`,
+  },
+  stop: {
+    counted: 'a program was stopped',
+    ends: true,
+    told: ({ time }) => `is told to stop, for ${time}`,
+  },
+  powerCut: {
+    counted: 'a machine lost its power',
+    ends: true,
+    told: ({ time }) => `has no power for ${time}`,
+  },
+  slowDisk: {
+    counted: 'a disk was slow',
+    by: [20, 200, 1_500],
+    told: ({ time, by }) => `each flush takes ${showCount(by)} ms for ${time}`,
+  },
+  fullDisk: {
+    counted: 'a disk was full',
+    ends: true,
+    told: ({ time }) => `its disk is full for ${time}`,
+  },
   drift: {
     counted: 'a clock drifted',
     isInstant: true,
@@ -102,18 +128,27 @@ const fault = z.strictObject({
   by: z.number().min(-1e9).max(1e9),
   /** Whether it waits for the next step in which the program sends something. */
   afterSending: z.boolean().optional(),
+  /** Or it comes within a step, before the program's nth change or flush of its disk: from `at`, or from its next start. */
+  atWrite: z.int().min(1).optional(),
+  fromStart: z.boolean().optional(),
 });
 
+/** What the scenarios of all programs have. */
+export const ANY_SCENARIO = {
+  /** An ordinary packet takes up to this long. */
+  latency: z.number().min(1).max(10_000),
+  /** When the last fault is over. */
+  healsAt: time,
+  faults: z.array(fault).max(100_000),
+};
+
 export const scenario = z.strictObject({
+  ...ANY_SCENARIO,
   counts: z.record(z.string(), z.int().min(1).max(50)),
   /** Programs that are never started. */
   leftOut: z.array(z.string()),
-  /** An ordinary packet takes up to this long. */
-  latency: z.number().min(1).max(10_000),
-  /** When the last fault is over, and until when programs run at least. */
-  healsAt: time,
+  /** Until when programs run at least. */
   endsAt: time,
-  faults: z.array(fault).max(10_000),
   /** Requests of clients. Each is drawn from its seed, and made after a wait. */
   calls: z
     .array(z.strictObject({ client: z.string(), id: z.int(), seed: z.int(), wait: time }))
@@ -122,18 +157,24 @@ export const scenario = z.strictObject({
 
 export type Fault = Readonly<z.infer<typeof fault>>;
 export type Scenario = Readonly<z.infer<typeof scenario>>;
+export type AnyScenario = Pick<Scenario, keyof typeof ANY_SCENARIO> & {
+  readonly calls: readonly { readonly client: string }[];
+};
 
-export const tellFault = ({ kind, peer = 'the others', for: lasts, by }: Fault): string =>
-  FAULTS[kind].told({ peer, time: `${showCount(lasts)} ms`, by });
+export const tellFault = ({ kind, peer = 'the others', for: lasts, by, atWrite }: Fault): string =>
+  (atWrite === undefined ? '' : 'while it writes to its disk, ')
+  + FAULTS[kind].told({ peer, time: `${showCount(lasts)} ms`, by });
+
+/** The programs that there are, and those that may be killed. */
+interface Names {
+  readonly all: readonly string[];
+  readonly mortal: readonly string[];
+}
 
 /** What scenarios are drawn from. */
 export interface Choices {
   readonly counts: Readonly<Record<string, readonly number[]>>;
-  /** The programs that there are with these counts, and those that may be killed. */
-  namesOf(counts: Scenario['counts']): {
-    readonly all: readonly string[];
-    readonly mortal: readonly string[];
-  };
+  namesOf(counts: Scenario['counts']): Names;
   readonly clients: readonly string[];
   readonly kinds: readonly FaultKind[];
   readonly duration: number;
@@ -143,43 +184,58 @@ export interface Choices {
 const MOST_FAULTS = 8;
 const MOST_CALLS = 12;
 
+/** A start of a program, or a request, makes up to about this many changes and flushes. */
+const [WRITES_OF_START, WRITES_OF_REQUEST] = [60, 6];
+
+/** For what a fault waits. */
+function drawTrigger(random: Random, kind: FaultKind): Partial<Fault> {
+  if (kind === 'drift') return {};
+  if ((kind !== 'crash' && kind !== 'powerCut') || random.happens(0.6))
+    return random.happens(0.4) ? { afterSending: true } : {};
+  return random.happens(0.3)
+    ? { atWrite: 1 + random.below(WRITES_OF_START), fromStart: true }
+    : { atWrite: 1 + random.below(WRITES_OF_REQUEST) };
+}
+
 /**
- * A behaviour has only a few kinds of faults, for a bug may need the others to be absent. Programs often do their work
- * early, so in many behaviours all faults begin early.
+ * Faults that begin within `span` and are over after `duration`. They are of only a few kinds, for a bug may need the
+ * others to be absent.
  */
+export function drawFaults(
+  random: Random,
+  { all, mortal }: Names,
+  { clients, duration, kinds: wanted }: Pick<Choices, 'clients' | 'duration' | 'kinds'>,
+  span: number,
+): Fault[] {
+  const possible = wanted.filter((kind) => !FAULTS[kind].ends || mortal.length > 0);
+  const kinds = Array.from({ length: 1 + random.below(4) }, () => random.pick(possible));
+  const length = possible.length === 0 ? 0 : random.below(MOST_FAULTS + 1);
+  return Array.from({ length }, (): Fault => {
+    const kind = random.pick(kinds);
+    const { hasPeer, isInstant, ends, by = [0] } = FAULTS[kind];
+    const program = random.pick(ends ? mortal : all);
+    const peer = random.pick([...all, ...clients]);
+    const at = kind === 'drift' ? 0 : 1 + random.below(span);
+    const longest = Math.min(duration - at, duration * random.pick([0.02, 0.2, 0.6, 0.6]));
+    const lasts = isInstant ? 0 : Math.ceil(longest * (0.3 + 0.7 * random.fraction()));
+    return {
+      ...{ kind, program, at, for: lasts, by: random.pick(by) },
+      ...(hasPeer && peer !== program && random.happens(0.6) && { peer }),
+      ...drawTrigger(random, kind),
+    };
+  }).sort((a, b) => a.at - b.at);
+}
+
+export const drawLatency = (random: Random): number => random.pick([1, 5, 20]);
+
+/** Programs often do their work early, so in many behaviours all faults begin early. */
 export function drawScenario(random: Random, choices: Choices): Scenario {
   const { clients, duration, within } = choices;
   const counts = Object.fromEntries(
     Object.entries(choices.counts).map(([name, each]) => [name, random.pick(each)]),
   );
-  const { all, mortal } = choices.namesOf(counts);
-  const possible = choices.kinds.filter((kind) => kind !== 'crash' || mortal.length > 0);
-  // A crash is asked for, program by program, so it gets the weight of several kinds.
-  const weighted = possible.flatMap((kind) => (kind === 'crash' ? [kind, kind, kind] : [kind]));
-  const kinds = Array.from({ length: 1 + random.below(4) }, () => random.pick(weighted));
   const span = Math.ceil(duration * random.pick([0.04, 0.1, 0.3, 1]));
-  const faults = Array.from(
-    { length: possible.length === 0 ? 0 : random.below(MOST_FAULTS + 1) },
-    (): Fault => {
-      const kind = random.pick(kinds);
-      const { hasPeer, isInstant, by = [0] } = FAULTS[kind];
-      const program = random.pick(kind === 'crash' ? mortal : all);
-      const peer = random.pick([...all, ...clients]);
-      const at = kind === 'drift' ? 0 : 1 + random.below(span);
-      const longest = Math.min(duration - at, duration * random.pick([0.02, 0.2, 0.6, 0.6]));
-      return {
-        ...{
-          kind,
-          program,
-          at,
-          for: isInstant ? 0 : Math.ceil(longest * (0.3 + 0.7 * random.fraction())),
-          by: random.pick(by),
-        },
-        ...(hasPeer && peer !== program && random.happens(0.6) && { peer }),
-        ...(kind !== 'drift' && random.happens(0.4) && { afterSending: true }),
-      };
-    },
-  ).sort((a, b) => a.at - b.at);
+  const faults = drawFaults(random, choices.namesOf(counts), choices, span);
   const healsAt = Math.max(span, ...faults.map((each) => each.at + each.for));
   const each = 2 + random.below(MOST_CALLS - 1);
   const calls = clients.flatMap((client, place) =>
@@ -189,5 +245,5 @@ export function drawScenario(random: Random, choices: Choices): Scenario {
     }),
   );
   const endsAt = healsAt + Math.ceil(within * random.pick([0.2, 0.2, 0.2, 1]));
-  return { counts, leftOut: [], latency: random.pick([1, 5, 20]), healsAt, endsAt, faults, calls };
+  return { counts, leftOut: [], latency: drawLatency(random), healsAt, endsAt, faults, calls };
 }

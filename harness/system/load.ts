@@ -11,7 +11,7 @@ import { getEnvironmentData, setEnvironmentData, Worker } from 'node:worker_thre
 import { closest } from '../../impl/commandLine/spelling.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { SystemExploration } from '../search/explorer/exploration.ts';
-import { builtInSystems, isModule, isProgram, SYSTEMS } from './registry.ts';
+import { builtInSystems, isModule, isProgram, NAMED_SYSTEMS } from './registry.ts';
 import type { System } from './system.ts';
 
 /**
@@ -42,7 +42,7 @@ export async function systemsOf(
 
 /** Throws a {@link UsageError} that says what is wrong with what was given. */
 export async function loadSystem(nameOrPath: string): Promise<System> {
-  const builtIn = Object.hasOwn(SYSTEMS, nameOrPath) ? SYSTEMS[nameOrPath] : undefined;
+  const builtIn = Object.hasOwn(NAMED_SYSTEMS, nameOrPath) ? NAMED_SYSTEMS[nameOrPath] : undefined;
   if (builtIn !== undefined) return (await builtIn.load()).system;
   if (!isModule(nameOrPath)) throw unknownName(nameOrPath);
   const key = `ironfleet can load ${resolve(nameOrPath)}`;
@@ -67,7 +67,7 @@ interface LoadedExploration {
 }
 
 function unknownName(name: string): UsageError {
-  const known = Object.keys(SYSTEMS);
+  const known = Object.keys(NAMED_SYSTEMS);
   const file = ['ts', 'js', 'mts', 'mjs'].map((end) => `./${name}.${end}`).find(existsSync);
   const meant = file ?? closest(name, known);
   const question = meant === undefined ? '' : `; did you mean ${meant}?`;

@@ -26,7 +26,19 @@ export const SYSTEMS: Readonly<Record<string, Entry>> = {
   },
 };
 
-/** Loads all of them. */
+const store = (name: 'kv' | 'store', about: string): Entry => ({
+  about,
+  load: async () => ({ system: (await import('../services/servers/stores.ts')).storeSystem(name) }),
+});
+
+/** With the stores of `rsl`, which campaigns run as whole programs, and nothing else does. */
+export const NAMED_SYSTEMS: Readonly<Record<string, Entry>> = {
+  ...SYSTEMS,
+  kv: store('kv', 'the servers of rsl with the original store'),
+  store: store('store', 'the servers of rsl with the ordered store'),
+};
+
+/** Loads all that have hosts of their own. */
 export const builtInSystems = (): Promise<readonly System[]> =>
   Promise.all(Object.values(SYSTEMS).map(async ({ load }) => (await load()).system));
 

@@ -13,7 +13,7 @@ import { retell } from '../../search/campaign/retell.ts';
 import type { AnyCampaignService } from '../../search/campaign/services.ts';
 import type { Level } from '../../search/campaign/simulatedLevel.ts';
 import { loadSystem } from '../../system/load.ts';
-import { isModule, SYSTEMS } from '../../system/registry.ts';
+import { isModule, NAMED_SYSTEMS } from '../../system/registry.ts';
 import { campaignAt, type System } from '../../system/system.ts';
 import { printReport } from './printReport.ts';
 import type { ReplayOptions } from './replay.ts';
@@ -65,7 +65,7 @@ function reproductionOf(
  * directory. Throws a UsageError if it is not found.
  */
 function systemOf(path: string, { service, module }: Failure): string {
-  if (module === undefined && Object.hasOwn(SYSTEMS, service)) return service;
+  if (module === undefined && Object.hasOwn(NAMED_SYSTEMS, service)) return service;
   const found =
     module === undefined
       ? undefined

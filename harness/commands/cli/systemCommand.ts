@@ -8,7 +8,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { byteCount, milliseconds } from '../../../impl/commandLine/quantity.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { type DescribedSettings, flagOf } from '../../search/campaign/settings.ts';
-import { builtInSystems, isModule, SYSTEMS } from '../../system/registry.ts';
+import { builtInSystems, isModule, NAMED_SYSTEMS, SYSTEMS } from '../../system/registry.ts';
 import type { System } from '../../system/system.ts';
 import { optionValue } from './keyValueArguments.ts';
 import { isHandedOver } from './thread.ts';
@@ -55,6 +55,9 @@ export function addSystemCommand(program: Command, described: SystemCommand): Co
 function listOfSystems({ name: command, settings }: SystemCommand): string {
   const rows = [
     ...Object.entries(SYSTEMS).map(([name, { about }]) => [name, about] as const),
+    ...(command === 'campaign'
+      ? [['kv, store', 'the servers of rsl, as whole programs'] as const]
+      : []),
     ['./ring.ts', 'your own: a module that exports a system'] as const,
   ];
   const width = Math.max(...rows.map(([name]) => name.length));
@@ -74,7 +77,7 @@ function systemAmong(command: Command, args: readonly string[]): string | undefi
     const before = command.options.find((option) => isNamed(option, args[at - 1]));
     return !arg.startsWith('-') && !before?.required && !before?.optional;
   });
-  return words.find((word) => Object.hasOwn(SYSTEMS, word) || isModule(word)) ?? words[0];
+  return words.find((word) => Object.hasOwn(NAMED_SYSTEMS, word) || isModule(word)) ?? words[0];
 }
 
 async function addOwnOptions(

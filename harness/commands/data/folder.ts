@@ -60,14 +60,18 @@ export class DataFolderReader {
    * whether a server uses the folder.
    */
   static async open(folder: string, tell?: (line: string) => void): Promise<DataFolderReader> {
-    return readable(async () => {
-      const isRunning = isFolder(folder) && (await isLocked(folder, tell));
-      const disk = new NodeDisk(folder);
-      const read = isRunning ? readManifest : openManifest;
-      const manifest = isFolder(folder) ? read(disk) : undefined;
-      if (manifest === undefined) throw new UsageError(`${folder} ${whatIsWrongWith(folder)}`);
-      return new DataFolderReader(folder, disk, manifest, isRunning);
-    });
+    return readable(async () =>
+      DataFolderReader.read(folder, isFolder(folder) && (await isLocked(folder, tell))),
+    );
+  }
+
+  /** The same where it is known whether a server uses the folder. */
+  static read(folder: string, isRunning: boolean): DataFolderReader {
+    const disk = new NodeDisk(folder);
+    const read = isRunning ? readManifest : openManifest;
+    const manifest = isFolder(folder) ? read(disk) : undefined;
+    if (manifest === undefined) throw new UsageError(`${folder} ${whatIsWrongWith(folder)}`);
+    return new DataFolderReader(folder, disk, manifest, isRunning);
   }
 
   /** The type that the service file has. */

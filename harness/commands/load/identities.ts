@@ -12,6 +12,7 @@ import { promisify } from 'node:util';
 import { type Credentials, credentialsOf } from '../../../impl/identity/certificate.ts';
 import type { ServiceIdentity } from '../../../impl/identity/identity.ts';
 import { transientIdentity } from '../../../impl/identity/transientIdentity.ts';
+import { rsaKey, toNumber } from '../../simulation/rsaKey.ts';
 
 const KEY_BITS = 2048;
 
@@ -35,16 +36,14 @@ export class Identities {
 
 /** RSA keys with one modulus. */
 export class KeyFamily {
-  readonly #key: JsonWebKey;
   readonly #p: bigint;
   readonly #q: bigint;
   /** The public exponent of the next key, if it will do. */
   #exponent = 65_537n;
 
   private constructor(key: JsonWebKey) {
-    this.#key = key;
-    this.#p = toNumber(key.p);
-    this.#q = toNumber(key.q);
+    this.#p = toNumber(Buffer.from(key.p ?? '', 'base64url'));
+    this.#q = toNumber(Buffer.from(key.q ?? '', 'base64url'));
   }
 
   static async create(): Promise<KeyFamily> {
@@ -53,40 +52,10 @@ export class KeyFamily {
   }
 
   next() {
-    const [p, q] = [this.#p, this.#q];
     for (;;) {
-      const e = this.#exponent;
+      const key = rsaKey(this.#p, this.#q, this.#exponent);
       this.#exponent += 2n;
-      const d = inverse(e, (p - 1n) * (q - 1n));
-      if (d === undefined) continue;
-      const key = {
-        ...this.#key,
-        e: toText(e),
-        d: toText(d),
-        dp: toText(d % (p - 1n)),
-        dq: toText(d % (q - 1n)),
-      };
-      return createPrivateKey({ key, format: 'jwk' });
+      if (key !== undefined) return createPrivateKey({ key, format: 'jwk' });
     }
   }
-}
-
-/** The number whose product with `a` is 1 modulo `m`; nothing if they have a common divisor. */
-function inverse(a: bigint, m: bigint): bigint | undefined {
-  let [r, s] = [m, a % m];
-  let [x, y] = [0n, 1n];
-  while (s > 0n) {
-    const quotient = r / s;
-    [r, s] = [s, r - quotient * s];
-    [x, y] = [y, x - quotient * y];
-  }
-  return r === 1n ? ((x % m) + m) % m : undefined;
-}
-
-const toNumber = (text: string | undefined): bigint =>
-  BigInt(`0x${Buffer.from(text ?? '', 'base64url').toString('hex')}`);
-
-function toText(number: bigint): string {
-  const hex = number.toString(16);
-  return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, 'hex').toString('base64url');
 }

@@ -22,7 +22,7 @@ export async function runClient(
         });
         program.tell({ type: 'reply', call, value: structuredClone(reply) });
       } catch (error) {
-        program.tell({ type: 'note', text: `gets no reply: ${String(error).split('\n')[0]}` });
+        program.tell({ type: 'failure', call, text: String(error).split('\n')[0] ?? '' });
       }
     };
     await Promise.race([make(), new Promise((done) => setTimeout(done, CALL_MS))]);

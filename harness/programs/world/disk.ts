@@ -2,16 +2,19 @@
  * # The disk of a machine
  *
  * It is in memory. At first it shows the files of the project, which are read from the real disk when they are needed
- * and copied when they are changed. It outlives the program.
+ * and copied when they are changed. It outlives the program, but what was not flushed may not outlive a power cut.
  */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
-import type { SavedFile, SavedFiles } from './messages.ts';
+import type { Random } from '../../simulation/random.ts';
+import { HOME, RECORDS, type SavedFile, type SavedFiles } from './messages.ts';
 import { outside } from './seams.ts';
+import type { Name, Unflushed } from './unflushed.ts';
 
-export const HOME = '/home/node';
+export const [FOLDER, FILE, SOCKET] = [0o040000, 0o100000, 0o140000];
 
-export const [FOLDER, FILE] = [0o040000, 0o100000];
+/** The bits of a mode that say which of these it is. */
+const TYPE = 0o170000;
 
 /** The largest file, in bytes. */
 const MOST_BYTES = 2 ** 30;
@@ -56,6 +59,8 @@ export class Inode {
   mode: number;
   modified = 0;
   size = 0;
+  /** Whether it is in `RECORDS`. */
+  isRecord = false;
   /** The file or folder of the real disk that it shows. */
   real: string | undefined;
   /** What a folder has; a name without an inode was deleted. */
@@ -66,7 +71,7 @@ export class Inode {
   constructor(number: number, mode: number, bytes?: Uint8Array) {
     this.number = number;
     this.mode = mode;
-    this.entries = mode & FOLDER ? new Map() : undefined;
+    this.entries = (mode & TYPE) === FOLDER ? new Map() : undefined;
     this.#bytes = bytes;
     this.size = bytes?.length ?? 0;
   }
@@ -101,24 +106,62 @@ export class Disk {
   readonly #readable: readonly string[];
   readonly #root = new Inode(1, FOLDER | 0o755);
   #inodes = 1;
+  readonly #unflushed: Unflushed | undefined;
+  /** The size of the file in `RECORDS` that was written last. */
+  recorded = 0;
 
-  constructor(readable: readonly string[], saved: SavedFiles | undefined) {
+  /** Without `unflushed` it has no power cuts, and does not pay for them. */
+  constructor(readable: readonly string[], saved: SavedFiles | undefined, unflushed?: Unflushed) {
     this.#readable = readable;
     this.#root.real = sep;
-    for (const folder of [HOME, '/tmp', '/proc/self']) this.makeFolders(folder);
-    this.#put(
-      '/proc/self/limits',
-      FILE | 0o444,
-      Buffer.from('Max open files 1048576 1048576 files\n'),
-    );
+    for (const folder of [HOME, RECORDS, '/tmp', '/proc/self', '/proc/sys/kernel/random'])
+      this.makeFolders(folder);
+    this.get(RECORDS).isRecord = true;
+    this.put('/proc/self/limits', Buffer.from('Max open files 1048576 1048576 files\n'));
     for (const [path, mode, start, end] of saved?.files ?? []) {
-      if (mode & FOLDER) this.makeFolders(path, mode);
-      else this.#put(path, mode, saved?.bytes.subarray(start, end));
+      if ((mode & TYPE) === FOLDER) this.makeFolders(path, mode);
+      else this.put(path, saved?.bytes.subarray(start, end), mode);
     }
+    this.#unflushed = unflushed;
   }
 
-  #put(path: string, mode: number, bytes: Uint8Array | undefined): void {
-    this.set(path, new Inode(++this.#inodes, mode, bytes));
+  /** A file that is on the disk for good. The bytes are not changed, but copied first. */
+  put(path: string, bytes: Uint8Array | undefined, mode = FILE | 0o600): void {
+    const [folder, name] = this.#nameOf(path);
+    folder.entries?.set(name, new Inode(++this.#inodes, mode, bytes));
+  }
+
+  write(file: Inode, bytes: Uint8Array, position: number): void {
+    if (!file.isRecord) this.#unflushed?.write(file, position, position + bytes.length);
+    file.write(bytes, position);
+    if (file.isRecord) this.recorded = file.size;
+  }
+
+  resize(file: Inode, size: number): void {
+    if (!file.isRecord && size !== file.size)
+      this.#unflushed?.write(file, size, file.size, size < file.size);
+    file.resize(size);
+  }
+
+  /** Gives what completes the flush of a file or a folder. */
+  beginFlush(inode: Inode): () => void {
+    return this.#unflushed?.beginFlush(inode) ?? (() => {});
+  }
+
+  /** Says what is lost. */
+  cutPower(random: Random): readonly string[] {
+    const paths = new Map(this.#written().map(([path, inode]) => [inode, path]));
+    const { files = [], names = [] } = this.#unflushed?.cutPower(random) ?? {};
+    const last = (inode: Inode): string[] => paths.get(inode)?.split(sep).slice(-1) ?? [];
+    const lost = (what: string, all: readonly string[]): string[] =>
+      all.length === 0 ? [] : [`loses ${what} ${[...new Set(all)].join(', ')}`];
+    return [
+      ...lost('writes that were not flushed, to', files.flatMap(last)),
+      ...lost(
+        'changes of a folder that was not flushed:',
+        names.map(([, name]) => name),
+      ),
+    ];
   }
 
   /** Whether a path is in the project, or on the way to it. */
@@ -154,12 +197,19 @@ export class Disk {
     return inode;
   }
 
-  /** Gives a name to an inode, or deletes the name. */
-  set(path: string, inode: Inode | undefined): void {
+  #nameOf(path: string): Name {
     const at = path.lastIndexOf(sep);
-    const { entries } = this.get(path.slice(0, at));
-    if (entries === undefined) throw new Errno('ENOTDIR');
-    entries.set(path.slice(at + 1), inode);
+    const [folder, name] = [this.get(path.slice(0, at)), path.slice(at + 1)];
+    return [folder, name, this.#child(folder, name)];
+  }
+
+  /** Gives a name to an inode, or deletes the name. The name `from` is deleted in the same instant. */
+  set(path: string, inode: Inode | undefined, from?: string): void {
+    const names = (from === undefined ? [path] : [path, from]).map((each) => this.#nameOf(each));
+    for (const [at, [folder, name]] of names.entries())
+      folder.entries?.set(name, at === 0 ? inode : undefined);
+    if (!names[0]?.[0].isRecord) this.#unflushed?.name(names);
+    else if (inode) inode.isRecord = true;
   }
 
   create(path: string, mode: number): Inode {
@@ -190,14 +240,16 @@ export class Disk {
     });
   }
 
+  #written(folder = this.#root, path = ''): (readonly [string, Inode])[] {
+    return [...(folder.entries ?? [])].flatMap(([name, inode]) => {
+      const own = inode && inode.real === undefined ? [[path + sep + name, inode] as const] : [];
+      return inode ? [...own, ...this.#written(inode, path + sep + name)] : [];
+    });
+  }
+
   /** All that was written, for other disks to begin with. */
   save(): SavedFiles {
-    const written = (folder: Inode, path: string): (readonly [string, Inode])[] =>
-      [...(folder.entries ?? [])].flatMap(([name, inode]) => {
-        const own = inode && inode.real === undefined ? [[path + sep + name, inode] as const] : [];
-        return inode ? [...own, ...written(inode, path + sep + name)] : [];
-      });
-    const all = written(this.#root, '');
+    const all = this.#written();
     const bytes = new Uint8Array(
       new SharedArrayBuffer(all.reduce((sum, [, { size }]) => sum + size, 0)),
     );

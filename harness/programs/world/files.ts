@@ -2,7 +2,7 @@
  * # `node:fs`
  *
  * Its three forms call the same binding, so each operation is written once. One with a callback or a promise takes
- * effect at once and completes in the same instant; only a flush takes time. No operation reaches the real disk.
+ * effect at once and completes in the same instant; only a flush takes time, and has its effect at the end. No operation reaches the real disk.
  */
 import fs from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -15,10 +15,13 @@ import { errno, internalBinding, refuseCalls, replace, running } from './seams.t
 type Path = string | Buffer;
 type Position = number | bigint | null | undefined;
 
-const { O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, COPYFILE_EXCL } = fs.constants;
+const { O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_DSYNC, COPYFILE_EXCL } =
+  fs.constants;
 
 /** How long a flush takes, in milliseconds. */
 const FLUSH_MS = 1;
+/** On a full disk a file still grows to the end of its last block. */
+const BLOCK = 4_096;
 
 const current = (): Program => running.program as Program;
 const disk = (): Disk => current().machine.disk;
@@ -32,6 +35,30 @@ const typeOf = ({ entries }: Inode): number => (entries ? 2 : 1);
 
 function fail(code: string): never {
   throw new Errno(code);
+}
+
+/** To be called before each change of the disk: a fault may kill the program here. */
+function beforeChange(inode?: Inode): Disk {
+  const { world, machine } = current();
+  if (!inode?.isRecord) world.beforeWrite(current());
+  return current().isOver ? fail('EIO') : machine.disk;
+}
+
+const faultOf = (kind: 'slowDisk' | 'fullDisk') =>
+  current().world.faultOf([kind], current().machine);
+
+/** Gives how long it takes, and what completes it. */
+function beginFlush(fd: number): readonly [ms: number, complete: () => void] {
+  const inode = fd < 3 ? undefined : fileOf(fd).inode;
+  const complete = inode ? beforeChange(inode).beginFlush(inode) : () => {};
+  return [faultOf('slowDisk')?.by ?? FLUSH_MS, complete];
+}
+
+/** A step takes no time, so a slow disk holds the program up after it. */
+function flushNow(fd: number): void {
+  const [{ world, machine }, [ms, complete]] = [current(), beginFlush(fd)];
+  complete();
+  if (ms > FLUSH_MS) machine.busyUntil = Math.max(machine.busyUntil, world.time + ms);
 }
 
 const fileOf = (fd: number): OpenFile => current().files.get(fd) ?? fail('EBADF');
@@ -53,9 +80,10 @@ function open(given: Path, flags: number, mode = 0o666): number {
     );
   }
   if (found && flags & O_CREAT && flags & O_EXCL) fail('EEXIST');
-  const inode = found ?? (flags & O_CREAT ? disk().create(path, FILE | mode) : fail('ENOENT'));
+  const inode =
+    found ?? (flags & O_CREAT ? beforeChange().create(path, FILE | mode) : fail('ENOENT'));
   if (inode.entries && flags & (O_WRONLY | O_RDWR)) fail('EISDIR');
-  if (flags & O_TRUNC) inode.resize(0);
+  if (flags & O_TRUNC) beforeChange(inode).resize(inode, 0);
   let fd = 3;
   while (program.files.has(fd)) fd++;
   program.files.set(fd, { inode, flags, position: 0 });
@@ -94,9 +122,18 @@ function write(fd: number, bytes: Uint8Array, position?: Position): number {
   if (!(file.flags & (O_WRONLY | O_RDWR))) fail('EBADF');
   if (file.flags & O_APPEND) file.position = file.inode.size;
   return transfer(file, file.flags & O_APPEND ? null : position, (at) => {
-    file.inode.write(bytes, at);
-    return bytes.length;
+    const { inode } = file;
+    const isFull = faultOf('fullDisk') && !inode.isRecord;
+    const room = isFull ? Math.ceil(inode.size / BLOCK) * BLOCK - at : bytes.length;
+    if (room <= 0 && bytes.length > 0) fail('ENOSPC');
+    beforeChange(inode).write(inode, bytes.subarray(0, room), at);
+    if (file.flags & O_DSYNC) flushNow(fd);
+    return Math.min(room, bytes.length);
   });
+}
+
+function writeAll(fd: number, bytes: Uint8Array): void {
+  for (let done = 0; done < bytes.length; ) done += write(fd, bytes.subarray(done));
 }
 
 function withFile<Result>(
@@ -141,10 +178,10 @@ const stat = (path: Path, isBig: boolean, _: unknown, mustExist = true) =>
 function remove(path: Path, objection: (inode: Inode) => string | false): void {
   const code = objection(inodeAt(path));
   if (code) fail(code);
-  disk().set(absolute(path), undefined);
+  beforeChange().set(absolute(path), undefined);
 }
 
-const isFull = (folder: Inode): string | false => disk().list(folder).length > 0 && 'ENOTEMPTY';
+const hasEntries = (folder: Inode): string | false => disk().list(folder).length > 0 && 'ENOTEMPTY';
 const isFolder = ({ entries }: Inode): string | false => entries !== undefined && 'EISDIR';
 const chmod = (inode: Inode, mode: number): void =>
   void Object.assign(inode, { mode: (inode.mode & ~0o7777) | (mode & 0o7777) });
@@ -155,7 +192,7 @@ const isOpen = (fd: number): void => void (fd < 3 || fileOf(fd));
 
 const OPERATIONS = {
   ...{ open, close, stat, lstat: stat, access: exists, chown: exists, lchown: exists },
-  ...{ fsync: isOpen, fdatasync: isOpen, fchown: isOpen },
+  ...{ fsync: flushNow, fdatasync: flushNow, fchown: isOpen },
   openFileHandle(path: Path, flags: number, mode: number) {
     const fd = open(path, flags, mode);
     return {
@@ -193,18 +230,30 @@ const OPERATIONS = {
   writeString: (fd: number, text: string, at: Position, encoding?: BufferEncoding) =>
     write(fd, Buffer.from(text, encoding), at),
   writeFileUtf8: (file: Path | number, text: string, flags: number, mode: number) =>
-    void withFile(file, flags, mode, (fd) => write(fd, Buffer.from(text))),
+    void withFile(file, flags, mode, (fd) => writeAll(fd, Buffer.from(text))),
   copyFile(from: Path, to: Path, mode = 0) {
     const { bytes } = withFile(from, 0, 0, (fd) => fileOf(fd).inode);
     const flags = O_WRONLY | O_CREAT | O_TRUNC | (mode & COPYFILE_EXCL ? O_EXCL : 0);
     const copy = bytes.slice();
-    withFile(to, flags, 0o666, (fd) => write(fd, copy));
+    withFile(to, flags, 0o666, (fd) => writeAll(fd, copy));
   },
-  ftruncate: (fd: number, size: number) => fileOf(fd).inode.resize(size),
+  ftruncate: (fd: number, size: number) =>
+    beforeChange(fileOf(fd).inode).resize(fileOf(fd).inode, size),
   fstat: (fd: number, isBig: boolean) =>
     stats(fd < 3 ? inodeAt('/proc/self/limits') : fileOf(fd).inode, isBig),
   statfs: (_: Path, isBig: boolean) => {
-    const fields = [0, 4_096, ...Array<number>(6).fill(2 ** 24)];
+    const [all, free] = [2 ** 24, faultOf('fullDisk') ? 0 : 2 ** 24];
+    // Newer versions of Node have the size of a fragment after that of a block.
+    const fields = [
+      0,
+      BLOCK,
+      ...(binding.statFsValues.length > 7 ? [BLOCK] : []),
+      all,
+      free,
+      free,
+      all,
+      all,
+    ];
     return isBig ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
   },
   existsSync: (path: Path) => OPERATIONS.internalModuleStat(path) >= 0,
@@ -219,8 +268,8 @@ const OPERATIONS = {
   readlink: (path: Path) => inodeAt(path) && fail('EINVAL'),
   mkdir: (path: Path, mode: number, isRecursive: boolean) =>
     isRecursive
-      ? disk().makeFolders(absolute(path), mode)
-      : void disk().create(absolute(path), FOLDER | mode),
+      ? beforeChange().makeFolders(absolute(path), mode)
+      : void beforeChange().create(absolute(path), FOLDER | mode),
   mkdtemp(prefix: Path, encoding: unknown) {
     const path = `${prefix}${current()
       .random.below(36 ** 6)
@@ -270,14 +319,14 @@ const OPERATIONS = {
   rename(from: Path, to: Path) {
     const [inode, old] = [inodeAt(from), disk().find(absolute(to))];
     if (old === inode) return;
-    if (old) remove(to, inode.entries ? isFull : isFolder);
-    disk().set(absolute(to), inode);
-    disk().set(absolute(from), undefined);
+    const objection = old && (inode.entries ? hasEntries : isFolder)(old);
+    if (objection) fail(objection);
+    beforeChange().set(absolute(to), inode, absolute(from));
   },
   link: (from: Path, to: Path) =>
-    disk().find(absolute(to)) ? fail('EEXIST') : disk().set(absolute(to), inodeAt(from)),
+    disk().find(absolute(to)) ? fail('EEXIST') : beforeChange().set(absolute(to), inodeAt(from)),
   unlink: (path: Path) => remove(path, isFolder),
-  rmdir: (path: Path) => remove(path, isFull),
+  rmdir: (path: Path) => remove(path, hasEntries),
   rmSync: (path: Path) => void (disk().find(absolute(path)) && remove(path, () => false)),
   chmod: (path: Path, mode: number) => chmod(inodeAt(path), mode),
   fchmod: (fd: number, mode: number) => chmod(fileOf(fd).inode, mode),
@@ -290,7 +339,11 @@ interface Callback {
   oncomplete(error: unknown, result?: unknown): void;
 }
 
-const binding = internalBinding<{ FSReqCallback: new () => Callback; kUsePromises: symbol }>('fs');
+const binding = internalBinding<{
+  FSReqCallback: new () => Callback;
+  kUsePromises: symbol;
+  statFsValues: Float64Array;
+}>('fs');
 
 function errorOf(thrown: unknown, name: string, [path]: readonly unknown[]): unknown {
   if (!(thrown instanceof Errno)) throw thrown;
@@ -312,19 +365,26 @@ function perform(
     (arg) => arg === binding.kUsePromises || arg instanceof binding.FSReqCallback,
   );
   let [error, result]: unknown[] = [null, undefined];
+  let flush: ReturnType<typeof beginFlush> | undefined;
   try {
     // What a program does after its end has no effect.
     if (program.isOver) fail('EIO');
-    result = operation(...(args.map((arg) => (arg === form ? undefined : arg)) as never[]));
+    if (form !== undefined && operation === flushNow) flush = beginFlush(args[0] as number);
+    else result = operation(...(args.map((arg) => (arg === form ? undefined : arg)) as never[]));
   } catch (thrown) {
     error = errorOf(thrown, name, args);
   }
   if (form === undefined && error !== null) throw error;
   if (form === undefined) return result;
-  const complete = (done: () => void): void =>
-    /^f(?:data)?sync$/.test(name)
-      ? program.later(FLUSH_MS, 'flush', done)
-      : void setImmediate(done);
+  const complete = (done: () => void): void => {
+    if (flush === undefined) setImmediate(done);
+    else {
+      program.later(flush[0], 'flush', () => {
+        flush[1]();
+        done();
+      });
+    }
+  };
   if (form instanceof binding.FSReqCallback) {
     return complete(() =>
       result === undefined ? form.oncomplete(error) : form.oncomplete(error, result),

@@ -13,7 +13,7 @@ import { Readable, Writable } from 'node:stream';
 import util from 'node:util';
 import { OBSERVER } from '../observe.ts';
 import { framesOf } from './compile.ts';
-import { HOME } from './disk.ts';
+import { HOME } from './messages.ts';
 import type { Program } from './program.ts';
 import { builtIn, perProgram, refuseCalls, replace, running } from './seams.ts';
 
@@ -28,7 +28,7 @@ export function switchTo(next: Program | undefined): void {
   if (program === next) return;
   if (program !== undefined) {
     program.exitCode = process.exitCode;
-    for (const key of Reflect.ownKeys(globalThis)) {
+    for (const key of program.world.order.shared ? [] : Reflect.ownKeys(globalThis)) {
       if (ownKeys.has(key)) continue;
       program.globals.set(
         key,
@@ -74,7 +74,7 @@ export function print(program: Program, descriptor: number, text: string): void 
     .split(/\r?\n/)
     .map((line) => line.slice(0, MOST_OF_LINE));
   unfinished.set(program, { ...rests, [descriptor]: lines.pop() ?? '' });
-  for (const line of lines) program.tell({ type: 'line', text: line });
+  for (const line of lines) program.print(descriptor, line);
 }
 
 function outputOf(program: Program, fd: number): Writable {
@@ -86,8 +86,8 @@ function outputOf(program: Program, fd: number): Writable {
 }
 
 /** Notes which variables the program's own code looks for and does not find. */
-function environmentOf({ machine: { order }, missing, world }: Program): object {
-  const variables: Record<string, string> = { HOME, HOSTNAME: order.name, ...order.env };
+function environmentOf({ machine: { order }, command, missing, world }: Program): object {
+  const variables: Record<string, string> = { HOME, HOSTNAME: order.name, ...command.env };
   return new Proxy(variables, {
     get(_, name, self) {
       if (typeof name === 'string' && !(name in variables) && !missing.has(name)) {
@@ -104,10 +104,10 @@ function environmentOf({ machine: { order }, missing, world }: Program): object 
 }
 
 const OWN: Readonly<Record<string, (program: Program) => unknown>> = {
-  argv: ({ machine: { order } }) => [process.execPath, order.file, ...order.args],
+  argv: ({ command }) => [process.execPath, command.file, ...command.args],
   execArgv: () => [],
   env: environmentOf,
-  pid: ({ machine }) => 100 + machine.starts,
+  pid: ({ pid }) => pid,
   ppid: () => 1,
   stdin: () => Object.assign(new Readable({ read() {} }), { fd: 0 }),
   stdout: (program) => outputOf(program, 1),
@@ -134,6 +134,18 @@ function simulateMachine(): void {
   const times = { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 };
   same(process.memoryUsage, { rss: memory.rss });
   same(process, { memoryUsage: memory, cpuUsage: { user: 0, system: 0 } });
+  same(process, { constrainedMemory: 0, getActiveResourcesInfo: [] });
+  same(process, { _getActiveHandles: [], _getActiveRequests: [] });
+  const heap = {
+    heap_size_limit: 2 * GB,
+    total_heap_size: memory.heapTotal,
+    used_heap_size: memory.heapUsed,
+  };
+  same(builtIn('node:v8'), { getHeapStatistics: heap, getHeapSpaceStatistics: [] });
+  const hooks = builtIn<typeof import('node:perf_hooks')>('node:perf_hooks');
+  replace(hooks, 'monitorEventLoopDelay', () =>
+    Object.assign(hooks.createHistogram(), { enable: () => true, disable: () => true }),
+  );
   same(os, { homedir: HOME, totalmem: 4 * GB, freemem: 2 * GB, loadavg: [0, 0, 0], uptime: 1_000 });
   same(os, { availableParallelism: 1, cpus: [{ model: 'simulated', speed: 1_000, times }] });
   same(performance, {
@@ -155,9 +167,7 @@ function simulateEnd(): void {
   replace(process, 'kill', ({ program }, pid: number, signal: NodeJS.Signals | 0 = 'SIGTERM') => {
     if (pid !== process.pid) throw Object.assign(new Error('kill ESRCH'), { code: 'ESRCH' });
     if (signal === 0) return true;
-    setImmediate(
-      () => process.emit(signal, signal) || program.exit(128 + os.constants.signals[signal]),
-    );
+    program.signal(signal);
     return true;
   });
   replace(process, 'emit', ({ program, real }, name: string, ...args: unknown[]) => {

@@ -11,6 +11,7 @@ import { framesOf } from './compile.ts';
 import { simulateFiles } from './files.ts';
 import { restoreShared, simulateProcess, switchTo } from './globals.ts';
 import { freeParsers, simulateHttp } from './http.ts';
+import { simulateKeys } from './keys.ts';
 import { EVENTS, FRAMES, MACHINE, type Order } from './messages.ts';
 import type { Program } from './program.ts';
 import { builtIn, internalBinding, replace } from './seams.ts';
@@ -27,6 +28,7 @@ const [MOST_KEPT, MOST_EXTERNAL] = [600_000_000, 2_000_000_000];
 
 const { immediateInfo } = internalBinding<{ immediateInfo: Uint32Array }>('timers');
 const { immediateQueue } = builtIn<{ immediateQueue: object }>('internal/timers');
+// Node's types do not have these two.
 const { _tickCallback: runTicks, _fatalException: uncaught } = process as unknown as {
   _tickCallback(): void;
   _fatalException(error: unknown): void;
@@ -37,6 +39,7 @@ const { setImmediate } = globalThis;
 Reflect.set(process, Symbol.for(FRAMES), framesOf);
 simulateClocks();
 simulateThreadPool();
+simulateKeys();
 simulateNetwork();
 simulateFiles();
 simulateHttp();
@@ -124,7 +127,7 @@ port.on('message', (order: Order) => {
     } = getHeapStatistics();
     answer({ isWorn: used > Math.min(limit / 3, MOST_KEPT) || external > MOST_EXTERNAL });
   } else if ('save' in order) {
-    answer({ saved: world.machines[0]?.disk.save() });
+    answer({ saved: world.machines[order.save]?.disk.save() });
   } else {
     [until, lastStep] = [order.until, world.steps + MOST_STEPS];
     advance();

@@ -10,17 +10,29 @@ export interface SavedFiles {
   readonly bytes: Uint8Array;
 }
 
+/** Where programs are at home, and a folder whose files no fault reaches, as on another machine. */
+export const [HOME, RECORDS] = ['/home/node', '/mnt/records'];
+
+/** A program that does not end after SIGTERM is killed after this time, in milliseconds. */
+export const GRACE_MS = 10_000;
+
+/** What a process is started with. */
+export interface Command {
+  readonly file: string;
+  readonly args: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  /** Its working directory, if that is not the project. */
+  readonly folder?: string;
+}
+
 export interface MachineOrder {
   /** Such as `worker2`, and the name in the description: `worker`. */
   readonly name: string;
   readonly group: string;
-  readonly file: string;
-  readonly args: readonly string[];
-  readonly env: Readonly<Record<string, string>>;
+  /** Without it, the machine waits for a script to give it a program. */
+  readonly command?: Command | undefined;
   readonly after?: string | undefined;
   readonly exit?: 'done' | 'restart' | undefined;
-  /** Whether the program is never started. */
-  readonly isLeftOut?: boolean;
   readonly saved?: SavedFiles | undefined;
   readonly tellsRequests?: boolean;
   /** For a client: the name of the description in `file`, and what it calls, each after a wait. */
@@ -28,6 +40,8 @@ export interface MachineOrder {
     readonly system: string;
     readonly calls: readonly { readonly wait: number; readonly request: unknown }[];
   };
+  /** For a script: what its function `main` is given, beside a shell. */
+  readonly script?: unknown;
 }
 
 export interface WorldOrder {
@@ -39,14 +53,21 @@ export interface WorldOrder {
   readonly healsAt: number;
   readonly machines: readonly MachineOrder[];
   readonly faults: readonly Fault[];
+  /**
+   * For speed, where it is known to do no harm: programs share `globalThis`, and these packages, which are loaded
+   * once for all behaviours.
+   */
+  readonly shared?: readonly string[];
+  /** The program whose files it makes, if it is no behaviour. */
+  readonly prepares?: string;
 }
 
 export type Order =
   | { readonly begin: WorldOrder }
   /** Takes steps up to this time, or fewer if they are many. */
   | { readonly until: number }
-  /** Gives the files of the first machine. */
-  | { readonly save: true };
+  /** Gives the files of the machine with this index. */
+  | { readonly save: number };
 
 export interface Answer {
   readonly time: number;
@@ -73,14 +94,38 @@ export interface HttpRequest {
   readonly body: string;
 }
 
+/** The end of a machine's program, unless a fault has killed it. */
+export interface Exit {
+  readonly type: 'exit';
+  readonly text: string;
+  /** Absent after an uncaught error, and after a signal that it has not handled. */
+  readonly code?: number | undefined;
+  readonly signal?: NodeJS.Signals | undefined;
+  /** Whether it was told to stop. */
+  readonly isAsked: boolean;
+  readonly detail: readonly string[];
+}
+
 export type Output =
   | { readonly type: 'line' | 'note'; readonly text: string }
   | { readonly type: 'observed'; readonly name: string; readonly value: unknown }
   | { readonly type: 'request'; readonly request: HttpRequest }
   /** What the packet that was received turned out to be. */
   | { readonly type: 'decrypted'; readonly text: string }
-  | { readonly type: 'call' | 'reply'; readonly call: number; readonly value: unknown }
-  | { readonly type: 'exit' }
+  | {
+      readonly type: 'call' | 'reply';
+      readonly call: number;
+      readonly value: unknown;
+      readonly text?: string;
+    }
+  /** `hadNoEffect` if the error says so. */
+  | {
+      readonly type: 'failure';
+      readonly call: number;
+      readonly text: string;
+      readonly hadNoEffect?: boolean;
+    }
+  | Exit
   | { readonly type: 'refused'; readonly clause: string; readonly detail: readonly string[] };
 
 /** Packets are numbered in the order in which they are sent. */
@@ -100,6 +145,8 @@ export interface Step {
   readonly cause: number | undefined;
   readonly received?: number | undefined;
   readonly fault?: Fault | undefined;
+  /** How long the machine's latest file in `RECORDS` is after the step. */
+  recorded?: number;
   readonly sent: Sent[];
   readonly output: Output[];
 }

@@ -9,7 +9,7 @@ import { observe } from '../observe.ts';
 import { type Compiled, compile, resolveModule } from './compile.ts';
 import { keepShared } from './globals.ts';
 import type { Program } from './program.ts';
-import { builtIn, internalBinding, outside, replace, running } from './seams.ts';
+import { builtIn, internalBinding, once, outside, replace, running } from './seams.ts';
 
 type Exports = Record<string, unknown>;
 
@@ -25,20 +25,18 @@ interface Module {
 /** Programs get only `observe` of it, and clients their description. */
 const HARNESS = 'ironfleet/harness';
 
-/** What the thread has found out about the real disk, by the question. */
-const known = new Map<string, unknown>();
+/** Marks the file of a package that programs share. */
+const SHARED = 'shared:';
 
-function once<Result>(key: string, find: () => Result): Result {
-  if (!known.has(key)) known.set(key, outside(find));
-  return known.get(key) as Result;
+function fileOf(specifier: string, parent: string, how: 'import' | 'require'): string {
+  if (specifier === HARNESS) return HARNESS;
+  const isShared = running.program?.world.order.shared?.includes(specifier);
+  const file = once(`${how} ${parent} ${specifier}`, () => resolveModule(specifier, parent, how));
+  return isShared ? SHARED + file : file;
 }
 
-const fileOf = (specifier: string, parent: string, how: 'import' | 'require'): string =>
-  specifier === HARNESS
-    ? HARNESS
-    : once(`${how} ${parent} ${specifier}`, () => resolveModule(specifier, parent, how));
-
-const isCode = (file: string): boolean => file !== HARNESS && !/^node:|\.(?:json|node)$/.test(file);
+const isCode = (file: string): boolean =>
+  file !== HARNESS && !/^(?:node|shared):|\.(?:json|node)$/.test(file);
 
 const compiled = (file: string): Compiled =>
   once(file, () =>
@@ -49,12 +47,15 @@ const importsOf = (file: string): readonly string[] =>
   isCode(file) ? compiled(file).imports.map((specifier) => fileOf(specifier, file, 'import')) : [];
 
 /** Whether it has a top-level `await`, or imports a module that does. */
-const waits = (file: string): boolean =>
-  once(`waits ${file}`, () => {
+function waits(file: string): boolean {
+  const { program } = running;
+  return once(`waits ${file}`, () => {
     const all = new Set([file]);
+    running.program = program;
     for (const each of all) for (const imported of importsOf(each)) all.add(imported);
     return [...all].some((each) => isCode(each) && compiled(each).awaits);
   });
+}
 
 export class Modules {
   readonly descriptions = new Map<string, AnyPrograms>();
@@ -69,10 +70,12 @@ export class Modules {
     this.#program = program;
   }
 
-  async main(file: string): Promise<void> {
+  /** Gives what it exports. */
+  async main(file: string): Promise<Exports> {
     this.isLoading = true;
     await this.#evaluate(file, []);
     this.isLoading = false;
+    return this.#load(file);
   }
 
   async #evaluate(file: string, importers: readonly string[]): Promise<void> {
@@ -124,6 +127,7 @@ export class Modules {
   }
 
   #load(file: string): Exports {
+    // The type of `console` has no index signature.
     if (file === 'node:console') return console as unknown as Exports;
     if (file.startsWith('node:')) return once(file, () => keepShared(builtIn<Exports>(file)));
     if (file === HARNESS) {
@@ -133,6 +137,7 @@ export class Modules {
       };
       return { observe, definePrograms, redisStandIn: {} };
     }
+    if (file.startsWith(SHARED)) return once(file, () => builtIn(file.slice(SHARED.length)));
     if (file.endsWith('.node')) return once(file, () => loadNative(file));
     return (this.#cache[file] ?? this.#run(file)).exports;
   }
@@ -166,7 +171,7 @@ export class Modules {
   #call({ run, format, awaits }: Compiled, module: Module): void {
     const { filename } = module;
     const require = this.requireFor(filename);
-    const main = this.#program.machine.order.file;
+    const main = this.#program.command.file;
     Object.assign(module, { require, parent: filename === main ? null : this.#cache[main] });
     if (format === 'commonjs') {
       run.call(module.exports, module.exports, require, module, filename, dirname(filename));
@@ -203,7 +208,7 @@ export class Modules {
         ? exports['module.exports']
         : exports;
     };
-    const main = this.#cache[this.#program.machine.order.file];
+    const main = this.#cache[this.#program.command.file];
     return Object.assign(require, { resolve, main, cache: this.#cache, extensions: {} });
   }
 }

@@ -34,10 +34,11 @@ export function latencyOf(world: World, from: Machine, to: Machine): number {
   return latency * (0.25 + 0.75 * share) + (world.faultOf(['delay'], from, to)?.by ?? 0);
 }
 
-/** Calls `arrive` as soon as the link works. */
+/** Calls `arrive` as soon as the link works, and the machine at its end has power. */
 export function whenLinked(world: World, from: Machine, to: Machine, arrive: () => void): void {
   const cut =
-    world.faultOf(['cut', 'partition'], from, to) ?? world.faultOf(['partition'], to, from);
+    world.faultOf(['cut', 'partition'], from, to)
+    ?? world.faultOf(['partition', 'powerCut'], to, from);
   if (cut === undefined || from === to) arrive();
   else world.at(cut.at + cut.for - world.time, () => whenLinked(world, from, to, arrive));
 }

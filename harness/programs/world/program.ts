@@ -2,7 +2,8 @@
 import { Random } from '../../simulation/random.ts';
 import { framesOf } from './compile.ts';
 import type { OpenFile } from './disk.ts';
-import type { Output } from './messages.ts';
+import { hashOf } from './hash.ts';
+import type { Command, Exit, Output } from './messages.ts';
 import { Modules } from './modules.ts';
 import type { Machine, World } from './world.ts';
 
@@ -10,7 +11,14 @@ import type { Machine, World } from './world.ts';
 export interface Handle {
   hasRef(): boolean;
   /** What the operating system does with it when the program ends. */
-  release?(): void;
+  release?(hasPower: boolean): void;
+}
+
+/** What a command has printed, and how it has ended. */
+export interface Ended {
+  code: number | undefined;
+  readonly stdout: string[];
+  readonly stderr: string[];
 }
 
 /** Thrown to leave the code of a program that has ended. */
@@ -22,12 +30,17 @@ const EPOCH = Date.UTC(2030, 0, 1);
 /** A program that waits for the clock in a loop sees a millisecond pass after this many readings in one step. */
 const READINGS = 10_000;
 
+/** A supervisor starts a program again after a time that doubles, until the program has run steadily. */
+const [RESTART_MS, LONGEST_RESTART_MS, STEADY_MS] = [100, 3_200, 3_000];
+
 /** How many missing variables are named. */
 const NAMED = 5;
 
 export class Program {
   readonly world: World;
   readonly machine: Machine;
+  readonly command: Command;
+  readonly pid: number;
   readonly random: Random;
   readonly modules: Modules = new Modules(this);
   readonly handles = new Set<Handle>();
@@ -39,17 +52,24 @@ export class Program {
   /** Variables of the environment that its own code has looked for in it, with the place. */
   readonly missing = new Map<string, string | undefined>();
   readonly startedAt: number;
+  /** Only for a command that runs beside the machine's program. */
+  result: Ended | undefined;
+  readonly onEnd: (() => void)[] = [];
+  /** Whether it was told to stop. */
+  isStopping = false;
   folder: string;
   exitCode: number | string | undefined;
   isOver = false;
   /** How often the clock was read in this step. */
   readings = 0;
 
-  constructor(world: World, machine: Machine, seed: number) {
+  constructor(world: World, machine: Machine, command: Command) {
     this.world = world;
     this.machine = machine;
-    this.random = new Random(seed);
-    this.folder = world.order.folder;
+    this.command = command;
+    this.random = new Random(hashOf(machine.order.name, world.order.seed + machine.processes));
+    this.pid = 100 + ++machine.processes;
+    this.folder = command.folder ?? world.order.folder;
     this.startedAt = world.time;
   }
 
@@ -67,6 +87,29 @@ export class Program {
 
   tell(output: Output): void {
     if (!this.isOver) this.world.tell(output);
+  }
+
+  print(descriptor: number, line: string): void {
+    if (this.isOver) return;
+    this.tell({ type: 'line', text: line });
+    this.result?.[descriptor === 1 ? 'stdout' : 'stderr'].push(line);
+    for (const read of this.machine.readers) read(line);
+  }
+
+  /** It arrives in a step of its own, and ends a program that does not handle it. */
+  signal(signal: NodeJS.Signals): void {
+    const pending = { hasRef: () => true };
+    this.handles.add(pending);
+    this.world.schedule(this, 0, 'signal', () => {
+      this.handles.delete(pending);
+      this.tell({ type: 'note', text: `gets ${signal}` });
+      if (!process.emit(signal, signal)) this.endBy(signal);
+    });
+  }
+
+  endBy(signal: NodeJS.Signals): void {
+    const text = `is ended by ${signal}`;
+    this.#end({ text, signal, detail: [`It ${text}.`] }, 'does not exit');
   }
 
   /** Calls a function in a later step, in the present asynchronous context. */
@@ -103,9 +146,8 @@ export class Program {
     const listeners = process.listeners('exit');
     process.removeAllListeners('exit');
     for (const listener of listeners) listener(code);
-    const how = `exits with code ${code}`;
-    if (code === 0 && this.machine.order.exit === 'done') this.#end({ type: 'exit' });
-    else this.#fail(how, 'does not exit', [`It ${how}.`, ...detail]);
+    const text = `exits with code ${code}`;
+    this.#end({ text, code, detail: [`It ${text}.`, ...detail] }, 'does not exit');
   }
 
   /** An error that the program has not caught. */
@@ -113,35 +155,66 @@ export class Program {
     const { name = 'value', code = name } = Object(error) as { name?: string; code?: unknown };
     const { cause } = Object(error) as { cause?: unknown };
     const [first = ''] = String(error).split('\n');
-    this.#fail(`ends with ${first}`, `does not end with an uncaught ${String(code)}`, [
+    const detail = [
       ...String(error).split('\n').slice(0, 10),
       ...framesOf(error, this.world.order.folder),
       ...(cause === undefined ? [] : [`caused by ${String(cause)}`]),
-    ]);
+    ];
+    this.#end(
+      { text: `ends with ${first}`, detail },
+      `does not end with an uncaught ${String(code)}`,
+    );
   }
 
-  /** A supervisor starts it again, if it has one. That would not help a program that fails at its first start. */
-  #fail(how: string, clause: string, detail: readonly string[]): void {
+  /**
+   * A supervisor starts it again, if it has one; that would not help a program that fails at its first start. An end that
+   * is not expected is refused with this clause.
+   */
+  #end(end: Omit<Exit, 'type' | 'isAsked'>, clause: string): void {
     if (this.isOver) return;
-    const isAtOnce = this.machine.starts === 1 && this.world.time === this.startedAt;
-    if (this.machine.order.exit === 'restart' && !isAtOnce) {
-      this.#end({ type: 'note', text: how });
-      this.world.restart(this.machine);
-      return;
-    }
+    const { machine, world, result, isStopping: isAsked } = this;
+    const { exit } = machine.order;
+    const isAtOnce =
+      machine.starts === 1
+      && world.time === this.startedAt
+      && !world.faultOf(['fullDisk'], machine);
+    const isRestarted = exit === 'restart' && !isAtOnce && !isAsked;
+    const hasThrown = end.code === undefined && end.signal === undefined;
+    if (result !== undefined && !hasThrown) {
+      result.code = end.code;
+      this.#finish({ type: 'note', text: `its command ${end.text}` });
+    } else if (
+      result === undefined
+      && (isRestarted
+        || (exit === 'done' && end.code === 0)
+        || (isAsked && (!hasThrown || exit === 'restart')))
+    ) {
+      this.#finish({ type: 'exit', ...end, isAsked });
+      if (isRestarted) world.restart(machine, this.#restartDelay());
+    } else this.#refuseEnd(clause, end.detail, isAtOnce || result !== undefined);
+  }
+
+  #restartDelay(): number {
+    const { machine } = this;
+    const isSteady = this.world.time - this.startedAt >= STEADY_MS;
+    machine.failures = isSteady ? 1 : machine.failures + 1;
+    return Math.min(RESTART_MS * 2 ** (machine.failures - 1), LONGEST_RESTART_MS);
+  }
+
+  #refuseEnd(clause: string, detail: readonly string[], isNeverAllowed: boolean): void {
     const missing = [...this.missing].filter(([, place]) => place !== undefined).slice(-NAMED);
     this.refuse(clause, [
       ...detail,
       ...missing.map(
         ([name, place]) => `It read the variable ${name} at ${place}, and \`env\` has none.`,
       ),
-      ...(isAtOnce ? [] : ["If it may end, say so: `exit: 'done'` or `exit: 'restart'`."]),
+      ...(isNeverAllowed ? [] : ["If it may end, say so: `exit: 'done'` or `exit: 'restart'`."]),
     ]);
   }
 
   /** Ends the behaviour. */
   refuse(clause: string, detail: readonly string[]): void {
-    this.#end({ type: 'refused', clause: `${this.machine.order.group} ${clause}`, detail });
+    this.#finish({ type: 'refused', clause: `${this.machine.order.group} ${clause}`, detail });
   }
 
   /** Refuses the call that is being made. */
@@ -155,15 +228,18 @@ export class Program {
     return this.refuseCall('uses only what can be simulated', `It uses ${what}. ${way}`);
   }
 
-  #end(last: Output): void {
+  #finish(last: Output): void {
     this.tell(last);
     this.kill();
   }
 
-  kill(): void {
+  /** Without power, peers are not told that its connections end. */
+  kill(hasPower = true): void {
     if (this.isOver) return;
-    for (const handle of [...this.handles]) handle.release?.();
+    for (const handle of [...this.handles]) handle.release?.(hasPower);
     this.isOver = true;
     this.jobs.length = 0;
+    this.machine.running.delete(this);
+    for (const tell of this.onEnd) tell();
   }
 }

@@ -29,6 +29,14 @@ export function outside<Result>(work: () => Result): Result {
   }
 }
 
+/** What the thread has found out for all behaviours, by the question. */
+const known = new Map<string, unknown>();
+
+export function once<Result>(key: string, find: () => Result): Result {
+  if (!known.has(key)) known.set(key, outside(find));
+  return known.get(key) as Result;
+}
+
 export interface Call<Self = unknown> {
   readonly program: Program;
   readonly self: Self;

@@ -1,10 +1,12 @@
 /**
- * # TCP
+ * # TCP, and Unix domain sockets
  *
  * Takes the place of Node's native handle of a socket. It is a native stream all the same, so TLS and the parsers of
  * HTTP and HTTP/2 work on it as they do on a real one. What a program writes in one step is one packet.
  */
+import { resolve } from 'node:path';
 import type { FaultKind } from '../scenario.ts';
+import { Errno, type Inode, SOCKET } from './disk.ts';
 import {
   describe,
   isLoopback,
@@ -58,6 +60,8 @@ export class Tcp extends JSStream {
   readonly #handle: Handle & Pick<Tcp, 'breakOff'>;
   #local: Address = { address: '0.0.0.0', port: 0, family: 'IPv4' };
   #remote: Address | undefined;
+  /** The file of a Unix domain socket that listens. */
+  #file: { readonly path: string; readonly inode: Inode } | undefined;
   #peer: Tcp | undefined;
   #state: 'new' | 'listening' | 'connecting' | 'open' | 'broken' | 'closed' = 'new';
   #isReferenced = true;
@@ -81,7 +85,7 @@ export class Tcp extends JSStream {
     Object.defineProperty(this, 'bytesWritten', { value: 0, writable: true });
     this.#handle = {
       hasRef: () => this.#isReferenced && this.#isActive,
-      release: () => this.close(),
+      release: (hasPower) => this.#release(hasPower),
       breakOff: (peer, kind) => this.breakOff(peer, kind),
     };
     this.#program.handles.add(this.#handle);
@@ -135,28 +139,46 @@ export class Tcp extends JSStream {
 
   bind6 = this.bind;
 
+  protected bindPath(path: string): number {
+    try {
+      if (this.#program.isOver) throw new Errno('EIO');
+      this.#file = { path, inode: this.#machine.disk.create(path, SOCKET | 0o777) };
+      return 0;
+    } catch (error) {
+      if (!(error instanceof Errno)) throw error;
+      return errno(error.code === 'EEXIST' ? 'EADDRINUSE' : error.code);
+    }
+  }
+
+  fchmod = (): number => 0;
+
   listen(): number {
     const { listeners, ports } = this.#machine;
-    if (listeners.has(this.#local.port)) return errno('EADDRINUSE');
+    const place = this.#file?.inode ?? this.#local.port;
+    if (listeners.has(place)) return errno('EADDRINUSE');
     this.#state = 'listening';
     if (this.#program.isOver) return 0;
-    listeners.set(this.#local.port, this);
+    listeners.set(place, this);
     ports.add(this.#local.port);
     this.#program.world.startReady();
     return 0;
   }
 
-  connect(request: Request, address: string, port: number): number {
+  /** A Unix domain socket has a path, and no port. */
+  connect(request: Request, address: string, port?: number): number {
     const { world, machine } = this.#program;
-    const to = machineAt(this.#program, address, port);
+    const to = port === undefined ? machine : machineAt(this.#program, address, port);
+    const place = port ?? machine.disk.find(resolve(address));
+    if (place === undefined) return errno('ENOENT');
     this.#state = 'connecting';
-    this.#remote = { address, port, family: 'IPv4' };
-    this.bind(isLoopback(address) ? '127.0.0.1' : machine.address, this.#local.port);
+    this.#remote = { address, port: port ?? 0, family: 'IPv4' };
+    if (port !== undefined)
+      this.bind(isLoopback(address) ? '127.0.0.1' : machine.address, this.#local.port);
     const complete = world.bind(() => {
       if (this.#state !== 'connecting') return;
       const code = to === undefined ? 'EHOSTUNREACH' : 'ECONNREFUSED';
       this.#state = this.#peer ? 'open' : 'broken';
-      const text = `cannot connect to ${to?.order.name ?? address}:${port}`;
+      const text = `cannot connect to ${port === undefined ? address : `${to?.order.name ?? address}:${port}`}`;
       if (!this.#peer) this.#program.tell({ type: 'note', text });
       request.oncomplete?.(this.#peer ? 0 : errno(code), this, request, true, true);
       this.#read();
@@ -166,7 +188,7 @@ export class Tcp extends JSStream {
     if (to === undefined) answer(UNREACHABLE_MS);
     else if (!this.#program.isOver) {
       this.#travel(machine, to, () => {
-        const listener = to.listeners.get(port);
+        const listener = to.listeners.get(place);
         const isTaken = this.#state === 'connecting' && !world.faultOf(['refuse'], to, machine);
         if (listener && isTaken) listener.#accept(this);
         this.#travel(to, machine, () => answer(0));
@@ -350,9 +372,31 @@ export class Tcp extends JSStream {
     this.#inFlight.length = 0;
     this.#receive('reset');
     if (kind === 'reset') this.#send('reset');
-    else if (peer.#keepAliveMs !== undefined)
-      this.#program.world.at(peer.#keepAliveMs, () => this.#send('reset'));
+    else this.#failKeepAlive(peer);
     this.#isShut = true;
+  }
+
+  #failKeepAlive(peer: Tcp): void {
+    if (peer.#keepAliveMs !== undefined)
+      this.#program.world.at(peer.#keepAliveMs, () => this.#send('reset'));
+  }
+
+  /** The program has ended. The file of a socket stays. */
+  #release(hasPower: boolean): void {
+    this.#stopListening();
+    if (!hasPower) {
+      this.flush();
+      if (this.#peer && this.#state === 'open') this.#failKeepAlive(this.#peer);
+      this.#state = 'closed';
+    }
+    this.#file = undefined;
+    this.close();
+  }
+
+  #stopListening(): void {
+    if (this.#state !== 'listening') return;
+    this.#machine.listeners.delete(this.#file?.inode ?? this.#local.port);
+    this.#state = 'closed';
   }
 
   onreadstart(): number {
@@ -386,7 +430,10 @@ export class Tcp extends JSStream {
     done?: () => void,
     last: 'end' | 'reset' = this.#unread.some(Buffer.isBuffer) ? 'reset' : 'end',
   ): void {
-    if (this.#state === 'listening') this.#machine.listeners.delete(this.#local.port);
+    const { path, inode } = this.#file ?? {};
+    const { disk } = this.#machine;
+    if (path !== undefined && disk.find(path) === inode) disk.set(path, undefined);
+    this.#stopListening();
     if (this.#state !== 'closed') this.#finish(last);
     this.#state = 'closed';
     this.#program.handles.delete(this.#handle);
@@ -399,12 +446,19 @@ export class Tcp extends JSStream {
   }
 }
 
+/** Node takes the path for the address of a socket that cannot tell one. */
+class Pipe extends Tcp {
+  override bind(path: string): number {
+    return this.bindPath(resolve(path));
+  }
+}
+Object.assign(Pipe.prototype, { getsockname: undefined, getpeername: undefined });
+
 const NAMES = { end: 'FIN', reset: 'RST' };
 
 export function simulateNetwork(): void {
   Object.assign(internalBinding<object>('tcp_wrap'), { TCP: Tcp });
+  Object.assign(internalBinding<object>('pipe_wrap'), { Pipe });
   simulateNames();
-  const { Pipe } = internalBinding<{ Pipe: { prototype: object } }>('pipe_wrap');
-  refuseCalls(Pipe.prototype, 'a Unix domain socket, with ', ['bind', 'connect']);
   refuseCalls(builtIn('node:dgram'), 'dgram.', ['createSocket', 'Socket']);
 }

@@ -6,25 +6,46 @@
  */
 import { AsyncResource } from 'node:async_hooks';
 import TinyQueue from 'tinyqueue';
+import { Random } from '../../simulation/random.ts';
 import type { Fault, FaultKind } from '../scenario.ts';
 import { runClient } from './client.ts';
-import { Disk } from './disk.ts';
+import { Disk, type Inode } from './disk.ts';
 import { switchTo } from './globals.ts';
 import { hashOf } from './hash.ts';
-import type { MachineOrder, Output, Step, WorldOrder } from './messages.ts';
-import { Program } from './program.ts';
+import {
+  type Command,
+  GRACE_MS,
+  type MachineOrder,
+  type Output,
+  type Step,
+  type WorldOrder,
+} from './messages.ts';
+import { type Ended, Program } from './program.ts';
+import { Shell } from './shell.ts';
 import type { Tcp } from './tcp.ts';
+import { Unflushed } from './unflushed.ts';
 
 export interface Machine {
   readonly order: MachineOrder;
   readonly index: number;
   readonly address: string;
   readonly disk: Disk;
-  readonly listeners: Map<number, Tcp>;
+  /** By port, or by the inode of a Unix domain socket. */
+  readonly listeners: Map<number | Inode, Tcp>;
   /** The ports on which it has ever listened. */
   readonly ports: Set<number>;
+  /** What its supervisor runs, the latest run of that, and all processes that there are. */
+  command: Command | undefined;
   program?: Program;
+  readonly running: Set<Program>;
+  /** They get each line that is printed. */
+  readonly readers: Set<(line: string) => void>;
+  /** How often its program was started, how often it has failed in a row, and how many processes there were. */
   starts: number;
+  failures: number;
+  processes: number;
+  /** Its program is not started before this time. */
+  downUntil: number;
   /** The latest port that the system chose. */
   port: number;
   /** Its program takes no step before this time. */
@@ -54,9 +75,6 @@ export interface Event {
 /** Times are multiples of this part of a millisecond, so that sums are exact. */
 const GRAIN = 64;
 
-/** A supervisor starts a program again after this time. */
-const RESTART_MS = 100;
-
 /** More of what a program prints in one step is not told. */
 const MOST_OUTPUT = 10_000;
 
@@ -69,6 +87,8 @@ export class World {
   packets = 0;
   /** Whether a program has made keys or signatures, which no seed decides. */
   hasSecrets = false;
+  /** How many RSA keys they have made, by their bits. */
+  readonly keys = new Map<number, number>();
   step: Step | undefined;
   /** Sockets that were written to in this step. */
   readonly unsent = new Set<Tcp>();
@@ -77,50 +97,107 @@ export class World {
     (a, b) => a.time - b.time || a.due - b.due || a.order - b.order,
   );
   readonly #report: (step: Step) => void;
-  /** Faults that have begun, and those that wait for their program to send. */
-  readonly #begun: Fault[] = [];
-  readonly #armed = new Set<Fault>();
+  /** Faults that have begun, and those that wait for their program to send or to write, with how often it has written. */
+  #begun: Fault[] = [];
+  readonly #armed = new Map<Fault, number>();
   #origin: Origin = { number: undefined };
   #made = 0;
 
   constructor(order: WorldOrder, report: (step: Step) => void) {
     this.order = order;
     this.#report = report;
+    const unflushedOf = ({ name }: MachineOrder): Unflushed | undefined =>
+      order.faults.some(({ kind, program }) => kind === 'powerCut' && program === name)
+        ? new Unflushed(() => this.time)
+        : undefined;
     this.machines = order.machines.map((each, index) => ({
-      ...{ order: each, index, address: `10.0.0.${index + 1}` },
-      ...{ disk: new Disk(order.readable, each.saved), listeners: new Map(), ports: new Set() },
-      ...{ starts: 0, port: 40_000, busyUntil: 0, rate: 1, offset: 0, spun: 0 },
+      ...{ order: each, index, address: `10.0.0.${index + 1}`, command: each.command },
+      disk: new Disk(order.readable, each.saved, unflushedOf(each)),
+      ...{ listeners: new Map(), ports: new Set(), running: new Set(), readers: new Set() },
+      ...{ starts: 0, failures: 0, processes: 0, downUntil: 0 },
+      ...{ port: 40_000, busyUntil: 0, rate: 1, offset: 0, spun: 0 },
     }));
+    for (const machine of this.machines) this.#boot(machine);
     for (const fault of order.faults) {
-      this.at(fault.at, () => (fault.afterSending ? this.#armed.add(fault) : this.#begin(fault)));
+      const waits = fault.afterSending || fault.atWrite !== undefined;
+      const writes = fault.fromStart ? Number.NEGATIVE_INFINITY : 0;
+      this.at(fault.at, () => (waits ? this.#armed.set(fault, writes) : this.#begin(fault)));
     }
     this.at(0, () => this.startReady());
+  }
+
+  #boot({ disk, order }: Machine): void {
+    disk.put('/proc/sys/kernel/random/boot_id', Buffer.from(`${order.name} ${this.time}\n`));
   }
 
   /** Starts the programs that wait for no other one to listen. */
   startReady(): void {
     for (const machine of this.machines) {
-      const { after, isLeftOut } = machine.order;
+      const { after, command } = machine.order;
       const isReady = this.machines.every(
-        ({ order, ports }) => order.group !== after || order.isLeftOut || ports.size > 0,
+        ({ order, ports }) => order.group !== after || !order.command || ports.size > 0,
       );
-      if (machine.starts === 0 && isReady && !isLeftOut) this.#start(machine);
+      if (machine.starts === 0 && isReady && command) this.#start(machine);
     }
   }
 
-  restart(machine: Machine, delay = RESTART_MS): void {
+  restart(machine: Machine, delay: number): void {
     this.at(delay, () => this.#start(machine));
   }
 
   #start(machine: Machine): void {
-    const { name, file, client } = machine.order;
-    const program = new Program(this, machine, hashOf(name, this.order.seed + machine.starts));
-    machine.program = program;
-    this.schedule(program, 0, machine.starts++ === 0 ? 'start' : 'restart', () => {
-      const loaded = program.modules.main(file);
-      (client ? loaded.then(() => runClient(program, client)) : loaded).catch((error) =>
-        program.crash(error),
+    const { command, downUntil, order } = machine;
+    if (command === undefined || machine.program?.isOver === false) return;
+    if (downUntil > this.time) {
+      this.restart(machine, downUntil - this.time);
+      return;
+    }
+    for (const fault of this.#armed.keys())
+      if (fault.fromStart && fault.program === order.name) this.#armed.set(fault, 0);
+    const { client, script } = order;
+    const action = machine.starts++ === 0 ? 'start' : 'restart';
+    machine.program = this.#launch(machine, command, action, (program, { main }) => {
+      if (client) return runClient(program, client);
+      return script && typeof main === 'function' ? main(script, new Shell(program)) : undefined;
+    });
+  }
+
+  /** Runs a command beside the machine's program. */
+  run(machine: Machine, command: Command, done: (ended: Ended) => void): void {
+    const result: Ended = { code: undefined, stdout: [], stderr: [] };
+    if (this.faultOf(['powerCut'], machine)) done(result);
+    else
+      Object.assign(this.#launch(machine, command, 'command'), { result }).onEnd.push(() =>
+        done(result),
       );
+  }
+
+  #launch(
+    machine: Machine,
+    command: Command,
+    action: string,
+    then?: (program: Program, exports: Readonly<Record<string, unknown>>) => unknown,
+  ): Program {
+    const program = new Program(this, machine, command);
+    machine.running.add(program);
+    this.schedule(program, 0, action, () => {
+      if (command !== machine.order.command)
+        this.tell({ type: 'note', text: `runs ${command.args.join(' ')}` });
+      program.modules
+        .main(command.file)
+        .then((exports) => then?.(program, Object(exports)))
+        .catch((error) => program.crash(error));
+    });
+    return program;
+  }
+
+  /** Sends SIGTERM to the machine's program, and SIGKILL if that does not end it. */
+  stop({ program }: Machine): void {
+    if (program === undefined || program.isOver || program.isStopping) return;
+    program.isStopping = true;
+    program.signal('SIGTERM');
+    this.at(GRACE_MS, () => {
+      if (!program.isOver) this.#tellOf(program.machine, 'signal', () => program.endBy('SIGKILL'));
     });
   }
 
@@ -187,21 +264,37 @@ export class World {
 
   /** The program is at rest. */
   finish({ machine }: Program): void {
-    const shown = this.#finish();
+    if (this.step === undefined) return;
+    const shown = this.#finish(machine);
     const slow = shown && this.faultOf(['slow'], machine);
-    if (slow !== undefined) machine.busyUntil = this.time + slow.by;
-    for (const fault of shown?.sent.length ? this.#armed : []) {
-      if (fault.program === machine.order.name && this.#armed.delete(fault)) this.#begin(fault);
+    if (slow !== undefined) machine.busyUntil = Math.max(machine.busyUntil, this.time + slow.by);
+    for (const fault of shown?.sent.length ? this.#armed.keys() : []) {
+      const isDue = fault.afterSending && fault.program === machine.order.name;
+      if (isDue && this.#armed.delete(fault)) this.#begin(fault);
+    }
+  }
+
+  /** A program is about to change its disk. A fault that waits for that ends its step here. */
+  beforeWrite({ machine, result }: Program): void {
+    for (const [fault, writes] of result ? [] : this.#armed) {
+      if (fault.atWrite === undefined || fault.program !== machine.order.name) continue;
+      this.#armed.set(fault, writes + 1);
+      if (writes + 1 < fault.atWrite || this.time > this.order.healsAt) continue;
+      this.#armed.delete(fault);
+      this.#finish(machine);
+      this.#begin(fault);
+      return;
     }
   }
 
   /** Gives the step if it shows anything. How many others there are depends on the version of Node. */
-  #finish(): Step | undefined {
+  #finish({ disk }: Machine): Step | undefined {
     for (const socket of this.unsent) socket.flush();
     const step = this.step as Step;
     this.step = undefined;
     const isShown = step.received !== undefined || step.output.length > 0 || step.sent.length > 0;
     if (!isShown && step.fault === undefined && !step.action.endsWith('start')) return undefined;
+    if (disk.recorded > 0) step.recorded = disk.recorded;
     this.#origin.number = this.steps++;
     this.#report(step);
     return step;
@@ -218,40 +311,49 @@ export class World {
     );
   }
 
-  /** Most faults only have to be known: the network asks for them. */
+  /** Most faults only have to be known: the network and the disk ask for them. */
   #begin(planned: Fault): void {
     const { time } = this;
     const fault = { ...planned, at: time, for: Math.min(planned.for, this.order.healsAt - time) };
-    const { kind, program: name, peer, by } = fault;
-    const machine = this.machines.find(({ order }) => order.name === name);
-    const program = machine?.program?.isOver === false ? machine.program : undefined;
-    if (machine === undefined || fault.for < 0 || (kind === 'crash' && !program)) return;
-    this.#begun.push(fault);
+    const machine = this.machines.find(({ order }) => order.name === fault.program);
+    const needsProgram = fault.kind === 'crash' || fault.kind === 'stop';
+    if (machine === undefined || fault.for < 0) return;
+    if (needsProgram && machine.program?.isOver !== false) return;
+    this.#begun = [...this.#begun.filter((each) => time < each.at + each.for), fault];
     this.#origin = { number: undefined };
-    this.step = {
-      program: name,
-      time,
-      action: kind,
-      cause: undefined,
-      fault,
-      sent: [],
-      output: [],
-    };
-    if (kind === 'pause') machine.busyUntil = Math.max(machine.busyUntil, time + fault.for);
+    this.#tellOf(machine, fault.kind, () => this.#apply(fault, machine), fault);
+  }
+
+  /** A step in which something is done to a machine. */
+  #tellOf(machine: Machine, action: string, happen: () => void, fault?: Fault): void {
+    const [program, { time }, cause] = [machine.order.name, this, this.#origin.number];
+    this.step = { program, time, action, cause, fault, sent: [], output: [] };
+    happen();
+    this.#finish(machine);
+  }
+
+  #apply({ kind, peer, by, at, for: lasts }: Fault, machine: Machine): void {
+    const { program, running, disk, order } = machine;
+    if (kind === 'pause') machine.busyUntil = Math.max(machine.busyUntil, at + lasts);
     if (kind === 'jump') machine.offset += by;
     if (kind === 'drift') machine.rate = 1 + by / 100;
-    if (kind === 'crash') {
-      program?.kill();
-      this.restart(machine, fault.for);
-    }
     if (kind === 'reset' || kind === 'halfOpen') {
-      for (const handle of [...(program?.handles ?? [])])
+      for (const handle of [...running].flatMap(({ handles }) => [...handles]))
         (handle as Partial<Tcp>).breakOff?.(peer, kind);
     }
-    this.#finish();
+    if (kind !== 'crash' && kind !== 'stop' && kind !== 'powerCut') return;
+    machine.downUntil = Math.max(machine.downUntil, at + lasts);
+    if (program?.isOver === false) program.onEnd.push(() => this.restart(machine, 0));
+    if (kind === 'crash') program?.kill();
+    if (kind === 'stop') this.stop(machine);
+    if (kind !== 'powerCut') return;
+    for (const each of running) each.kill(false);
+    const random = new Random(hashOf(`${order.name} ${at}`, this.order.seed));
+    for (const text of disk.cutPower(random)) this.tell({ type: 'note', text });
+    this.#boot(machine);
   }
 
   end(): void {
-    for (const { program } of this.machines) program?.kill();
+    for (const { running } of this.machines) for (const program of running) program.kill();
   }
 }

@@ -150,9 +150,13 @@ function boundaries({ level }: CampaignRequest, tally: Tally): readonly Row[] {
     ],
     ['B4', checked('B4'), `different packets, ${BOUNDARIES.B4}`],
   ];
+  const observed: Row = ['B3', checked('B3'), 'observations, each a step of the specification'];
+  const traced = (['B0', 'B1', 'B2', 'B3', 'B4'] as const).map(
+    (boundary): Row => [boundary, checked(boundary), `in traces, ${BOUNDARIES[boundary]}`],
+  );
   const programs: readonly Row[] = [
     ['runtime', checked('runtime'), `steps, ${BOUNDARIES.runtime}`],
-    ['B3', checked('B3'), 'observations, each a step of the specification'],
+    ...(tally.checked['B1'] === undefined ? [observed] : traced),
   ];
   return [
     ...(level === 'program' ? programs : hosts),

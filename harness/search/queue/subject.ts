@@ -6,7 +6,7 @@
  */
 import { isAbsolute, relative, resolve } from 'node:path';
 import { VERSION } from '../../../impl/commandLine/version.ts';
-import { isModule, SYSTEMS } from '../../system/registry.ts';
+import { isModule, NAMED_SYSTEMS } from '../../system/registry.ts';
 import { digestOf, programDigest } from './contents.ts';
 import type { Subject } from './messages.ts';
 
@@ -30,7 +30,7 @@ export function matchFor(
     return { objection };
   }
   if (module === undefined) {
-    return Object.hasOwn(SYSTEMS, system)
+    return Object.hasOwn(NAMED_SYSTEMS, system)
       ? { system }
       : { objection: `it has no system ${system}` };
   }

@@ -1,18 +1,24 @@
 /** # The lock, as the harness knows it. */
 import { anyService } from '../../search/campaign/services.ts';
 import type { System } from '../../system/system.ts';
+import { serverCampaign } from '../servers/campaign.ts';
 import { lockHostCampaign, lockProtocolCampaign } from './campaign.ts';
 import { lockStores } from './stores.ts';
 import { lockTrace } from './trace.ts';
 
+const checkers = { traces: { IronLock: lockTrace }, stores: { IronLock: lockStores } };
+
 export const system: System = {
   name: 'lock',
   about: 'hosts pass a lock around',
-  campaigns: [anyService(lockHostCampaign), anyService(lockProtocolCampaign)],
+  campaigns: [
+    anyService(lockHostCampaign),
+    anyService(lockProtocolCampaign),
+    serverCampaign('lock', checkers),
+  ],
   exploration: async () => (await import('./explorer/model.ts')).exploration,
   hasOriginal: true,
   induction: async () => (await import('./induction/model.ts')).induction,
-  traces: { IronLock: lockTrace },
-  stores: { IronLock: lockStores },
+  ...checkers,
   mutants: () => import('./mutants/all.ts'),
 };

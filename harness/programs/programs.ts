@@ -1,0 +1,95 @@
+/** # What campaigns need to know of whole programs, be they described by a user or the servers of this project */
+import fc from 'fast-check';
+import type { z } from 'zod';
+import { plural } from '../../impl/commandLine/counts.ts';
+import type { BoundaryRefusal } from '../../refinement/framework/refusal.ts';
+import {
+  type AnyCampaignService,
+  anyService,
+  type CampaignOptions,
+} from '../search/campaign/services.ts';
+import type { DescribedSettings } from '../search/campaign/settings.ts';
+import { NO_FAULTS } from '../simulation/faults.ts';
+import { Random } from '../simulation/random.ts';
+import { behavioursOf } from './behaviour.ts';
+import { otherThan } from './description.ts';
+import type { Judge } from './judge.ts';
+import { type AnyScenario, FAULT_KINDS, type FaultKind } from './scenario.ts';
+import { shrink } from './shrink.ts';
+import type { WorldOrder } from './world/messages.ts';
+import { awaiting, type Stop, type Waiting } from './worldThread.ts';
+
+/** A refused scenario that is being made smaller. */
+export interface Smaller<Scenario> {
+  readonly scenario: Scenario;
+  readonly refusal: BoundaryRefusal;
+  /** Keeps these changes if the same refusal remains, and says so. */
+  try(changes: Partial<Scenario>): boolean;
+}
+
+export interface Programs<Scenario extends AnyScenario> {
+  readonly name: string;
+  readonly schema: z.ZodType<Scenario>;
+  /** How many behaviours a campaign has, a batch has, and shrinking tries. */
+  readonly runs: { readonly usual: number; readonly batch: number; readonly shrinking: number };
+  readonly settings: DescribedSettings;
+  objections(options: CampaignOptions): readonly string[];
+  /** `kinds` are the faults that were asked for. */
+  draw(random: Random, kinds: readonly FaultKind[] | undefined, options: CampaignOptions): Scenario;
+  /** Does what all threads would otherwise do before their first behaviour. */
+  prepare(signal: Stop): Waiting<void>;
+  order(scenario: Scenario, seed: number, signal: Stop): Waiting<WorldOrder>;
+  judge(scenario: Scenario): Judge;
+  /** Leaves out what is neither a fault nor a call. */
+  simplify(smaller: Smaller<Scenario>): void;
+  /** Which programs there are, in a few words. */
+  tell(scenario: Scenario): string;
+}
+
+const kindsIn = ({ settings }: CampaignOptions) =>
+  settings?.['faults']
+    ?.toString()
+    .split(',')
+    .filter((kind) => kind !== 'none') as FaultKind[] | undefined;
+
+export function campaignOf<Scenario extends AnyScenario>(
+  programs: Programs<Scenario>,
+): AnyCampaignService {
+  const { name, schema, runs } = programs;
+  const shapeOf = (seed: number, options: CampaignOptions) => ({
+    config: programs.draw(new Random(seed), kindsIn(options), options),
+    plan: { seed, steps: 1, faults: NO_FAULTS },
+  });
+  return anyService<Scenario>({
+    ...{ name, level: 'program', runs: runs.usual, config: schema },
+    settings: {
+      faults: {
+        takes: 'name',
+        about: `only these faults, with commas between them, or none: ${FAULT_KINDS.join(', ')}`,
+      },
+      ...programs.settings,
+    },
+    objections: (options) => [
+      ...programs.objections(options),
+      ...(options.wrongSteps ? ['--wrong-steps is not for programs'] : []),
+      ...(kindsIn(options) ?? [])
+        .filter((kind) => !FAULT_KINDS.includes(kind))
+        .map((kind) => `there is no fault "${kind}"${otherThan(kind, FAULT_KINDS)}`),
+    ],
+    remarks: () => [],
+    shapes: (options) => fc.noShrink(fc.noBias(fc.integer())).map((seed) => shapeOf(seed, options)),
+    behaviours: (config) => behavioursOf(programs, config),
+    programs: {
+      batch: runs.batch,
+      prepare: (signal) => awaiting(programs.prepare(signal)),
+      shrink: ({ config, plan }, shrinking) =>
+        shrink(programs, schema.parse(config), plan, shrinking),
+      tell(config) {
+        const scenario = schema.parse(config);
+        const { faults, calls } = scenario;
+        const requests = calls.length > 0 ? ` and ${plural(calls.length, 'request')}` : '';
+        return `(${programs.tell(scenario)}) with ${plural(faults.length, 'fault')}${requests}`;
+      },
+    },
+  });
+}

@@ -1,0 +1,149 @@
+/**
+ * # The built-in services as whole programs
+ *
+ * Their servers run in the simulated world as `ironfleet` starts them, with clients of every kind and an operator.
+ */
+import { existsSync, realpathSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { plural } from '../../../impl/commandLine/counts.ts';
+import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { otherThan } from '../../programs/description.ts';
+import { prepared, projectOf } from '../../programs/files.ts';
+import { campaignOf, type Programs } from '../../programs/programs.ts';
+import { FAULT_KINDS } from '../../programs/scenario.ts';
+import { HOME, type MachineOrder, type WorldOrder } from '../../programs/world/messages.ts';
+import type { Stop, Waiting } from '../../programs/worldThread.ts';
+import type { AnyCampaignService, CampaignOptions } from '../../search/campaign/services.ts';
+import type { DescribedSettings } from '../../search/campaign/settings.ts';
+import type { Checkers } from './evidence.ts';
+import { ServerJudge } from './judge.ts';
+import { drawScenario, EPISODE_MS, type Scenario, scenario as schema } from './scenario.ts';
+import type { Script } from './scripts/script.ts';
+import { CLIENTS, OPERATOR, SERVED, type Served, serverNames, type Task } from './served.ts';
+
+/** The world runs what was built, also where this module runs from its source. */
+const built = (path: string): string =>
+  fileURLToPath(
+    new URL(path, import.meta.url.replace(/harness\/services\/servers\/\w+\.ts$/, 'dist/$&')),
+  );
+
+const CLI = built('../../cli.js');
+
+/** Packages that keep nothing for the programs of this project, and take long to load. */
+const STATELESS = ['zod', 'node-forge'];
+
+/** An hour has some million steps. */
+const LONGEST_MS = 3_600_000;
+
+export function serverCampaign(name: keyof typeof SERVED, checkers: Checkers): AnyCampaignService {
+  const served: Served = SERVED[name];
+  const programs: Programs<Scenario> = {
+    ...{ name, schema, settings: settingsOf(served) },
+    runs: { usual: 60, batch: 1, shrinking: 40 },
+    objections: (options) => objectionsTo(options, served),
+    draw: (random, kinds = FAULT_KINDS, { hosts, settings = {} }) =>
+      drawScenario(random, served, {
+        ...{ kinds, servers: hosts, tasks: tasksIn(settings['tasks']) },
+        duration: Number(settings['duration'] ?? EPISODE_MS),
+        earlier: mainOf(settings['earlier']),
+      }),
+    *prepare() {},
+    order: (scenario, seed, signal) => order(served, scenario, seed, signal),
+    judge: (scenario) => new ServerJudge(served, scenario, checkers),
+    simplify() {},
+    tell: ({ setup: { servers, tls, earlier } }) =>
+      `${plural(servers, 'server')} ${tls ? 'over' : 'without'} TLS${earlier ? ', first of an earlier release' : ''}`,
+  };
+  return campaignOf(programs);
+}
+
+const settingsOf = ({ tasks }: Served): DescribedSettings => ({
+  duration: { takes: 'ms', about: 'virtual time with faults in each behaviour of programs (6s)' },
+  earlier: {
+    takes: 'name',
+    about: 'the folder of an earlier release, from which servers are upgraded',
+  },
+  ...(tasks.length > 0 && {
+    tasks: {
+      takes: 'name',
+      about: `what the operator does in each behaviour, or none: ${tasks.join(',')}`,
+    },
+  }),
+});
+
+const tasksIn = (setting: unknown) =>
+  setting
+    ?.toString()
+    .split(',')
+    .filter((task) => task !== 'none') as Task[] | undefined;
+
+/** Of an installed package, a clone that was built, or its sources. */
+const mainOf = (folder: unknown): string | undefined =>
+  folder === undefined
+    ? undefined
+    : ['dist/harness/cli.js', 'harness/cli.ts']
+        .map((file) => resolve(`${folder}`, file))
+        .find(existsSync);
+
+function objectionsTo(
+  { steps, compatible, settings = {} }: CampaignOptions,
+  { tasks }: Served,
+): string[] {
+  const { earlier, duration = EPISODE_MS } = settings;
+  return [
+    steps !== undefined && '--steps is not for programs; give them a --duration',
+    compatible && '--compatible is not for programs: servers that keep data cannot have it',
+    !(Number(duration) >= 100 && Number(duration) <= LONGEST_MS)
+      && '--duration must be from 100ms to 1h',
+    earlier !== undefined
+      && mainOf(earlier) === undefined
+      && `${earlier} has no release of ironfleet; install one with npm install earlier@file:ironfleet-0.2.0.tgz, `
+        + 'and give --earlier node_modules/earlier',
+    ...(tasksIn(settings['tasks']) ?? []).map(
+      (task) => !tasks.includes(task) && `there is no task "${task}"${otherThan(task, tasks)}`,
+    ),
+  ].filter((objection) => typeof objection === 'string');
+}
+
+const scripted = (name: string, module: string, script: Partial<Script>): MachineOrder => ({
+  ...{ name, group: 'client', exit: 'done', script },
+  command: { file: built(`scripts/${module}.js`), args: [], env: {}, folder: HOME },
+});
+
+function* order(
+  served: Served,
+  scenario: Scenario,
+  seed: number,
+  signal: Stop,
+): Waiting<WorldOrder> {
+  const { latency, healsAt, faults, calls } = scenario;
+  const { earlier, servers, tls } = scenario.setup;
+  if (earlier !== undefined && !existsSync(earlier))
+    throw new UsageError(`the behaviour begins with the release in ${earlier}, which is not there`);
+  const setup = { ...scenario.setup, earlier: earlier && realpathSync(earlier) };
+  const keys = scripted('keys', 'keys', {
+    served,
+    setup: { servers, tls, trace: false, option: '' },
+  });
+  const saved = yield* prepared(projectOf([CLI]), keys, 'create-certs', signal);
+  const callsOf = (name: string) => calls.filter(({ client }) => client === name);
+  const clients = Object.keys(CLIENTS).filter((name) => callsOf(name).length > 0);
+  const script = { served, setup, cli: CLI, clients, healsAt };
+  const machines = [
+    ...serverNames(servers + 1).map(
+      (name) => ({ name, group: 'server', exit: 'restart' }) as const,
+    ),
+    scripted(OPERATOR, 'operator', { ...script, calls: callsOf(OPERATOR) }),
+    ...clients.map((name) => scripted(name, 'client', { ...script, calls: callsOf(name) })),
+  ].map((machine) => ({ ...machine, saved }));
+  return {
+    ...projectOf([CLI, setup.earlier ?? CLI]),
+    seed,
+    latency,
+    healsAt,
+    machines,
+    faults,
+    shared: STATELESS,
+  };
+}

@@ -1,0 +1,117 @@
+/**
+ * # What the clients of servers saw
+ *
+ * Their calls, in the messages of the service, whichever way they took. A scan has no single moment: it says of each key
+ * whether that had a value at some time while it ran.
+ */
+import { getRequest, replyTo, setRequest } from '../../../impl/sht/client/messages.ts';
+import type { CallModel } from '../../../refinement/framework/linearizability.ts';
+import { KeyValueCalls } from '../../../refinement/rsl/histories/keyValue.ts';
+import { StoreCalls } from '../../../refinement/rsl/histories/store.ts';
+import { HashTableCalls } from '../../../refinement/sht/histories/hashTable.ts';
+import {
+  encodeReply,
+  encodeRequest,
+  type StoreReply,
+  type StoreRequest,
+} from '../../../spec/apps/storeMessages.ts';
+import type { Encoded, Made } from '../../programs/judge.ts';
+import type { Reply, Request } from './scripts/script.ts';
+import { KEYS, type Served } from './served.ts';
+
+interface History {
+  readonly model: CallModel;
+  readonly calls: readonly Encoded[];
+}
+
+/** A restored service has a history of its own, which begins with that of the first one up to the backup. */
+export function histories({ type, operations }: Served, all: readonly Made[]): readonly History[] {
+  if (operations.length === 0) return [];
+  const isTable = type === 'IronSHT';
+  const of = (service: string): readonly Made<Request>[] =>
+    (all as readonly Made<Request>[]).filter(({ request }) => request.service === service);
+  const [main, restored] = [of('Main'), of('Restored')];
+  const backup = all.find(({ request }) => Object(request).op === 'backup');
+  const { began: from = 0, ended: to = 0 } = backup ?? {};
+  const saved = main
+    .filter(({ began }) => began <= to)
+    .map(({ ended = to, ...made }) => (ended < from ? { ...made, ended } : made));
+  return [main, ...(restored.length > 0 ? [[...saved, ...restored]] : [])].map((calls) => ({
+    model: new (isTable ? HashTableCalls : type === 'IronRSLKV' ? KeyValueCalls : StoreCalls)(),
+    calls: calls.flatMap(isTable ? ofTable : ofStore),
+  }));
+}
+
+function ofTable(made: Made<Request>): Encoded {
+  const { op, key, value } = made.request;
+  const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
+  const having = (found: unknown) =>
+    setRequest(BigInt(key), typeof found === 'string' ? Buffer.from(found) : undefined);
+  const request = op === 'get' ? getRequest(BigInt(key)) : having(op === 'set' && value);
+  // A reply says what the key has now.
+  const reply = replyTo(op === 'get' ? having(made.reply) : request, { type: 'done' });
+  return {
+    made,
+    request: text(request),
+    reply: made.ended === undefined ? undefined : text(reply),
+  };
+}
+
+const ofStore = (made: Made<Request>): readonly Encoded[] =>
+  messagesOf(made.request, made.reply as Reply).map(([request, reply]) => ({
+    made,
+    request: encodeRequest(request),
+    reply: made.ended === undefined ? undefined : encodeReply(reply),
+  }));
+
+function messagesOf(
+  { op, key, value }: Request,
+  reply: Reply,
+): (readonly [StoreRequest, StoreReply])[] {
+  const set = { type: 'set', key, value } as const;
+  const holds = reply === true;
+  switch (op) {
+    case 'get':
+      return [
+        [
+          { type: op, key },
+          reply === undefined ? { type: 'notFound' } : { type: 'found', value: `${reply}` },
+        ],
+      ];
+    case 'set':
+      return [[set, { type: 'stored' }]];
+    case 'delete':
+      return [[{ type: op, key }, { type: holds ? 'deleted' : 'notDeleted' }]];
+    case 'increment':
+      return [
+        [
+          { type: 'add', key, amount: 1n },
+          { type: 'number', number: BigInt(Number(reply ?? 0)) },
+        ],
+      ];
+    case 'create':
+      return [
+        [
+          {
+            type: 'transaction',
+            conditions: [{ type: 'missing', key }],
+            operations: [set],
+            otherwise: [],
+          },
+          { type: 'committed', holds, replies: holds ? [{ type: 'stored' }] : [] },
+        ],
+      ];
+    case 'scan': {
+      const found: readonly string[] = Array.isArray(reply) ? reply : [];
+      return [...new Set([...KEYS, ...found])].map((each) => [
+        {
+          type: 'transaction',
+          conditions: [{ type: 'exists', key: each }],
+          operations: [],
+          otherwise: [],
+        },
+        { type: 'committed', holds: found.includes(each), replies: [] },
+      ]);
+    }
+  }
+}

@@ -1,0 +1,238 @@
+/**
+ * # What is checked of servers
+ *
+ * While they run: a server ends only when it is told to or its disk is full, and then in good order; every call ends
+ * soon after the last fault, and succeeds if there has been none for a while. In the end: their traces, what clients
+ * saw, and their data, by the checkers that real servers have.
+ */
+import { showCount } from '../../../impl/commandLine/counts.ts';
+import { LivenessRefusal } from '../../../refinement/framework/refusal.ts';
+import { Judge, type Made, type Summary } from '../../programs/judge.ts';
+import type { FaultKind } from '../../programs/scenario.ts';
+import {
+  type Exit,
+  GRACE_MS,
+  type Output,
+  type SavedFiles,
+  type Step,
+} from '../../programs/world/messages.ts';
+import type { Testimony } from '../../simulation/historyRecorder.ts';
+import { type Checkers, checkData, checkTraces, type Evidence } from './evidence.ts';
+import { histories } from './histories.ts';
+import type { Scenario } from './scenario.ts';
+import { CLIENTS, DIRECTORY_FILE, type Directory, OPERATOR, type Served } from './served.ts';
+
+/**
+ * How long a service has after the last fault, in milliseconds. After a power cut a server waits 10 s for its own lease,
+ * and leaders and connections are tried again after pauses that have grown meanwhile.
+ */
+const RECOVERY_MS = 30_000;
+
+/** A call, with what a story calls it. */
+interface Pending {
+  readonly made: Made;
+  readonly text: string;
+  readonly time: number;
+}
+
+export class ServerJudge extends Judge {
+  readonly #served: Served;
+  readonly #scenario: Scenario;
+  readonly #checkers: Checkers;
+  readonly #pending = new Map<string, Pending>();
+  /** The steps in which faults began. */
+  readonly #faults: Step[] = [];
+  /** When the latest fault is over, or a server has started or ended. */
+  #troubledUntil = 0;
+  #isOver = false;
+  #checked: Record<string, number> = {};
+  #testimony: Testimony | undefined;
+  readonly #goals: Record<string, boolean>;
+
+  constructor(served: Served, scenario: Scenario, checkers: Checkers) {
+    super();
+    [this.#served, this.#scenario, this.#checkers] = [served, scenario, checkers];
+    const goals = GOALS.filter(({ of = () => true }) => of(served));
+    this.#goals = Object.fromEntries(goals.map(({ name }) => [name, false]));
+  }
+
+  override take(step: Step): void {
+    const { fault, time, action, program } = step;
+    if (fault) this.#faults.push(step);
+    if (fault || (action.endsWith('start') && program.startsWith('server')))
+      this.#troubledUntil = Math.max(this.#troubledUntil, time + (fault?.for ?? 0));
+    super.take(step);
+  }
+
+  protected hear(step: Step, output: Output): void {
+    const { program, time } = step;
+    const text = 'text' in output ? `${program} ${output.text}` : '';
+    for (const { name, pattern } of GOALS)
+      if (this.#goals[name] === false && pattern.test(text)) this.#goals[name] = true;
+    if (output.type === 'exit') this.#exit(step, output);
+    if (!('call' in output)) return;
+    const name = `${program} ${output.call}`;
+    const [made, pending] = [this.calls.get(name), this.#pending.get(name)];
+    if (output.type === 'call' && made)
+      this.#pending.set(name, { made, text: output.text ?? '', time });
+    else this.#pending.delete(name);
+    if (output.type !== 'failure') return;
+    if (output.hadNoEffect) this.calls.delete(name);
+    if (pending && pending.time > this.#troubledUntil + RECOVERY_MS)
+      throw this.#unserved('a call succeeds while nothing is wrong', pending, output.text);
+  }
+
+  #exit({ program, time }: Step, { code, signal, isAsked, detail }: Exit): void {
+    this.#isOver ||= program === OPERATOR;
+    if (!program.startsWith('server')) return;
+    const had = (...kinds: readonly FaultKind[]): boolean =>
+      this.#faults.some(
+        ({ fault }) =>
+          fault?.program === program
+          && kinds.includes(fault.kind)
+          && time <= fault.at + fault.for + GRACE_MS,
+      );
+    if (code === undefined && signal === undefined)
+      throw this.refuseProgram('a server has no uncaught error', detail);
+    const isInOrder = isAsked && (code === 0 || signal === 'SIGTERM');
+    const isExcused = signal
+      ? had('pause', 'slow', 'slowDisk')
+      : (code === 1 || code === 2) && had('fullDisk');
+    if (isInOrder || isExcused) {
+      this.#troubledUntil = Math.max(this.#troubledUntil, time);
+      return;
+    }
+    const clause = isAsked
+      ? `after SIGTERM a server ends with exit code 0 within ${GRACE_MS / 1_000} s`
+      : 'a server does not end by itself, unless its disk is full';
+    this.causes = [
+      this.steps.findLastIndex((each) => each.program === program && each.action === 'signal'),
+    ];
+    throw this.refuseProgram(clause, detail.slice(0, 1));
+  }
+
+  reach(time: number): number | undefined {
+    if (this.#isOver) return undefined;
+    const oldest = [...this.#pending.values()]
+      .filter((each) => time > Math.max(each.time, this.#troubledUntil) + RECOVERY_MS)
+      .at(0);
+    if (oldest) throw this.#unserved('every call ends once the network works', oldest);
+    if (
+      this.#pending.size > 0
+      || time < Math.max(this.#scenario.healsAt, this.#lastCall) + RECOVERY_MS
+    )
+      return Number.POSITIVE_INFINITY;
+    const last = this.steps.findLast(
+      ({ program }) => program in CLIENTS && !this.#hasEnded(program),
+    );
+    throw new LivenessRefusal(
+      { host: last?.program ?? OPERATOR, step: this.steps.length, action: 'wait' },
+      { failed: 'a program ends when it has closed its client' },
+    );
+  }
+
+  get #lastCall(): number {
+    const { ended = 0 } = [...this.calls.values()].findLast((each) => each.ended) ?? {};
+    return this.steps[ended]?.time ?? 0;
+  }
+
+  #hasEnded(name: string): boolean {
+    return this.steps.some(
+      ({ program, output }) => program === name && output.some(({ type }) => type === 'exit'),
+    );
+  }
+
+  #unserved(clause: string, { made, text, time }: Pending, failure?: string): LivenessRefusal {
+    const now = this.steps.at(-1)?.time ?? 0;
+    const refusal = new LivenessRefusal(
+      { host: made.client, step: this.steps.length, action: text },
+      { failed: clause },
+    );
+    const servers = [...new Set(this.steps.map(({ program }) => program))]
+      .filter((name) => name.startsWith('server'))
+      .sort();
+    const errors = this.steps.flatMap(({ program, output }) =>
+      output.flatMap((each) =>
+        program === made.client && each.type === 'failure' ? [each.text] : [],
+      ),
+    );
+    const error = failure ?? errors.at(-1);
+    refusal.story = [
+      `called    at ${showCount(Math.round(time))} ms; it is ${showCount(Math.round(now))} ms now`,
+      `recovery  began at ${showCount(Math.round(this.#troubledUntil))} ms`,
+      ...(error === undefined ? [] : [`error     ${error}`]),
+      'The servers printed last:',
+      ...servers.flatMap((name) => this.lastLines(name, 2).map((line) => `  ${name}: ${line}`)),
+    ].map((line) => `    ${line}`);
+    this.causes = [made.began];
+    return refusal;
+  }
+
+  finish(filesOf: (machine: string) => SavedFiles): void {
+    if (!this.#isOver) return;
+    const evidence: Evidence = {
+      served: this.#served,
+      steps: this.steps,
+      filesOf,
+      ...this.#checkers,
+    };
+    if (this.#scenario.setup.trace) this.#checked = checkTraces(evidence);
+    for (const { model, calls } of histories(this.#served, [...this.calls.values()])) {
+      const { calls: count, undecided } = this.checkHistory(model, calls);
+      const before = this.#testimony ?? { calls: 0, undecided: 0 };
+      this.#testimony = { calls: before.calls + count, undecided: before.undecided + undecided };
+    }
+    const { files, bytes } = filesOf(OPERATOR);
+    const [, , start, end] = files.find(([path]) => path.endsWith(DIRECTORY_FILE)) ?? [];
+    checkData(
+      evidence,
+      JSON.parse(Buffer.from(bytes.subarray(start, end)).toString()) as Directory,
+    );
+  }
+
+  summary(): Summary {
+    const testimony = this.#testimony;
+    return { checked: this.#checked, sometimes: this.#goals, promise: 'kept', testimony };
+  }
+}
+
+interface Goal {
+  readonly name: string;
+  /** Of a line that begins with the name of a machine. */
+  readonly pattern: RegExp;
+  readonly of?: (served: Served) => boolean;
+}
+
+const hasClients = ({ operations }: Served): boolean => operations.length > 0;
+
+const GOALS: readonly Goal[] = [
+  { name: 'a server recovers its data', pattern: /^server\d+ Recovered the data/ },
+  { name: 'a server stops because its disk is full', pattern: /^server\d+ .*there is no room/ },
+  {
+    name: 'a server waits for its lease after a power cut',
+    pattern: /^server\d+ Waiting for up to/,
+  },
+  { name: 'a power cut takes writes', pattern: /^server\d+ loses writes/ },
+  { name: 'a power cut takes names', pattern: /^server\d+ loses changes/ },
+  {
+    name: 'a Redis client loses its connection',
+    pattern: /^redis.*connection is lost/,
+    of: hasClients,
+  },
+  {
+    name: 'a command of the shell is answered',
+    pattern: /^shell (?:get|set|scan).* (?:gives|is done)/,
+    of: hasClients,
+  },
+  ...(
+    [
+      ['replace', 'a server is replaced'],
+      ['restore', 'a backup is restored'],
+      ['move', 'keys are moved'],
+    ] as const
+  ).map(([task, name]) => ({
+    name,
+    pattern: new RegExp(`^${OPERATOR} ${task} .* is done`),
+    of: ({ tasks }: Served) => tasks.includes(task),
+  })),
+];

@@ -1,0 +1,11 @@
+/** # The two replicated stores, as systems whose servers campaigns run. Their hosts and their protocol are those of RSL. */
+import type { System } from '../../system/system.ts';
+import { REPLICA_STORES } from '../rsl/stores.ts';
+import { REPLICA_TRACES } from '../rsl/trace.ts';
+import { serverCampaign } from './campaign.ts';
+
+export const storeSystem = (name: 'kv' | 'store'): System => ({
+  name,
+  about: 'servers of a replicated store',
+  campaigns: [serverCampaign(name, { traces: REPLICA_TRACES, stores: REPLICA_STORES })],
+});
