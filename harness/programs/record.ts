@@ -10,7 +10,7 @@ import type {
 } from '../evidence/record/record.ts';
 import type { Judge } from './judge.ts';
 import { type FaultKind, tellFault } from './scenario.ts';
-import type { Output, Step, WorldOrder } from './world/messages.ts';
+import type { MachineOrder, Output, Step, WorldOrder } from './world/messages.ts';
 
 /** How many characters of a value or a line a story shows, and how many lines of one step. */
 const [SHOWN, LINES] = [60, 2];
@@ -28,16 +28,19 @@ const DRAWN: Partial<Record<FaultKind, RecordedFault['kind']>> = {
   },
 };
 
+const cut = (text: string, most: number): string =>
+  text.length > most ? `${text.slice(0, most)}…` : text;
+
 /** What a step did besides sending and receiving, in words. */
 export function tellOutput(output: Output, most = SHOWN): readonly string[] {
   switch (output.type) {
     case 'line':
-      return [
-        `prints "${output.text.length > most ? `${output.text.slice(0, most)}…` : output.text}"`,
-      ];
+      return [`prints "${cut(output.text, most)}"`];
     case 'note':
     case 'exit':
       return [output.text];
+    case 'command':
+      return [`runs ${cut(output.text, most)}`];
     case 'call':
       return [`calls ${output.text ?? show(output.value, most)}`];
     case 'reply':
@@ -100,7 +103,9 @@ export function recordOf(
             `observes ${name}${value === undefined ? '' : ` ${show(value, SHOWN)}`}`,
         ),
       ),
-      io: output.flatMap((each) => (each.type === 'line' ? [each.text] : [])),
+      io: output.flatMap((each) =>
+        each.type === 'line' || each.type === 'command' ? [each.text] : [],
+      ),
       spec: number === refusedStep ? undefined : spec,
       dependsOn: cause === undefined ? [] : [{ steps: [cause] }],
     };
@@ -117,10 +122,7 @@ export function recordOf(
       faults,
       omitted: 0,
     },
-    participants: present.map(({ name, group }) => ({
-      name,
-      kind: group === 'client' ? 'client' : 'host',
-    })),
+    participants: present.map(participantOf),
     initial: specOf(states[0]),
     healed: refusal?.boundary === 'liveness' ? stepAt(steps, healsAt) : undefined,
     refusal: refusal && {
@@ -134,6 +136,9 @@ export function recordOf(
     },
   };
 }
+
+const participantOf = ({ name, group }: MachineOrder) =>
+  ({ name, kind: group === 'client' ? 'client' : 'host' }) as const;
 
 /** The first step from a time on. */
 function stepAt(steps: readonly Step[], time: number): number | undefined {

@@ -187,13 +187,18 @@ const MOST_CALLS = 12;
 /** A start of a program, or a request, makes up to about this many changes and flushes. */
 const [WRITES_OF_START, WRITES_OF_REQUEST] = [60, 6];
 
+export const whileStarting = (random: Random): Partial<Fault> => ({
+  atWrite: 1 + random.below(WRITES_OF_START),
+  fromStart: true,
+});
+
 /** For what a fault waits. */
 function drawTrigger(random: Random, kind: FaultKind): Partial<Fault> {
   if (kind === 'drift') return {};
-  if ((kind !== 'crash' && kind !== 'powerCut') || random.happens(0.6))
+  if ((kind !== 'crash' && kind !== 'powerCut') || random.happens(kind === 'crash' ? 0.7 : 0.4))
     return random.happens(0.4) ? { afterSending: true } : {};
-  return random.happens(0.3)
-    ? { atWrite: 1 + random.below(WRITES_OF_START), fromStart: true }
+  return random.happens(0.2)
+    ? whileStarting(random)
     : { atWrite: 1 + random.below(WRITES_OF_REQUEST) };
 }
 

@@ -57,8 +57,8 @@ export const createServerCredentials = (
 ): Promise<Credentials> => createCredentials(name, now, 10, keyBits, PKCS12_ITERATIONS);
 
 /** Makes the credentials of a client, valid for a year. Every run of a client needs fresh ones. */
-export const createClientCredentials = (now: Date): Promise<Credentials> =>
-  createCredentials('client', now, 1, 2048, 1);
+export const createClientCredentials = (now: Date, name = 'client'): Promise<Credentials> =>
+  createCredentials(name, now, 1, 2048, 1);
 
 async function createCredentials(
   name: string,

@@ -200,8 +200,14 @@ export function gapAfter(
 ): string | undefined {
   if (isIncomplete) return 'misses steps of an earlier run';
   const { members, ...others } = own;
-  return members !== undefined && headerOfSame(header, others) !== undefined
-    ? 'is of an earlier release, in which members could not change'
+  if (members !== undefined && headerOfSame(header, others) !== undefined)
+    return 'is of an earlier release, in which members could not change';
+  // A trace is checked against one protocol, from its first step to its last.
+  const added = Object.entries(Object(own.parameters)).find(
+    ([name, value]) => value !== undefined && !header.includes(`"${name}":`),
+  );
+  return added && header.includes(`"${own.hosts[own.host]?.endPoint}"`)
+    ? `is of an earlier release, whose protocol had no ${added[0]}`
     : undefined;
 }
 

@@ -3,6 +3,7 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { StuckError } from '../../../impl/client/errors.ts';
 import { parseKeyValues, port, wordsFirst } from '../../../impl/commandLine/keyValue.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { hostAddress, hostAndPort } from '../../../impl/identity/hostAddress.ts';
@@ -96,7 +97,7 @@ function change(path: string, options: Options, wanted: Wanted): Promise<ExitCod
   requireChangeable(service);
   requireKey(service, options, 'change its members');
   return administrate(service, options, async (administrator, signal) => {
-    const survey = await administrator.survey();
+    const survey = await whenServing(administrator, signal);
     const leaving = wanted.old === undefined ? undefined : placeCalled(wanted.old, survey);
     const joining =
       wanted.address
@@ -114,6 +115,22 @@ function change(path: string, options: Options, wanted: Wanted): Promise<ExitCod
     }
     return 0;
   });
+}
+
+/** A survey that a server has answered which serves. Throws a StuckError if there is none in time. */
+async function whenServing(
+  administrator: RslAdministrator,
+  signal: AbortSignal,
+): Promise<MemberSurvey> {
+  for (const began = administrator.now(); ; await administrator.pause(PAUSE_MS)) {
+    signal.throwIfAborted();
+    const survey = await administrator.survey();
+    const servers = [...survey.servers.values()];
+    if (servers.some(({ serves }) => serves)) return survey;
+    if (administrator.now() - began < administrator.timeout) continue;
+    const troubles = servers.map(({ server, trouble }) => `${server.friendlyName} ${trouble}`);
+    throw new StuckError(administrator.timeout, troubles.join('; '));
+  }
 }
 
 const administrate = (

@@ -40,9 +40,9 @@ export function compile(
     const options = { filename: file, importModuleDynamically: importLater };
     return compileFunction(code, parameters, options as object) as Compiled['run'];
   };
-  const source = /\.[cm]?tsx?$/.test(file)
-    ? withoutTypes(file)
-    : readFileSync(file, 'utf8').replace(/^\uFEFF?#!/, '//');
+  const source = (
+    /\.[cm]?tsx?$/.test(file) ? withoutTypes(file) : readFileSync(file, 'utf8')
+  ).replace(/^\uFEFF?#!/, '//');
   const isModule =
     /\.m[jt]s$/.test(file)
     || (!/\.c[jt]s$/.test(file) && typeOfPackage(dirname(file)) === 'module');

@@ -107,7 +107,7 @@ export interface Exit {
 }
 
 export type Output =
-  | { readonly type: 'line' | 'note'; readonly text: string }
+  | { readonly type: 'line' | 'note' | 'command'; readonly text: string }
   | { readonly type: 'observed'; readonly name: string; readonly value: unknown }
   | { readonly type: 'request'; readonly request: HttpRequest }
   /** What the packet that was received turned out to be. */

@@ -182,7 +182,7 @@ export class World {
     machine.running.add(program);
     this.schedule(program, 0, action, () => {
       if (command !== machine.order.command)
-        this.tell({ type: 'note', text: `runs ${command.args.join(' ')}` });
+        this.tell({ type: 'command', text: command.args.join(' ') });
       program.modules
         .main(command.file)
         .then((exports) => then?.(program, Object(exports)))

@@ -40,7 +40,7 @@ export function serverCampaign(name: keyof typeof SERVED, checkers: Checkers): A
   const served: Served = SERVED[name];
   const programs: Programs<Scenario> = {
     ...{ name, schema, settings: settingsOf(served) },
-    runs: { usual: 60, batch: 1, shrinking: 40 },
+    runs: { usual: 60, batch: 1, shrinking: 30 },
     objections: (options) => objectionsTo(options, served),
     draw: (random, kinds = FAULT_KINDS, { hosts, settings = {} }) =>
       drawScenario(random, served, {
@@ -51,7 +51,10 @@ export function serverCampaign(name: keyof typeof SERVED, checkers: Checkers): A
     *prepare() {},
     order: (scenario, seed, signal) => order(served, scenario, seed, signal),
     judge: (scenario) => new ServerJudge(served, scenario, checkers),
-    simplify() {},
+    simplify(smaller) {
+      for (const simpler of [{ tls: false }, { servers: 3 }])
+        smaller.try({ setup: { ...smaller.scenario.setup, ...simpler } });
+    },
     tell: ({ setup: { servers, tls, earlier } }) =>
       `${plural(servers, 'server')} ${tls ? 'over' : 'without'} TLS${earlier ? ', first of an earlier release' : ''}`,
   };

@@ -104,13 +104,8 @@ function messagesOf(
     case 'scan': {
       const found: readonly string[] = Array.isArray(reply) ? reply : [];
       return [...new Set([...KEYS, ...found])].map((each) => [
-        {
-          type: 'transaction',
-          conditions: [{ type: 'exists', key: each }],
-          operations: [],
-          otherwise: [],
-        },
-        { type: 'committed', holds: found.includes(each), replies: [] },
+        { type: 'range', from: each, to: `${each}\0`, limit: 1, keysOnly: true },
+        { type: 'entries', more: false, entries: found.includes(each) ? [[each, '']] : [] },
       ]);
     }
   }

@@ -45,6 +45,8 @@ export class ServerJudge extends Judge {
   /** When the latest fault is over, or a server has started or ended. */
   #troubledUntil = 0;
   #isOver = false;
+  /** An upgrade may end the traces. */
+  #isTraced: boolean;
   #checked: Record<string, number> = {};
   #testimony: Testimony | undefined;
   readonly #goals: Record<string, boolean>;
@@ -52,6 +54,7 @@ export class ServerJudge extends Judge {
   constructor(served: Served, scenario: Scenario, checkers: Checkers) {
     super();
     [this.#served, this.#scenario, this.#checkers] = [served, scenario, checkers];
+    this.#isTraced = scenario.setup.trace;
     const goals = GOALS.filter(({ of = () => true }) => of(served));
     this.#goals = Object.fromEntries(goals.map(({ name }) => [name, false]));
   }
@@ -70,6 +73,11 @@ export class ServerJudge extends Judge {
     for (const { name, pattern } of GOALS)
       if (this.#goals[name] === false && pattern.test(text)) this.#goals[name] = true;
     if (output.type === 'exit') this.#exit(step, output);
+    if (output.type === 'line' && text.includes('goes on without recording')) {
+      if (this.#isTraced && !text.includes('is of an earlier release'))
+        throw this.refuseProgram('a server records every step', []);
+      this.#isTraced = false;
+    }
     if (!('call' in output)) return;
     const name = `${program} ${output.call}`;
     const [made, pending] = [this.calls.get(name), this.#pending.get(name)];
@@ -169,14 +177,15 @@ export class ServerJudge extends Judge {
   }
 
   finish(filesOf: (machine: string) => SavedFiles): void {
-    if (!this.#isOver) return;
     const evidence: Evidence = {
       served: this.#served,
       steps: this.steps,
       filesOf,
       ...this.#checkers,
     };
-    if (this.#scenario.setup.trace) this.#checked = checkTraces(evidence);
+    if (this.#isTraced) this.#checked = checkTraces(evidence);
+    // Shrinking ends behaviours early.
+    if (!this.#isOver) return;
     for (const { model, calls } of histories(this.#served, [...this.calls.values()])) {
       const { calls: count, undecided } = this.checkHistory(model, calls);
       const before = this.#testimony ?? { calls: 0, undecided: 0 };

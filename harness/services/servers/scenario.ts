@@ -12,6 +12,7 @@ import {
   FAULTS,
   type Fault,
   type FaultKind,
+  whileStarting,
 } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
 import {
@@ -117,8 +118,11 @@ export function drawScenario(random: Random, served: Served, wanted: Wanted): Sc
   const upgrades = earlier === undefined ? [] : (['upgrade'] as const);
   for (const op of [...tasks, ...upgrades]) {
     const times = op === 'move' ? 2 + Math.ceil(duration / 20_000) : 1;
-    for (let turn = 0; turn < times; turn++)
-      draws.push({ client: OPERATOR, at: random.below(0.7 * duration), op });
+    for (let turn = 0; turn < times; turn++) {
+      const at = random.below(0.7 * duration);
+      draws.push({ client: OPERATOR, at, op });
+      if (op !== 'move') faults.push(...drawEarlyEnds(random, names, wanted.kinds, at));
+    }
   }
   const calls = draws.all.sort((a, b) => a.at - b.at);
   return {
@@ -136,18 +140,40 @@ function drawEpisodes(
   clients: readonly string[],
   { kinds: all, duration }: Wanted,
 ): Fault[] {
-  // Most code around the hosts is for starting and ending.
-  const kinds = all.flatMap((kind) => (FAULTS[kind].ends ? [kind, kind, kind] : [kind]));
   const faults: Fault[] = [];
   for (let start = 0; start < duration; start += random.pick(PAUSES_MS)) {
-    const choices = { clients, kinds, duration: Math.min(EPISODE_MS, duration - start) };
+    const choices = { clients, duration: Math.min(EPISODE_MS, duration - start) };
     const span = Math.ceil(choices.duration * random.pick([0.3, 1, 1]));
-    for (const fault of drawFaults(random, { all: servers, mortal: servers }, choices, span)) {
+    const draw = (kinds: readonly FaultKind[]): Fault[] =>
+      drawFaults(random, { all: servers, mortal: servers }, { ...choices, kinds }, span);
+    // Most code around the hosts is for starting and ending, so each episode has some of that.
+    const ends = draw(all.filter((kind) => FAULTS[kind].ends)).slice(0, 3);
+    for (const fault of [...draw(all), ...ends].sort((a, b) => a.at - b.at)) {
       const victims = FAULTS[fault.kind].ends && random.happens(0.2) ? servers : [fault.program];
       faults.push(...victims.map((program) => ({ ...fault, program, at: start + fault.at })));
     }
   }
   return faults;
+}
+
+/** The first start of a server in a task, with a backup or another release, happens only once. So it is often cut short. */
+function drawEarlyEnds(
+  random: Random,
+  servers: readonly string[],
+  all: readonly FaultKind[],
+  at: number,
+): Fault[] {
+  const kinds = all.filter((kind) => kind === 'crash' || kind === 'powerCut');
+  return servers
+    .filter(() => kinds.length > 0 && random.happens(0.3))
+    .map((program) => ({
+      kind: random.pick(kinds),
+      program,
+      at,
+      for: 100,
+      by: 0,
+      ...whileStarting(random),
+    }));
 }
 
 class Calls {

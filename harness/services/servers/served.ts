@@ -61,9 +61,9 @@ export const SERVED = {
   },
 } as const satisfies Readonly<Record<string, Served>>;
 
-/** Numbers, so that all stores take them. Scans ask for those that begin with `PREFIX`. */
+/** Numbers, so that all stores take them. Some begin with others, and scans ask for those that begin with `PREFIX`. */
 export const PREFIX = '1';
-export const KEYS = ['10', '11', '12', '13', '14', '15', '16', '17'];
+export const KEYS = ['1', '10', '100', '11', '110', '12', '120', '13'];
 export const COUNTERS = ['20', '21'];
 
 /** The service with which a behaviour begins, and that into which its backup is restored. */

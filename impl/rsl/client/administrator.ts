@@ -35,12 +35,13 @@ export class RslAdministrator {
   /** The administrator's own. */
   readonly key: Credentials | undefined;
   readonly #links: MemberLinks;
-  readonly #timeout: number;
+  /** How long it waits for a server, in milliseconds. */
+  readonly timeout: number;
 
   private constructor(links: MemberLinks, key: Credentials | undefined, timeout: number) {
     this.#links = links;
     this.key = key;
-    this.#timeout = timeout;
+    this.timeout = timeout;
   }
 
   /**
@@ -87,7 +88,7 @@ export class RslAdministrator {
     if (this.key === undefined)
       throw new UsageError('Only administrators change members: give a key');
     if (change.joining !== undefined) this.#links.meet(change.joining);
-    return changeMembers(this, change, { timeout: this.#timeout, ...options });
+    return changeMembers(this, change, { timeout: this.timeout, ...options });
   }
 
   /**
@@ -113,7 +114,7 @@ export class RslAdministrator {
     const next = changedService(service, last.number + 1, members);
     const file = signService(next, service, this.key).text;
     const order = { after: last.number, voters, learners, file: Buffer.from(file) };
-    const reply = await this.#links.ask(writeOrder(order), this.#timeout);
+    const reply = await this.#links.ask(writeOrder(order), this.timeout);
     // The other answers are about changes that others make at the same time.
     if (reply === undefined || parse(u64, reply) !== ANSWERS.impossible) return;
     throw new ImpossibleMembersError('the service refuses them');

@@ -93,7 +93,8 @@ export class MemberLinks {
     const reports = servers.map((server, index) => {
       const status = statuses[index];
       const trouble = status ? undefined : this.#troubleOf(index, answered.has(index));
-      return { server, status, trouble, lagMs: this.#lagOf(status) };
+      const serves = answered.has(index) && !this.#isStarting(index);
+      return { server, status, trouble, serves, lagMs: this.#lagOf(status) };
     });
     const known = statuses.flatMap((status) => status?.members ?? []);
     return {
@@ -177,8 +178,14 @@ export class MemberLinks {
     const trouble = this.#links.trouble(server);
     if (trouble !== undefined) return `is not connected: ${trouble}`;
     if (!this.#isAdministrator) return undefined;
-    if (hasAnswered) return 'does not tell how it is doing';
-    return `did not answer within ${ANSWER_MS} ms`;
+    if (!hasAnswered) return `did not answer within ${ANSWER_MS} ms`;
+    return this.#isStarting(server) ? 'has not read its data yet' : 'does not tell how it is doing';
+  }
+
+  /** A server answers before it has a host, as while it waits for its lease. Servers that take no news tell no health. */
+  #isStarting(server: number): boolean {
+    const { takesNews, status, health } = this.#links.greeting(server) ?? {};
+    return takesNews === true && status === undefined && health === undefined;
   }
 
   /** How long ago the service was where a server is now, in milliseconds. */

@@ -42,6 +42,8 @@ export interface ServerReport {
   readonly status: ServerStatus | undefined;
   /** Why there is no status, as the end of a sentence that begins with the server's name. */
   readonly trouble: string | undefined;
+  /** Whether it has answered an administrator, and has read its data. */
+  readonly serves?: boolean;
   /** How long ago the service was where this server is now, in milliseconds. */
   readonly lagMs: number;
 }

@@ -1,38 +1,30 @@
-/** # Makes the keys and service files with which all machines begin */
+/**
+ * # The keys and service files with which all machines begin
+ *
+ * As `create-certs` writes them, but with the keys of clients, which are shorter and quicker to open. A spare server has
+ * a key, too: `rsl-admin replace` takes one that is there.
+ */
 import { writeFileSync } from 'node:fs';
-import { createServerCredentials } from '../../../../impl/identity/certificate.ts';
-import { createCerts } from '../../../../impl/identity/createCerts.ts';
-import { privateFileText } from '../../../../impl/identity/identityText.ts';
-import { HOME } from '../../../programs/world/messages.ts';
-import { keyFile, SERVICES, type ServiceName, serverNames } from '../served.ts';
+import { createClientCredentials } from '../../../../impl/identity/certificate.ts';
+import { privateFileText, serviceFileText } from '../../../../impl/identity/identityText.ts';
+import { keyFile, SERVICES, type ServiceName, serverNames, serviceFile } from '../served.ts';
 import type { Script } from './script.ts';
 
-/** Half as long as usual, so that handshakes take a seventh of the time. */
-const KEY_BITS = 2_048;
-
 export async function main({ served, setup }: Pick<Script, 'served' | 'setup'>): Promise<void> {
-  for (const [name, { port }] of Object.entries(SERVICES)) {
-    if (name === 'Restored' && !served.tasks.includes('restore')) continue;
-    const args = [
-      ...[`name=${name}`, `type=${served.type}`, `outputdir=${HOME}`, `usessl=${setup.tls}`],
-      `admins=${served.tasks.length > 0 ? 1 : 0}`,
-      ...serverNames(setup.servers).flatMap((host, at) => [
-        `addr${at + 1}=${host}`,
-        `port${at + 1}=${port}`,
-      ]),
-    ];
-    await createCerts(args, { now: new Date(), print() {}, keyBits: KEY_BITS });
-    if (!setup.tls || !served.tasks.includes('replace')) continue;
-    // `rsl-admin replace` takes a key that is there already.
-    const host = `server${setup.servers + 1}`;
-    const key = await createServerCredentials(
-      `${name}.${served.type}.${host}`,
-      new Date(),
-      KEY_BITS,
-    );
-    writeFileSync(
-      keyFile(served, name as ServiceName, host),
-      privateFileText({ ...key, host, port }),
-    );
+  for (const service of Object.keys(SERVICES) as ServiceName[]) {
+    const identityOf = async (host: string) => {
+      const friendlyName = `${service}.${served.type}.${host}`;
+      const key = await createClientCredentials(new Date(), friendlyName);
+      const identity = { ...key, host, port: SERVICES[service].port };
+      writeFileSync(keyFile(served, service, host), privateFileText(identity), { mode: 0o600 });
+      return identity;
+    };
+    const servers = await Promise.all(serverNames(setup.servers + 1).map(identityOf));
+    const text = serviceFileText({
+      ...{ friendlyName: service, serviceType: served.type, useSsl: setup.tls },
+      servers: servers.slice(0, -1),
+      ...(served.tasks.length > 0 && { administrators: [await identityOf('admin1')] }),
+    });
+    writeFileSync(serviceFile(served, service), text);
   }
 }

@@ -178,9 +178,11 @@ class Operator {
   }
 
   async move(): Promise<void> {
-    const [low, to] = [9 + below(9), `server${1 + below(this.#servers.size)}`];
-    const [verb, ...rest] =
-      below(8) === 0 ? ['rebalance'] : ['move', `${low}`, `${low + 1 + below(6)}`, to];
+    const [low, high] = shuffled([...KEYS, '200'])
+      .slice(0, 2)
+      .sort((a, b) => Number(a) - Number(b));
+    const to = `server${1 + below(this.#servers.size)}`;
+    const [verb, ...rest] = below(8) === 0 ? ['rebalance'] : ['move', `${low}`, `${high}`, to];
     const args = ['sht-admin', verb ?? '', this.#file, ...rest, this.#key];
     await this.task([verb, ...rest].join(' '), () => this.#run(args));
   }

@@ -32,7 +32,7 @@ export type Reply = string | undefined | boolean | number | readonly string[];
 /** The failure of a request of which the product says that it was not executed. */
 export class NotExecuted extends Error {}
 
-/** What the product must not do at any time. It ends the script, and so the behaviour. */
+/** What the product must not do at any time. It ends the behaviour. */
 export class Unexpected extends Error {
   override readonly name = 'Unexpected';
 }
@@ -96,7 +96,14 @@ export async function told(
     shell.tell({ type: 'reply', call, value, text: `${text} ${result}` });
     return true;
   } catch (error) {
-    if (isBug(error)) throw error;
+    if (isBug(error)) {
+      const detail = [`${text}: ${error}`];
+      shell.tell({
+        type: 'refused',
+        clause: 'a command or a library fails only as its manual says',
+        detail,
+      });
+    }
     const hadNoEffect = error instanceof NotExecuted || /^n/.test(Object(error).fate ?? '');
     shell.tell({ type: 'failure', call, text: `${text}: ${Object(error).message}`, hadNoEffect });
     return false;
