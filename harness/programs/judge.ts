@@ -35,6 +35,9 @@ export type Summary = Pick<Outcome, 'checked' | 'sometimes' | 'promise' | 'testi
 /** How many of its last lines a refusal shows of a program that has ended. */
 const LAST_LINES = 5;
 
+/** If a refused history has no more calls, all are shown. */
+const FEW_CALLS = 5;
+
 /** Its methods throw a BoundaryRefusal at what is not allowed. */
 export abstract class Judge {
   readonly steps: Step[] = [];
@@ -125,7 +128,10 @@ export abstract class Judge {
     const madeIn = (row: number) => madeAt(clients[table?.client[row] ?? -1], table?.invoked[row]);
     const { refused = -1, unexplained = [], writers = [] } = refusal.calls ?? {};
     const last = madeIn(refused) ?? madeAt(impossible?.call.client, impossible?.call.invoked);
-    this.causes = [last, ...[...unexplained, ...writers].map(madeIn)].flatMap((made) => [
+    const { length = 0 } = table?.op ?? {};
+    const rows =
+      length <= FEW_CALLS ? Array.from({ length }, (_, row) => row) : [...unexplained, ...writers];
+    this.causes = [last, ...rows.map(madeIn)].flatMap((made) => [
       made?.began ?? -1,
       made?.ended ?? -1,
     ]);

@@ -40,8 +40,9 @@ export interface Programs<Scenario extends AnyScenario> {
   prepare(signal: Stop): Waiting<void>;
   order(scenario: Scenario, seed: number, signal: Stop): Waiting<WorldOrder>;
   judge(scenario: Scenario): Judge;
-  /** Leaves out what is neither a fault nor a call. */
-  simplify(smaller: Smaller<Scenario>): void;
+  /** What shrinking tries first, and what it tries once there are few faults and clients. */
+  guess?(smaller: Smaller<Scenario>): void;
+  simplify?(smaller: Smaller<Scenario>): void;
   /** Which programs there are, in a few words. */
   tell(scenario: Scenario): string;
 }

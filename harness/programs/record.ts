@@ -6,6 +6,7 @@ import type {
   BehaviourRecord,
   RecordedFault,
   RecordedPacket,
+  RecordedRefusal,
   RecordedStep,
 } from '../evidence/record/record.ts';
 import type { Judge } from './judge.ts';
@@ -67,14 +68,14 @@ export function recordOf(
   judge: Judge,
   refusal: BoundaryRefusal | undefined,
 ): BehaviourRecord {
-  const { steps, observations, states, refused, causes } = judge;
+  const { steps, observations, states, refused } = judge;
   const present = machines.filter(
     ({ name, command }) => command || steps.some(({ program }) => program === name),
   );
   const names = present.map(({ name }) => name);
   const packets: (RecordedPacket & { receivedBy: number[]; text: string })[] = [];
   const specOf = (state: unknown) => ({ state, text: judge.tellState(state) });
-  const refusedStep = refusal?.boundary === 'liveness' ? undefined : refusal?.place.step;
+  const refusedStep = refusedStepOf(refusal);
   let [seen, spec] = [0, specOf(states[0])];
   const recorded = steps.map((step, number): RecordedStep => {
     const { program, time, action, cause, received, output } = step;
@@ -110,8 +111,6 @@ export function recordOf(
       dependsOn: cause === undefined ? [] : [{ steps: [cause] }],
     };
   });
-  const faults = faultsOf(steps, names);
-  const about = [...causes, ...steps.flatMap(({ fault }, number) => (fault ? [number] : []))];
   return {
     ...{
       system,
@@ -119,22 +118,28 @@ export function recordOf(
       source: 'simulation',
       steps: recorded,
       packets,
-      faults,
+      faults: faultsOf(steps, names),
       omitted: 0,
     },
     participants: present.map(participantOf),
     initial: specOf(states[0]),
     healed: refusal?.boundary === 'liveness' ? stepAt(steps, healsAt) : undefined,
-    refusal: refusal && {
-      ...{
-        step: refusedStep,
-        place: refusal.place,
-        boundary: refusal.boundary,
-        refusal: refusal.refusal,
-      },
-      ...{ dependsOn: [{ steps: about.filter((step) => step >= 0) }], message: refusal.message },
-    },
+    refusal: refusal && recordedRefusal(refusal, judge),
   };
+}
+
+/** A refusal of progress is that of no step. */
+const refusedStepOf = (refusal: BoundaryRefusal | undefined): number | undefined =>
+  refusal?.boundary === 'liveness' ? undefined : refusal?.place.step;
+
+/** After shrinking every fault matters, and so does each start that follows from one. */
+function recordedRefusal(found: BoundaryRefusal, { steps, causes }: Judge): RecordedRefusal {
+  const { place, boundary, refusal, message } = found;
+  const faults = steps.flatMap(({ fault, action }, at) =>
+    fault || action === 'restart' ? [at] : [],
+  );
+  const dependsOn = [{ steps: [...causes, ...faults].filter((step) => step >= 0) }];
+  return { step: refusedStepOf(found), place, boundary, refusal, dependsOn, message };
 }
 
 const participantOf = ({ name, group }: MachineOrder) =>

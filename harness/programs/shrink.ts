@@ -94,15 +94,16 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
         ...this.scenario,
         faults: this.scenario.faults.filter(({ at }) => at <= this.#time),
       };
-    const { calls } = this.scenario;
+    this.#programs.guess?.(this);
+    this.#cutFaults();
+    const before = this.scenario;
+    const { calls } = before;
     const clients = [...new Set(calls.map(({ client }) => client))];
     const only = (kept: typeof calls) => ({ calls: kept }) as Partial<Scenario>;
     const left = this.#cutList(clients, (kept) =>
       only(calls.filter(({ client }) => kept.includes(client))),
     );
-    this.#cutFaults();
-    const before = this.scenario;
-    this.#programs.simplify(this);
+    this.#programs.simplify?.(this);
     this.#cutList(
       calls.filter(({ client }) => left.includes(client)),
       only,

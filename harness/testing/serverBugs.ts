@@ -2,15 +2,15 @@
 import type { Patch } from './mutants/mutant.ts';
 
 export const SERVER_BUGS = {
-  'a server that stops waits for Redis clients to leave': {
-    file: 'impl/resp/respServer.ts',
-    find: 'for (const socket of this.#sockets) socket.destroy();',
+  'a server that waits for its lease takes SIGTERM for a failure': {
+    file: 'impl/server/serve.ts',
+    find: 'if (error === signal.reason) return 0;',
     replace: '',
   },
-  'replies go to the first server that has relayed a client': {
+  'relayed requests count as those of the server that relays them': {
     file: 'impl/network/relay.ts',
-    find: 'known?.server === server &&',
-    replace: 'known !== undefined &&',
+    find: "inboxes.open(client, 'client', OWNER)",
+    replace: "inboxes.open(server, 'client', OWNER)",
   },
   'a replica that is started again does without its backup': {
     file: 'impl/rsl/restoring.ts',

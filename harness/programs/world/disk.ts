@@ -154,11 +154,11 @@ export class Disk {
     const { files = [], names = [] } = this.#unflushed?.cutPower(random) ?? {};
     const last = (inode: Inode): string[] => paths.get(inode)?.split(sep).slice(-1) ?? [];
     const lost = (what: string, all: readonly string[]): string[] =>
-      all.length === 0 ? [] : [`loses ${what} ${[...new Set(all)].join(', ')}`];
+      all.length === 0 ? [] : [`loses ${what} ${[...new Set(all)].sort().join(' ')}`];
     return [
-      ...lost('writes that were not flushed, to', files.flatMap(last)),
+      ...lost('unflushed writes to', files.flatMap(last)),
       ...lost(
-        'changes of a folder that was not flushed:',
+        'unflushed changes of the names',
         names.map(([, name]) => name),
       ),
     ];

@@ -141,8 +141,11 @@ export async function runCampaign(
     refusals.add(result);
     if (refusals.failures.length >= mostRefusals && request.batch !== undefined) end.now();
   });
+  // A behaviour of programs takes seconds, and would only take a core from the one that is shrunk.
+  const shrinking = (): number =>
+    Number(request.batch !== undefined && runner.progress().shrinking !== undefined);
   const goesOn = (): boolean =>
-    !end.search.aborted && next * size < runs && known.failures.length < mostRefusals;
+    !end.search.aborted && next * size < runs && known.failures.length + shrinking() < mostRefusals;
   const tell = () => {
     const { behaviours, steps, shrinking } = runner.progress();
     const soFar = { behaviours: finished.behaviours + behaviours, steps: finished.steps + steps };

@@ -83,7 +83,11 @@ export const replicaTrace = (replicated: Replicated): TracedService =>
     { state, parameters: rslServiceParameters },
     (replicas, { maxStateBytes, ...given }: ServiceParameters, members) => {
       const limited = limitedTo(maxStateBytes, replicated);
-      const refinement = ofAnyRelease(summaryRefinement(limited, replicas, given, members));
+      const newcomers = replicas.slice(members?.founders ?? replicas.length);
+      const refinement = ofAnyRelease(
+        summaryRefinement(limited, replicas, given, members),
+        newcomers,
+      );
       return members === undefined ? refinement : amongAll(replicas.length, refinement);
     },
     'name',
@@ -134,10 +138,16 @@ const END_OF_EPOCH: ReadonlySet<string> = new Set([startEpoch.name, suspect.name
  * that wait on to the leader only, or to no replica, and they may ignore one that is passed on to them.
  * The network may lose such a message, so that does no harm. So in a trace a replica chooses to which
  * others it passes requests on, and whether it takes them.
+ *
+ * Acceptors of the protocol know all replicas from the start. A server learns of `newcomers` from its log, so one that
+ * lags ignores their `1a` and `2a`, which is as harmless.
  */
-export const ofAnyRelease = (refinement: Refinement): Refinement => ({
+export const ofAnyRelease = (
+  refinement: Refinement,
+  newcomers: readonly EndPoint[] = [],
+): Refinement => ({
   ...refinement,
-  protocol: withChoices(refinement.protocol),
+  protocol: withChoices(refinement.protocol, newcomers),
   choiceOf: (step) =>
     END_OF_EPOCH.has(step.action) ? passedTo(step) : refinement.choiceOf?.(step),
 });
@@ -146,10 +156,13 @@ const passedTo = ({ sends }: Pick<OpenStep<unknown, Replica, Message>, 'sends'>)
   to: [...new Set(sends.map(({ dst }) => dst))],
 });
 
-const withChoices = (protocol: Protocol<Replica, Message>): Protocol<Replica, Message> => ({
+const withChoices = (
+  protocol: Protocol<Replica, Message>,
+  newcomers: readonly EndPoint[],
+): Protocol<Replica, Message> => ({
   ...protocol,
   actions: protocol.actions.map((action) => {
-    if (action === ignore) return MAY_IGNORE;
+    if (action === ignore) return mayIgnore(newcomers);
     return action.takes === 'nothing' && END_OF_EPOCH.has(action.name) ? choosing(action) : action;
   }),
 });
@@ -160,10 +173,14 @@ const isIgnorable = (msg: Message): boolean =>
   || msg.type === 'confirm'
   || (msg.type === 'request' && msg.isRead === true);
 
-const MAY_IGNORE: typeof ignore = {
+const mayIgnore = (newcomers: readonly EndPoint[]): typeof ignore => ({
   ...ignore,
-  guard: (r, input) => (isIgnorable(input.packet.msg) ? undefined : ignore.guard(r, input)),
-};
+  guard(r, input) {
+    const { src, msg } = input.packet;
+    const mayBeUnknown = (msg.type === '1a' || msg.type === '2a') && newcomers.includes(src);
+    return mayBeUnknown || isIgnorable(msg) ? undefined : ignore.guard(r, input);
+  },
+});
 
 const choosing = (action: LocalAction<Replica, Message>): LocalAction<Replica, Message> => ({
   ...action,

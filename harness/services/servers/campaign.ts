@@ -40,7 +40,7 @@ export function serverCampaign(name: keyof typeof SERVED, checkers: Checkers): A
   const served: Served = SERVED[name];
   const programs: Programs<Scenario> = {
     ...{ name, schema, settings: settingsOf(served) },
-    runs: { usual: 60, batch: 1, shrinking: 30 },
+    runs: { usual: 60, batch: 1, shrinking: 25 },
     objections: (options) => objectionsTo(options, served),
     draw: (random, kinds = FAULT_KINDS, { hosts, settings = {} }) =>
       drawScenario(random, served, {
@@ -51,7 +51,16 @@ export function serverCampaign(name: keyof typeof SERVED, checkers: Checkers): A
     *prepare() {},
     order: (scenario, seed, signal) => order(served, scenario, seed, signal),
     judge: (scenario) => new ServerJudge(served, scenario, checkers),
-    simplify(smaller) {
+    guess(smaller) {
+      const { about: key } = smaller.refusal.place;
+      const { calls } = smaller.scenario;
+      if (key !== undefined)
+        smaller.try({
+          calls: calls.filter(
+            (call) => call.key === key || call.op === 'scan' || call.client === OPERATOR,
+          ),
+        });
+      smaller.try({ calls: smaller.scenario.calls.filter(({ client }) => client !== OPERATOR) });
       for (const simpler of [{ tls: false }, { servers: 3 }])
         smaller.try({ setup: { ...smaller.scenario.setup, ...simpler } });
     },

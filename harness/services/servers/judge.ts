@@ -221,8 +221,8 @@ const GOALS: readonly Goal[] = [
     name: 'a server waits for its lease after a power cut',
     pattern: /^server\d+ Waiting for up to/,
   },
-  { name: 'a power cut takes writes', pattern: /^server\d+ loses writes/ },
-  { name: 'a power cut takes names', pattern: /^server\d+ loses changes/ },
+  { name: 'a power cut takes writes', pattern: /^server\d+ loses unflushed writes/ },
+  { name: 'a power cut takes names', pattern: /^server\d+ loses unflushed changes/ },
   {
     name: 'a Redis client loses its connection',
     pattern: /^redis.*connection is lost/,

@@ -112,7 +112,7 @@ export function drawScenario(random: Random, served: Served, wanted: Wanted): Sc
     // Bugs show in requests that a fault interrupts.
     for (const { at } of GAP_MS[way] === GAP_MS.library ? faults : [])
       if (random.happens(0.4))
-        draws.add(client, way, Math.max(0, at - random.below(4 * latency + 2)));
+        draws.add(client, way, Math.max(0, at - random.below(4 * latency + 2)), true);
     draws.push({ client, at: healsAt, op: 'probe' });
   }
   const upgrades = earlier === undefined ? [] : (['upgrade'] as const);
@@ -190,8 +190,8 @@ class Calls {
     this.all.push({ ...call, at: Math.floor(call.at), id: this.all.length + 1 });
   }
 
-  /** One call, or several at once. */
-  add(client: string, way: Way, at: number): void {
+  /** One call, or several at once. Only an increment shows that it was executed twice, so many are `atRisk`. */
+  add(client: string, way: Way, at: number, atRisk = false): void {
     const random = this.#random;
     if (way === 'monitor' || way === 'stranger') {
       this.push({ client, at, op: 'probe' });
@@ -205,7 +205,8 @@ class Calls {
       turn <= 0;
       turn++
     ) {
-      const op = random.pick(operations);
+      const counts = atRisk && operations.includes('increment') && random.happens(0.4);
+      const op = counts ? 'increment' : random.pick(operations);
       const isLong = op === 'set' && way !== 'shell' && this.#hasLongValues && random.happens(0.05);
       this.push({
         ...{ client, at, op },

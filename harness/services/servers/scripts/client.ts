@@ -58,6 +58,7 @@ export class Client {
   readonly #way: Way;
   #directory = directory();
   #connection: Promise<Connection> | undefined;
+  #open: Connection | undefined;
   /** For Redis: the server, if it is not left to chance, and that of the connection. */
   readonly #fixed: string | undefined;
   #server: string | undefined;
@@ -78,7 +79,7 @@ export class Client {
       (connection) => connection.close(),
       () => {},
     );
-    this.#connection = undefined;
+    [this.#connection, this.#open] = [undefined, undefined];
   }
 
   /** A probe shows that the client is served again: it is repeated until it is answered. */
@@ -107,6 +108,7 @@ export class Client {
   async request(op: Operation, key: string, value = ''): Promise<boolean> {
     const { service, resp } = this.#directory;
     if (this.#way === 'redis' && resp.length === 0) return true;
+    if (this.#open?.isLost) this.close();
     if (this.#way === 'redis' && !this.#connection) this.#server = this.#fixed ?? pick(resp);
     const writes = op === 'set' || op === 'create';
     const words = [op, key, writes && value, this.#server && `at ${this.#server}`];
@@ -121,6 +123,7 @@ export class Client {
         forget();
         throw new NotExecuted(error.message);
       });
+      if (this.#connection === used) this.#open = connection;
       return connection.execute(request).catch((error) => {
         if (this.#way === 'redis') forget();
         throw error;

@@ -7,6 +7,8 @@ import type { Reply, Request } from './script.ts';
 
 export interface Connection {
   execute(request: Request): Promise<Reply>;
+  /** Whether the server has closed it. A library connects again by itself. */
+  readonly isLost?: boolean;
   close(): void;
 }
 

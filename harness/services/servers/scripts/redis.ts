@@ -2,7 +2,7 @@
  * # Requests as a Redis client makes them
  *
  * Libraries for Redis send a command again whose reply was lost, which may execute it twice. This client never does, so
- * whatever happens twice is the server's doing.
+ * whatever happens twice is the server's doing. Like a connection in a pool, it stays open until it is used next.
  */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -15,10 +15,18 @@ type Answer = string | number | undefined | Error | Answer[];
 const KEEP_ALIVE_MS = 5_000;
 
 export async function connectRedis(host: string, port: number): Promise<Connection> {
-  const socket = connect({ host, port }).setKeepAlive(true, KEEP_ALIVE_MS).setEncoding('latin1');
+  const socket = connect({ host, port, allowHalfOpen: true })
+    .setKeepAlive(true, KEEP_ALIVE_MS)
+    .setEncoding('latin1');
   await once(socket, 'connect');
   const send = commandsOver(socket);
-  return { execute: (request) => execute(send, request), close: () => socket.destroy() };
+  return {
+    execute: (request) => execute(send, request),
+    get isLost() {
+      return !socket.readable;
+    },
+    close: () => socket.destroy(),
+  };
 }
 
 type Send = (...words: readonly string[]) => Promise<Answer>;
@@ -36,11 +44,13 @@ function commandsOver(socket: Socket): Send {
     }
   });
   socket.on('error', () => {});
-  socket.on('close', () => {
-    for (const settle of waiting.splice(0)) settle(new Error('the connection is lost'));
-  });
+  for (const event of ['end', 'close']) {
+    socket.on(event, () => {
+      for (const settle of waiting.splice(0)) settle(new Error('the connection is lost'));
+    });
+  }
   return async (...words) => {
-    if (!socket.writable) throw new NotExecuted('the connection was closed before');
+    if (!socket.readable) throw new NotExecuted('the connection was closed before');
     socket.write(
       `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`,
     );
