@@ -19,6 +19,7 @@ import type { DescribedSettings } from '../../search/campaign/settings.ts';
 import type { Checkers } from './evidence.ts';
 import { ServerJudge } from './judge.ts';
 import { drawScenario, EPISODE_MS, type Scenario, scenario as schema } from './scenario.ts';
+import type { Keys } from './scripts/keys.ts';
 import type { Script } from './scripts/script.ts';
 import { CLIENTS, OPERATOR, SERVED, type Served, serverNames, type Task } from './served.ts';
 
@@ -118,7 +119,7 @@ function objectionsTo(
   ].filter((objection) => typeof objection === 'string');
 }
 
-const scripted = (name: string, module: string, script: Partial<Script>): MachineOrder => ({
+const scripted = (name: string, module: string, script: Script | Keys): MachineOrder => ({
   ...{ name, group: 'client', exit: 'done', script },
   command: { file: built(`scripts/${module}.js`), args: [], env: {}, folder: HOME },
 });
@@ -136,7 +137,7 @@ function* order(
   const setup = { ...scenario.setup, earlier: earlier && realpathSync(earlier) };
   const keys = scripted('keys', 'keys', {
     served,
-    setup: { servers, tls, trace: false, option: '' },
+    setup: { servers, tls },
   });
   const saved = yield* prepared(projectOf([CLI]), keys, 'create-certs', signal);
   const callsOf = (name: string) => calls.filter(({ client }) => client === name);

@@ -17,7 +17,9 @@ import {
   type Step,
 } from '../../programs/world/messages.ts';
 import type { Testimony } from '../../simulation/historyRecorder.ts';
+import { Goals } from '../../system/goals.ts';
 import { type Checkers, checkData, checkTraces, type Evidence } from './evidence.ts';
+import { goalsOf } from './goals.ts';
 import { histories } from './histories.ts';
 import type { Scenario } from './scenario.ts';
 import { CLIENTS, DIRECTORY_FILE, type Directory, OPERATOR, type Served } from './served.ts';
@@ -49,14 +51,13 @@ export class ServerJudge extends Judge {
   #isTraced: boolean;
   #checked: Record<string, number> = {};
   #testimony: Testimony | undefined;
-  readonly #goals: Record<string, boolean>;
+  readonly #goals: Goals<[line: string]>;
 
   constructor(served: Served, scenario: Scenario, checkers: Checkers) {
     super();
     [this.#served, this.#scenario, this.#checkers] = [served, scenario, checkers];
     this.#isTraced = scenario.setup.trace;
-    const goals = GOALS.filter(({ of = () => true }) => of(served));
-    this.#goals = Object.fromEntries(goals.map(({ name }) => [name, false]));
+    this.#goals = new Goals(goalsOf(served));
   }
 
   override take(step: Step): void {
@@ -70,8 +71,7 @@ export class ServerJudge extends Judge {
   protected hear(step: Step, output: Output): void {
     const { program, time } = step;
     const text = 'text' in output ? `${program} ${output.text}` : '';
-    for (const { name, pattern } of GOALS)
-      if (this.#goals[name] === false && pattern.test(text)) this.#goals[name] = true;
+    this.#goals.look(text);
     if (output.type === 'exit') this.#exit(step, output);
     if (output.type === 'line' && text.includes('goes on without recording')) {
       if (this.#isTraced && !text.includes('is of an earlier release'))
@@ -191,6 +191,7 @@ export class ServerJudge extends Judge {
       const before = this.#testimony ?? { calls: 0, undecided: 0 };
       this.#testimony = { calls: before.calls + count, undecided: before.undecided + undecided };
     }
+    if (!this.#scenario.setup.data) return;
     const { files, bytes } = filesOf(OPERATOR);
     const [, , start, end] = files.find(([path]) => path.endsWith(DIRECTORY_FILE)) ?? [];
     checkData(
@@ -201,47 +202,6 @@ export class ServerJudge extends Judge {
 
   summary(): Summary {
     const testimony = this.#testimony;
-    return { checked: this.#checked, sometimes: this.#goals, promise: 'kept', testimony };
+    return { checked: this.#checked, sometimes: this.#goals.met, promise: 'kept', testimony };
   }
 }
-
-interface Goal {
-  readonly name: string;
-  /** Of a line that begins with the name of a machine. */
-  readonly pattern: RegExp;
-  readonly of?: (served: Served) => boolean;
-}
-
-const hasClients = ({ operations }: Served): boolean => operations.length > 0;
-
-const GOALS: readonly Goal[] = [
-  { name: 'a server recovers its data', pattern: /^server\d+ Recovered the data/ },
-  { name: 'a server stops because its disk is full', pattern: /^server\d+ .*there is no room/ },
-  {
-    name: 'a server waits for its lease after a power cut',
-    pattern: /^server\d+ Waiting for up to/,
-  },
-  { name: 'a power cut takes writes', pattern: /^server\d+ loses unflushed writes/ },
-  { name: 'a power cut takes names', pattern: /^server\d+ loses unflushed changes/ },
-  {
-    name: 'a Redis client loses its connection',
-    pattern: /^redis.*connection is lost/,
-    of: hasClients,
-  },
-  {
-    name: 'a command of the shell is answered',
-    pattern: /^shell (?:get|set|scan).* (?:gives|is done)/,
-    of: hasClients,
-  },
-  ...(
-    [
-      ['replace', 'a server is replaced'],
-      ['restore', 'a backup is restored'],
-      ['move', 'keys are moved'],
-    ] as const
-  ).map(([task, name]) => ({
-    name,
-    pattern: new RegExp(`^${OPERATOR} ${task} .* is done`),
-    of: ({ tasks }: Served) => tasks.includes(task),
-  })),
-];

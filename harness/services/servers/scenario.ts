@@ -44,6 +44,8 @@ const call = z.strictObject({
 const setup = z.strictObject({
   servers: z.int().min(1).max(26),
   tls: z.boolean(),
+  /** Whether servers have `data=` and `trace=`, and one more of their options. */
+  data: z.boolean(),
   trace: z.boolean(),
   option: z.string(),
   /** The main module of an earlier release, with which the servers begin. */
@@ -92,11 +94,14 @@ export function drawScenario(random: Random, served: Served, wanted: Wanted): Sc
   const trace = served.operations.length === 0 || random.happens(0.8);
   const clients = Object.entries(CLIENTS).filter(([, way]) => served.ways.includes(way));
   const names = serverNames(servers + Number(tasks.includes('replace')));
+  // A server without data must never be started again.
+  const data = earlier !== undefined || tasks.includes('restore') || random.happens(0.9);
+  const kinds = wanted.kinds.filter((kind) => data || !FAULTS[kind].ends);
   const faults = drawEpisodes(
     random,
     names,
     clients.map(([name]) => name),
-    wanted,
+    { kinds, duration },
   );
   const healsAt = Math.max(duration, ...faults.map((each) => each.at + each.for));
   const latency = drawLatency(random);
@@ -121,12 +126,12 @@ export function drawScenario(random: Random, served: Served, wanted: Wanted): Sc
     for (let turn = 0; turn < times; turn++) {
       const at = random.below(0.7 * duration);
       draws.push({ client: OPERATOR, at, op });
-      if (op !== 'move') faults.push(...drawEarlyEnds(random, names, wanted.kinds, at));
+      if (op !== 'move') faults.push(...drawEarlyEnds(random, names, kinds, at));
     }
   }
   const calls = draws.all.sort((a, b) => a.at - b.at);
   return {
-    setup: { servers, tls, trace, option: random.pick(served.options), earlier },
+    setup: { servers, tls, data, trace, option: random.pick(served.options), earlier },
     latency,
     healsAt,
     faults,
@@ -138,7 +143,7 @@ function drawEpisodes(
   random: Random,
   servers: readonly string[],
   clients: readonly string[],
-  { kinds: all, duration }: Wanted,
+  { kinds: all, duration }: Pick<Wanted, 'kinds' | 'duration'>,
 ): Fault[] {
   const faults: Fault[] = [];
   for (let start = 0; start < duration; start += random.pick(PAUSES_MS)) {

@@ -54,7 +54,7 @@ export const SERVED = {
   sht: {
     ...{ ...KEY_VALUE, type: 'IronSHT', server: 'sht-server', shell: 'sht' },
     ...{
-      options: ['delegationkeys=1', 'delegationkeys=1000'],
+      options: ['delegationkeys=1', 'delegationkeys=1000', 'peers=6'],
       operations: READS_AND_WRITES,
       tasks: ['move'],
     },

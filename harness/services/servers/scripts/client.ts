@@ -1,7 +1,5 @@
 /** # A client: makes its calls at their times, each in its own way */
-import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { connect } from 'node:net';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { Call } from '../scenario.ts';
 import {
@@ -20,6 +18,7 @@ import {
   ask,
   commandOf,
   NotExecuted,
+  pick,
   type Request,
   requireCode,
   type Script,
@@ -48,9 +47,6 @@ export async function main(script: Script, shell: Shell): Promise<void> {
   // A library that is closed leaves nothing open, so the script ends by itself.
   client.close();
 }
-
-const pick = <Item>(items: readonly Item[]): Item | undefined =>
-  items[Math.floor(Math.random() * items.length)];
 
 export class Client {
   readonly #script: Script;
@@ -85,7 +81,8 @@ export class Client {
   /** A probe shows that the client is served again: it is repeated until it is answered. */
   async make({ op, key = '', id, bytes = 0, at }: Call): Promise<void> {
     const way = this.#way;
-    if (way === 'stranger') return this.#disturb();
+    if (way === 'stranger')
+      return (await import('./stranger.ts')).disturb(this.#script.served, this.#directory);
     if (op !== 'probe') {
       await this.request(op as Operation, key, `v${id}`.padEnd(bytes, '.'));
       return;
@@ -158,32 +155,9 @@ export class Client {
     const [server, path] = [pick(http), pick(['/livez', '/readyz', '/status', '/metrics']) ?? ''];
     if (server !== undefined) await ask(server, SERVICES[service].http, path);
   }
-
-  /** Sends the beginning of something, or nothing, to some port, and leaves in some way. */
-  #disturb(): void {
-    const { service, servers } = this.#directory;
-    const socket = connect(pick(Object.values(SERVICES[service])) ?? 0, pick(servers) ?? '');
-    const start = Buffer.from(pick(BEGINNINGS) ?? '', 'latin1');
-    socket
-      .on('error', () => {})
-      .resume()
-      .unref();
-    socket.write(Buffer.concat([start, randomBytes(pick([0, 3, 40, 2_000]) ?? 0)]));
-    const leave = pick(['end', 'destroy', 'resetAndDestroy'] as const) ?? 'end';
-    setTimeout(() => socket.destroyed || socket[leave](), pick([1, 100, 20_000])).unref();
-  }
 }
 
 /** The exit code of a `get` that finds no value. */
 const NO_VALUE = 4;
-
-/** Of nothing, of TLS, of a key of 32 bytes with a long frame, of a long command of Redis, and of HTTP. */
-const BEGINNINGS = [
-  '',
-  '\x16\x03\x01\x02\x00\x01',
-  `\0\0\0\0\0\0\0\x20${'s'.repeat(32)}\0\0\0\0\0\x70\0\0`,
-  '*3\r\n$3\r\nSET\r\n$1000000\r\n',
-  'GET /metrics HTTP/1.1\r\n',
-];
 
 const directory = (): Directory => JSON.parse(readFileSync(DIRECTORY_FILE, 'utf8'));

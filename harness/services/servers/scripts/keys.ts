@@ -7,10 +7,22 @@
 import { writeFileSync } from 'node:fs';
 import { createClientCredentials } from '../../../../impl/identity/certificate.ts';
 import { privateFileText, serviceFileText } from '../../../../impl/identity/identityText.ts';
-import { keyFile, SERVICES, type ServiceName, serverNames, serviceFile } from '../served.ts';
-import type { Script } from './script.ts';
+import type { Setup } from '../scenario.ts';
+import {
+  keyFile,
+  SERVICES,
+  type Served,
+  type ServiceName,
+  serverNames,
+  serviceFile,
+} from '../served.ts';
 
-export async function main({ served, setup }: Pick<Script, 'served' | 'setup'>): Promise<void> {
+export interface Keys {
+  readonly served: Served;
+  readonly setup: Pick<Setup, 'servers' | 'tls'>;
+}
+
+export async function main({ served, setup }: Keys): Promise<void> {
   for (const service of Object.keys(SERVICES) as ServiceName[]) {
     const identityOf = async (host: string) => {
       const friendlyName = `${service}.${served.type}.${host}`;

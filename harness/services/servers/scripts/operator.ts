@@ -21,7 +21,16 @@ import {
   type Task,
 } from '../served.ts';
 import { Client } from './client.ts';
-import { ask, commandOf, requireCode, type Script, told, until, untilDone } from './script.ts';
+import {
+  ask,
+  below,
+  commandOf,
+  requireCode,
+  type Script,
+  told,
+  until,
+  untilDone,
+} from './script.ts';
 
 export async function main(script: Script, shell: Shell): Promise<void> {
   const operator = new Operator(script, shell);
@@ -42,7 +51,6 @@ interface Server {
 }
 
 const BACKUP = 'main.backup';
-const below = (count: number): number => Math.floor(Math.random() * count);
 
 const shuffled = <Item>(items: Iterable<Item>): Item[] =>
   [...items]
@@ -104,7 +112,8 @@ class Operator {
     const [{ served, setup }, service] = [this.#script, this.#service];
     const ports = (['resp', 'http'] as const).filter((option) => this.#has(option, server));
     const args = [
-      ...[served.server, ...server.args, `data=${dataFolder(service)}`],
+      ...[served.server, ...server.args],
+      ...(setup.data ? [`data=${dataFolder(service)}`] : []),
       ...ports.map((option) => `${option}=0.0.0.0:${SERVICES[service][option]}`),
       ...(setup.trace && service === 'Main' ? [`trace=${RECORDS}/trace`] : []),
     ];
@@ -265,6 +274,10 @@ class Operator {
     for (const server of script.served.type === 'IronLock' ? servers : [])
       await this.task(`see that ${server} gets the lock`, () =>
         shell.line(server, /I hold the lock/),
+      );
+    if (script.served.ways.includes('shell'))
+      await this.task('ask all servers for their status', () =>
+        this.#run(['status', this.#file]).then(() => {}),
       );
     for (const [at, server] of resp.entries()) {
       const client = new Client(script, shell, 'redis', server);

@@ -37,6 +37,10 @@ export class Unexpected extends Error {
   override readonly name = 'Unexpected';
 }
 
+/** In the world, chance comes from the seed. */
+export const below = (count: number): number => Math.floor(Math.random() * count);
+export const pick = <Item>(items: readonly Item[]): Item | undefined => items[below(items.length)];
+
 export const commandOf = (file: string, args: readonly string[]): Command => ({
   ...{ file, args },
   ...{ env: {}, folder: HOME },

@@ -1,0 +1,51 @@
+/** # What campaigns of servers should come across, as a line that a machine prints or does */
+import type { Served } from './served.ts';
+
+type Patterns = Readonly<Record<string, RegExp>>;
+
+/** A count above 0 in the summary of a server that ends. */
+const counted = (name: string): RegExp => new RegExp(`^server\\d+ Summary: .*\\b${name} [1-9]`);
+
+const ALL: Patterns = {
+  'a server recovers its data': /^server\d+ Recovered the data/,
+  'a server stops because its disk is full': /^server\d+ .*there is no room/,
+  'a server waits for its lease after a power cut': /^server\d+ Waiting for up to/,
+  'a power cut takes writes': /^server\d+ loses unflushed writes/,
+  'a power cut takes names': /^server\d+ loses unflushed changes/,
+  'a stranger is refused': counted('peers refused'),
+};
+
+const STORES: Patterns = {
+  'a Redis client loses its connection': /^redis.*connection is lost/,
+  'a command of the shell is answered': /^shell (?:get|set|scan).* (?:gives|is done)/,
+  'a malformed message is received': counted('malformed'),
+};
+
+const REPLICAS: Patterns = {
+  'requests are relayed': counted('relayed'),
+  'a leader is suspected and replaced': counted('changeView'),
+  'a leader that is told to stop hands over': counted('handOver'),
+  'a replica takes over the state of another': counted('adoptState'),
+  'a server is replaced': /^operator replace .* is done/,
+  'a backup is restored': /^operator restore .* is done/,
+};
+
+const TABLE: Patterns = {
+  'keys move': counted('keysAdopted'),
+  'a message is sent again': counted('resent'),
+  'a host has forgotten a client': counted('tellBeginning'),
+};
+
+const BY_TYPE: Readonly<Record<string, Patterns>> = {
+  IronRSLKV: { ...STORES, ...REPLICAS },
+  IronRSLStore: { ...STORES, ...REPLICAS },
+  IronSHT: { ...STORES, ...TABLE },
+};
+
+export const goalsOf = ({ type }: Served) =>
+  Object.fromEntries(
+    Object.entries({ ...ALL, ...BY_TYPE[type] }).map(([name, pattern]) => [
+      name,
+      (line: string) => pattern.test(line),
+    ]),
+  );
