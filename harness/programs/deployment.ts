@@ -31,7 +31,8 @@ import type { Stop, Waiting } from './worldThread.ts';
 
 export class Deployment implements Programs<Scenario> {
   readonly schema = schema;
-  readonly runs = { usual: 200, batch: 4, shrinking: 300 };
+  readonly runs = { usual: 200, batch: 4 };
+  readonly shrinking = { runs: 300, events: Number.POSITIVE_INFINITY };
   readonly settings = {};
   readonly description: AnyPrograms;
   readonly programs: Readonly<Record<string, ProgramDescription>>;

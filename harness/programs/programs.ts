@@ -23,6 +23,8 @@ import { awaiting, type Stop, type Waiting } from './worldThread.ts';
 export interface Smaller<Scenario> {
   readonly scenario: Scenario;
   readonly refusal: BoundaryRefusal;
+  /** When the refused step was taken; progress is refused at the very end. */
+  readonly time: number;
   /** Keeps these changes if the same refusal remains, and says so. */
   try(changes: Partial<Scenario>): boolean;
 }
@@ -30,8 +32,10 @@ export interface Smaller<Scenario> {
 export interface Programs<Scenario extends AnyScenario> {
   readonly name: string;
   readonly schema: z.ZodType<Scenario>;
-  /** How many behaviours a campaign has, a batch has, and shrinking tries. */
-  readonly runs: { readonly usual: number; readonly batch: number; readonly shrinking: number };
+  /** How many behaviours a campaign has, and a batch. */
+  readonly runs: { readonly usual: number; readonly batch: number };
+  /** After how many runs, or events in all of them, shrinking ends. With a time, its result would depend on the machine. */
+  readonly shrinking: { readonly runs: number; readonly events: number };
   readonly settings: DescribedSettings;
   objections(options: CampaignOptions): readonly string[];
   /** `kinds` are the faults that were asked for. */

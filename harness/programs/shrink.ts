@@ -56,6 +56,7 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
   readonly #seed: number;
   readonly #shrinking: Shrinking;
   readonly #tried = new Set<string>();
+  #events = 0;
 
   constructor(
     programs: Programs<Scenario>,
@@ -73,17 +74,16 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
     ];
   }
 
-  /** The limit is no time, so that the result does not depend on the machine. */
   get isOver(): boolean {
-    return this.#tried.size >= this.#programs.runs.shrinking || this.#shrinking.signal.aborted;
+    const { runs, events } = this.#programs.shrinking;
+    return this.#tried.size >= runs || this.#events >= events || this.#shrinking.signal.aborted;
   }
 
   get refusal(): BoundaryRefusal {
     return this.run.refusal as BoundaryRefusal;
   }
 
-  /** When the refused step was taken; progress is refused at the very end. */
-  get #time(): number {
+  get time(): number {
     const step = this.refusal.boundary === 'liveness' ? undefined : this.refusal.place.step;
     return this.run.judge.steps[step ?? -1]?.time ?? Number.POSITIVE_INFINITY;
   }
@@ -92,7 +92,7 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
     if (this.refusal.boundary !== 'B7')
       this.scenario = {
         ...this.scenario,
-        faults: this.scenario.faults.filter(({ at }) => at <= this.#time),
+        faults: this.scenario.faults.filter(({ at }) => at <= this.time),
       };
     this.#programs.guess?.(this);
     this.#cutFaults();
@@ -137,10 +137,11 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
     this.#tried.add(key);
     this.#shrinking.onShrink?.(this.run.judge.steps.length);
     // A history that is cut short may be refused, and the whole one not.
-    const until = this.refusal.boundary === 'B7' ? undefined : this.#time + LATER_MS;
+    const until = this.refusal.boundary === 'B7' ? undefined : this.time + LATER_MS;
     const tried = unlessStopped(() =>
       run(this.#programs, scenario, this.#seed, this.#shrinking.signal, until),
     );
+    this.#events += tried?.events ?? 0;
     if (tried?.refusal === undefined || tried.refusal.clause !== this.refusal.clause) return false;
     [this.scenario, this.run] = [scenario, tried];
     return true;

@@ -15,8 +15,8 @@ import { lineWith, sourceOf } from './sourcePlace.ts';
 /** How many steps of a long behaviour are told. */
 const TOLD = 60;
 
-/** How many different packets of a program's step are told. */
-const SENT = 3;
+/** The packets of a program's step are told if that takes no more characters. */
+const SENT = 100;
 
 /** How the line begins that says where a clause is written. */
 const CLAUSE = 'clause: ';
@@ -103,7 +103,7 @@ function tellCauses(story: readonly StoryStep[], record: BehaviourRecord): strin
     .flatMap((step) => story[step] ?? [])
     // The text of a packet is told once, where it is sent.
     .map((step) => ({ ...step, received: step.received?.replace(/ bytes ".*"/, ' bytes') }))
-    .map((step) => (step.sent.length > SENT ? { ...step, sent: ['many packets'] } : step));
+    .map((step) => (step.sent.join().length > SENT ? { ...step, sent: ['many packets'] } : step));
   const rest = `These are ${steps.length} of ${plural(record.steps.length, 'step')}; the page of --report has all.`;
   return [tell(steps, 'program'), ...(steps.length < record.steps.length ? [rest] : [])].join('\n');
 }

@@ -10,7 +10,7 @@ import { plural } from '../../../impl/commandLine/counts.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { otherThan } from '../../programs/description.ts';
 import { prepared, projectOf } from '../../programs/files.ts';
-import { campaignOf, type Programs } from '../../programs/programs.ts';
+import { campaignOf, type Programs, type Smaller } from '../../programs/programs.ts';
 import { FAULT_KINDS } from '../../programs/scenario.ts';
 import { HOME, type MachineOrder, type WorldOrder } from '../../programs/world/messages.ts';
 import type { Stop, Waiting } from '../../programs/worldThread.ts';
@@ -18,7 +18,7 @@ import type { AnyCampaignService, CampaignOptions } from '../../search/campaign/
 import type { DescribedSettings } from '../../search/campaign/settings.ts';
 import type { Checkers } from './evidence.ts';
 import { ServerJudge } from './judge.ts';
-import { drawScenario, EPISODE_MS, type Scenario, scenario as schema } from './scenario.ts';
+import { type Call, drawScenario, EPISODE_MS, type Scenario, scenario as schema } from './scenario.ts';
 import type { Keys } from './scripts/keys.ts';
 import type { Script } from './scripts/script.ts';
 import { CLIENTS, OPERATOR, SERVED, type Served, serverNames, type Task } from './served.ts';
@@ -41,7 +41,8 @@ export function serverCampaign(name: keyof typeof SERVED, checkers: Checkers): A
   const served: Served = SERVED[name];
   const programs: Programs<Scenario> = {
     ...{ name, schema, settings: settingsOf(served) },
-    runs: { usual: 60, batch: 1, shrinking: 25 },
+    runs: { usual: 60, batch: 1 },
+    shrinking: { runs: 40, events: 50_000 },
     objections: (options) => objectionsTo(options, served),
     draw: (random, kinds = FAULT_KINDS, { hosts, settings = {} }) =>
       drawScenario(random, served, {
@@ -52,23 +53,28 @@ export function serverCampaign(name: keyof typeof SERVED, checkers: Checkers): A
     *prepare() {},
     order: (scenario, seed, signal) => order(served, scenario, seed, signal),
     judge: (scenario) => new ServerJudge(served, scenario, checkers),
-    guess(smaller) {
-      const { about: key } = smaller.refusal.place;
-      const { calls } = smaller.scenario;
-      if (key !== undefined)
-        smaller.try({
-          calls: calls.filter(
-            (call) => call.key === key || call.op === 'scan' || call.client === OPERATOR,
-          ),
-        });
-      smaller.try({ calls: smaller.scenario.calls.filter(({ client }) => client !== OPERATOR) });
-      for (const simpler of [{ tls: false }, { servers: 3 }])
-        smaller.try({ setup: { ...smaller.scenario.setup, ...simpler } });
-    },
+    guess,
     tell: ({ setup: { servers, tls, earlier } }) =>
       `${plural(servers, 'server')} ${tls ? 'over' : 'without'} TLS${earlier ? ', first of an earlier release' : ''}`,
   };
   return campaignOf(programs);
+}
+
+/** Runs of servers take seconds, so shrinking begins with what saves most. */
+function guess(smaller: Smaller<Scenario>): void {
+  const only = (isKept: (call: Call) => boolean): boolean =>
+    smaller.try({ calls: smaller.scenario.calls.filter(isKept) });
+  const { time, refusal, scenario } = smaller;
+  if (time < scenario.healsAt) {
+    const isEarlier = ({ at }: { readonly at: number }): boolean => at <= time;
+    const [faults, calls] = [scenario.faults.filter(isEarlier), scenario.calls.filter(isEarlier)];
+    smaller.try({ faults, calls, healsAt: Math.ceil(time) });
+  }
+  only(({ client }) => client !== OPERATOR);
+  if (refusal.boundary === 'B7')
+    only(({ key, op, client }) => key === refusal.place.about || op === 'scan' || client === OPERATOR);
+  for (const simpler of [{ tls: false }, { servers: Math.min(3, scenario.setup.servers) }])
+    smaller.try({ setup: { ...smaller.scenario.setup, ...simpler } });
 }
 
 const settingsOf = ({ tasks }: Served): DescribedSettings => ({

@@ -72,7 +72,7 @@ export interface Wanted {
 
 /** How long an episode of faults is, and after how long the next one begins. */
 export const EPISODE_MS = 6_000;
-const PAUSES_MS = [6_000, 15_000, 30_000, 60_000];
+const PAUSES_MS = [10_000, 40_000, 60_000, 90_000];
 
 /** How long a client waits between two calls on average. Each command starts a process. */
 const GAP_MS: Readonly<Record<Way, number>> = {
