@@ -21,6 +21,30 @@ const HEAD = `
 `;
 
 const PROGRAMS = {
+  'Unix domain sockets, flushes and signals': `
+    import fs from 'node:fs';
+    import net from 'node:net';
+    const connect = () => new Promise((done, fail) => net.connect('socket').on('error', fail).on('data', (data) => done(String(data))));
+    const serve = async () => { const server = net.createServer((each) => each.end('hello')); await once(server.listen('socket'), 'listening'); return server; };
+    await tried(connect);
+    const server = await serve();
+    console.log(server.address(), fs.statSync('socket').isSocket(), await connect());
+    await tried(serve);
+    await new Promise((done) => server.close(done));
+    console.log(fs.existsSync('socket'));
+    fs.writeFileSync('socket', '', { flush: true });
+    await tried(connect);
+    const file = await fs.promises.open('socket', 'r+');
+    await file.datasync().then(() => file.close());
+    await tried(() => fs.fsyncSync(999));
+    await tried(() => fs.fsyncSync(fs.openSync('.')));
+    const { bsize, blocks, bavail } = fs.statfsSync('.');
+    console.log(bsize > 0, bavail > 0, bavail <= blocks);
+    const signalled = once(process, 'SIGTERM');
+    process.kill(process.pid);
+    console.log('sent');
+    await sleep(50);
+    console.log((await signalled)[0]);`,
   'order of timers, immediates and ticks': `
     import { AsyncLocalStorage } from 'node:async_hooks';
     const store = new AsyncLocalStorage();

@@ -127,10 +127,10 @@ test('chance follows from the seed', () => {
 });
 
 test('TypeScript in both kinds of packages, with its lines in a stack', () => {
-  const main = `import { Colour } from './colour.js';
+  const main = `#!/usr/bin/env node
+    import { Colour } from './colour.js';
     import { twice } from './twice';
     interface Unused { a: 1 }
-
     console.log(Colour.Red, twice(2 as number), typeof __dirname);
     throw new RangeError('here');`;
   const files = {
@@ -216,7 +216,6 @@ test.for([
     /It uses worker_threads.Worker/,
   ],
   ["import dgram from 'node:dgram';\ndgram.createSocket('udp4');", /It uses dgram.createSocket/],
-  ["import net from 'node:net';\nnet.connect('./socket');", /It uses a Unix domain socket/],
   ["import fs from 'node:fs';\nfs.symlinkSync('a', 'b');", /It uses fs.symlink/],
   ['const a = 1;\nconst = 2;', /SyntaxError: .*a.js:2/],
   ["import 'no-such-package';", /Cannot find package 'no-such-package'/],

@@ -6,15 +6,21 @@
  * that process. It prints a line now and then that says how far it has come.
  */
 import type { Socket } from 'node:net';
+import { fileURLToPath } from 'node:url';
 import { readServiceIdentity } from '../../impl/identity/identity.ts';
 import { FrameReader } from '../../impl/network/frame.ts';
 import { setRequest } from '../../impl/rsl/client/keyValueMessages.ts';
-import { CallersProcess, type Progress, programAt } from './callersProcess.ts';
 import { requestBytes } from './originalClient.ts';
 import { ackBytes, setBytes, singleBytes } from './originalShtClient.ts';
 import { framed, openToAll } from './originalSockets.ts';
+import { ServerProcess } from './serverProcess.ts';
+import { until } from './transports.ts';
 
-const PROGRAM = programAt(import.meta.url);
+/** This module as it was built. */
+const PROGRAM = fileURLToPath(import.meta.url).replace(
+  /harness\/testing\/flooder\.ts$/,
+  'dist/harness/testing/flooder.js',
+);
 
 interface FloodOptions {
   /** The length of the values, in bytes. */
@@ -27,16 +33,35 @@ interface FloodOptions {
   };
 }
 
-/** Its calls are the requests that were answered, by the server that answered most. */
-interface FloodProgress extends Progress {
+interface FloodProgress {
+  /** Requests that were answered, by the server that answered most. */
+  readonly calls: number;
   /** Requests that left the process, to the server that took most. */
   readonly taken: number;
 }
 
 /** Such a process, seen from the test. */
-export class Flooder extends CallersProcess<FloodProgress> {
+export class Flooder {
+  readonly #process: ServerProcess;
+
   constructor(serviceFile: string, options: FloodOptions) {
-    super([PROGRAM, serviceFile, JSON.stringify(options)]);
+    this.#process = new ServerProcess([PROGRAM, serviceFile, JSON.stringify(options)]);
+  }
+
+  /** What it has said last. */
+  get progress(): FloodProgress {
+    return JSON.parse(this.#process.stdout.split('\n').at(-2) ?? '{"calls":0,"taken":0}');
+  }
+
+  async until(isAsWanted: (said: FloodProgress) => boolean): Promise<FloodProgress> {
+    await until(() => this.#process.hasEnded || isAsWanted(this.progress));
+    if (this.#process.hasEnded) throw new Error(`the flooder has ended: ${this.#process.stderr}`);
+    return this.progress;
+  }
+
+  async stop(): Promise<FloodProgress> {
+    await this.#process.stop();
+    return this.progress;
   }
 }
 
@@ -83,7 +108,7 @@ function flood(socket: Socket, { value, table }: FloodOptions): () => FloodProgr
   const { length } = request(1);
   return () => {
     const taken = Math.floor((socket.bytesWritten - socket.writableLength) / length);
-    return { calls: answered, least: answered, taken };
+    return { calls: answered, taken };
   };
 }
 
@@ -94,7 +119,7 @@ async function main(serviceFile: string, json: string): Promise<void> {
   setInterval(() => {
     const all = floods.map((progress) => progress());
     const most = (name: keyof FloodProgress) => Math.max(...all.map((each) => each[name]));
-    const progress = { calls: most('calls'), least: most('least'), taken: most('taken') };
+    const progress = { calls: most('calls'), taken: most('taken') };
     process.stdout.write(`${JSON.stringify(progress)}\n`);
   }, 20);
   process.once('SIGTERM', () => process.exit(0));

@@ -34,4 +34,9 @@ export const SERVER_BUGS = {
     });`,
     replace: '}); setImmediate(done, undefined);',
   },
+  'rsl-admin does not wait for servers that start': {
+    file: 'harness/commands/cli/rslAdminCommand.ts',
+    find: 'await whenServing(administrator, signal)',
+    replace: 'await administrator.survey()',
+  },
 } as const satisfies Readonly<Record<string, Patch>>;

@@ -145,3 +145,9 @@ const isVacant = (port: number): Promise<boolean> =>
     });
     server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
   });
+
+/** The sum of what is counted under a name in the summaries of servers that have ended. */
+export function summedIn(ended: readonly Ended[], name: string): number {
+  const counted = new RegExp(`^Summary: .*\\b${name} (\\d+)`, 'm');
+  return ended.reduce((sum, { stdout }) => sum + Number(counted.exec(stdout)?.[1] ?? 0), 0);
+}

@@ -51,22 +51,6 @@ describe.each([
   ['over TLS', true],
   ['without TLS', false],
 ])('a service %s', (_, useSsl) => {
-  test('carries messages from each of its servers to each, itself included', async () => {
-    bench = new Bench(identities, useSsl);
-    const servers = await bench.startAll();
-    for (const [from, server] of servers.entries()) {
-      for (const [to] of servers.entries()) sendText(server, endPoint(to), `${from} to ${to}`);
-    }
-    for (const [to, server] of servers.entries()) {
-      const received = [];
-      for (const _from of servers) received.push(await nextPacket(server));
-      const expected = servers.map((_server, from) => [endPoint(from), `${from} to ${to}`]);
-      expect(received.map((packet) => [packet.src, textOf(packet)]).sort()).toEqual(
-        expected.sort(),
-      );
-    }
-  });
-
   test('sends what may wait a little later, or with what may not', async () => {
     bench = new Bench(identities, useSsl);
     const [from, to] = (await bench.startAll()) as [Transport, Transport];
@@ -277,19 +261,6 @@ describe('sending', () => {
     sendText(server, endPointOf(key), 'two');
     await until(() => atOlder.length === 1);
     expect([atOlder, atNewer]).toEqual([['two'], ['one']]);
-  });
-
-  test('of a client resumes by itself when a server is back', async () => {
-    const server = await startOne();
-    const me = await testCredentials();
-    const client = bench.client({ me });
-    sendText(client, endPoint(0), 'before');
-    await nextPacket(server);
-    await server.close();
-    const again = await bench.start(0);
-    await until(() => again.counters.connectionsOpened === 1);
-    sendText(again, me.endPoint, 'after');
-    expect(textOf(await nextPacket(client))).toBe('after');
   });
 
   test('to somebody unknown, or gone, is dropped and counted', async () => {

@@ -244,7 +244,10 @@ describe('recording a trace', () => {
     });
   });
 
-  test('ends where members could not change in an earlier release', () => {
+  test.for([
+    [{ members: { founders: 3, administrators: [] } }, 'in which members could not change'],
+    [{ parameters: { ...HEADER.parameters, forgets: true } }, 'whose protocol had no forgets'],
+  ])('ends where it is of an earlier release: %j', ([added, why]) => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');
       const warnings: string[] = [];
@@ -253,12 +256,10 @@ describe('recording a trace', () => {
       first.close(true);
       const before = readFileSync(path, 'utf8');
       const next = TraceWriter.resume(path, undefined, (line) => warnings.push(line));
-      next.begin({ ...HEADER, members: { founders: 3, administrators: [] } }, 1);
+      next.begin({ ...HEADER, ...added }, 1);
       next.endStep('act', {});
       next.close(true);
-      expect(warnings).toEqual([
-        expect.stringContaining('members could not change, so the server'),
-      ]);
+      expect(warnings).toEqual([expect.stringContaining(`${why}, so the server`)]);
       expect(readFileSync(path, 'utf8')).toBe(before);
     });
   });

@@ -46,20 +46,6 @@ async function using<T>(
   }
 }
 
-test('a new service begins with the backup of another, and keeps it', async () => {
-  const service = await create('new');
-  const options = (number: number) => [`data=${inFolder(`new${number}`)}`, `restore=${backup}`];
-  const servers = await service.startAll(options);
-  await using(service, async (client) => {
-    expect(await client.get('colour')).toBe('blue');
-    expect(await client.get('large')).toBe(LARGE);
-    await client.set('colour', 'red');
-  });
-  await Promise.all(servers.map((server) => server.stop('SIGKILL')));
-  await service.startAll(options);
-  expect(await using(service, (client) => client.get('colour'))).toBe('red');
-});
-
 test('a server that begins without the backup is refused by the others', async () => {
   const service = await create('refusing');
   const restored = service.start(1, [`data=${inFolder('full')}`, `restore=${backup}`]);

@@ -7,8 +7,8 @@ acknowledged in the last moments, and then the command says so. The folder of th
 nothing is written in place of a disk that is not mounted.
 
 To restore it, create a new service with \`ironfleet create-certs\`, and add restore=FILE to the command that starts
-each of its servers. It may stay there, and is read at the first start only. A server that has begun without the
-backup, or with another, is refused by the others.
+each of its servers. It may stay there, and is read only until the server has written its state. A server that
+has begun without the backup, or with another, is refused by the others.
 
 Examples:
   $ ironfleet backup /var/lib/kv kv.backup

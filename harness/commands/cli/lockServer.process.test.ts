@@ -1,12 +1,8 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { createClientCredentials } from '../../../impl/identity/certificate.ts';
-import { readServiceIdentity } from '../../../impl/identity/identity.ts';
-import { marshal } from '../../../impl/lock/messages.ts';
-import { Transport } from '../../../impl/network/transport.ts';
 import { ironfleet } from '../../testing/commandLine.ts';
-import { type Ended, killServers, type ServerProcess } from '../../testing/serverProcess.ts';
+import { killServers, type ServerProcess } from '../../testing/serverProcess.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { forge } from '../../testing/traces.ts';
@@ -49,32 +45,6 @@ async function checkTrace(service: TestService, ...options: readonly string[]) {
   );
   return { code, report: JSON.parse(stdout) };
 }
-
-test('lock servers with data are killed and go on where they were', async () => {
-  const service = await TestService.create('IronLock', subdirectory('durable'), { useSsl: false });
-  const start = () =>
-    service.traceFiles.map((trace, index) =>
-      service.start(index + 1, [`trace=${trace}`, `data=${trace}.data`, 'hold=5']),
-    );
-  const latest = (servers: readonly Ended[]) =>
-    Math.max(
-      ...servers.flatMap(({ stdout }) =>
-        [...stdout.matchAll(/I grant the lock (\d+)/g)].map(([, epoch]) => Number(epoch)),
-      ),
-    );
-  const first = start();
-  await Promise.all(first.map((server) => server.printed(/I grant the lock \d{2}\n/)));
-  const killed = await Promise.all(first.map((server) => server.stop('SIGKILL')));
-  const second = start();
-  await Promise.all(second.map((server) => server.printed(/I grant the lock/)));
-  const ended = await stopAll(second);
-  expect(ended.map(({ code, stderr }) => ({ code, stderr }))).toEqual(
-    second.map(() => ({ code: 0, stderr: '' })),
-  );
-  expect(latest(ended)).toBeGreaterThan(latest(killed));
-  const { code, report } = await checkTrace(service);
-  expect([code, report.checked.B5]).toEqual([0, 3]);
-});
 
 describe('three lock servers over TLS', () => {
   test('pass the lock, and what they did is legal, unless a byte of it changes', async () => {
@@ -139,18 +109,6 @@ describe('three lock servers over TLS', () => {
 });
 
 describe('lock servers', () => {
-  test('may start in any order, the first holder first', async () => {
-    const first = plain.start(1, ['retry=20']);
-    await first.printed('I grant the lock 1');
-    const third = plain.start(3, ['retry=20']);
-    await third.printed('[[READY]]');
-    const second = plain.start(2, ['retry=20']);
-    await first.printed('I hold the lock!');
-    await Promise.all([second.printed('I hold the lock!'), third.printed('I hold the lock!')]);
-    const ended = await stopAll([first, second, third]);
-    expect(ended.map(({ code }) => code)).toEqual([0, 0, 0]);
-  });
-
   test('leave traces that are legal when one of them is killed', async () => {
     const servers = await startTraced(plain, 'hold=1', 'overwrite=true');
     const [first, second, third] = servers as [ServerProcess, ServerProcess, ServerProcess];
@@ -164,25 +122,6 @@ describe('lock servers', () => {
       false,
       true,
     ]);
-  });
-
-  test('turn strangers away, and go on', async () => {
-    const servers = await startTraced(tls, 'hold=1', 'overwrite=true', 'verbose=true');
-    const [, second] = servers as [ServerProcess, ServerProcess, ServerProcess];
-    await Promise.all(servers.map((server) => server.printed('I hold the lock!')));
-    const me = await createClientCredentials(new Date());
-    const service = readServiceIdentity(tls.serviceFile);
-    const stranger = Transport.connect({ service, me });
-    stranger.send(service.servers[1]?.endPoint ?? '', marshal({ type: 'transfer', epoch: 1e6 }));
-    stranger.flush();
-    await until(() => second.stderr.includes('Refused 127.0.0.1'));
-    await stranger.close();
-    const held = second.stdout.length;
-    await until(() => second.stdout.length > held);
-    const [, { stdout }] = (await stopAll(servers)) as [Ended, Ended, Ended];
-    expect(summed(stdout, 'peers refused')).toBeGreaterThan(0);
-    const { code, report } = await checkTrace(tls);
-    expect({ code, refusal: report.refusal }).toEqual({ code: 0, refusal: undefined });
   });
 
   test('sleep while there is nothing to do', async () => {

@@ -41,3 +41,16 @@ test('in a trace a replica may ignore a request that is passed on, and nothing e
   expect(hears({ type: 'passedRequest', request: OLD })).toBeUndefined();
   expect(hears({ type: '1a', ballot: { seqno: 9, proposer: 0 } })).toBeDefined();
 });
+
+test('in a trace an acceptor may not know a newcomer yet, but knows the founders', () => {
+  const { actions } = ofAnyRelease(summaryRefinement(replicated, REPLICAS, DEFAULT), [
+    'c',
+  ]).protocol;
+  const { guard } = actions.find(({ name }) => name === ignore.name);
+  const mayIgnore = (src: string, proposer: number) =>
+    !guard(before, {
+      packet: sentFrom(src, { type: '1a', ballot: { seqno: 9, proposer } }),
+      now: NOW,
+    });
+  expect([mayIgnore('c', 2), mayIgnore('a', 0)]).toEqual([true, false]);
+});

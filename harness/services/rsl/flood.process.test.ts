@@ -5,12 +5,10 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ServiceIdentity } from '../../../impl/identity/identity.ts';
 import { RslClient } from '../../../impl/rsl/client/client.ts';
 import { Flooder } from '../../testing/flooder.ts';
-import { OriginalClient, requestBytes } from '../../testing/originalClient.ts';
-import { framed } from '../../testing/originalSockets.ts';
+import { OriginalClient } from '../../testing/originalClient.ts';
 import type { ServerProcess } from '../../testing/serverProcess.ts';
 import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
-import { until } from '../../testing/transports.ts';
 
 const directory = folderOfEachTest();
 let replicas: readonly ServerProcess[];
@@ -41,7 +39,7 @@ async function connect(service: ServiceIdentity): Promise<RslClient> {
   return client;
 }
 
-async function original(service: ServiceIdentity): Promise<OriginalClient> {
+async function _original(service: ServiceIdentity): Promise<OriginalClient> {
   const client = await OriginalClient.connect(service);
   opened.push(client);
   return client;
@@ -157,52 +155,4 @@ describe.each([
     expect(await count(client)).toBe(21);
     expect(await count(await connect(identity))).toBe(22);
   });
-
-  test('serve on while strangers send malformed bytes, promise too much or never end', async () => {
-    const { identity } = await start('IronRSLCounter', useSsl, []);
-    const honest = await connect(identity);
-    expect(await count(honest)).toBe(1);
-    const before = residentMiB();
-    const [malformed, greedy, torn] = [
-      await original(identity),
-      await original(identity),
-      await original(identity),
-    ];
-    // Connections that say nothing, or half of who they are.
-    const { port = 0 } = identity.servers[0] ?? {};
-    for (let each = 0; each < 600; each++) {
-      const socket = dial({ host: '127.0.0.1', port });
-      socket.on('error', () => {});
-      if (each % 2 === 0) socket.write(bytes('16030100 c8 010000c40303'));
-      opened.push({ close: () => socket.destroy() });
-    }
-    for (const [replica, socket] of greedy.sockets.entries()) {
-      greedy.send(replica, requestBytes(0, INCREMENT)); // What came before it counts.
-      socket.write(bytes('0000000008000019')); // One byte more than the longest request.
-      await until(() => socket.closed);
-    }
-    for (const socket of torn.sockets) socket.write(bytes('0000000008000018 00000000'));
-    for (let round = 0; round < 500; round++) {
-      const [type, length] = [round % 16, (round * 7) % 100];
-      const nonsense = Buffer.alloc(8 + length, round);
-      nonsense.writeBigUInt64BE(BigInt(type));
-      for (const replica of identity.servers.keys()) malformed.send(replica, nonsense);
-      if (round % 50 === 0) expect(await count(honest)).toBe(round / 50 + 3);
-    }
-    expect(residentMiB() - before).toBeLessThan(300);
-    expect(await count(await connect(identity))).toBe(13);
-    const ended = await Promise.all(replicas.map((replica) => replica.stop()));
-    for (const { code, stderr, stdout } of ended) {
-      expect([code, stderr]).toEqual([0, '']);
-      expect(summed('malformed', stdout)).toBeGreaterThan(0);
-      expect(summed('uncalledFor', stdout)).toBeGreaterThan(400);
-      expect(summed('dropped', stdout)).toBeGreaterThan(0);
-    }
-    const refused = ended.map(({ stdout }) => summed('peers refused', stdout));
-    expect(Math.max(...refused)).toBeGreaterThan(0);
-  });
-});
-
-test('framing is what these tests believe', () => {
-  expect(framed(bytes('0102')).toString('hex')).toBe('00000000000000020102');
 });

@@ -18,7 +18,13 @@ import type { AnyCampaignService, CampaignOptions } from '../../search/campaign/
 import type { DescribedSettings } from '../../search/campaign/settings.ts';
 import type { Checkers } from './evidence.ts';
 import { ServerJudge } from './judge.ts';
-import { type Call, drawScenario, EPISODE_MS, type Scenario, scenario as schema } from './scenario.ts';
+import {
+  type Call,
+  drawScenario,
+  EPISODE_MS,
+  type Scenario,
+  scenario as schema,
+} from './scenario.ts';
 import type { Keys } from './scripts/keys.ts';
 import type { Script } from './scripts/script.ts';
 import { CLIENTS, OPERATOR, SERVED, type Served, serverNames, type Task } from './served.ts';
@@ -37,9 +43,17 @@ const STATELESS = ['zod', 'node-forge'];
 /** An hour has some million steps. */
 const LONGEST_MS = 3_600_000;
 
-export function serverCampaign(name: keyof typeof SERVED, checkers: Checkers): AnyCampaignService {
+export const serverCampaign = (name: keyof typeof SERVED, checkers: Checkers): AnyCampaignService =>
+  campaignOf(serverPrograms(name, checkers));
+
+/** `cli` is the main module of `ironfleet`. */
+export function serverPrograms(
+  name: keyof typeof SERVED,
+  checkers: Checkers,
+  cli = CLI,
+): Programs<Scenario> {
   const served: Served = SERVED[name];
-  const programs: Programs<Scenario> = {
+  return {
     ...{ name, schema, settings: settingsOf(served) },
     runs: { usual: 60, batch: 1 },
     shrinking: { runs: 40, events: 50_000 },
@@ -51,13 +65,12 @@ export function serverCampaign(name: keyof typeof SERVED, checkers: Checkers): A
         earlier: mainOf(settings['earlier']),
       }),
     *prepare() {},
-    order: (scenario, seed, signal) => order(served, scenario, seed, signal),
+    order: (scenario, seed, signal) => order({ served, cli }, scenario, seed, signal),
     judge: (scenario) => new ServerJudge(served, scenario, checkers),
     guess,
     tell: ({ setup: { servers, tls, earlier } }) =>
       `${plural(servers, 'server')} ${tls ? 'over' : 'without'} TLS${earlier ? ', first of an earlier release' : ''}`,
   };
-  return campaignOf(programs);
 }
 
 /** Runs of servers take seconds, so shrinking begins with what saves most. */
@@ -72,7 +85,9 @@ function guess(smaller: Smaller<Scenario>): void {
   }
   only(({ client }) => client !== OPERATOR);
   if (refusal.boundary === 'B7')
-    only(({ key, op, client }) => key === refusal.place.about || op === 'scan' || client === OPERATOR);
+    only(
+      ({ key, op, client }) => key === refusal.place.about || op === 'scan' || client === OPERATOR,
+    );
   for (const simpler of [{ tls: false }, { servers: Math.min(3, scenario.setup.servers) }])
     smaller.try({ setup: { ...smaller.scenario.setup, ...simpler } });
 }
@@ -131,7 +146,7 @@ const scripted = (name: string, module: string, script: Script | Keys): MachineO
 });
 
 function* order(
-  served: Served,
+  { served, cli }: Pick<Script, 'served' | 'cli'>,
   scenario: Scenario,
   seed: number,
   signal: Stop,
@@ -148,7 +163,7 @@ function* order(
   const saved = yield* prepared(projectOf([CLI]), keys, 'create-certs', signal);
   const callsOf = (name: string) => calls.filter(({ client }) => client === name);
   const clients = Object.keys(CLIENTS).filter((name) => callsOf(name).length > 0);
-  const script = { served, setup, cli: CLI, clients, healsAt };
+  const script = { served, setup, cli, clients, healsAt };
   const machines = [
     ...serverNames(servers + 1).map(
       (name) => ({ name, group: 'server', exit: 'restart' }) as const,
@@ -157,7 +172,7 @@ function* order(
     ...clients.map((name) => scripted(name, 'client', { ...script, calls: callsOf(name) })),
   ].map((machine) => ({ ...machine, saved }));
   return {
-    ...projectOf([CLI, setup.earlier ?? CLI]),
+    ...projectOf([CLI, cli, setup.earlier ?? cli]),
     seed,
     latency,
     healsAt,

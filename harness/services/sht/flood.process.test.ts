@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { Flooder } from '../../testing/flooder.ts';
-import { summedIn } from '../../testing/serverCluster.ts';
 import type { ServerProcess } from '../../testing/serverProcess.ts';
+import { summedIn } from '../../testing/serverProcess.ts';
 import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 

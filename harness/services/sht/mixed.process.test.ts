@@ -8,7 +8,7 @@ import {
   shardBytes,
 } from '../../testing/originalShtClient.ts';
 import { framed, word } from '../../testing/originalSockets.ts';
-import { summedIn } from '../../testing/serverCluster.ts';
+import { summedIn } from '../../testing/serverProcess.ts';
 import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 

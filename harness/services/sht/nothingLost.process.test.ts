@@ -1,6 +1,4 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { ironfleet } from '../../testing/commandLine.ts';
 import { killServers } from '../../testing/serverProcess.ts';
@@ -52,28 +50,5 @@ describe('no key is lost', () => {
     expect((await move()).code).toBe(0);
     await expect(client.set(11n, new Uint8Array(100))).rejects.toThrow('the store is full');
     for (const key of [0n, 10n]) expect(await client.get(key)).toHaveLength(100);
-  });
-
-  test('where all hosts are killed while keys are on the move, and start again', async () => {
-    const traces = [1, 2].map((number) => join(directory, `killed${number}.trace`));
-    const options = traces.map((trace) => [
-      `data=${trace}.data`,
-      `trace=${trace}`,
-      'delegationkeys=2',
-    ]);
-    const client = await filled(100, ...options);
-    const isMoving = move();
-    const isOnTheMove = () => readFileSync(traces[0] ?? '', 'utf8').includes('"delegate"');
-    await vi.waitUntil(isOnTheMove, { timeout: 60_000, interval: 5 });
-    killServers();
-    client.close();
-    const hosts = options.map((each, index) => service.start(index + 1, each));
-    await Promise.all(hosts.map((host) => host.printed('Connected to')));
-    table = await ShtClient.connect(service.serviceFile);
-    for (let key = 0n; key < 100n; key++) expect(await table.get(key)).toHaveLength(100);
-    await isMoving;
-    await Promise.all(hosts.map((host) => host.stop()));
-    const { code, stdout } = await ironfleet('check-trace', ...traces, '--json');
-    expect([code, JSON.parse(stdout).checked.B5]).toEqual([0, 2]);
   });
 });

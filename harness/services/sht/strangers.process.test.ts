@@ -16,8 +16,8 @@ import {
   singleBytes,
 } from '../../testing/originalShtClient.ts';
 import { framed, word } from '../../testing/originalSockets.ts';
-import { summedIn } from '../../testing/serverCluster.ts';
 import type { ServerProcess } from '../../testing/serverProcess.ts';
+import { summedIn } from '../../testing/serverProcess.ts';
 import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { until } from '../../testing/transports.ts';

@@ -23,7 +23,7 @@ import { benchMemory } from './memory.ts';
 import { benchMetrics } from './metrics.ts';
 import { benchMutants } from './mutants.ts';
 import { benchJoining, benchReplacing } from './newReplicas.ts';
-import { benchPrograms } from './programs.ts';
+import { benchPrograms, benchServerPrograms } from './programs.ts';
 import { benchQueue } from './queue.ts';
 import { benchResp } from './resp.ts';
 import { benchRsl, benchRslData, benchRslReads } from './rsl.ts';
@@ -53,6 +53,7 @@ const BENCHES: Readonly<Record<string, readonly Bench[]>> = {
   'rsl-data': [benchRslData],
   'rsl-disk': [benchRslDisk],
   'rsl-reads': [benchRslReads],
+  'server-programs': [benchServerPrograms],
   search: [benchSearch],
   sht: [false, true].map((useTls) => (options) => benchSht(useTls, options)),
   'sht-move': [benchShtMove],

@@ -9,6 +9,10 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../programs/behaviour.ts';
 import { Deployment } from '../../programs/deployment.ts';
+import { REPLICA_STORES } from '../../services/rsl/stores.ts';
+import { REPLICA_TRACES } from '../../services/rsl/trace.ts';
+import { serverPrograms } from '../../services/servers/campaign.ts';
+import { Random } from '../../simulation/random.ts';
 import { ROOT } from '../pages.ts';
 import { alternate, beside, type Row, row, show } from './figures.ts';
 import { newFolder } from './machine.ts';
@@ -94,5 +98,35 @@ export async function benchPrograms(): Promise<readonly Row[]> {
   return [
     ...rows,
     row('programs: ms to start Express again', show(ours), beside('a process', ours, other)),
+  ];
+}
+
+/** Minutes of virtual time for a minute of processor time that campaigns of the servers should reach. */
+const TARGET = 10;
+
+/** Behaviours of ten minutes with three servers and ten clients, as campaigns draw them, with all checks. */
+export async function benchServerPrograms(): Promise<readonly Row[]> {
+  const programs = serverPrograms('store', { traces: REPLICA_TRACES, stores: REPLICA_STORES });
+  const options = { hosts: 3, settings: { duration: 600_000 } };
+  let seed = 0;
+  const speed = (): number => {
+    const began = process.cpuUsage();
+    const { judge, refusal } = run(
+      programs,
+      programs.draw(new Random(++seed), undefined, options),
+      seed,
+      undefined,
+    );
+    if (refusal) throw refusal;
+    const { user, system } = process.cpuUsage(began);
+    return (1_000 * (judge.steps.at(-1)?.time ?? 0)) / (user + system);
+  };
+  const { ours, other } = await alternate({ ours: speed, other: () => TARGET }, RUNS);
+  return [
+    row(
+      'servers of the store: virtual time for processor time',
+      show(ours),
+      beside('target', ours, other),
+    ),
   ];
 }

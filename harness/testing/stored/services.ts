@@ -8,7 +8,7 @@
  *
  *     npm run stored harness/testing/stored/format4 kv members
  */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { CounterService } from '../../../impl/apps/counter.ts';
@@ -18,6 +18,7 @@ import type { DurableHost } from '../../../impl/framework/durable.ts';
 import { toJson } from '../../../impl/framework/json.ts';
 import type { HostAdapter, RunningHost } from '../../../impl/framework/runningHost.ts';
 import { readServiceIdentity } from '../../../impl/identity/identity.ts';
+import { serviceFileText } from '../../../impl/identity/identityText.ts';
 import type { LockHost } from '../../../impl/lock/host.ts';
 import { runLockServer } from '../../../impl/lock/server.ts';
 import type { Replica } from '../../../impl/rsl/replica.ts';
@@ -37,7 +38,6 @@ import election from '../election.ts';
 import { ROOT } from '../pages.ts';
 import { vacantPorts } from '../serverProcess.ts';
 import { until } from '../transports.ts';
-import { writeServiceFile } from '../wires.ts';
 
 export const SERVERS = [1, 2, 3];
 
@@ -156,10 +156,13 @@ export class StoredServers {
   private constructor(name: Kind, directory: string, ports: readonly number[]) {
     const { options, run } = KINDS[name];
     const service = readServiceIdentity(filesOf(directory, 1).service);
-    this.serviceFile = writeServiceFile(directory, 0, service, (server) => ({
+    const servers = service.servers.map((server, at) => ({
+      ...server,
       host: '127.0.0.1',
-      port: ports[server - 1] ?? 0,
+      port: ports[at] ?? 0,
     }));
+    this.serviceFile = join(directory, 'running.service.txt');
+    writeFileSync(this.serviceFile, serviceFileText({ ...service, servers }));
     this.#printed = SERVERS.map(() => '');
     this.#ends = SERVERS.map((server, index) => {
       const { key, data } = filesOf(directory, server);

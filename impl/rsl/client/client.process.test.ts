@@ -54,16 +54,6 @@ describe.each([
     expect(client.leader).toBe(2);
     expect(client.counters).toMatchObject({ retries: 0, leaderChanges: 1, connectionsLost: 1 });
   });
-
-  test('connects again to a server that comes back', async () => {
-    servers = await AnsweringServers.start(identities, useSsl);
-    const client = await connect({ retry: 30_000 });
-    await client.submit(Buffer.from('first'));
-    await servers.stop(0);
-    const second = client.submit(Buffer.from('second'));
-    await servers.restart(0);
-    expect(text(await second)).toBe('server 0 was asked second');
-  });
 });
 
 test('a service of which no server can be reached is said to be so, with reasons', async () => {

@@ -1,0 +1,94 @@
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
+import { run } from '../../programs/behaviour.ts';
+import { ironfleet } from '../../testing/commandLine.ts';
+import { SERVER_BUGS } from '../../testing/serverBugs.ts';
+import { REPLICA_STORES } from '../rsl/stores.ts';
+import { REPLICA_TRACES } from '../rsl/trace.ts';
+import { serverPrograms } from './campaign.ts';
+import { scenario } from './scenario.ts';
+
+const CHECKERS = { traces: REPLICA_TRACES, stores: REPLICA_STORES };
+
+const ALL = ['server1', 'server2', 'server3'];
+const fault = (kind, program, at, lasts, by = 0) => ({ kind, program, at, for: lasts, by });
+const call = (client, at, op, key) => ({ client, at, op, key });
+
+/** For each bug a behaviour of the store that shows it, and what its refusal says. */
+const SHOWN = {
+  'a server that waits for its lease takes SIGTERM for a failure': {
+    faults: [fault('powerCut', 'server1', 100, 100), fault('stop', 'server1', 1_000, 100)],
+    says: /after SIGTERM a server ends with exit code 0[\s\S]*its host failed: SIGTERM/,
+  },
+  'relayed requests count as those of the server that relays them': {
+    calls: [100, 200].flatMap((at) =>
+      ['relayed1', 'relayed2'].map((each) => call(each, at, 'set', '1')),
+    ),
+    says: /B4.*receiveRequest[\s\S]*received only after it was sent/,
+  },
+  'a replica that is started again does without its backup': {
+    calls: [call('redis1', 100, 'set', '1'), call('operator', 200, 'restore')],
+    faults: [fault('slowDisk', 'server3', 200, 3_000, 400), fault('crash', 'server3', 1_200, 100)],
+    says: /differ in their state/,
+  },
+  'a scan skips keys that begin with the last one of a part': {
+    calls: [
+      ...['1', '10', '100'].map((key) => call('redis1', 100, 'set', key)),
+      call('redis1', 200, 'scan'),
+    ],
+    says: /B7.*range[\s\S]*about +100/,
+  },
+  'a Redis command is submitted again when its reply is late': {
+    calls: [call('redis1', 200, 'increment', '20')],
+    faults: ALL.map((server) => fault('slowDisk', server, 100, 200, 1_200)),
+    says: /B7[\s\S]*about +20/,
+  },
+  'the disk does not wait for its flush': {
+    calls: [call('library1', 200, 'set', '1')],
+    faults: ALL.flatMap((server) => [
+      fault('slowDisk', server, 100, 300, 1_000),
+      fault('powerCut', server, 300, 100),
+    ]),
+    says: /B5.*restart[\s\S]*votes/,
+  },
+  'rsl-admin does not wait for servers that start': {
+    tls: true,
+    calls: [call('operator', 1_000, 'replace')],
+    faults: ALL.map((server) => fault('powerCut', server, 100, 100)),
+    says: /exit code 2: ERROR - The members of Main cannot change/,
+  },
+};
+
+function refusalOf({ tls = false, faults = [], calls = [] }, cli) {
+  const config = scenario.parse({
+    ...{ latency: 1, healsAt: 3_500, faults, calls: calls.map((each, id) => ({ ...each, id })) },
+    setup: { servers: 3, tls, data: true, trace: true, option: 'window=8' },
+  });
+  return run(serverPrograms('store', CHECKERS, cli), config, 1, undefined).refusal?.message;
+}
+
+const build = new PatchedBuild('harness/cli.js');
+
+test.for(Object.entries(SERVER_BUGS))(
+  'refused, and allowed without it: %s',
+  async ([name, patch]) => {
+    expect(refusalOf(SHOWN[name])).toBeUndefined();
+    await build.with([patch], async (main) => {
+      expect(refusalOf(SHOWN[name], fileURLToPath(main))).toMatch(SHOWN[name].says);
+    });
+  },
+);
+
+test.for([
+  [['store', '--tasks', 'restor'], 'there is no task "restor"; did you mean restore?'],
+  [['store', '--earlier', 'nowhere'], 'nowhere has no release of ironfleet'],
+  [['store', '--duration', '2h'], '--duration must be from 100ms to 1h'],
+  [['kv', '--level', 'impl'], 'kv cannot be run at the level "impl", only at: program'],
+  [['lock', '--duration', '1s'], '--duration is not for the level impl'],
+])('campaign %j is wrong usage', async ([args, message]) => {
+  expect(await ironfleet('campaign', ...args)).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining(message),
+  });
+});
