@@ -181,7 +181,7 @@ export class Tcp extends JSStream {
       const text = `cannot connect to ${port === undefined ? address : `${to?.order.name ?? address}:${port}`}`;
       if (!this.#peer) this.#program.tell({ type: 'note', text });
       request.oncomplete?.(this.#peer ? 0 : errno(code), this, request, true, true);
-      this.#read();
+      if (this.#unread.length > 0) setImmediate(() => this.#read());
     });
     const answer = (delay: number): void =>
       void world.schedule(this.#program, delay, 'connect', complete);

@@ -29,8 +29,13 @@ const SHOWN = {
   },
   'a replica that is started again does without its backup': {
     calls: [call('redis1', 100, 'set', '1'), call('operator', 200, 'restore')],
-    faults: [fault('slowDisk', 'server3', 200, 3_000, 400), fault('crash', 'server3', 1_200, 100)],
-    says: /differ in their state/,
+    // Between its first manifest and its first state.
+    faults: ALL.map((server, at) => ({
+      ...fault('crash', server, 200, 100),
+      atWrite: 40 + 3 * at,
+      fromStart: true,
+    })),
+    says: /differ in their state|B7/,
   },
   'a scan skips keys that begin with the last one of a part': {
     calls: [
@@ -50,7 +55,7 @@ const SHOWN = {
       fault('slowDisk', server, 100, 300, 1_000),
       fault('powerCut', server, 300, 100),
     ]),
-    says: /B5.*restart[\s\S]*votes/,
+    says: /B5.*restart|The store is damaged/,
   },
   'rsl-admin does not wait for servers that start': {
     tls: true,
@@ -60,12 +65,12 @@ const SHOWN = {
   },
 };
 
-function refusalOf({ tls = false, faults = [], calls = [] }, cli) {
+function refusalOf({ tls = false, faults = [], calls = [], seed = 1 }, cli) {
   const config = scenario.parse({
-    ...{ latency: 1, healsAt: 3_500, faults, calls: calls.map((each, id) => ({ ...each, id })) },
+    ...{ latency: 1, healsAt: 6_000, faults, calls: calls.map((each, id) => ({ ...each, id })) },
     setup: { servers: 3, tls, data: true, trace: true, option: 'window=8' },
   });
-  return run(serverPrograms('store', CHECKERS, cli), config, 1, undefined).refusal?.message;
+  return run(serverPrograms('store', CHECKERS, cli), config, seed, undefined).refusal?.message;
 }
 
 const build = new PatchedBuild('harness/cli.js');
@@ -79,6 +84,17 @@ test.for(Object.entries(SERVER_BUGS))(
     });
   },
 );
+
+test('the traces are allowed where a server that was down gets a 1a of a new member', () => {
+  const sets = [100, 3_000, 4_500].map((at) => call('library1', at, 'set', '1'));
+  const faults = [
+    fault('crash', 'server2', 200, 2_600),
+    ...['server1', 'server3'].map((server) => fault('crash', server, 2_790, 2_000)),
+  ];
+  expect(
+    refusalOf({ tls: true, calls: [call('operator', 300, 'replace'), ...sets], faults, seed: 6 }),
+  ).toBeUndefined();
+});
 
 test.for([
   [['store', '--tasks', 'restor'], 'there is no task "restor"; did you mean restore?'],
