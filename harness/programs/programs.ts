@@ -41,7 +41,7 @@ export interface Programs<Scenario extends AnyScenario> {
   /** `kinds` are the faults that were asked for. */
   draw(random: Random, kinds: readonly FaultKind[] | undefined, options: CampaignOptions): Scenario;
   /** Does what all threads would otherwise do before their first behaviour. */
-  prepare(signal: Stop): Waiting<void>;
+  prepare?(signal: Stop): Waiting<void>;
   order(scenario: Scenario, seed: number, signal: Stop): Waiting<WorldOrder>;
   judge(scenario: Scenario): Judge;
   /** What shrinking tries first, and what it tries once there are few faults and clients. */
@@ -86,7 +86,7 @@ export function campaignOf<Scenario extends AnyScenario>(
     behaviours: (config) => behavioursOf(programs, config),
     programs: {
       batch: runs.batch,
-      prepare: (signal) => awaiting(programs.prepare(signal)),
+      prepare: async (signal) => programs.prepare && awaiting(programs.prepare(signal)),
       shrink: ({ config, plan }, shrinking) =>
         shrink(programs, schema.parse(config), plan, shrinking),
       tell(config) {

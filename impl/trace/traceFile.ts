@@ -203,11 +203,11 @@ export function gapAfter(
   if (members !== undefined && headerOfSame(header, others) !== undefined)
     return 'is of an earlier release, in which members could not change';
   // A trace is checked against one protocol, from its first step to its last.
-  const added = Object.entries(Object(own.parameters)).find(
-    ([name, value]) => value !== undefined && !header.includes(`"${name}":`),
-  );
-  return added && header.includes(`"${own.hosts[own.host]?.endPoint}"`)
-    ? `is of an earlier release, whose protocol had no ${added[0]}`
+  const all = Object.entries(Object(own.parameters)).filter(([, value]) => value !== undefined);
+  const known = all.filter(([name]) => header.includes(`"${name}":`));
+  const [added] = all.find((each) => !known.includes(each)) ?? [];
+  return added && headerOfSame(header, { ...own, parameters: Object.fromEntries(known) })
+    ? `is of an earlier release, whose protocol had no ${added}`
     : undefined;
 }
 

@@ -12,7 +12,7 @@ const HEADER = {
   serviceType: 'IronLock',
   hosts: [{ name: 'one', endPoint: 'a'.repeat(64) }],
   host: 0,
-  parameters: {},
+  parameters: { hold: 1 },
   start: {},
 };
 

@@ -52,12 +52,16 @@ export function addSystemCommand(program: Command, described: SystemCommand): Co
   return command;
 }
 
+const STORES = [
+  'rsl, kv, store',
+  'Multi-Paxos, and the servers of its stores as whole programs',
+] as const;
+
 function listOfSystems({ name: command, settings }: SystemCommand): string {
   const rows = [
-    ...Object.entries(SYSTEMS).map(([name, { about }]) => [name, about] as const),
-    ...(command === 'campaign'
-      ? [['kv, store', 'the servers of rsl, as whole programs'] as const]
-      : []),
+    ...Object.entries(SYSTEMS).map(([name, { about }]) =>
+      command === 'campaign' && name === 'rsl' ? STORES : ([name, about] as const),
+    ),
     ['./ring.ts', 'your own: a module that exports a system'] as const,
   ];
   const width = Math.max(...rows.map(([name]) => name.length));

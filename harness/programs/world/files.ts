@@ -40,12 +40,12 @@ function fail(code: string): never {
 /** To be called before each change of the disk: a fault may kill the program here. */
 function beforeChange(inode?: Inode): Disk {
   const { world, machine } = current();
-  if (!inode?.isRecord) world.beforeWrite(current());
+  if (!inode?.isRecord) world.faults.beforeWrite(current());
   return current().isOver ? fail('EIO') : machine.disk;
 }
 
 const faultOf = (kind: 'slowDisk' | 'fullDisk') =>
-  current().world.faultOf([kind], current().machine);
+  current().world.faults.of([kind], current().machine);
 
 /** Gives how long it takes, and what completes it. */
 function beginFlush(fd: number): readonly [ms: number, complete: () => void] {

@@ -31,14 +31,14 @@ export function latencyOf(world: World, from: Machine, to: Machine): number {
   if (from === to) return 0.1;
   const { seed, latency } = world.order;
   const share = hashOf(`${from.order.name} ${to.order.name} ${world.time}`, seed) / 2 ** 32;
-  return latency * (0.25 + 0.75 * share) + (world.faultOf(['delay'], from, to)?.by ?? 0);
+  return latency * (0.25 + 0.75 * share) + (world.faults.of(['delay'], from, to)?.by ?? 0);
 }
 
 /** Calls `arrive` as soon as the link works, and the machine at its end has power. */
 export function whenLinked(world: World, from: Machine, to: Machine, arrive: () => void): void {
   const cut =
-    world.faultOf(['cut', 'partition'], from, to)
-    ?? world.faultOf(['partition', 'powerCut'], to, from);
+    world.faults.of(['cut', 'partition'], from, to)
+    ?? world.faults.of(['partition', 'powerCut'], to, from);
   if (cut === undefined || from === to) arrive();
   else world.at(cut.at + cut.for - world.time, () => whenLinked(world, from, to, arrive));
 }
@@ -82,7 +82,7 @@ function resolve(program: Program, name: string): readonly string[] | string {
   );
   const first = found.length > 1 ? random.below(found.length) : 0;
   if (found.length === 0) return 'EAI_NONAME';
-  if (world.faultOf(['dns'], machine, found[first])) return 'EAI_AGAIN';
+  if (world.faults.of(['dns'], machine, found[first])) return 'EAI_AGAIN';
   return [...found.slice(first), ...found.slice(0, first)].map(({ address }) => address);
 }
 

@@ -177,7 +177,7 @@ export class Program {
     const isAtOnce =
       machine.starts === 1
       && world.time === this.startedAt
-      && !world.faultOf(['fullDisk'], machine);
+      && !world.faults.of(['fullDisk'], machine);
     const isRestarted = exit === 'restart' && !isAtOnce && !isAsked;
     const hasThrown = end.code === undefined && end.signal === undefined;
     if (result !== undefined && !hasThrown) {

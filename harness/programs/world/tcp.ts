@@ -189,7 +189,7 @@ export class Tcp extends JSStream {
     else if (!this.#program.isOver) {
       this.#travel(machine, to, () => {
         const listener = to.listeners.get(place);
-        const isTaken = this.#state === 'connecting' && !world.faultOf(['refuse'], to, machine);
+        const isTaken = this.#state === 'connecting' && !world.faults.of(['refuse'], to, machine);
         if (listener && isTaken) listener.#accept(this);
         this.#travel(to, machine, () => answer(0));
       });
@@ -281,7 +281,7 @@ export class Tcp extends JSStream {
     world.unsent.delete(this);
     if (bytes.length === 0 || this.#peer === undefined) return;
     this.#isTls ??= isTls(bytes);
-    const split = !this.#isTls && world.faultOf(['split'], machine, this.#peer.#machine);
+    const split = !this.#isTls && world.faults.of(['split'], machine, this.#peer.#machine);
     const first = split ? Math.ceil((bytes.length * split.by) / 100) : bytes.length;
     this.#send(bytes.subarray(0, first));
     if (first < bytes.length) this.#send(bytes.subarray(first));

@@ -6,12 +6,11 @@
  */
 import { AsyncResource } from 'node:async_hooks';
 import TinyQueue from 'tinyqueue';
-import { Random } from '../../simulation/random.ts';
-import type { Fault, FaultKind } from '../scenario.ts';
+import type { Fault } from '../scenario.ts';
 import { runClient } from './client.ts';
 import { Disk, type Inode } from './disk.ts';
+import { Faults } from './faults.ts';
 import { switchTo } from './globals.ts';
-import { hashOf } from './hash.ts';
 import {
   type Command,
   GRACE_MS,
@@ -81,6 +80,7 @@ const MOST_OUTPUT = 10_000;
 export class World {
   readonly order: WorldOrder;
   readonly machines: readonly Machine[];
+  readonly faults: Faults;
   time = 0;
   events = 0;
   steps = 0;
@@ -97,9 +97,6 @@ export class World {
     (a, b) => a.time - b.time || a.due - b.due || a.order - b.order,
   );
   readonly #report: (step: Step) => void;
-  /** Faults that have begun, and those that wait for their program to send or to write, with how often it has written. */
-  #begun: Fault[] = [];
-  readonly #armed = new Map<Fault, number>();
   #origin: Origin = { number: undefined };
   #made = 0;
 
@@ -117,16 +114,12 @@ export class World {
       ...{ starts: 0, failures: 0, processes: 0, downUntil: 0 },
       ...{ port: 40_000, busyUntil: 0, rate: 1, offset: 0, spun: 0 },
     }));
-    for (const machine of this.machines) this.#boot(machine);
-    for (const fault of order.faults) {
-      const waits = fault.afterSending || fault.atWrite !== undefined;
-      const writes = fault.fromStart ? Number.NEGATIVE_INFINITY : 0;
-      this.at(fault.at, () => (waits ? this.#armed.set(fault, writes) : this.#begin(fault)));
-    }
+    for (const machine of this.machines) this.boot(machine);
+    this.faults = new Faults(this);
     this.at(0, () => this.startReady());
   }
 
-  #boot({ disk, order }: Machine): void {
+  boot({ disk, order }: Machine): void {
     disk.put('/proc/sys/kernel/random/boot_id', Buffer.from(`${order.name} ${this.time}\n`));
   }
 
@@ -152,8 +145,7 @@ export class World {
       this.restart(machine, downUntil - this.time);
       return;
     }
-    for (const fault of this.#armed.keys())
-      if (fault.fromStart && fault.program === order.name) this.#armed.set(fault, 0);
+    this.faults.beforeStart(machine);
     const { client, script } = order;
     const action = machine.starts++ === 0 ? 'start' : 'restart';
     machine.program = this.#launch(machine, command, action, (program, { main }) => {
@@ -165,7 +157,7 @@ export class World {
   /** Runs a command beside the machine's program. */
   run(machine: Machine, command: Command, done: (ended: Ended) => void): void {
     const result: Ended = { code: undefined, stdout: [], stderr: [] };
-    if (this.faultOf(['powerCut'], machine)) done(result);
+    if (this.faults.of(['powerCut'], machine)) done(result);
     else
       Object.assign(this.#launch(machine, command, 'command'), { result }).onEnd.push(() =>
         done(result),
@@ -197,7 +189,7 @@ export class World {
     program.isStopping = true;
     program.signal('SIGTERM');
     this.at(GRACE_MS, () => {
-      if (!program.isOver) this.#tellOf(program.machine, 'signal', () => program.endBy('SIGKILL'));
+      if (!program.isOver) this.stepOn(program.machine, 'signal', () => program.endBy('SIGKILL'));
     });
   }
 
@@ -265,30 +257,14 @@ export class World {
   /** The program is at rest. */
   finish({ machine }: Program): void {
     if (this.step === undefined) return;
-    const shown = this.#finish(machine);
-    const slow = shown && this.faultOf(['slow'], machine);
+    const shown = this.endStep(machine);
+    const slow = shown && this.faults.of(['slow'], machine);
     if (slow !== undefined) machine.busyUntil = Math.max(machine.busyUntil, this.time + slow.by);
-    for (const fault of shown?.sent.length ? this.#armed.keys() : []) {
-      const isDue = fault.afterSending && fault.program === machine.order.name;
-      if (isDue && this.#armed.delete(fault)) this.#begin(fault);
-    }
-  }
-
-  /** A program is about to change its disk. A fault that waits for that ends its step here. */
-  beforeWrite({ machine, result }: Program): void {
-    for (const [fault, writes] of result ? [] : this.#armed) {
-      if (fault.atWrite === undefined || fault.program !== machine.order.name) continue;
-      this.#armed.set(fault, writes + 1);
-      if (writes + 1 < fault.atWrite || this.time > this.order.healsAt) continue;
-      this.#armed.delete(fault);
-      this.#finish(machine);
-      this.#begin(fault);
-      return;
-    }
+    if (shown?.sent.length) this.faults.afterSending(machine);
   }
 
   /** Gives the step if it shows anything. How many others there are depends on the version of Node. */
-  #finish({ disk }: Machine): Step | undefined {
+  endStep({ disk }: Machine): Step | undefined {
     for (const socket of this.unsent) socket.flush();
     const step = this.step as Step;
     this.step = undefined;
@@ -300,57 +276,13 @@ export class World {
     return step;
   }
 
-  /** A fault of one of these kinds that a machine has now, or that its link to another has. */
-  faultOf(kinds: readonly FaultKind[], machine: Machine, peer?: Machine): Fault | undefined {
-    return this.#begun.find(
-      (fault) =>
-        this.time < fault.at + fault.for
-        && kinds.includes(fault.kind)
-        && fault.program === machine.order.name
-        && (fault.peer === undefined || fault.peer === peer?.order.name),
-    );
-  }
-
-  /** Most faults only have to be known: the network and the disk ask for them. */
-  #begin(planned: Fault): void {
-    const { time } = this;
-    const fault = { ...planned, at: time, for: Math.min(planned.for, this.order.healsAt - time) };
-    const machine = this.machines.find(({ order }) => order.name === fault.program);
-    const needsProgram = fault.kind === 'crash' || fault.kind === 'stop';
-    if (machine === undefined || fault.for < 0) return;
-    if (needsProgram && machine.program?.isOver !== false) return;
-    this.#begun = [...this.#begun.filter((each) => time < each.at + each.for), fault];
-    this.#origin = { number: undefined };
-    this.#tellOf(machine, fault.kind, () => this.#apply(fault, machine), fault);
-  }
-
   /** A step in which something is done to a machine. */
-  #tellOf(machine: Machine, action: string, happen: () => void, fault?: Fault): void {
+  stepOn(machine: Machine, action: string, happen: () => void, fault?: Fault): void {
+    if (fault) this.#origin = { number: undefined };
     const [program, { time }, cause] = [machine.order.name, this, this.#origin.number];
     this.step = { program, time, action, cause, fault, sent: [], output: [] };
     happen();
-    this.#finish(machine);
-  }
-
-  #apply({ kind, peer, by, at, for: lasts }: Fault, machine: Machine): void {
-    const { program, running, disk, order } = machine;
-    if (kind === 'pause') machine.busyUntil = Math.max(machine.busyUntil, at + lasts);
-    if (kind === 'jump') machine.offset += by;
-    if (kind === 'drift') machine.rate = 1 + by / 100;
-    if (kind === 'reset' || kind === 'halfOpen') {
-      for (const handle of [...running].flatMap(({ handles }) => [...handles]))
-        (handle as Partial<Tcp>).breakOff?.(peer, kind);
-    }
-    if (kind !== 'crash' && kind !== 'stop' && kind !== 'powerCut') return;
-    machine.downUntil = Math.max(machine.downUntil, at + lasts);
-    if (program?.isOver === false) program.onEnd.push(() => this.restart(machine, 0));
-    if (kind === 'crash') program?.kill();
-    if (kind === 'stop') this.stop(machine);
-    if (kind !== 'powerCut') return;
-    for (const each of running) each.kill(false);
-    const random = new Random(hashOf(`${order.name} ${at}`, this.order.seed));
-    for (const text of disk.cutPower(random)) this.tell({ type: 'note', text });
-    this.#boot(machine);
+    this.endStep(machine);
   }
 
   end(): void {

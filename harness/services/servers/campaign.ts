@@ -40,7 +40,7 @@ const CLI = built('../../cli.js');
 /** Packages that keep nothing for the programs of this project, and take long to load. */
 const STATELESS = ['zod', 'node-forge'];
 
-/** An hour has some million steps. */
+/** The steps of a behaviour are kept in memory. */
 const LONGEST_MS = 3_600_000;
 
 export const serverCampaign = (name: keyof typeof SERVED, checkers: Checkers): AnyCampaignService =>
@@ -55,7 +55,7 @@ export function serverPrograms(
   const served: Served = SERVED[name];
   return {
     ...{ name, schema, settings: settingsOf(served) },
-    runs: { usual: 60, batch: 1 },
+    runs: { usual: 60, batch: 2 },
     shrinking: { runs: 40, events: 50_000 },
     objections: (options) => objectionsTo(options, served),
     draw: (random, kinds = FAULT_KINDS, { hosts, settings = {} }) =>
@@ -64,7 +64,6 @@ export function serverPrograms(
         duration: Number(settings['duration'] ?? EPISODE_MS),
         earlier: mainOf(settings['earlier']),
       }),
-    *prepare() {},
     order: (scenario, seed, signal) => order({ served, cli }, scenario, seed, signal),
     judge: (scenario) => new ServerJudge(served, scenario, checkers),
     guess,
@@ -160,7 +159,7 @@ function* order(
     served,
     setup: { servers, tls },
   });
-  const saved = yield* prepared(projectOf([CLI]), keys, 'create-certs', signal);
+  const saved = yield* prepared(projectOf([CLI]), keys, 'the script for keys', signal);
   const callsOf = (name: string) => calls.filter(({ client }) => client === name);
   const clients = Object.keys(CLIENTS).filter((name) => callsOf(name).length > 0);
   const script = { served, setup, cli, clients, healsAt };

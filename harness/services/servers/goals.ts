@@ -1,4 +1,5 @@
 /** # What campaigns of servers should come across, as a line that a machine prints or does */
+import type { Setup } from './scenario.ts';
 import type { Served } from './served.ts';
 
 type Patterns = Readonly<Record<string, RegExp>>;
@@ -42,10 +43,14 @@ const BY_TYPE: Readonly<Record<string, Patterns>> = {
   IronSHT: { ...STORES, ...TABLE },
 };
 
-export const goalsOf = ({ type }: Served) =>
+const UPGRADES: Patterns = {
+  'a server is upgraded': /^operator upgrade .* is done/,
+  'a server goes back to the earlier release': /^operator downgrade .* is done/,
+};
+
+export const goalsOf = ({ type }: Served, { earlier }: Setup) =>
   Object.fromEntries(
-    Object.entries({ ...ALL, ...BY_TYPE[type] }).map(([name, pattern]) => [
-      name,
-      (line: string) => pattern.test(line),
-    ]),
+    Object.entries({ ...ALL, ...BY_TYPE[type], ...(earlier && UPGRADES) }).map(
+      ([name, pattern]) => [name, (line: string) => pattern.test(line)],
+    ),
   );

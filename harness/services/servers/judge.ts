@@ -8,7 +8,7 @@
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { LivenessRefusal } from '../../../refinement/framework/refusal.ts';
 import { Judge, type Made, type Summary } from '../../programs/judge.ts';
-import type { FaultKind } from '../../programs/scenario.ts';
+import type { Fault, FaultKind } from '../../programs/scenario.ts';
 import {
   type Exit,
   GRACE_MS,
@@ -42,10 +42,12 @@ export class ServerJudge extends Judge {
   readonly #scenario: Scenario;
   readonly #checkers: Checkers;
   readonly #pending = new Map<string, Pending>();
-  /** The steps in which faults began. */
-  readonly #faults: Step[] = [];
+  readonly #faults: Fault[] = [];
   /** When the latest fault is over, or a server has started or ended. */
   #troubledUntil = 0;
+  /** When a call began or ended last, and the clients that still run. */
+  #lastCall = 0;
+  readonly #clients = new Set<string>();
   #isOver = false;
   /** An upgrade may end the traces. */
   #isTraced: boolean;
@@ -57,12 +59,13 @@ export class ServerJudge extends Judge {
     super();
     [this.#served, this.#scenario, this.#checkers] = [served, scenario, checkers];
     this.#isTraced = scenario.setup.trace;
-    this.#goals = new Goals(goalsOf(served));
+    this.#goals = new Goals(goalsOf(served, scenario.setup));
   }
 
   override take(step: Step): void {
     const { fault, time, action, program } = step;
-    if (fault) this.#faults.push(step);
+    if (fault) this.#faults.push(fault);
+    if (action === 'start' && program in CLIENTS) this.#clients.add(program);
     if (fault || (action.endsWith('start') && program.startsWith('server')))
       this.#troubledUntil = Math.max(this.#troubledUntil, time + (fault?.for ?? 0));
     super.take(step);
@@ -79,6 +82,7 @@ export class ServerJudge extends Judge {
       this.#isTraced = false;
     }
     if (!('call' in output)) return;
+    this.#lastCall = time;
     const name = `${program} ${output.call}`;
     const [made, pending] = [this.calls.get(name), this.#pending.get(name)];
     if (output.type === 'call' && made)
@@ -91,12 +95,13 @@ export class ServerJudge extends Judge {
   }
 
   #exit({ program, time }: Step, { code, signal, isAsked, detail }: Exit): void {
+    this.#clients.delete(program);
     this.#isOver ||= program === OPERATOR;
     if (!program.startsWith('server')) return;
     const had = (...kinds: readonly FaultKind[]): boolean =>
       this.#faults.some(
-        ({ fault }) =>
-          fault?.program === program
+        (fault) =>
+          fault.program === program
           && kinds.includes(fault.kind)
           && time <= fault.at + fault.for + GRACE_MS,
       );
@@ -121,33 +126,16 @@ export class ServerJudge extends Judge {
 
   reach(time: number): number | undefined {
     if (this.#isOver) return undefined;
-    const oldest = [...this.#pending.values()]
-      .filter((each) => time > Math.max(each.time, this.#troubledUntil) + RECOVERY_MS)
-      .at(0);
-    if (oldest) throw this.#unserved('every call ends once the network works', oldest);
-    if (
-      this.#pending.size > 0
-      || time < Math.max(this.#scenario.healsAt, this.#lastCall) + RECOVERY_MS
-    )
+    const isOverdue = (since: number): boolean =>
+      time > Math.max(since, this.#troubledUntil) + RECOVERY_MS;
+    const late = [...this.#pending.values()].find((each) => isOverdue(each.time));
+    if (late) throw this.#unserved('every call ends once the network works', late);
+    if (this.#pending.size > 0 || !isOverdue(Math.max(this.#scenario.healsAt, this.#lastCall)))
       return Number.POSITIVE_INFINITY;
-    const last = this.steps.findLast(
-      ({ program }) => program in CLIENTS && !this.#hasEnded(program),
-    );
-    throw new LivenessRefusal(
-      { host: last?.program ?? OPERATOR, step: this.steps.length, action: 'wait' },
-      { failed: 'a program ends when it has closed its client' },
-    );
-  }
-
-  get #lastCall(): number {
-    const { ended = 0 } = [...this.calls.values()].findLast((each) => each.ended) ?? {};
-    return this.steps[ended]?.time ?? 0;
-  }
-
-  #hasEnded(name: string): boolean {
-    return this.steps.some(
-      ({ program, output }) => program === name && output.some(({ type }) => type === 'exit'),
-    );
+    // The operator waits for the clients to end.
+    const [host = OPERATOR] = this.#clients;
+    const failed = 'a program ends when it has closed its client';
+    throw new LivenessRefusal({ host, step: this.steps.length, action: 'wait' }, { failed });
   }
 
   #unserved(clause: string, { made, text, time }: Pending, failure?: string): LivenessRefusal {

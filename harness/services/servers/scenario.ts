@@ -33,7 +33,7 @@ const call = z.strictObject({
   at: z.number().min(0).max(1e9),
   op: z.enum([...OPERATIONS, ...TASKS, 'probe']),
   key: z.string().max(100).optional(),
-  /** What is written, what is expected to be there, and the seed of what else is left to choose. */
+  /** Makes the value that it writes unique. */
   id: z.int().min(0),
   /** The value is filled up to this length. */
   bytes: z.int().min(0).max(1e7).optional(),
@@ -70,7 +70,7 @@ export interface Wanted {
   readonly earlier: string | undefined;
 }
 
-/** How long an episode of faults is, and after how long the next one begins. */
+/** How long an episode of faults is, and how long after its beginning the next one begins. */
 export const EPISODE_MS = 6_000;
 const PAUSES_MS = [10_000, 40_000, 60_000, 90_000];
 
@@ -83,7 +83,10 @@ const GAP_MS: Readonly<Record<Way, number>> = {
 /** Between faults they wait this many times as long. */
 const CALM = 3;
 
-/** Longer than what a connection takes at once, and than a piece of a message. */
+/** How many calls a client sometimes makes at once. */
+const PIPELINED = 3;
+
+/** Longer than what a connection takes at once. */
 const LONG_VALUE = 300_000;
 
 export function drawScenario(random: Random, served: Served, wanted: Wanted): Scenario {
@@ -115,7 +118,7 @@ export function drawScenario(random: Random, served: Served, wanted: Wanted): Sc
     };
     for (let at = gap(0) / 4; at < healsAt; at += gap(at)) draws.add(client, way, at);
     // Bugs show in requests that a fault interrupts.
-    for (const { at } of GAP_MS[way] === GAP_MS.library ? faults : [])
+    for (const { at } of ['library', 'relay', 'redis'].includes(way) ? faults : [])
       if (random.happens(0.4))
         draws.add(client, way, Math.max(0, at - random.below(4 * latency + 2)), true);
     draws.push({ client, at: healsAt, op: 'probe' });
@@ -205,11 +208,8 @@ class Calls {
     const operations = this.#served.operations.filter(
       (op) => way !== 'shell' || op === 'get' || op === 'set' || op === 'scan',
     );
-    for (
-      let turn = way !== 'shell' && random.happens(0.15) ? -2 : 0, first = turn;
-      turn <= 0;
-      turn++
-    ) {
+    const count = way !== 'shell' && random.happens(0.15) ? PIPELINED : 1;
+    for (let turn = 0; turn < count; turn++) {
       const counts = atRisk && operations.includes('increment') && random.happens(0.4);
       const op = counts ? 'increment' : random.pick(operations);
       const isLong = op === 'set' && way !== 'shell' && this.#hasLongValues && random.happens(0.05);
@@ -217,7 +217,7 @@ class Calls {
         ...{ client, at, op },
         ...(op !== 'scan' && { key: random.pick(op === 'increment' ? COUNTERS : KEYS) }),
         ...(isLong && { bytes: LONG_VALUE }),
-        ...(turn > first && { together: true }),
+        ...(turn > 0 && { together: true }),
       });
     }
   }

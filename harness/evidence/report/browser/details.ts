@@ -221,7 +221,7 @@ function specification(behaviour: PageBehaviour, at: number): readonly Part[] {
   const { specChanges = [] } = steps[at] ?? {};
   return [
     isRefused
-      && (isOfHost(refusal.boundary)
+      && (isOfHost(refusal.boundary) && behaviour.level !== 'program'
         ? quiet('Not checked, because the protocol refused the step.')
         : refused(refusal)),
     specChanges.length > 0 && changesOf(specChanges, notes),

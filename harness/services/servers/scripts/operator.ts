@@ -54,7 +54,7 @@ const BACKUP = 'main.backup';
 
 const shuffled = <Item>(items: Iterable<Item>): Item[] =>
   [...items]
-    .map((item) => [Math.random(), item] as const)
+    .map((item) => [below(2 ** 32), item] as const)
     .sort(([a], [b]) => a - b)
     .map(([, item]) => item);
 
@@ -122,8 +122,8 @@ class Operator {
     await this.#shell.line(machine, /\[\[READY]]/);
   }
 
-  #restart(machine: string, server: Server): Promise<void> {
-    return this.task(`start ${machine} anew`, async () => {
+  #restart(verb: string, machine: string, server: Server): Promise<void> {
+    return this.task(`${verb} ${machine}`, async () => {
       await this.#shell.stop(machine);
       await this.#start(machine, server);
       this.#tellClients();
@@ -178,10 +178,10 @@ class Operator {
     for (const [machine, old] of waiting) {
       const format = formatOf(machine);
       if (old.cli === cli) continue;
-      await this.#restart(machine, { ...old, cli });
+      await this.#restart('upgrade', machine, { ...old, cli });
       await sleep(below(1_500));
       if (format !== formatOf(machine) || below(4) > 0) continue;
-      await this.#restart(machine, old);
+      await this.#restart('downgrade', machine, old);
       waiting.push([machine, old]);
     }
   }
@@ -243,7 +243,7 @@ class Operator {
         if (!this.#manifestOf(machine).includes('"state"'))
           throw new Error('it is not written yet');
       });
-      await this.#restart(machine, { cli, args: args.slice(0, -1) });
+      await this.#restart('restart', machine, { cli, args: args.slice(0, -1) });
     }
   }
 

@@ -1,4 +1,5 @@
 /** # What the scripts of clients and of the operator share. They run in the simulated world. */
+import { randomInt } from 'node:crypto';
 import { get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, HOME } from '../../../programs/world/messages.ts';
@@ -38,7 +39,7 @@ export class Unexpected extends Error {
 }
 
 /** In the world, chance comes from the seed. */
-export const below = (count: number): number => Math.floor(Math.random() * count);
+export const below = (count: number): number => randomInt(Math.max(1, count));
 export const pick = <Item>(items: readonly Item[]): Item | undefined => items[below(items.length)];
 
 export const commandOf = (file: string, args: readonly string[]): Command => ({
