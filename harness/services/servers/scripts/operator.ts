@@ -200,7 +200,8 @@ class Operator {
   async replace(): Promise<void> {
     const [shell, { setup, served, cli }] = [this.#shell, this.#script];
     const [old, fresh] = [`server${1 + below(setup.servers)}`, `server${setup.servers + 1}`];
-    if (this.#servers.has(fresh) || !setup.tls) return;
+    // The service file of clients must still name a member.
+    if (this.#servers.has(fresh) || !setup.tls || setup.servers < 2) return;
     const retire = async (): Promise<void> => {
       this.#servers.delete(old);
       this.#tellClients();
