@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { SYSTEMS } from '../../system/registry.ts';
+import { NAMED_SYSTEMS } from '../../system/registry.ts';
 import { ironfleet } from '../../testing/commandLine.ts';
 import { PAGES, ROOT } from '../../testing/pages.ts';
 import { ironfleet as asProcess } from '../../testing/serverProcess.ts';
@@ -18,7 +18,7 @@ const shown = [...PAGES].flatMap(([page, text]) =>
 
 /** A system or sub-command, on which the options depend. */
 function subject(command: string, word = ''): readonly string[] {
-  if (GROUPS.includes(command) || word in SYSTEMS) return [word];
+  if (GROUPS.includes(command) || word in NAMED_SYSTEMS) return [word];
   const path = [word, join('harness', 'examples', word)].find((each) =>
     existsSync(join(ROOT, each)),
   );
