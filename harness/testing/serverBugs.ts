@@ -39,4 +39,9 @@ export const SERVER_BUGS = {
     find: 'await whenServing(administrator, signal)',
     replace: 'await administrator.survey()',
   },
+  'rsl-admin waits for a leader that an idle service does not replace': {
+    file: 'impl/rsl/client/changeMembers.ts',
+    find: 'await overseer.probe(survey);',
+    replace: '',
+  },
 } as const satisfies Readonly<Record<string, Patch>>;

@@ -63,12 +63,19 @@ const SHOWN = {
     faults: ALL.map((server) => fault('powerCut', server, 100, 100)),
     says: /exit code 2: ERROR - The members of Main cannot change/,
   },
+  'rsl-admin waits for a leader that an idle service does not replace': {
+    // With this seed server2 is switched off first. Then server1 hands over to it, before the change counts.
+    ...{ tls: true, seed: 9, option: 'window=256' },
+    calls: [call('operator', 300, 'replace')],
+    faults: [fault('crash', 'server3', 400, 100), fault('stop', 'server1', 1_200, 100)],
+    says: /operator replace server2 by server4\s+✗ every call ends/,
+  },
 };
 
-function refusalOf({ tls = false, faults = [], calls = [], seed = 1 }, cli) {
+function refusalOf({ tls = false, faults = [], calls = [], seed = 1, option = 'window=8' }, cli) {
   const config = scenario.parse({
     ...{ latency: 1, healsAt: 6_000, faults, calls: calls.map((each, id) => ({ ...each, id })) },
-    setup: { servers: 3, tls, data: true, trace: true, option: 'window=8' },
+    setup: { servers: 3, tls, data: true, trace: true, option },
   });
   return run(serverPrograms('store', CHECKERS, cli), config, seed, undefined).refusal?.message;
 }

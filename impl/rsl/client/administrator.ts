@@ -120,6 +120,13 @@ export class RslAdministrator {
     throw new ImpossibleMembersError('the service refuses them');
   }
 
+  /** Has the service execute a request that changes nothing: an order that is outdated. */
+  async probe({ members }: MemberSurvey): Promise<void> {
+    if (members === undefined || members.number === 0) return;
+    const order = { after: members.number - 1, voters: [], learners: [], file: new Uint8Array(0) };
+    await this.#links.ask(writeOrder(order), this.timeout);
+  }
+
   now(): number {
     return systemTimers.now();
   }

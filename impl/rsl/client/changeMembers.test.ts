@@ -27,12 +27,14 @@ class Service implements Overseer {
   onLook = (_looks: number): void => {};
   /** Operations that are saved. */
   saved = () => this.operation;
+  /** Without one nothing is executed, until a request waits. */
+  hasLeader = true;
   #looks = 0;
   #now = 0;
 
   async survey(): Promise<MemberSurvey> {
     this.onLook(this.#looks++);
-    this.operation += 20;
+    if (this.hasLeader) this.operation += 20;
     const { members } = this;
     const servers = Array.from({ length: members.next + 1 }, (_, place) => {
       const operation = this.up.get(place);
@@ -73,6 +75,10 @@ class Service implements Overseer {
     const { number, next } = last;
     const [from, newest] = [this.operation + WINDOW, Math.max(...learners, 0) + 1];
     this.members = { number: number + 1, from, voters, learners, next: Math.max(next, newest) };
+  }
+
+  async probe(): Promise<void> {
+    this.hasLeader = true;
   }
 
   now = () => this.#now;
@@ -146,6 +152,15 @@ describe('a change of members', () => {
     expect(told.at(-1)).toBe(
       'server1 must go on running until the others have saved all that it knows',
     );
+  });
+
+  test('has an idle service replace a leader that has died before the change counts', async () => {
+    const service = new Service();
+    service.onLook = (looks) => {
+      if (looks === 1) service.hasLeader = false;
+    };
+    await service.change({ leaving: 0 });
+    expect(service.operation).toBeGreaterThanOrEqual(service.members.from);
   });
 
   test('is not begun where it would leave no majority', async () => {

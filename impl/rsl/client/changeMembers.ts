@@ -21,6 +21,8 @@ export interface Overseer {
     next: Pick<Order, 'voters' | 'learners'>,
     joining: ServerIdentity | undefined,
   ): Promise<void>;
+  /** Has the service execute a request that changes nothing. */
+  probe(survey: MemberSurvey): Promise<void>;
   now(): number;
   pause(ms: number): Promise<void>;
 }
@@ -55,6 +57,12 @@ const TIMEOUT_MS = 10_000;
 
 const PAUSE_MS = 100;
 
+/**
+ * A change counts only once a leader has filled the log up to it, and a dead leader is replaced only while a request
+ * waits. So an idle service is sent a request when the change has not moved for this long.
+ */
+const PROBE_AFTER_MS = 1000;
+
 export async function changeMembers(
   overseer: Overseer,
   { joining, leaving }: MemberChange,
@@ -80,7 +88,11 @@ export async function changeMembers(
     if (state !== before) movedAt = overseer.now();
     before = state;
     const most = waiting === 'majority' ? timeout : patience;
-    if (overseer.now() - movedAt >= most) throw new StuckError(most, words);
+    const stuckMs = overseer.now() - movedAt;
+    if (stuckMs >= most) throw new StuckError(most, words);
+    if (step.type === 'wait' && waiting === 'force' && stuckMs >= PROBE_AFTER_MS) {
+      await overseer.probe(survey);
+    }
     await overseer.pause(PAUSE_MS);
   }
 }
