@@ -115,6 +115,8 @@ async function behavioursFor(
   for (const name of own.length > 0 ? own : all) {
     const { system } = await systemNamed(name);
     for (const campaign of system.campaigns) {
+      // Whole programs load the build without the mistakes.
+      if (campaign.level === 'program') continue;
       // Where only the protocol runs, nothing of `impl/` does.
       if (path.startsWith('impl') && campaign.level === 'protocol') continue;
       if (level !== '' && campaign.level !== level) continue;
