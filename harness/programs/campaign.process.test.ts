@@ -83,7 +83,7 @@ test('a stale read is refused, shrunk and replayed; the repaired system allows i
     '--ci',
   );
   expect(found.stdout).toMatch(
-    /REFUSED at B7[\s\S]*without idle\) with [01] faults? and [23] requests/,
+    /REFUSED at B7[\s\S]*without idle\) with [01] faults? and [23] requests[\s\S]*as if client\d's {write: \d+} \(step \d+\) had been lost/,
   );
   const replay = (...args: string[]) => ironfleet(folder, 'replay', 'system.failure.json', ...args);
   const [again, after] = await Promise.all([

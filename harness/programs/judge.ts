@@ -1,32 +1,16 @@
 /** # What is checked of the steps of any programs */
-import { type CallModel, History } from '../../refinement/framework/linearizability.ts';
 import { type Place, RuntimeRefusal } from '../../refinement/framework/refusal.ts';
-import type { Bytes } from '../../spec/framework/bytes.ts';
+import { show } from '../../spec/framework/difference.ts';
 import type { Outcome } from '../search/campaign/behaviour.ts';
 import type { Testimony } from '../simulation/historyRecorder.ts';
 import type { Moment } from './description.ts';
+import { type Calls, explanations, historyOf, type Made } from './history.ts';
 import type { Output, SavedFiles, Step } from './world/messages.ts';
 
 export interface Observation extends Moment {
   readonly step: number;
   readonly name: string;
   readonly value: unknown;
-}
-
-/** A call of a client, by the steps in which it began and ended. */
-export interface Made<Request = unknown> {
-  readonly client: string;
-  readonly request: Request;
-  readonly began: number;
-  ended?: number;
-  reply?: unknown;
-}
-
-/** A call as the model of a history reads it. Without a reply it may have taken effect. */
-export interface Encoded {
-  readonly made: Made;
-  readonly request: Bytes;
-  readonly reply: Bytes | undefined;
 }
 
 /** What a behaviour was checked for. */
@@ -74,6 +58,7 @@ export abstract class Judge {
         this.calls.set(`${client} ${output.call}`, {
           client,
           request: output.value,
+          text: output.text,
           began: number,
         });
       if (output.type === 'reply') {
@@ -108,13 +93,9 @@ export abstract class Judge {
   }
 
   /** Checks what clients saw. */
-  protected checkHistory(model: CallModel, calls: readonly Encoded[]): Testimony {
-    const history = new History(model);
+  protected checkHistory(seen: Calls): Testimony {
     const timeOf = (step = 0): number => this.steps[step]?.time ?? 0;
-    for (const { made, request, reply } of calls) {
-      const completed = reply === undefined ? undefined : timeOf(made.ended);
-      history.add({ client: made.client, invoked: timeOf(made.began), completed, request, reply });
-    }
+    const history = historyOf(seen, timeOf);
     const outcome = history.check({ showTime: (time) => `${time.toFixed(1)} ms` });
     if (outcome.verdict !== 'refused') {
       const undecided = +(outcome.verdict === 'undecided');
@@ -123,7 +104,7 @@ export abstract class Judge {
     const { refusal } = outcome;
     const { clients, partitions, impossible } = history.content;
     const madeAt = (client: string | undefined, time: number | undefined): Made | undefined =>
-      calls.find(({ made }) => made.client === client && timeOf(made.began) === time)?.made;
+      seen.calls.find(({ made }) => made.client === client && timeOf(made.began) === time)?.made;
     const table = partitions.get(refusal.place.about ?? '');
     const madeIn = (row: number) => madeAt(clients[table?.client[row] ?? -1], table?.invoked[row]);
     const { refused = -1, unexplained = [], writers = [] } = refusal.calls ?? {};
@@ -131,11 +112,18 @@ export abstract class Judge {
     const { length = 0 } = table?.op ?? {};
     const rows =
       length <= FEW_CALLS ? Array.from({ length }, (_, row) => row) : [...unexplained, ...writers];
-    this.causes = [last, ...rows.map(madeIn)].flatMap((made) => [
-      made?.began ?? -1,
-      made?.ended ?? -1,
-    ]);
-    refusal.place = { ...refusal.place, step: last?.ended ?? this.steps.length - 1 };
+    const step = last?.ended ?? this.steps.length - 1;
+    const explained = explanations(seen, step, timeOf);
+    const shown = [last, ...rows.map(madeIn), ...explained.map(({ made }) => made)];
+    this.causes = shown.flatMap((made) => [made?.began ?? -1, made?.ended ?? -1]);
+    refusal.place = { ...refusal.place, step };
+    refusal.story = [
+      ...refusal.story,
+      ...explained.map(({ made: { client, text, request, began }, mistake }, at) => {
+        const call = `${client}'s ${text ?? show(request, 60)} (step ${began})`;
+        return `    ${at === 0 ? 'The replies are as if' : 'or as if'} ${call} ${mistake}`;
+      }),
+    ];
     throw refusal;
   }
 }

@@ -1,4 +1,5 @@
 /** # The record of a behaviour of programs, from which stories and pages are made */
+import { plural } from '../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../impl/commandLine/terminalText.ts';
 import type { BoundaryRefusal } from '../../refinement/framework/refusal.ts';
 import { show } from '../../spec/framework/difference.ts';
@@ -29,6 +30,9 @@ const DRAWN: Partial<Record<FaultKind, RecordedFault['kind']>> = {
   },
 };
 
+/** Long names of files in a command, which would leave no room for its options. */
+const LONG_FILE = /(?<= )(?:[^\s=]{24,} )*[^\s=]{24,}(?= |$)/g;
+
 const cut = (text: string, most: number): string =>
   text.length > most ? `${text.slice(0, most)}…` : text;
 
@@ -41,7 +45,7 @@ export function tellOutput(output: Output, most = SHOWN): readonly string[] {
     case 'exit':
       return [output.text];
     case 'command':
-      return [`runs ${cut(output.text, most)}`];
+      return [`runs ${cut(output.text.replace(LONG_FILE, '…'), most + 20)}`];
     case 'call':
       return [`calls ${output.text ?? show(output.value, most)}`];
     case 'reply':
@@ -55,9 +59,15 @@ export function tellOutput(output: Output, most = SHOWN): readonly string[] {
 
 function outputOf({ output, fault }: Step, observed: readonly string[]): readonly string[] {
   const lines = output.filter(({ type }) => type === 'line');
-  const more = lines.length > LINES ? [`prints ${lines.length - LINES} more lines`] : [];
+  // What a command prints when it starts is the same each time.
+  const isStart = output.some(({ type }) => type === 'command') && output.at(-1)?.type !== 'exit';
+  const shown = isStart ? 0 : LINES;
+  const more =
+    lines.length > shown
+      ? [`prints ${plural(lines.length - shown, isStart ? 'line' : 'more line')}`]
+      : [];
   const told = output
-    .filter((each) => !lines.includes(each, LINES))
+    .filter((each) => !lines.includes(each, shown))
     .flatMap((each) => tellOutput(each));
   return [...(fault ? [tellFault(fault)] : []), ...told, ...more, ...observed].map(terminalLine);
 }

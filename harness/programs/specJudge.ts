@@ -209,13 +209,14 @@ export class SpecJudge extends Judge {
       machine: { initial: clients.machine.initial, handle },
       answers: () => true,
     };
-    const model = machineCalls(name, conversation, (bytes) => values[Number(bytes)] as AnyMessage);
+    const newModel = () =>
+      machineCalls(name, conversation, (bytes) => values[Number(bytes)] as AnyMessage);
     const calls = [...this.calls.values()].map((made) => ({
       made,
       request: bytesOf(made.request),
       reply: made.ended === undefined ? undefined : bytesOf(made.reply),
     }));
-    this.#testimony = this.checkHistory(model, calls);
+    this.#testimony = this.checkHistory({ newModel, calls });
   }
 }
 

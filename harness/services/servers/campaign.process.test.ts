@@ -47,7 +47,7 @@ const SHOWN = {
   'a Redis command is submitted again when its reply is late': {
     calls: [call('redis1', 200, 'increment', '20')],
     faults: ALL.map((server) => fault('slowDisk', server, 100, 200, 1_200)),
-    says: /B7[\s\S]*about +20/,
+    says: /B7[\s\S]*as if redis1's increment 20 .* had been executed twice/,
   },
   'the disk does not wait for its flush': {
     calls: [call('library1', 200, 'set', '1')],

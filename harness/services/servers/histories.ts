@@ -5,7 +5,6 @@
  * whether that had a value at some time while it ran.
  */
 import { getRequest, replyTo, setRequest } from '../../../impl/sht/client/messages.ts';
-import type { CallModel } from '../../../refinement/framework/linearizability.ts';
 import { KeyValueCalls } from '../../../refinement/rsl/histories/keyValue.ts';
 import { StoreCalls } from '../../../refinement/rsl/histories/store.ts';
 import { HashTableCalls } from '../../../refinement/sht/histories/hashTable.ts';
@@ -15,17 +14,12 @@ import {
   type StoreReply,
   type StoreRequest,
 } from '../../../spec/apps/storeMessages.ts';
-import type { Encoded, Made } from '../../programs/judge.ts';
+import type { Calls, Encoded, Made } from '../../programs/history.ts';
 import type { Reply, Request } from './scripts/script.ts';
 import { KEYS, type Served } from './served.ts';
 
-interface History {
-  readonly model: CallModel;
-  readonly calls: readonly Encoded[];
-}
-
 /** A restored service has a history of its own, which begins with that of the first one up to the backup. */
-export function histories({ type, operations }: Served, all: readonly Made[]): readonly History[] {
+export function histories({ type, operations }: Served, all: readonly Made[]): readonly Calls[] {
   if (operations.length === 0) return [];
   const isTable = type === 'IronSHT';
   const of = (service: string): readonly Made<Request>[] =>
@@ -37,7 +31,8 @@ export function histories({ type, operations }: Served, all: readonly Made[]): r
     .filter(({ began }) => began <= to)
     .map(({ ended = to, ...made }) => (ended < from ? { ...made, ended } : made));
   return [main, ...(restored.length > 0 ? [[...saved, ...restored]] : [])].map((calls) => ({
-    model: new (isTable ? HashTableCalls : type === 'IronRSLKV' ? KeyValueCalls : StoreCalls)(),
+    newModel: () =>
+      new (isTable ? HashTableCalls : type === 'IronRSLKV' ? KeyValueCalls : StoreCalls)(),
     calls: calls.flatMap(isTable ? ofTable : ofStore),
   }));
 }

@@ -7,7 +7,8 @@
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { LivenessRefusal } from '../../../refinement/framework/refusal.ts';
-import { Judge, type Made, type Summary } from '../../programs/judge.ts';
+import type { Made } from '../../programs/history.ts';
+import { Judge, type Summary } from '../../programs/judge.ts';
 import type { Fault, FaultKind } from '../../programs/scenario.ts';
 import {
   type Exit,
@@ -30,18 +31,11 @@ import { CLIENTS, DIRECTORY_FILE, type Directory, OPERATOR, type Served } from '
  */
 const RECOVERY_MS = 30_000;
 
-/** A call, with what a story calls it. */
-interface Pending {
-  readonly made: Made;
-  readonly text: string;
-  readonly time: number;
-}
-
 export class ServerJudge extends Judge {
   readonly #served: Served;
   readonly #scenario: Scenario;
   readonly #checkers: Checkers;
-  readonly #pending = new Map<string, Pending>();
+  readonly #pending = new Map<string, Made>();
   readonly #faults: Fault[] = [];
   /** When the latest fault is over, or a server has started or ended. */
   #troubledUntil = 0;
@@ -85,12 +79,11 @@ export class ServerJudge extends Judge {
     this.#lastCall = time;
     const name = `${program} ${output.call}`;
     const [made, pending] = [this.calls.get(name), this.#pending.get(name)];
-    if (output.type === 'call' && made)
-      this.#pending.set(name, { made, text: output.text ?? '', time });
+    if (output.type === 'call' && made) this.#pending.set(name, made);
     else this.#pending.delete(name);
     if (output.type !== 'failure') return;
     if (output.hadNoEffect) this.calls.delete(name);
-    if (pending && pending.time > this.#troubledUntil + RECOVERY_MS)
+    if (pending && this.#timeOf(pending) > this.#troubledUntil + RECOVERY_MS)
       throw this.#unserved('a call succeeds while nothing is wrong', pending, output.text);
   }
 
@@ -128,7 +121,7 @@ export class ServerJudge extends Judge {
     if (this.#isOver) return undefined;
     const isOverdue = (since: number): boolean =>
       time > Math.max(since, this.#troubledUntil) + RECOVERY_MS;
-    const late = [...this.#pending.values()].find((each) => isOverdue(each.time));
+    const late = [...this.#pending.values()].find((each) => isOverdue(this.#timeOf(each)));
     if (late) throw this.#unserved('every call ends once the network works', late);
     if (this.#pending.size > 0 || !isOverdue(Math.max(this.#scenario.healsAt, this.#lastCall)))
       return Number.POSITIVE_INFINITY;
@@ -138,10 +131,14 @@ export class ServerJudge extends Judge {
     throw new LivenessRefusal({ host, step: this.steps.length, action: 'wait' }, { failed });
   }
 
-  #unserved(clause: string, { made, text, time }: Pending, failure?: string): LivenessRefusal {
+  #timeOf({ began }: Made): number {
+    return this.steps[began]?.time ?? 0;
+  }
+
+  #unserved(clause: string, made: Made, failure?: string): LivenessRefusal {
     const now = this.steps.at(-1)?.time ?? 0;
     const refusal = new LivenessRefusal(
-      { host: made.client, step: this.steps.length, action: text },
+      { host: made.client, step: this.steps.length, action: made.text ?? '' },
       { failed: clause },
     );
     const servers = [...new Set(this.steps.map(({ program }) => program))]
@@ -154,7 +151,7 @@ export class ServerJudge extends Judge {
     );
     const error = failure ?? errors.at(-1);
     refusal.story = [
-      `called    at ${showCount(Math.round(time))} ms; it is ${showCount(Math.round(now))} ms now`,
+      `called    at ${showCount(Math.round(this.#timeOf(made)))} ms; it is ${showCount(Math.round(now))} ms now`,
       `recovery  began at ${showCount(Math.round(this.#troubledUntil))} ms`,
       ...(error === undefined ? [] : [`error     ${error}`]),
       'The servers printed last:',
@@ -174,12 +171,16 @@ export class ServerJudge extends Judge {
     if (this.#isTraced) this.#checked = checkTraces(evidence);
     // Shrinking ends behaviours early.
     if (!this.#isOver) return;
-    for (const { model, calls } of histories(this.#served, [...this.calls.values()])) {
-      const { calls: count, undecided } = this.checkHistory(model, calls);
+    for (const seen of histories(this.#served, [...this.calls.values()])) {
+      const { calls: count, undecided } = this.checkHistory(seen);
       const before = this.#testimony ?? { calls: 0, undecided: 0 };
       this.#testimony = { calls: before.calls + count, undecided: before.undecided + undecided };
     }
     if (!this.#scenario.setup.data) return;
+    // What the operator did while there were faults may have led to data that is refused.
+    this.causes = [...this.calls.values()]
+      .filter((made) => made.client === OPERATOR && this.#timeOf(made) <= this.#scenario.healsAt)
+      .map(({ began }) => began);
     const { files, bytes } = filesOf(OPERATOR);
     const [, , start, end] = files.find(([path]) => path.endsWith(DIRECTORY_FILE)) ?? [];
     checkData(
