@@ -64,36 +64,44 @@ export class Ghost {
   /** The delegations in flight from each host to each host, and all of them. */
   readonly #inFlight: (readonly Delegation[])[][];
   #delegations: readonly Delegation[] = NOTHING;
-  #sent = new SentMessages();
+  readonly #sent: SentMessages;
   readonly #history: History;
 
-  /** A service with hosts in these states, before anything was sent. */
-  constructor(setting: Setting, hosts: readonly Host[], history?: History) {
-    const { hosts: names } = setting.configuration;
+  /** A service with hosts in these states, before anything was sent; or a copy of `original`. */
+  constructor(setting: Setting, hosts: readonly Host[], original?: Ghost) {
     this.setting = setting;
+    this.#hosts = [...hosts];
+    if (original !== undefined) {
+      this.longestValue = original.longestValue;
+      this.last = original.last;
+      this.changedPeers = original.changedPeers;
+      this.changedKeys = original.changedKeys;
+      this.movedRanges = original.movedRanges;
+      this.executedBefore = original.executedBefore;
+      this.#indices = original.#indices;
+      this.#hostKeys = [...original.#hostKeys];
+      this.#inFlight = original.#inFlight.map((from) => [...from]);
+      this.#delegations = original.#delegations;
+      this.#sent = original.#sent.copy();
+      this.#history = original.#history.copy();
+      return;
+    }
+    const { hosts: names } = setting.configuration;
     this.longestValue = Math.max(
       ...hosts.map(({ constants: { parameters } }) => parameters.maxValueBytes),
     );
     this.#indices = new Map(names.map((host, index) => [host, index]));
-    this.#hosts = [...hosts];
     this.#hostKeys = hosts.map(keysOf);
     this.#inFlight = hosts.map((from) => hosts.map((to) => inFlight(from, to)));
     this.#delegations = this.#inFlight.flat(2);
-    this.#history =
-      history
-      ?? new History(new Set(names), valuesWithin(ALL_KEYS, this.#delegations, this.#hostKeys));
+    this.#sent = new SentMessages();
+    const values = valuesWithin(ALL_KEYS, this.#delegations, this.#hostKeys);
+    this.#history = new History(new Set(names), values);
   }
 
   /** A copy that changes independently. */
   copy(): Ghost {
-    const copy = new Ghost(this.setting, this.#hosts, this.#history.copy());
-    copy.last = this.last;
-    copy.changedPeers = this.changedPeers;
-    copy.changedKeys = this.changedKeys;
-    copy.movedRanges = this.movedRanges;
-    copy.executedBefore = this.executedBefore;
-    copy.#sent = this.#sent.copy();
-    return copy;
+    return new Ghost(this.setting, this.#hosts, this);
   }
 
   get history(): History {

@@ -27,26 +27,27 @@ export function singlesIn({ dst, msg }: Packet<Message>): readonly SingleMessage
 }
 
 export class SentMessages {
-  readonly #messages = new Map<EndPoint, Map<EndPoint, ByNumber>>();
+  #messages = new Map<EndPoint, Map<EndPoint, ByNumber>>();
+  /**
+   * Once it shares its maps with a copy: those that it has made since, and may change. The explorer makes a copy for
+   * each step, and most steps send nothing new.
+   */
+  #own: Set<object> | undefined;
 
   copy(): SentMessages {
     const copy = new SentMessages();
-    for (const [src, sent] of this.#messages) {
-      const copied = new Map([...sent].map(([dst, byNumber]) => [dst, new Map(byNumber)]));
-      copy.#messages.set(src, copied);
-    }
+    copy.#messages = this.#messages;
+    copy.#own = new Set();
+    this.#own = new Set();
     return copy;
   }
 
   /** Records what a packet has. */
   add(packet: Packet<Message>): void {
-    const singles = singlesIn(packet);
-    if (singles.length === 0) return;
-    const byNumber = this.#between(packet.src, packet.dst);
-    for (const msg of singles) {
-      const known = byNumber.get(msg.seqno);
-      if (known === undefined) byNumber.set(msg.seqno, [msg]);
-      else if (!includes(known, msg)) byNumber.set(msg.seqno, [...known, msg]);
+    const { src, dst } = packet;
+    for (const msg of singlesIn(packet)) {
+      const known = this.withNumber(src, dst, msg.seqno);
+      if (!includes(known, msg)) this.#between(src, dst).set(msg.seqno, [...known, msg]);
     }
   }
 
@@ -59,18 +60,20 @@ export class SentMessages {
     return includes(this.withNumber(src, dst, msg.seqno), msg);
   }
 
+  /** The messages from one end point to another, to be changed. */
   #between(src: EndPoint, dst: EndPoint): ByNumber {
-    let sent = this.#messages.get(src);
-    if (sent === undefined) {
-      sent = new Map();
-      this.#messages.set(src, sent);
-    }
-    let byNumber = sent.get(dst);
-    if (byNumber === undefined) {
-      byNumber = new Map();
-      sent.set(dst, byNumber);
-    }
+    this.#messages = this.#changeable(this.#messages);
+    const sent = this.#changeable(this.#messages.get(src));
+    const byNumber = this.#changeable(sent.get(dst));
+    this.#messages.set(src, sent.set(dst, byNumber));
     return byNumber;
+  }
+
+  #changeable<Key, Value>(map: Map<Key, Value> | undefined): Map<Key, Value> {
+    if (map !== undefined && this.#own?.has(map) !== false) return map;
+    const made = new Map(map);
+    this.#own?.add(made);
+    return made;
   }
 }
 
