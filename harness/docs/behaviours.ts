@@ -50,15 +50,17 @@ ${diagram(`${service} --wrong ${wrong}`, record, site)}
 </details>`;
 }
 
+/** The sources of each system, which take long to find. */
+const SEARCHED = new Map<string, readonly Source[]>();
+
 /** Writes a behaviour into a file, and tells it in a table where no script draws it. */
 function diagram(explore: string, record: BehaviourRecord, { sources, files, base }: Site): string {
   const [system = ''] = explore.split(' ', 1);
   const file = `behaviours/${explore.replace(/[^\w]+/g, '-')}.json`;
   mkdirSync(dirname(join(files, file)), { recursive: true });
-  writeFileSync(
-    join(files, file),
-    JSON.stringify(behaviourData(record, sourcesOf(system, sources))),
-  );
+  const searched = SEARCHED.get(system) ?? sourcesOf(system, sources);
+  SEARCHED.set(system, searched);
+  writeFileSync(join(files, file), JSON.stringify(behaviourData(record, searched)));
   // One line, because an empty one would end the element in markdown.
   const table = storyTable(record).text.replaceAll('\n', '&#10;');
   return `<ironfleet-behaviour v-pre src="${base}${file}">

@@ -55,7 +55,8 @@ interface Node extends Span {
 const isNode = (value: unknown): value is Node =>
   typeof value === 'object' && value !== null && 'type' in value;
 
-const nodesIn = (value: unknown): readonly Node[] => [value].flat().filter(isNode);
+const nodesIn = (value: unknown): readonly Node[] =>
+  (Array.isArray(value) ? value : [value]).filter(isNode);
 
 export function parseModule(path: string, text: string): Module {
   const { program, comments, errors } = parseSync(path, text);
