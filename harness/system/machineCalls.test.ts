@@ -39,6 +39,23 @@ test('histories are held against the machine of a description', () => {
   expect(verdictOf(lost, read(11, 12, 0), read(13, 14, 5))).toBe('linearizable');
 });
 
+test('the search for a short explanation ends where forgotten calls are alike but for their numbers', () => {
+  const machine = {
+    initial: 0,
+    handle: (count, { id }) => ({ state: count + 1, reply: { id, count } }),
+  };
+  const history = new History(
+    machineCalls('counter', { machine, answers: () => true }, JSON.parse),
+  );
+  // The last reply goes back. Without the other replies, any 17 of 60 calls lead there.
+  for (let id = 0; id <= 60; id++) {
+    const reply = JSON.stringify({ id, count: id < 60 ? id : 17 });
+    const times = { invoked: 2 * id, completed: 2 * id + 1 };
+    history.add({ client: 'a', ...times, request: JSON.stringify({ id }), reply });
+  }
+  expect(history.check()).toMatchObject({ verdict: 'refused', refusal: { place: { step: 60 } } });
+});
+
 test('what answers nothing is refused at once', () => {
   const history = new History(register);
   history.add({ client: 'a', invoked: 0, completed: 1, request: '{"type":"ask"}', reply: 'x' });

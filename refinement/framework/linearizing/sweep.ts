@@ -40,6 +40,9 @@ export interface SweepLimits {
 /** After how many calls the limits are checked again. */
 const ASKED_AFTER = 1 << 10;
 
+/** So many comparisons of configurations take about as long as a look at a call, and count as one. */
+const COMPARISONS = 16;
+
 const NOTHING_IDLE = -1;
 
 /** Sweeps a timeline, from any of these states. */
@@ -118,8 +121,12 @@ class Sweep {
   }
 
   #reply(call: number): void {
-    const reached = new Frontier();
-    const seen = new Frontier();
+    const compares = (count: number): void => {
+      this.#looks += Math.floor(count / COMPARISONS);
+      if (this.#looks > this.#limits.looks) throw new TooMuch();
+    };
+    const reached = new Frontier(compares);
+    const seen = new Frontier(compares);
     const reach = ({ state, done, used }: Configuration): void => {
       reached.add({ state, done: done.filter((each) => each !== call), used });
       if (reached.size > this.#limits.configurations) throw new TooMuch();
@@ -300,7 +307,13 @@ export interface Configuration {
  */
 export class Frontier {
   readonly #alike = new Map<string, Configuration[]>();
+  readonly #compares: (count: number) => void;
   #size = 0;
+
+  /** `compares` is told with how many others a configuration is compared before it is added. */
+  constructor(compares: (count: number) => void = () => {}) {
+    this.#compares = compares;
+  }
 
   get size(): number {
     return this.#size;
@@ -314,6 +327,7 @@ export class Frontier {
   add(configuration: Configuration): boolean {
     const key = `${configuration.state};${configuration.done}`;
     const alike = this.#alike.get(key) ?? [];
+    this.#compares(alike.length);
     if (alike.some(({ used }) => isWithin(used, configuration.used))) return false;
     const kept = alike.filter(({ used }) => !isWithin(configuration.used, used));
     this.#size += kept.length + 1 - alike.length;
