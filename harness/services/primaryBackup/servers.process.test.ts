@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { killServers, ServerProcess, vacantPorts } from '../../testing/serverProcess.ts';
 
 const CLI = fileURLToPath(new URL('../../../dist/harness/cli.js', import.meta.url));
@@ -38,40 +38,46 @@ const run = (...args) =>
       resolve({ code: child.exitCode, stdout }),
     );
   });
-const clients = (history) =>
-  run(
-    'clients',
-    'primary-backup',
-    at('My.PrimaryBackup.service.txt'),
-    'duration=4',
-    `history=${at(history)}`,
-  );
-/** Waits until a server has recorded as many steps of an action. */
-async function recorded(server, action, count) {
-  const steps = () =>
-    readFileSync(at(`${server}.trace`), 'utf8').split(`"action":"${action}"`).length - 1;
-  while (steps() < count) await new Promise((resolve) => setTimeout(resolve, 300));
+const asking = (history) => [
+  ...['clients', 'primary-backup', at('My.PrimaryBackup.service.txt')],
+  ...['duration=0', 'rate=100', `history=${at(history)}`],
+];
+
+/** Clients ask for as long as `meanwhile` takes. */
+async function withClients(history, meanwhile) {
+  const clients = new ServerProcess([CLI, ...asking(history)], {});
+  await meanwhile();
+  expect(await clients.stop('SIGINT')).toMatchObject({ code: 0 });
+}
+
+/** Waits until a server has recorded as many steps of an action, after a text in its trace. */
+async function recorded(server, action, count, after = '') {
+  const steps = () => {
+    const trace = readFileSync(at(`${server}.trace`), 'utf8');
+    const since = trace.indexOf(after);
+    return since < 0 ? 0 : trace.slice(since).split(`"action":"${action}"`).length - 1;
+  };
+  await vi.waitFor(() => expect(steps(), `${action} at ${server}`).toBeGreaterThanOrEqual(count), {
+    timeout: 60_000,
+    interval: 100,
+  });
 }
 
 test('one machine could have answered what clients saw, until both hosts go on alone', async () => {
   const [primary, backup] = await serve('failover=true');
-  const first = clients('first');
-  await recorded(1, 'copied', 100);
-  // The backup takes a host for dead that only stands still, and answers for it.
-  primary.pause();
-  await recorded(2, 'goOnAlone', 1);
-  expect(await first).toMatchObject({ code: 0 });
+  await withClients('first', async () => {
+    await recorded(1, 'copied', 20);
+    // The backup takes a host for dead that only stands still, and answers for it.
+    primary.pause();
+    await recorded(2, 'request', 100, '"goOnAlone"');
+  });
   expect(await run('check-history', at('first'))).toMatchObject({ code: 0 });
-  expect(await clients('first')).toMatchObject({ code: 2 }); // The file exists.
+  expect(await run(...asking('first'))).toMatchObject({ code: 2 }); // The file exists.
   // The primary goes on, hears nothing of the backup when it is asked, and answers alone as well.
   primary.resume();
-  expect(await clients('second')).toMatchObject({ code: 0 });
-  await recorded(1, 'goOnAlone', 1);
-  expect(await clients('third')).toMatchObject({ code: 0 });
+  await withClients('second', () => recorded(1, 'request', 100, '"goOnAlone"'));
   const refused = { code: 1, stdout: expect.stringContaining('REFUSED') };
-  expect(await run('check-history', ...['first', 'second', 'third'].map(at))).toMatchObject(
-    refused,
-  );
+  expect(await run('check-history', at('first'), at('second'))).toMatchObject(refused);
   await Promise.all([primary, backup].map((each) => each.stop('SIGTERM')));
   expect(await run('check-trace', at('1.trace'), at('2.trace'))).toMatchObject(refused);
 });
