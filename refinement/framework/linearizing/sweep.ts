@@ -40,7 +40,7 @@ export interface SweepLimits {
 /** After how many calls the limits are checked again. */
 const ASKED_AFTER = 1 << 10;
 
-/** So many comparisons of configurations take about as long as a look at a call, and count as one. */
+/** The number of comparisons of configurations that count as one look at a call. */
 const COMPARISONS = 16;
 
 const NOTHING_IDLE = -1;
