@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, expect, test } from 'vitest';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
@@ -105,4 +105,21 @@ test('a backup can go to the standard output', async () => {
   const whole = await asProcess('backup', inFolder('piped1'), '-');
   expect(whole.code).toBe(0);
   expect(whole.stdout).toMatch(/^\{"format":"ironfleet-backup"/);
+});
+
+test('dated backups replace the oldest, and a run that fails deletes nothing', async () => {
+  const service = await create('dated', 1);
+  const [data, folder] = [inFolder('dated1'), inFolder('backups')];
+  await service.startAll(() => [`data=${data}`]);
+  const save = (keep: string) => ironfleet('backup', data, folder, '--keep', keep, '--json');
+  expect((await save('2')).stderr).toContain('There is no folder');
+  mkdirSync(folder);
+  expect((await ironfleet('backup', data, folder)).stderr).toContain('or --keep');
+  expect((await save('0')).code).toBe(2);
+  const saved = async () => JSON.parse((await save('2')).stdout);
+  const [first, second, third] = [await saved(), await saved(), await saved()];
+  expect(third).toMatchObject({ deleted: [first.file], unusable: [] });
+  killServers();
+  expect((await save('1')).code).not.toBe(0);
+  expect(readdirSync(folder).map((name) => join(folder, name))).toEqual([second.file, third.file]);
 });
