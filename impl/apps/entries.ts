@@ -13,6 +13,7 @@
  * To copy a long value would stop the service for long. It stays the part of the request that it was, which has
  * little else.
  */
+import { RECORD_MARK } from '../../spec/apps/storeMessages.ts';
 import { LONG_BYTES } from '../framework/allocate.ts';
 import type { Service, ServiceClass } from './service.ts';
 import { SnapshotMap } from './snapshotMap.ts';
@@ -45,7 +46,7 @@ export const bytesOf = (value: Value): Buffer =>
  * What an entry takes of the budget besides the bytes of its key and its value. The platform needs
  * from 50 to 95 bytes for two strings and their place in a map.
  */
-const ENTRY_BYTES = 100;
+export const ENTRY_BYTES = 100;
 
 /** How long the pieces of a snapshot are, unless one entry is longer; in bytes. */
 export const PIECE_BYTES = 64 * 1024;
@@ -68,6 +69,8 @@ export class Entries {
   readonly #stateBytes: number;
   readonly #values = new SnapshotMap<string, Value>();
   #bytes = 0;
+  /** How much of that is for other things than entries. */
+  #reserved = 0;
   #refused = 0;
 
   constructor(options: EntryOptions) {
@@ -82,6 +85,11 @@ export class Entries {
   /** How much of the budget is used. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** Whether a state that is being restored exceeds the budget. Further entries are then only counted. */
+  get isOverfull(): boolean {
+    return this.#bytes > this.#stateBytes;
   }
 
   /** How often there was no room for a value. */
@@ -109,6 +117,14 @@ export class Entries {
     return true;
   }
 
+  /** Takes bytes of the budget for something else, if there is room. A negative number gives them back. */
+  reserve(bytes: number): boolean {
+    if (this.#bytes + bytes > this.#stateBytes) return this.#refuse();
+    this.#bytes += bytes;
+    this.#reserved += bytes;
+    return true;
+  }
+
   #refuse(): false {
     this.#refused++;
     return false;
@@ -127,7 +143,7 @@ export class Entries {
     const keys = [...values.keys()].sort();
     return this.#write(
       keys.map((key) => [key, values.get(key) as Value]),
-      this.#bytes,
+      this.#bytes - this.#reserved,
     );
   }
 
@@ -145,17 +161,19 @@ export class Entries {
 
   /**
    * Takes these entries, with a pause wherever about as much as a piece of a snapshot has been read. Throws
-   * where they are no store's: `problemOf` says what is wrong with a key or a value.
+   * where they are no store's: `problemOf` says what is wrong with a key or a value. `takeRecord` gets what stands
+   * between entries, and says how much of the budget that takes; nothing if it is wrong.
    */
   *restore(
     pieces: Iterable<Uint8Array>,
     problemOf: (key: Buffer, value: Buffer) => string | undefined,
+    takeRecord: (record: Buffer) => number | undefined = () => undefined,
   ): Generator<void, void> {
     for (const piece of pieces) {
       const bytes = bufferOf(piece);
       let at = 0;
       while (at < bytes.length) {
-        at = this.#read(bytes, at, problemOf);
+        at = this.#read(bytes, at, problemOf, takeRecord);
         yield;
       }
     }
@@ -163,13 +181,27 @@ export class Entries {
   }
 
   /** Reads entries from `from` on, about as many as a piece has, and returns where they end. */
-  #read(bytes: Buffer, from: number, problemOf: Parameters<Entries['restore']>[1]): number {
+  #read(
+    bytes: Buffer,
+    from: number,
+    problemOf: Parameters<Entries['restore']>[1],
+    takeRecord: (record: Buffer) => number | undefined,
+  ): number {
     const { keysAs, keys, pieceBytes } = this.#options;
     let at = from;
     while (at < bytes.length && at - from < pieceBytes) {
-      const keyEnd = endOfField(bytes, at);
+      const isRecord = at + LENGTH <= bytes.length && bytes.readInt32BE(at) === RECORD_MARK;
+      const keyEnd = isRecord ? at + LENGTH : endOfField(bytes, at);
       const end = keyEnd && endOfField(bytes, keyEnd);
       if (keyEnd === undefined || end === undefined) throw noState(at, 'ends too soon');
+      if (isRecord) {
+        const taken = takeRecord(bytes.subarray(keyEnd + LENGTH, end));
+        if (taken === undefined) throw noState(at, 'is a wrong record');
+        this.#bytes += taken;
+        this.#reserved += taken;
+        at = end;
+        continue;
+      }
       const [field, text] = [
         bytes.subarray(at + LENGTH, keyEnd),
         bytes.subarray(keyEnd + LENGTH, end),

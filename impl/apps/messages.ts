@@ -25,6 +25,8 @@ type Fields = Readonly<Record<string, Codec<never, unknown>>>;
 export interface Row {
   readonly number: number;
   readonly fields: Fields;
+  /** The first version of the application that can read it, if that is not 1. */
+  readonly since?: number;
 }
 
 /** Messages by their types. */
@@ -83,6 +85,20 @@ export const INTEGER: Codec<bigint, bigint> = {
   read: (input) => input.i64(),
 };
 
+/** From 0 to 2⁵³ − 1, in eight bytes. */
+export const NATURAL: Codec<number, number> = {
+  size(given) {
+    if (Number.isSafeInteger(given) && given >= 0) return 8;
+    throw new TypeError(`${given} is no whole number from 0 to ${Number.MAX_SAFE_INTEGER}`);
+  },
+  write: (given, bytes, at) =>
+    bytes.writeUInt32BE(given % 2 ** 32, bytes.writeUInt32BE(Math.floor(given / 2 ** 32), at)),
+  read(input) {
+    const number = input.i32() * 2 ** 32 + (input.i32() >>> 0);
+    return Number.isSafeInteger(number) && number >= 0 ? number : input.fail();
+  },
+};
+
 export const COUNT: Codec<number, number> = {
   size: () => 4,
   write: (given, bytes, at) => bytes.writeInt32BE(given, at),
@@ -98,6 +114,9 @@ export const YES_OR_NO: Codec<boolean, boolean> = {
 /** How many elements there may be in one list of a message. */
 export const LONGEST_LIST = 10_000;
 
+/** And in all of its lists. */
+const MOST_ELEMENTS = 3 * LONGEST_LIST;
+
 export const list = <Given, Read>({
   size,
   write,
@@ -108,7 +127,8 @@ export const list = <Given, Read>({
     given.reduce((end, each) => write(each, bytes, end), bytes.writeInt32BE(given.length, at)),
   read(input) {
     const length = input.i32();
-    if (length < 0 || length > LONGEST_LIST) return input.fail();
+    input.elements += length;
+    if (length < 0 || length > LONGEST_LIST || input.elements > MOST_ELEMENTS) return input.fail();
     const elements: Read[] = [];
     while (elements.length < length) {
       const element = read(input);
@@ -121,9 +141,10 @@ export const list = <Given, Read>({
 
 /** A message of one of these types: its number and its fields. */
 export function oneOf<Table extends Messages>(table: Table): Codec<Sent<Table>, Received<Table>> {
-  const rows = Object.entries(table).map(([type, { number, fields }]) => ({
+  const rows = Object.entries(table).map(([type, { number, since = 1, fields }]) => ({
     type,
     number,
+    since,
     fields: Object.entries(fields).map(([name, codec]) => ({
       name,
       codec: codec as Codec<unknown, unknown>,
@@ -147,7 +168,7 @@ export function oneOf<Table extends Messages>(table: Table): Codec<Sent<Table>, 
     },
     read(input) {
       const row = byNumber.get(input.i32());
-      if (row === undefined) return input.fail();
+      if (row === undefined || row.since > input.version) return input.fail();
       const message: Record<string, unknown> = { type: row.type };
       for (const { name, codec } of row.fields) message[name] = codec.read(input);
       return message as Received<Table>;
@@ -162,19 +183,27 @@ export function encode<Given>({ size, write }: Codec<Given, unknown>, given: Giv
   return bytes;
 }
 
-/** What is written in these bytes, all of them; nothing if there is none. */
-export function decode<Read>({ read }: Codec<never, Read>, bytes: Uint8Array): Read | undefined {
-  const input = new Input(bytes);
+/** What is written in these bytes, all of them; nothing if there is none that this version can read. */
+export function decode<Read>(
+  { read }: Codec<never, Read>,
+  bytes: Uint8Array,
+  version?: number,
+): Read | undefined {
+  const input = new Input(bytes, version);
   const value = read(input);
   return input.isRead ? value : undefined;
 }
 
 /** Reads one thing after the other. Once something is missing, it has failed, and nothing more can be read. */
 export class Input {
+  readonly version: number;
+  /** How many elements its lists have had so far. */
+  elements = 0;
   readonly #bytes: Buffer;
   #at = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, version = 0x3fff_ffff) {
+    this.version = version;
     this.#bytes = bufferOf(bytes);
   }
 

@@ -17,6 +17,10 @@ export class OrderedKeys {
     this.#most = most;
   }
 
+  get first(): string | undefined {
+    return this.#blocks[0]?.[0];
+  }
+
   /** Adds a key that is not there. */
   add(key: string): void {
     const [blocks, most] = [this.#blocks, this.#most];

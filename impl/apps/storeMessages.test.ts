@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { storeMessages } from '../../harness/services/apps/storeArbitraries.ts';
 import * as spec from '../../spec/apps/storeMessages.ts';
-import { decodeReply, encodeRequest, REQUESTS as ROWS } from './storeMessages.ts';
+import { decodeReply, encodeRequest, versionOf } from './storeMessages.ts';
 
 const toBytes = (latin1: string): Buffer => Buffer.from(latin1, 'latin1');
 
@@ -102,10 +102,28 @@ describe('messages of the store', () => {
     expect(decodeReply(ofHex(hex))).toEqual(withBytes(reply));
   });
 
-  test('say since when servers know them, but for those of the first release', () => {
-    const first = Object.entries(ROWS).filter(([, row]) => !('since' in row));
-    const released = REQUESTS.map(([{ type }]) => type);
-    expect(released).toEqual(expect.arrayContaining(first.map(([type]) => type)));
+  test('of a released version stay as they are: a new one needs a new version', () => {
+    const tables = [spec.REQUESTS, spec.CONDITIONS, spec.MANAGEMENT].flatMap(Object.entries);
+    const of = (version) =>
+      tables.flatMap(([type, { since }]) => (since === version ? [type] : [])).join(' ');
+    expect(of(1)).toBe(
+      'get set delete length append add transaction range is exists missing upgrade',
+    );
+    expect(of(2)).toBe(
+      'replace expire persist ttl status changes batch as expiresWithin outlasts '
+        + 'tick enrol users addUser removeUser setPassword grant revoke',
+    );
+  });
+
+  test('can be read from their version on, and no earlier', () => {
+    fc.assert(
+      fc.property(REQUEST, (request) => {
+        const version = versionOf(withBytes(request) as never);
+        const written = spec.encodeRequest(request);
+        expect(spec.decodeRequest(written, version)).toEqual(request);
+        expect(spec.decodeRequest(written, version - 1)).toBe(undefined);
+      }),
+    );
   });
 
   test('are written as the specification writes them, which reads them again', () => {

@@ -161,13 +161,12 @@ export class StoreConnection implements Keyspace {
 }
 
 function joinedIn(request: StoreRequest): readonly Operation[] | undefined {
-  if (request.type === 'range') return undefined;
   if (request.type === 'transaction') {
     const { conditions, operations } = request;
     const isShort = conditions.length === 0 && operations.length <= MOST_JOINED;
     return isShort && operations.every(isSmall) ? operations : undefined;
   }
-  return isSmall(request) ? [request] : undefined;
+  return 'key' in request && isSmall(request) ? [request] : undefined;
 }
 
 const isSmall = (operation: Operation): boolean =>

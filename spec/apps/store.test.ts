@@ -24,7 +24,11 @@ type Entries = Readonly<Record<string, string>>;
 const storeOf = (entries: Entries): Store => {
   const pairs = Object.entries(entries);
   const texts = pairs.flat().join('');
-  return { entries: new Map(pairs), bytes: pairs.length * ENTRY_BYTES + texts.length };
+  return {
+    ...store.initial,
+    entries: new Map(pairs),
+    bytes: pairs.length * ENTRY_BYTES + texts.length,
+  };
 };
 
 const get = (key: string): Operation => ({ type: 'get', key });
@@ -118,11 +122,13 @@ describe('the store', () => {
       count: fc.nat(2),
       yesOrNo: fc.boolean(),
     };
-    const small = store.limitedTo?.(ENTRY_BYTES + 3) ?? store;
+    const limits = { keys: 9, keyBytes: 9, valueBytes: 9, repliesBytes: 99, rangeEntries: 9 };
+    const stateBytes = ENTRY_BYTES + 3;
+    const small = storeWithin({ ...limits, rangeBytes: 99, stateBytes, changesBytes: ENTRY_BYTES });
     const given = new Set<string>();
     fc.assert(
       fc.property(fc.array(storeMessages(fields, 2).request), (requests) => {
-        let state = small.initial;
+        let state = { ...small.initial, version: 2 };
         for (const request of requests) {
           const handled = small.handle(state, encodeRequest(request));
           const reply = decodeReply(handled.reply) as StoreReply;
@@ -131,8 +137,9 @@ describe('the store', () => {
           state = handled.state;
         }
       }),
+      { seed: 1, numRuns: 1_000 },
     );
-    expect([...given, 'invalid'].sort()).toEqual(Object.keys(REPLIES).sort());
+    expect([...given].sort()).toEqual(Object.keys(REPLIES).sort());
   });
 
   test('with a budget refuses only what would make it larger', () => {

@@ -1,14 +1,17 @@
 /**
  * # Messages of the store
  *
- * A request is an *operation* on one key, or one of two that concern many keys. The tables below say what each message
- * is: its number, its fields in their order, and which replies a request has. Every request may also be answered with
- * `invalid`, and so are all other bytes. A number is never given to another message, since servers and clients of all
- * releases read it.
+ * A request is an *operation* on one key, concerns many keys, or manages the store. The tables below say what each
+ * message is: its number, its fields in their order, and which replies a request has. Every request may also be answered
+ * with `invalid`, and so are all other bytes. A number is never given to another message, since servers and clients of
+ * all releases read it.
+ *
+ * Each request and each condition says `since` which version it is known. A store of an earlier version cannot read it,
+ * wherever it stands in a request, and so answers as the release of that version does.
  *
  * A message begins with its number, and nothing follows its fields. A key or a value is its length and as many bytes.
  * A list is its length, at most `LONGEST_LIST`, and its elements; messages in it are written as if they were alone. An
- * integer has eight bytes, and everything else four: lengths, counts, numbers of messages, and 0 or 1 for no or yes.
+ * integer and a natural number have eight bytes, and everything else four: lengths, counts, numbers of messages, and 0 or 1 for no or yes.
  * All are signed and begin with the highest byte.
  *
  * Gets, sets and deletes have the same bytes as those of the key-value store.
@@ -20,6 +23,8 @@ export interface Kinds {
   readonly key: Bytes;
   readonly value: Bytes;
   readonly integer: bigint;
+  /** From 0 to 2⁵³ − 1. */
+  readonly natural: number;
   readonly count: number;
   readonly yesOrNo: boolean;
   readonly conditions: readonly Condition[];
@@ -27,6 +32,15 @@ export interface Kinds {
   readonly entries: readonly Entry[];
   readonly reply: OperationReply;
   readonly replies: readonly OperationReply[];
+  readonly watched: readonly MessageOf<typeof WATCHED>[];
+  readonly batch: readonly Batched[];
+  readonly batchReplies: readonly BatchedReply[];
+  readonly request: UserRequest;
+  readonly change: Change;
+  readonly changes: readonly Change[];
+  readonly rights: readonly Right[];
+  readonly user: User;
+  readonly users: readonly User[];
 }
 
 /** Messages by their types. */
@@ -35,6 +49,7 @@ export type Messages = Readonly<Record<string, Row>>;
 interface Row {
   readonly number: number;
   readonly fields: Readonly<Record<string, keyof Kinds>>;
+  readonly since?: number;
 }
 
 /** One of the messages in a table. */
@@ -50,6 +65,7 @@ const FAILURES = {
   invalid: { number: 7, fields: {} },
   notNumber: { number: 9, fields: {} },
   overflow: { number: 10, fields: {} },
+  denied: { number: 14, fields: {} },
 } as const satisfies Messages;
 
 export const OPERATION_REPLIES = {
@@ -62,77 +78,245 @@ export const OPERATION_REPLIES = {
   number: { number: 8, fields: { number: 'integer' } },
 } as const satisfies Messages;
 
-export const REPLIES = {
+export const BATCHED_REPLIES = {
   ...OPERATION_REPLIES,
-  /** Says whether there are more. */
-  entries: { number: 11, fields: { more: 'yesOrNo', entries: 'entries' } },
   /** Says whether all conditions held. */
   committed: { number: 12, fields: { holds: 'yesOrNo', replies: 'replies' } },
   /** Has the place of the operation that failed, from 0, and its reply. */
   aborted: { number: 13, fields: { holds: 'yesOrNo', index: 'count', reply: 'reply' } },
+  /** The revision of the latest change, how many keys there are, and how many of them expire. */
+  status: { number: 15, fields: { revision: 'natural', keys: 'natural', expiring: 'natural' } },
+} as const satisfies Messages;
+
+export const REPLIES = {
+  ...BATCHED_REPLIES,
+  /** Says whether there are more. */
+  entries: { number: 11, fields: { more: 'yesOrNo', entries: 'entries' } },
+  /** All changes that were asked for, up to this revision. */
+  changed: { number: 16, fields: { revision: 'natural', changes: 'changes' } },
+  /** The changes up to this revision are no longer kept. */
+  forgotten: { number: 17, fields: { revision: 'natural' } },
+  /** Says whether the watched keys were unchanged. */
+  batched: { number: 18, fields: { holds: 'yesOrNo', replies: 'batchReplies' } },
+} as const satisfies Messages;
+
+export const CHANGES = {
+  set: { number: 1, fields: { revision: 'natural', key: 'key', value: 'value' } },
+  /** The value is too long to be kept with its change. */
+  setLong: { number: 2, fields: { revision: 'natural', key: 'key' } },
+  deleted: { number: 3, fields: { revision: 'natural', key: 'key' } },
+  expired: { number: 4, fields: { revision: 'natural', key: 'key' } },
 } as const satisfies Messages;
 
 interface RequestRow extends Row {
-  /** How it is answered, besides `invalid`. */
+  readonly since: number;
+  /** How it is answered, besides `invalid` and `denied`. */
   readonly replies: readonly (keyof typeof REPLIES)[];
-  /** Whether it never changes a store. A transaction is as its operations are. */
+  /** Whether it needs no place in the log. A transaction is as its operations are. */
   readonly reads?: true;
 }
 
+type Requests = Readonly<Record<string, RequestRow>>;
+
+const KEY = { key: 'key' } as const;
+const PAIR = { key: 'key', value: 'value' } as const;
+
 export const OPERATIONS = {
-  get: { number: 1, fields: { key: 'key' }, replies: ['found', 'notFound'], reads: true },
-  set: { number: 2, fields: { key: 'key', value: 'value' }, replies: ['stored', 'full'] },
-  delete: { number: 3, fields: { key: 'key' }, replies: ['deleted', 'notDeleted'] },
-  length: { number: 4, fields: { key: 'key' }, replies: ['number', 'notFound'], reads: true },
-  append: { number: 5, fields: { key: 'key', value: 'value' }, replies: ['number', 'full'] },
+  get: { number: 1, since: 1, fields: KEY, replies: ['found', 'notFound'], reads: true },
+  set: { number: 2, since: 1, fields: PAIR, replies: ['stored', 'full'] },
+  delete: { number: 3, since: 1, fields: KEY, replies: ['deleted', 'notDeleted'] },
+  length: { number: 4, since: 1, fields: KEY, replies: ['number', 'notFound'], reads: true },
+  append: { number: 5, since: 1, fields: PAIR, replies: ['number', 'full'] },
   add: {
     number: 6,
-    fields: { key: 'key', amount: 'integer' },
+    since: 1,
+    fields: { ...KEY, amount: 'integer' },
     replies: ['number', 'full', 'notNumber', 'overflow'],
   },
-} as const satisfies Readonly<Record<string, RequestRow>>;
+  replace: { number: 9, since: 2, fields: PAIR, replies: ['stored', 'full'] },
+  expire: {
+    number: 10,
+    since: 2,
+    fields: { ...KEY, ttl: 'natural' },
+    replies: ['stored', 'notFound', 'full'],
+  },
+  persist: { number: 11, since: 2, fields: KEY, replies: ['deleted', 'notDeleted'] },
+  /** It changes nothing, but goes through the log: there the leader puts the time in front of it. */
+  ttl: { number: 12, since: 2, fields: KEY, replies: ['number', 'notFound'] },
+} as const satisfies Requests;
 
-export const REQUESTS = {
+/** What may be in a batch. */
+export const BATCHED = {
   ...OPERATIONS,
+  /** Executes `operations` if all conditions hold, and `otherwise` if one does not. */
+  transaction: {
+    number: 8,
+    since: 1,
+    fields: { conditions: 'conditions', operations: 'operations', otherwise: 'operations' },
+    replies: ['committed', 'aborted'],
+  },
+  status: { number: 13, since: 2, fields: {}, replies: ['status'], reads: true },
+} as const satisfies Requests;
+
+/** What every client may send. */
+export const USER_REQUESTS = {
+  ...BATCHED,
   /** The keys from `from` up to `to`, or to the end if that is empty; with `keysOnly` their values are left empty. */
   range: {
     number: 7,
+    since: 1,
     fields: { from: 'key', to: 'key', limit: 'count', keysOnly: 'yesOrNo' },
     replies: ['entries'],
     reads: true,
   },
-  /** Executes `operations` if all conditions hold, and `otherwise` if one does not. */
-  transaction: {
-    number: 8,
-    fields: { conditions: 'conditions', operations: 'operations', otherwise: 'operations' },
-    replies: ['committed', 'aborted'],
+  /** The changes after a revision, of keys that begin with `prefix`. */
+  changes: {
+    number: 14,
+    since: 2,
+    fields: { prefix: 'key', since: 'natural' },
+    replies: ['changed', 'forgotten'],
+    reads: true,
   },
-} as const satisfies Readonly<Record<string, RequestRow>>;
+  /** Executes the requests one after the other, unless a watched key has changed. */
+  batch: {
+    number: 15,
+    since: 2,
+    fields: { watched: 'watched', requests: 'batch' },
+    replies: ['batched'],
+  },
+} as const satisfies Requests;
+
+/** Servers do not let clients send requests with this number or a higher one, but those for administrators. */
+export const FIRST_RESERVED = 100;
+
+export const REQUESTS = {
+  ...USER_REQUESTS,
+  /** A request with the rights of the user that has this key. It has the replies of that request. */
+  as: { number: 100, since: 2, fields: { user: 'key', request: 'request' }, replies: [] },
+} as const satisfies Requests;
 
 export const CONDITIONS = {
-  is: { number: 1, fields: { key: 'key', value: 'value' } },
-  exists: { number: 2, fields: { key: 'key' } },
-  missing: { number: 3, fields: { key: 'key' } },
+  is: { number: 1, since: 1, fields: PAIR },
+  exists: { number: 2, since: 1, fields: KEY },
+  missing: { number: 3, since: 1, fields: KEY },
+  /** The key has a time to live, and less than this is left of it. */
+  expiresWithin: { number: 4, since: 2, fields: { ...KEY, ttl: 'natural' } },
+  /** It has a value, and none or at least as much. */
+  outlasts: { number: 5, since: 2, fields: { ...KEY, ttl: 'natural' } },
+} as const satisfies Readonly<Record<string, Row & { readonly since: number }>>;
+
+export const WATCHED = {
+  unchanged: { number: 1, fields: { ...KEY, since: 'natural' } },
 } as const satisfies Messages;
+
+/** What a user may do with the keys that begin with a prefix. */
+export const RIGHTS = {
+  none: { number: 1, fields: { prefix: 'key' } },
+  read: { number: 2, fields: { prefix: 'key' } },
+  write: { number: 3, fields: { prefix: 'key' } },
+} as const satisfies Messages;
+
+/** `key` is the hash of the user's public key. `password` is a hash, too, or empty. */
+export const USERS = {
+  user: { number: 1, fields: { name: 'key', key: 'key', password: 'key', rights: 'rights' } },
+} as const satisfies Messages;
+
+/** Requests of servers and administrators. */
+export const MANAGEMENT = {
+  /** The store knows the requests of this version from now on. A server sends it when all members know them. */
+  upgrade: { number: 101, since: 1, by: 'server', fields: { version: 'count' } },
+  tick: {
+    number: 102,
+    since: 2,
+    by: 'server',
+    fields: { from: 'natural', to: 'natural', seen: 'natural' },
+  },
+  /** Adds the users that a service was created with, once. */
+  enrol: { number: 103, since: 2, by: 'server', fields: { service: 'key', users: 'users' } },
+  /** The user with this name; all users if it is empty. */
+  users: { number: 104, since: 2, by: 'administrator', fields: { name: 'key' } },
+  addUser: { number: 105, since: 2, by: 'administrator', fields: { user: 'user' } },
+  removeUser: { number: 106, since: 2, by: 'administrator', fields: { name: 'key' } },
+  setPassword: {
+    number: 107,
+    since: 2,
+    by: 'administrator',
+    fields: { name: 'key', password: 'key' },
+  },
+  grant: { number: 108, since: 2, by: 'administrator', fields: { name: 'key', rights: 'rights' } },
+  revoke: { number: 109, since: 2, by: 'administrator', fields: { name: 'key', prefix: 'key' } },
+} as const satisfies Readonly<
+  Record<string, Row & { readonly since: number; readonly by: 'server' | 'administrator' }>
+>;
+
+const MANAGEMENT_REPLIES = {
+  ...OPERATION_REPLIES,
+  users: { number: 101, fields: { users: 'users' } },
+  /** A tick that does not continue the store's time. */
+  stale: { number: 102, fields: {} },
+  /** A user has this name or this key already. */
+  taken: { number: 103, fields: {} },
+} as const satisfies Messages;
+
+/** What a serialized store has besides its entries. */
+const RECORDS = {
+  /** `revision` is that before the first change that is kept. */
+  head: {
+    number: 1,
+    fields: {
+      version: 'count',
+      now: 'natural',
+      timersSet: 'natural',
+      revision: 'natural',
+      enrolled: 'key',
+    },
+  },
+  running: { number: 2, fields: { ...KEY, deadline: 'natural' } },
+  starting: { number: 3, fields: { ...KEY, ttl: 'natural', number: 'natural' } },
+  change: { number: 4, fields: { change: 'change' } },
+  user: { number: 5, fields: { user: 'user' } },
+} as const satisfies Messages;
+
+/** The version that knows all requests. */
+export const LATEST_VERSION = Math.max(
+  ...[REQUESTS, CONDITIONS, MANAGEMENT].flatMap(Object.values).map(({ since }) => since),
+);
 
 export type Operation = MessageOf<typeof OPERATIONS>;
 export type Condition = MessageOf<typeof CONDITIONS>;
+export type Batched = MessageOf<typeof BATCHED>;
+export type UserRequest = MessageOf<typeof USER_REQUESTS>;
 export type StoreRequest = MessageOf<typeof REQUESTS>;
 export type Range = StoreRequest & { readonly type: 'range' };
 export type Transaction = StoreRequest & { readonly type: 'transaction' };
+export type Batch = StoreRequest & { readonly type: 'batch' };
 export type OperationReply = MessageOf<typeof OPERATION_REPLIES>;
+export type BatchedReply = MessageOf<typeof BATCHED_REPLIES>;
 export type StoreReply = MessageOf<typeof REPLIES>;
+export type Change = MessageOf<typeof CHANGES>;
+export type Right = MessageOf<typeof RIGHTS>;
+export type User = MessageOf<typeof USERS>;
+export type Management = MessageOf<typeof MANAGEMENT>;
+export type ManagementReply = MessageOf<typeof MANAGEMENT_REPLIES>;
+export type Tick = Management & { readonly type: 'tick' };
+export type StoreRecord = MessageOf<typeof RECORDS>;
 export type Entry = readonly [key: Bytes, value: Bytes];
 
 export const isFailure = ({ type }: StoreReply): boolean => type in FAILURES;
 
 /** Whether this may be the reply to a request, or to bytes that are none. */
 export const isAnswer = (reply: StoreReply, request: StoreRequest | undefined): boolean =>
-  reply.type === 'invalid'
-  || (request !== undefined && [...REQUESTS[request.type].replies].includes(reply.type));
+  request?.type === 'as'
+    ? isAnswer(reply, request.request)
+    : reply.type === 'invalid'
+      || reply.type === 'denied'
+      || (request !== undefined && [...REQUESTS[request.type].replies].includes(reply.type));
 
 /** A replica executes one request after another, so none may take long. */
 export const LONGEST_LIST = 10_000;
+
+/** How many elements all lists of a message may have together. */
+export const MOST_ELEMENTS = 3 * LONGEST_LIST;
 
 /** How a value is written, and read again. */
 interface Codec<Value> {
@@ -143,9 +327,10 @@ interface Codec<Value> {
 
 /** A message of one of these types. */
 function oneOf<Table extends Messages>(table: Table): Codec<MessageOf<Table>> {
-  const rows = Object.entries(table).map(([type, { number, fields }]) => ({
+  const rows = Object.entries(table).map(([type, { number, since = 1, fields }]) => ({
     type,
     number,
+    since,
     fields: Object.entries(fields),
   }));
   const byType = new Map<keyof Table, (typeof rows)[number]>(rows.map((row) => [row.type, row]));
@@ -160,7 +345,7 @@ function oneOf<Table extends Messages>(table: Table): Codec<MessageOf<Table>> {
     },
     read: (input) => {
       const row = byNumber.get(input.i32());
-      if (row === undefined) return input.fail();
+      if (row === undefined || row.since > input.version) return input.fail();
       const message: Record<string, unknown> = { type: row.type };
       for (const [name, kind] of row.fields) message[name] = CODECS[kind].read(input);
       return message as MessageOf<Table>;
@@ -172,7 +357,8 @@ const list = <Element>({ write, read }: Codec<Element>): Codec<readonly Element[
   write: (elements) => i32(elements.length) + elements.map(write).join(''),
   read: (input) => {
     const length = input.i32();
-    if (length < 0 || length > LONGEST_LIST) return input.fail();
+    input.elements += length;
+    if (length < 0 || length > LONGEST_LIST || input.elements > MOST_ELEMENTS) return input.fail();
     const elements: Element[] = [];
     while (elements.length < length) {
       const element = read(input);
@@ -198,6 +384,13 @@ const CODECS: { readonly [Kind in keyof Kinds]: Codec<Kinds[Kind]> } = {
     write: (integer) => u64(BigInt.asUintN(64, integer)),
     read: (input) => input.i64(),
   },
+  natural: {
+    write: u64,
+    read: (input) => {
+      const number = Number(input.i64());
+      return number >= 0 && Number.isSafeInteger(number) ? number : input.fail();
+    },
+  },
   count: { write: i32, read: (input) => input.i32() },
   yesOrNo: { write: (isSo) => i32(isSo ? 1 : 0), read: (input) => input.i32() !== 0 },
   conditions: list(oneOf(CONDITIONS)),
@@ -205,36 +398,51 @@ const CODECS: { readonly [Kind in keyof Kinds]: Codec<Kinds[Kind]> } = {
   entries: list<Entry>({ write: encodeEntry, read: (input) => [input.field(), input.field()] }),
   reply: OPERATION_REPLY,
   replies: list(OPERATION_REPLY),
+  watched: list(oneOf(WATCHED)),
+  batch: list(oneOf(BATCHED)),
+  batchReplies: list(oneOf(BATCHED_REPLIES)),
+  request: oneOf(USER_REQUESTS),
+  change: oneOf(CHANGES),
+  changes: list(oneOf(CHANGES)),
+  rights: list(oneOf(RIGHTS)),
+  user: oneOf(USERS),
+  users: list(oneOf(USERS)),
 };
 
-const REQUEST = oneOf(REQUESTS);
-const REPLY = oneOf(REPLIES);
-
-/** A request as the bytes that are sent. */
-export const encodeRequest = REQUEST.write;
-
-/** A reply as the bytes that are sent. */
-export const encodeReply = REPLY.write;
-
-/** The request with these bytes; nothing if they are none. */
-export const decodeRequest = (bytes: Bytes): StoreRequest | undefined => decode(REQUEST, bytes);
-
-/** The reply with these bytes; nothing if they are none. */
-export const decodeReply = (bytes: Bytes): StoreReply | undefined => decode(REPLY, bytes);
-
-function decode<Value>({ read }: Codec<Value>, bytes: Bytes): Value | undefined {
-  const input = new Input(bytes);
-  const value = read(input);
-  return input.isRead ? value : undefined;
+/** Messages as the bytes that are sent, and the message with some bytes: nothing if they are none in this version. */
+function bytesOf<Table extends Messages>(table: Table) {
+  const { write, read } = oneOf(table);
+  const decode = (bytes: Bytes, version?: number): MessageOf<Table> | undefined => {
+    const input = new Input(bytes, version);
+    const message = read(input);
+    return input.isRead ? message : undefined;
+  };
+  return [write, decode] as const;
 }
+
+export const [encodeRequest, decodeRequest] = bytesOf(REQUESTS);
+export const [encodeReply, decodeReply] = bytesOf(REPLIES);
+export const [encodeManagement, decodeManagement] = bytesOf(MANAGEMENT);
+export const [encodeManagementReply, decodeManagementReply] = bytesOf(MANAGEMENT_REPLIES);
+export const [encodeRecord, decodeRecord] = bytesOf(RECORDS);
+
+/** In a serialized store it stands where an entry has the length of its key. A field with a record follows. */
+export const RECORD_MARK = -1;
+
+export const markedRecord = (record: StoreRecord): Bytes =>
+  i32(RECORD_MARK) + field(encodeRecord(record));
 
 /** Reads one thing after the other. Once something is missing, it has failed, and nothing more can be read. */
 export class Input {
+  readonly version: number;
+  /** How many elements its lists have had so far. */
+  elements = 0;
   readonly #bytes: Bytes;
   #at = 0;
 
-  constructor(bytes: Bytes) {
+  constructor(bytes: Bytes, version = LATEST_VERSION) {
     this.#bytes = bytes;
+    this.version = version;
   }
 
   get hasMore(): boolean {
@@ -262,8 +470,7 @@ export class Input {
     return BigInt.asIntN(64, this.#take(8, readU64(this.#bytes, this.#at)) ?? 0n);
   }
 
-  field(): Bytes {
-    const length = this.i32();
+  field(length = this.i32()): Bytes {
     const end = this.#at + length;
     const isThere = length >= 0 && end <= this.#bytes.length;
     return this.#take(length, isThere ? this.#bytes.slice(this.#at, end) : undefined) ?? '';

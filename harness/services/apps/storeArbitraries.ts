@@ -1,35 +1,50 @@
 /** # Any message of a store, drawn from the tables of its specification */
 import fc from 'fast-check';
 import {
+  BATCHED,
+  BATCHED_REPLIES,
+  CHANGES,
   CONDITIONS,
   type Kinds,
+  MANAGEMENT,
   type MessageOf,
   type Messages,
   OPERATION_REPLIES,
   OPERATIONS,
   REPLIES,
   REQUESTS,
+  RIGHTS,
+  USER_REQUESTS,
+  USERS,
+  WATCHED,
 } from '../../../spec/apps/storeMessages.ts';
 
 type Drawn = { readonly [Kind in keyof Kinds]: fc.Arbitrary<Kinds[Kind]> };
 
 /** Requests and replies with these fields, and with lists of at most `longest` elements. */
 export function storeMessages(
-  fields: Pick<Drawn, 'key' | 'value' | 'integer' | 'count' | 'yesOrNo'>,
+  fields: Pick<Drawn, 'key' | 'value' | 'integer' | 'count' | 'yesOrNo'> & Partial<Drawn>,
   longest: number,
 ) {
   const list = <Element>(element: fc.Arbitrary<Element>) =>
     fc.array(element, { maxLength: longest });
-  const reply = oneOf(OPERATION_REPLIES, fields);
-  const all: Drawn = {
-    ...fields,
-    conditions: list(oneOf(CONDITIONS, fields)),
-    operations: list(oneOf(OPERATIONS, fields)),
-    entries: list(fc.tuple(fields.key, fields.value)),
-    reply,
-    replies: list(reply),
-  };
-  return { request: oneOf(REQUESTS, all), reply: oneOf(REPLIES, all) };
+  const drawn = { natural: fc.nat(3), ...fields };
+  // Each kind is made of those before it.
+  const of = <Table extends Messages>(table: Table) => oneOf(table, drawn);
+  drawn.conditions = list(of(CONDITIONS));
+  drawn.operations = list(of(OPERATIONS));
+  drawn.entries = list(fc.tuple(fields.key, fields.value));
+  drawn.reply = of(OPERATION_REPLIES);
+  drawn.replies = list(drawn.reply);
+  drawn.watched = fc.array(of(WATCHED), { maxLength: 2 });
+  drawn.batch = list(of(BATCHED));
+  drawn.batchReplies = list(of(BATCHED_REPLIES));
+  drawn.request = of(USER_REQUESTS);
+  drawn.changes = list(of(CHANGES));
+  drawn.rights = list(of(RIGHTS));
+  drawn.user = of(USERS);
+  drawn.users = list(drawn.user);
+  return { request: of(REQUESTS), reply: of(REPLIES), management: of(MANAGEMENT) };
 }
 
 function oneOf<Table extends Messages>(

@@ -14,7 +14,8 @@ import type { Application } from '../../../spec/apps/application.ts';
 import { counter, INCREMENT } from '../../../spec/apps/counter.ts';
 import { ENTRY_BYTES, keyValue, keyValueWithin } from '../../../spec/apps/keyValue.ts';
 import { store, storeWithin } from '../../../spec/apps/store.ts';
-import { encodeRequest } from '../../../spec/apps/storeMessages.ts';
+import { encodeManagement, encodeRequest } from '../../../spec/apps/storeMessages.ts';
+import { LONGEST_TTL } from '../../../spec/apps/storeTime.ts';
 import { type Bytes, i32, u64 } from '../../../spec/framework/bytes.ts';
 import type { Arbitrary } from '../../search/campaign/arbitrary.ts';
 import { storeMessages } from './storeArbitraries.ts';
@@ -107,16 +108,42 @@ const VALUE: fc.Arbitrary<Bytes> = fc.oneof(
   TEXT,
 );
 
-const STORE_REQUESTS = storeMessages(
+const { request: REQUEST, management: MANAGEMENT } = storeMessages(
   {
     key: KEY,
     value: VALUE,
     integer: fc.constantFrom(1n, -1n, 0n, 2n ** 63n - 1n, -(2n ** 63n)),
+    natural: fc.constantFrom(0, 1, 1, 1, 2, 2, 3, 5, 9, LONGEST_TTL + 1),
     count: fc.constantFrom(0, 1, 2, 100, -1),
     yesOrNo: fc.boolean(),
   },
   5,
-).request.map((request) => ofBytes(encodeRequest(request)));
+);
+
+/** Few times, so that many ticks continue the store's time. */
+const TICK = fc
+  .tuple(fc.constantFrom(0, 3, 6), fc.nat(3))
+  .map(([from, seen]) => encodeManagement({ type: 'tick', from, to: from + 3, seen }));
+
+const EXPIRING = fc.tuple(KEY, fc.integer({ min: 1, max: 4 })).map(([key, ttl]) =>
+  encodeRequest({
+    ...{ type: 'transaction', conditions: [], otherwise: [] },
+    operations: [
+      { type: 'set', key, value: '1' },
+      { type: 'expire', key, ttl },
+    ],
+  }),
+);
+
+const STORE_REQUESTS = fc
+  .oneof(
+    { weight: 12, arbitrary: REQUEST.map(encodeRequest) },
+    { weight: 2, arbitrary: MANAGEMENT.map(encodeManagement) },
+    { weight: 2, arbitrary: fc.constant(encodeManagement({ type: 'upgrade', version: 2 })) },
+    { weight: 2, arbitrary: EXPIRING },
+    { weight: 4, arbitrary: TICK },
+  )
+  .map(ofBytes);
 
 export const STORE: Trial = {
   service: StoreService,
@@ -131,6 +158,9 @@ const SMALL_STORE_LIMITS = {
   repliesBytes: 30,
   rangeEntries: 3,
   rangeBytes: 25,
+  expiredAtOnce: 1,
+  changesBytes: 4 * ENTRY_BYTES,
+  changedValueBytes: 2,
 };
 
 /** A store whose limits are soon reached, and which hands out each entry alone. */

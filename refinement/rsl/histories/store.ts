@@ -205,7 +205,7 @@ function keysOf(request: StoreRequest): readonly Bytes[] {
       return [...conditions, ...operations, ...otherwise].map(({ key }) => key);
     }
     default:
-      return [request.key];
+      return 'key' in request ? [request.key] : [];
   }
 }
 
