@@ -103,6 +103,8 @@ export interface Exit {
   readonly signal?: NodeJS.Signals | undefined;
   /** Whether it was told to stop. */
   readonly isAsked: boolean;
+  /** Its main module. */
+  readonly file: string;
   readonly detail: readonly string[];
 }
 

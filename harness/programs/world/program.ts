@@ -170,7 +170,7 @@ export class Program {
    * A supervisor starts it again, if it has one; that would not help a program that fails at its first start. An end that
    * is not expected is refused with this clause.
    */
-  #end(end: Omit<Exit, 'type' | 'isAsked'>, clause: string): void {
+  #end(end: Omit<Exit, 'type' | 'isAsked' | 'file'>, clause: string): void {
     if (this.isOver) return;
     const { machine, world, result, isStopping: isAsked } = this;
     const { exit } = machine.order;
@@ -189,7 +189,7 @@ export class Program {
         || (exit === 'done' && end.code === 0)
         || (isAsked && (!hasThrown || exit === 'restart')))
     ) {
-      this.#finish({ type: 'exit', ...end, isAsked });
+      this.#finish({ type: 'exit', ...end, isAsked, file: this.command.file });
       if (isRestarted) world.restart(machine, this.#restartDelay());
     } else this.#refuseEnd(clause, end.detail, isAtOnce || result !== undefined);
   }

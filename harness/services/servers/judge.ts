@@ -5,6 +5,7 @@
  * soon after the last fault, and succeeds if there has been none for a while. In the end: their traces, what clients
  * saw, and their data, by the checkers that real servers have.
  */
+import { realpathSync } from 'node:fs';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { LivenessRefusal } from '../../../refinement/framework/refusal.ts';
 import type { Made } from '../../programs/history.ts';
@@ -30,6 +31,9 @@ import { CLIENTS, DIRECTORY_FILE, type Directory, OPERATOR, type Served } from '
  * and leaders and connections are tried again after pauses that have grown meanwhile.
  */
 const RECOVERY_MS = 30_000;
+
+/** Earlier releases end with this line if their own name does not resolve at their start. This release waits. */
+const NO_SUCH_HOST = /^ERROR - Cannot listen on server\d+: no such host/;
 
 export class ServerJudge extends Judge {
   readonly #served: Served;
@@ -87,7 +91,7 @@ export class ServerJudge extends Judge {
       throw this.#unserved('a call succeeds while nothing is wrong', pending, output.text);
   }
 
-  #exit({ program, time }: Step, { code, signal, isAsked, detail }: Exit): void {
+  #exit({ program, time }: Step, { code, signal, isAsked, file, detail }: Exit): void {
     this.#clients.delete(program);
     this.#isOver ||= program === OPERATOR;
     if (!program.startsWith('server')) return;
@@ -104,7 +108,14 @@ export class ServerJudge extends Judge {
     const isExcused = signal
       ? had('pause', 'slow', 'slowDisk')
       : (code === 1 || code === 2) && had('fullDisk');
-    if (isInOrder || isExcused) {
+    const { earlier } = this.#scenario.setup;
+    const isKnown =
+      earlier !== undefined
+      && file === realpathSync(earlier)
+      && code === 2
+      && had('dns')
+      && NO_SUCH_HOST.test(this.lastLines(program, 1).join());
+    if (isInOrder || isExcused || isKnown) {
       this.#troubledUntil = Math.max(this.#troubledUntil, time);
       return;
     }
