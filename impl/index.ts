@@ -52,6 +52,13 @@ export { KvClient } from './rsl/client/keyValueClient.ts';
 export { ImpossibleMembersError } from './rsl/client/memberSteps.ts';
 export type { MemberSurvey } from './rsl/client/memberSurvey.ts';
 export { OperationFailedError, StoreClient } from './rsl/client/storeClient.ts';
+export { LockLostError, type LockOptions, type StoreLock } from './rsl/client/storeLock.ts';
+export { type StoreUser, StoreUsers } from './rsl/client/storeUsers.ts';
+export {
+  ChangesForgottenError,
+  type StoreChange,
+  type WatchOptions,
+} from './rsl/client/storeWatch.ts';
 export { defineServer } from './rsl/defineServer.ts';
 export { type RslServerArguments, runRslServer, serviceTypeOf } from './rsl/server.ts';
 export type { Surroundings } from './server/serve.ts';

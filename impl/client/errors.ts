@@ -100,10 +100,15 @@ export class ServersOutdatedError extends RequestError {
   /** These servers, as people read them. */
   readonly servers: readonly string[];
 
-  constructor(sent: boolean, servers: readonly string[]) {
+  /** `sent` is `refused` if the service has answered so. */
+  constructor(sent: boolean | 'refused', servers: readonly string[]) {
+    const names = servers.join(', ');
     super(
-      `The request is new, and ${servers.join(', ')} must be upgraded first: ${told(sent)}`,
-      fateOf(sent),
+      sent === 'refused'
+        ? 'The request is new, and was not executed. The service takes it once all its servers have run together with a '
+            + `release that knows it${names && `; start, upgrade or replace ${names}`}`
+        : `The request is new, and ${names} must be upgraded first: ${told(sent)}`,
+      sent === 'refused' ? 'not executed' : fateOf(sent),
     );
     this.servers = servers;
   }

@@ -47,7 +47,7 @@ export class ServerLinks implements ClientNetwork {
     listener: NetworkListener,
     log: (line: string) => void = () => {},
     makeLink: LinkMaker = () => undefined,
-    wantsRelay = false,
+    { wantsRelay, proof }: Pick<Greeting, 'wantsRelay' | 'proof'> = {},
   ) {
     this.#makeLink = makeLink;
     this.#known = new KnownService(service);
@@ -56,7 +56,7 @@ export class ServerLinks implements ClientNetwork {
       timers,
       listener,
       log: new RateLimitedLog(log, timers.now),
-      greeting: { takesNews: true, ...(wantsRelay && { wantsRelay }) },
+      greeting: { takesNews: true, ...(wantsRelay && { wantsRelay }), ...(proof && { proof }) },
       failed: () => {
         if (this.isRefused) listener.refused?.();
       },

@@ -27,6 +27,8 @@ export interface CertSettings {
   readonly addresses: readonly Address[];
   /** How many administrators the service has; with 0 anybody may do what they may. */
   readonly administrators: number;
+  /** The names of its first users; with none, it serves every client. */
+  readonly clients: readonly string[];
   readonly useSsl: boolean;
   readonly verbose: boolean;
   readonly overwrite: boolean;
@@ -51,15 +53,21 @@ export function parseCertSettings(args: readonly string[]): CertSettings {
     port: required(given[`port${index + 1}`], `port${index + 1}`),
   }));
   requireDistinct(addresses);
-  const { name = 'MyIronfleetService', type = 'IronRSLKV', outputdir = '.' } = given;
+  const { name = 'MyIronfleetService', outputdir = '.', clients = [] } = given;
+  const hasUsers = clients.length > 0;
+  const { type = hasUsers ? WITH_USERS : 'IronRSLKV' } = given;
   requireShort(serverName({ name, type }, count));
-  const { admins = 0, usessl = true, verbose = false, overwrite = false } = given;
+  const { admins = Number(hasUsers), usessl = true, verbose = false, overwrite = false } = given;
+  if (hasUsers && (type !== WITH_USERS || !usessl || admins === 0)) {
+    throw new UsageError(`clients= needs type=${WITH_USERS}, TLS and at least one administrator`);
+  }
   return {
     name,
     type,
     outputDir: outputdir,
     addresses,
     administrators: admins,
+    clients,
     useSsl: usessl,
     verbose,
     overwrite,
@@ -94,11 +102,33 @@ const labels: ValueKind<string> = {
 
 const MAX_ADMINISTRATORS = 99;
 
+/** The only type of service that has users. */
+const WITH_USERS = 'IronRSLStore';
+
+/** It is a part of the name of the user's key file, beside those of servers and administrators. */
+export const isUserName = (name: string): boolean =>
+  /^[a-z][\w-]{0,62}$/i.test(name) && !/^(?:server|admin)\d+$/i.test(name);
+
+export const USER_NAME =
+  'a letter and up to 62 letters, digits, - and _, but not server or admin with a number';
+
+const userNames: ValueKind<readonly string[]> = {
+  mustBe: `must be up to ${MAX_ADMINISTRATORS} different names with commas between them, each ${USER_NAME}`,
+  read(value) {
+    const names = value.split(',');
+    const count = new Set(names.map((name) => name.toLowerCase())).size;
+    const isRight =
+      names.every(isUserName) && count === names.length && count <= MAX_ADMINISTRATORS;
+    return isRight ? names : undefined;
+  },
+};
+
 const PLAIN_KINDS = {
   name: labels,
   type: labels,
   outputdir: text,
   admins: wholeNumber(0, MAX_ADMINISTRATORS),
+  clients: userNames,
   usessl: flag,
   verbose: flag,
   overwrite: flag,

@@ -1,7 +1,7 @@
 /**
  * # Creating a service's identities
  *
- * Makes a key for each server of a new service, and for each administrator if it is to have some,
+ * Makes a key for each server of a new service, and for each administrator and user if it is to have some,
  * and writes the service file and the private key files, byte for byte in the original's form.
  *
  * Follows CreateIronServiceCerts of IronFleet; departs from it in that all is made before
@@ -32,7 +32,7 @@ import {
   parseCertSettings,
   serverName,
 } from './certSettings.ts';
-import { describe, type PrivateIdentity, shortKey } from './identity.ts';
+import { describe, type PrivateIdentity, shortKey, userNameOf } from './identity.ts';
 import { privateFileText, serviceFileText } from './identityText.ts';
 
 /** What the work takes from outside, and whom it tells. */
@@ -55,24 +55,25 @@ export async function createCerts(
 ): Promise<void> {
   const settings = parseCertSettings(args);
   await makeRoom(settings);
-  const [servers, administrators] = await createIdentities(settings, surroundings);
+  const [servers, administrators, clients] = await createIdentities(settings, surroundings);
   const service = {
     friendlyName: settings.name,
     serviceType: settings.type,
     servers,
     useSsl: settings.useSsl,
     ...(administrators.length > 0 && { administrators }),
+    ...(clients.length > 0 && { clients }),
   };
   await writeFiles(settings.outputDir, [
     // The service file comes last, so that where it is the others are too.
-    ...[...servers, ...administrators].map((identity) => ({
+    ...[...servers, ...administrators, ...clients].map((identity) => ({
       name: privateFileName(identity.friendlyName),
       text: privateFileText(identity),
       mode: 0o600,
     })),
     { name: serviceFileName(settings), text: serviceFileText(service), mode: 0o644 },
   ]);
-  report(settings, servers, administrators, surroundings.print);
+  report(settings, { servers, administrators, clients }, surroundings.print);
 }
 
 export const privateFileName = (whose: string): string => `${whose}.private.txt`;
@@ -87,7 +88,7 @@ async function makeRoom(settings: CertSettings): Promise<void> {
   });
   const names = [
     ...addresses.map((_, index) => serverName(settings, index + 1)),
-    ...administratorNames(settings),
+    ...otherNames(settings),
   ].map(privateFileName);
   for (const name of [serviceFileName(settings), ...names]) {
     const path = join(outputDir, name);
@@ -97,25 +98,28 @@ async function makeRoom(settings: CertSettings): Promise<void> {
   }
 }
 
-const administratorNames = (settings: CertSettings): readonly string[] =>
-  Array.from({ length: settings.administrators }, (_, index) =>
+/** Those of the administrators and the users. */
+const otherNames = (settings: CertSettings): readonly string[] => [
+  ...Array.from({ length: settings.administrators }, (_, index) =>
     administratorName(settings, index + 1),
-  );
+  ),
+  ...settings.clients.map((user) => `${settings.name}.${settings.type}.${user}`),
+];
 
 /**
  * All keys are made at the same time, as far as the machine can: first those of the servers, then
- * those of the administrators, who are found nowhere.
+ * those of the administrators and users, who are found nowhere.
  */
 async function createIdentities(
   settings: CertSettings,
   { now, progress, keyBits }: Surroundings,
-): Promise<readonly [PrivateIdentity[], PrivateIdentity[]]> {
+): Promise<readonly [PrivateIdentity[], PrivateIdentity[], PrivateIdentity[]]> {
   const { addresses, administrators } = settings;
   const wanted = [
     ...addresses.map((address, index) => ({ name: serverName(settings, index + 1), ...address })),
-    ...administratorNames(settings).map((name) => ({ name, host: '', port: 0 })),
+    ...otherNames(settings).map((name) => ({ name, host: '', port: 0 })),
   ].entries();
-  const total = addresses.length + administrators;
+  const total = addresses.length + administrators + settings.clients.length;
   const identities: PrivateIdentity[] = [];
   let made = 0;
   progress?.(made, total);
@@ -127,7 +131,7 @@ async function createIdentities(
     }
   };
   await Promise.all(Array.from({ length: availableParallelism() }, make));
-  return [identities.slice(0, addresses.length), identities.slice(addresses.length)];
+  return [identities.splice(0, addresses.length), identities.splice(0, administrators), identities];
 }
 
 export interface OutputFile {
@@ -180,8 +184,11 @@ async function keepAccess(old: string, fresh: string, mode: number): Promise<voi
 
 function report(
   settings: CertSettings,
-  servers: readonly PrivateIdentity[],
-  administrators: readonly PrivateIdentity[],
+  {
+    servers,
+    administrators,
+    clients,
+  }: Readonly<Record<'servers' | 'administrators' | 'clients', readonly PrivateIdentity[]>>,
   print: (line: string) => void,
 ): void {
   const pathOf = (name: string) => join(settings.outputDir, name);
@@ -198,6 +205,7 @@ function report(
     if (settings.verbose) print(`${friendlyName} (key ${shortKey(publicKey)})`);
     tell(`administrator ${index + 1}`, administrator);
   }
+  for (const client of clients) tell(`user ${userNameOf(client)}`, client);
   print(`Successfully wrote service description to ${pathOf(serviceFileName(settings))}`);
   print('DONE - SUCCESS');
 }

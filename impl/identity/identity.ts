@@ -65,6 +65,8 @@ export interface ServiceIdentity {
   readonly useSsl: boolean;
   /** Who may give orders, no two with the same key; without it anybody may, as in the original. */
   readonly administrators?: readonly AdministratorIdentity[] | undefined;
+  /** The users with which a store began. If there is such a list, only users and administrators are served. */
+  readonly clients?: readonly AdministratorIdentity[] | undefined;
   /** Missing in the first service file. */
   readonly change?: ServiceChange | undefined;
 }
@@ -88,7 +90,7 @@ export const readServiceIdentity = (path: string): ServiceIdentity =>
 
 /** The service that a file describes. */
 export function serviceOf(file: ServiceFile): ServiceIdentity {
-  const { FriendlyName, ServiceType, Servers, UseSsl, Administrators, Change } = file;
+  const { FriendlyName, ServiceType, Servers, UseSsl, Administrators, Clients, Change } = file;
   const servers = Servers.map((server) => ({
     friendlyName: server.FriendlyName,
     publicKey: server.PublicKey,
@@ -97,11 +99,13 @@ export function serviceOf(file: ServiceFile): ServiceIdentity {
     endPoint: endPointOf(server.PublicKey),
     ...(server.Number !== undefined && { number: server.Number }),
   }));
-  const administrators = Administrators?.map((administrator) => ({
-    friendlyName: administrator.FriendlyName,
-    publicKey: administrator.PublicKey,
-    endPoint: endPointOf(administrator.PublicKey),
-  }));
+  const [administrators, clients] = [Administrators, Clients].map((owners) =>
+    owners?.map(({ FriendlyName: friendlyName, PublicKey: publicKey }) => ({
+      friendlyName,
+      publicKey,
+      endPoint: endPointOf(publicKey),
+    })),
+  );
   const change = Change && {
     number: Change.Number,
     first: Change.First,
@@ -113,9 +117,14 @@ export function serviceOf(file: ServiceFile): ServiceIdentity {
     servers,
     useSsl: UseSsl,
     ...(administrators && { administrators }),
+    ...(clients && { clients }),
     ...(change && { change }),
   };
 }
+
+/** The name of the user that has a key: the last part of the key's name. */
+export const userNameOf = ({ friendlyName }: { readonly friendlyName: string }): string =>
+  friendlyName.slice(friendlyName.lastIndexOf('.') + 1);
 
 /** The servers of a service by their places. */
 export const serversByPlace = ({
@@ -135,13 +144,14 @@ export function endPointsByPlace(service: Pick<ServiceIdentity, 'servers'>): rea
 
 /**
  * What all servers of a service have in common, whichever of its files they were given: the type, the
- * keys of its first servers in their order, and who may give orders. Names and addresses may differ.
+ * keys of its first servers in their order, who may give orders, and its first users. Names and addresses may differ.
  */
 export function fingerprint(service: ServiceIdentity): string {
-  const { change, serviceType, servers, administrators } = service;
+  const { change, serviceType, servers, administrators, clients } = service;
   if (change !== undefined) return change.first;
   const keys = (who: readonly { readonly endPoint: EndPoint }[]) => who.map((one) => one.endPoint);
   const content = [serviceType, keys(servers), administrators && keys(administrators)];
+  if (clients !== undefined) content.push(keys(clients));
   return hash('sha256', JSON.stringify(content)).slice(0, 16);
 }
 

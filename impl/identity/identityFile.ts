@@ -99,6 +99,10 @@ export const serviceFile = z.preprocess(
       .array(administrator, 'must be an array')
       .refine(haveDistinctKeys, 'must not name one key twice')
       .optional(),
+    Clients: z
+      .array(administrator, 'must be an array')
+      .refine(haveDistinctKeys, 'must not name one key twice')
+      .optional(),
     Change: spelledFields({
       Number: wholeNumber(1),
       First: z.string('must be a string').regex(/^[\da-f]{16}$/, 'must be 16 hexadecimal digits'),

@@ -5,7 +5,7 @@
  * the original: its properties, their order, its escapes in strings, no white space. Properties of which
  * the original knows nothing come last, and only where the service has them.
  */
-import type { PrivateIdentity, ServiceIdentity } from './identity.ts';
+import type { AdministratorIdentity, PrivateIdentity, ServiceIdentity } from './identity.ts';
 
 export const serviceFileText = (service: ServiceIdentity): string =>
   object({
@@ -21,14 +21,8 @@ export const serviceFileText = (service: ServiceIdentity): string =>
       }),
     )}]`,
     UseSsl: `${service.useSsl}`,
-    ...(service.administrators && {
-      Administrators: `[${service.administrators.map((administrator) =>
-        object({
-          FriendlyName: string(administrator.friendlyName),
-          PublicKey: base64(administrator.publicKey),
-        }),
-      )}]`,
-    }),
+    ...(service.administrators && { Administrators: keys(service.administrators) }),
+    ...(service.clients && { Clients: keys(service.clients) }),
     ...(service.change && {
       Change: object({
         Number: `${service.change.number}`,
@@ -45,6 +39,9 @@ export const privateFileText = (me: PrivateIdentity): string =>
     HostNameOrAddress: string(me.host),
     Port: `${me.port}`,
   });
+
+const keys = (owners: readonly AdministratorIdentity[]): string =>
+  `[${owners.map(({ friendlyName, publicKey }) => object({ FriendlyName: string(friendlyName), PublicKey: base64(publicKey) }))}]`;
 
 /** A JSON object of members whose values are JSON already. */
 const object = (members: Readonly<Record<string, string>>): string =>

@@ -1,8 +1,8 @@
 /**
  * # Signing a service file
  *
- * What an administrator's tool does when the servers of a service change; see signedService.ts. Servers
- * never load this module.
+ * What an administrator's tool does when the servers of a service change; see signedService.ts. It is
+ * loaded only where something is signed.
  */
 import { createPrivateKey, type KeyObject, sign } from 'node:crypto';
 import forge from 'node-forge';
@@ -36,7 +36,7 @@ export function signService(
 const nameIn = ({ administrators }: ServiceIdentity, { endPoint, friendlyName }: Credentials) =>
   administrators?.find((one) => one.endPoint === endPoint)?.friendlyName ?? friendlyName;
 
-function privateKeyOf({ pkcs12, friendlyName }: Credentials): KeyObject {
+export function privateKeyOf({ pkcs12, friendlyName }: Credentials): KeyObject {
   try {
     const file = forge.pkcs12.pkcs12FromAsn1(fromDer(pkcs12), true, '');
     const bags = [forge.pki.oids['pkcs8ShroudedKeyBag'], forge.pki.oids['keyBag']].flatMap(

@@ -79,6 +79,8 @@ function strangeness(service: ServiceIdentity, trusted: ServiceIdentity): string
   if (`${administrators(service)}` !== `${administrators(trusted)}`) {
     return 'names other administrators';
   }
+  const clients = (of: ServiceIdentity) => of.clients?.map((one) => one.endPoint);
+  if (`${clients(service)}` !== `${clients(trusted)}`) return 'names other clients';
   const [places, known] = [serversByPlace(service), serversByPlace(trusted)];
   for (const [place, { endPoint }] of known) {
     const there = places.get(place);

@@ -5,6 +5,7 @@
  * and one that does not say is served, as the original's programs are; people are told of both.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { REQUESTS_VERSION } from '../apps/service.ts';
 import { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import type { HostStatus } from '../framework/io.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
@@ -28,6 +29,14 @@ export interface ToldHost {
   health?(): Readonly<Record<string, number>>;
 }
 
+/** The versions of requests of a server that serves together with those of earlier releases. */
+export interface Versions {
+  /** The latest that it knows. */
+  readonly known: number;
+  /** It refuses servers that do not know this one, and they refuse it. */
+  readonly required: number;
+}
+
 /** For how long clients are told the same of its health, in milliseconds. */
 const HEALTH_MS = 100;
 
@@ -36,6 +45,7 @@ const REPEAT_MS = 60_000;
 
 export class Greeter {
   host: ToldHost = {};
+  versions: Versions | undefined;
   /** The greeting for other servers, and that for clients, in frames: the same until there is news. */
   #toServers: readonly Uint8Array[] = [];
   #toClients: readonly Uint8Array[] = [];
@@ -107,8 +117,10 @@ export class Greeter {
   /** What every peer is told. */
   get terms(): Greeting {
     const { clientPayloadBytes } = this.#limits;
+    const { known, required = 1 } = this.versions ?? {};
     return {
-      parameters: this.#parameters,
+      parameters: { ...this.#parameters, ...(required > 1 && { [REQUESTS_VERSION]: required }) },
+      knowsRequests: known,
       longestRequest: clientPayloadBytes,
       takesReads: this.isFirst,
       takesAsks: this.isFirst,
@@ -141,13 +153,16 @@ export class Greeter {
   objectionTo(server: ServerIdentity, greeting: Greeting): string | undefined {
     clearTimeout(this.#omissions.get(server.endPoint));
     this.#omissions.delete(server.endPoint);
-    const different = difference(this.#parameters, greeting);
+    const outdated = this.#objectionToVersion(greeting);
+    const different = outdated ?? difference(this.#parameters, this.#withoutVersion(greeting));
     const objection = different ?? this.#objectionToStore(server, greeting);
     if (objection === undefined) return undefined;
     const advice =
       different === undefined
         ? 'if its data is lost, leave it stopped'
-        : 'all servers of a service must be given the same';
+        : outdated === undefined
+          ? 'all servers of a service must be given the same'
+          : 'upgrade the earlier one';
     const line = `Refused ${describe(server)}: it ${objection}; ${advice}`;
     const now = performance.now();
     const last = this.#said.get(server.endPoint);
@@ -156,6 +171,21 @@ export class Greeter {
       this.#log.line(line);
     }
     return objection;
+  }
+
+  #objectionToVersion({ knowsRequests = 1, parameters }: Greeting): string | undefined {
+    if (this.versions === undefined) return undefined;
+    const { known, required } = this.versions;
+    if (knowsRequests < required)
+      return 'is of a release that lacks requests which this service uses';
+    const isLater = Number(parameters?.[REQUESTS_VERSION] ?? 1) > known;
+    return isLater ? 'uses requests that the release of this server lacks' : undefined;
+  }
+
+  #withoutVersion(greeting: Greeting): Greeting {
+    if (this.versions === undefined || greeting.parameters === undefined) return greeting;
+    const { [REQUESTS_VERSION]: _, ...parameters } = greeting.parameters;
+    return { ...greeting, parameters };
   }
 
   /** What the greeting says of stores is written down before anything else is taken from the server. */

@@ -59,6 +59,10 @@ export interface Greeting {
   readonly health?: Readonly<Record<string, number>> | undefined;
   /** The same for administrators, who decide by it. */
   readonly status?: Readonly<Record<string, unknown>> | undefined;
+  /** The latest version of the store's requests that the server knows; see `impl/store/upgrade.ts`. */
+  readonly knowsRequests?: number | undefined;
+  /** Which key the client has besides that of its connection; see `impl/identity/proof.ts`. */
+  readonly proof?: string | undefined;
   /** Why the connection is refused, if it is: it closes next. */
   readonly refusal?: string | undefined;
 }
@@ -147,6 +151,8 @@ const greetingShape = z.object({
   members: z.string().optional().catch(undefined),
   health: z.record(text, z.number()).optional().catch(undefined),
   status: z.record(z.string(), z.unknown()).optional().catch(undefined),
+  knowsRequests: z.int().optional().catch(undefined),
+  proof: z.string().optional().catch(undefined),
   refusal: text.optional().catch(undefined),
 });
 

@@ -5,6 +5,7 @@
  * tell it from any other client. Nothing is copied or encrypted.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { Gate } from './gate.ts';
 import type { Inbox, Inboxes, InboxOwner } from './inboxes.ts';
 
 /** Called after what has happened, and never from within the client or the host. */
@@ -23,9 +24,11 @@ export class InnerClient implements InboxOwner {
   readonly #inboxes: Inboxes;
   readonly #inbox: Inbox;
   readonly #listener: InnerListener;
+  readonly #gate: Gate | undefined;
   #replies: Uint8Array[] = [];
 
-  constructor(endPoint: EndPoint, inboxes: Inboxes, listener: InnerListener) {
+  constructor(endPoint: EndPoint, inboxes: Inboxes, listener: InnerListener, gate?: Gate) {
+    this.#gate = gate;
     this.endPoint = endPoint;
     this.#inboxes = inboxes;
     this.#inbox = inboxes.open(endPoint, 'client', this);
@@ -34,7 +37,8 @@ export class InnerClient implements InboxOwner {
 
   /** Sends the server a request; says whether there is room for more. */
   send(message: Uint8Array): boolean {
-    this.#inboxes.put(this.#inbox, [message], 0);
+    const messages = [message];
+    this.#inboxes.put(this.#inbox, this.#gate?.pass(this.endPoint, messages, true) ?? messages, 0);
     return !this.#inboxes.isFull(this.#inbox);
   }
 

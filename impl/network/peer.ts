@@ -18,7 +18,7 @@ import type { ServerIdentity } from '../identity/identity.ts';
 import { Connection, type ConnectionListener } from './connection.ts';
 import { Dialler, type DiallerOwner } from './dialler.ts';
 import type { Greeter } from './greeter.ts';
-import type { Greeting } from './greeting.ts';
+import { encodeGreeting, type Greeting } from './greeting.ts';
 import type { Standing } from './inboxes.ts';
 import { isLong, LongReceiver, LongSender } from './longMessage.ts';
 import type { Opened, OpeningFailure } from './opening.ts';
@@ -98,6 +98,11 @@ export class Peer implements ConnectionListener, DiallerOwner {
   /** Why the peer is refused, if it is. */
   get refusal(): string | undefined {
     return this.#refusal;
+  }
+
+  /** What a server has told last. */
+  get told(): Greeting | undefined {
+    return this.#told;
   }
 
   /** Whether something waits for a connection, or there must always be one. */
@@ -190,8 +195,10 @@ export class Peer implements ConnectionListener, DiallerOwner {
     if (this.server !== undefined) this.#pieces.hear(connection, piece);
   }
 
-  hearMessages(from: Connection, messages: readonly Uint8Array[]): readonly Uint8Array[] {
-    return this.relaying ? this.#context.relay.pass(this, from, messages) : messages;
+  hearMessages(from: Connection, heard: readonly Uint8Array[]): readonly Uint8Array[] {
+    const { gate, relay } = this.#context;
+    const messages = gate && !this.server ? gate.pass(this.endPoint, heard, false) : heard;
+    return this.relaying && messages.length > 0 ? relay.pass(this, from, messages) : messages;
   }
 
   hearRelayed(frame: Uint8Array): void {
@@ -310,6 +317,14 @@ export class Peer implements ConnectionListener, DiallerOwner {
     if (greeter === undefined) return;
     if (greeting.members !== undefined) this.#context.hearMembers(this, greeting.members);
     if (this.#closed) return; // That made it a peer of another kind.
+    const objection = this.server
+      ? undefined
+      : this.#context.gate?.objectionTo(this.endPoint, greeting);
+    if (objection !== undefined) {
+      counters.refused.unknownKey++;
+      connection.refuse(limits, encodeGreeting({ refusal: objection }));
+      return;
+    }
     const refusal = this.server && greeter.objectionTo(this.server, greeting);
     connection.greet(greeter.greetingFor(this));
     if (this.server === undefined && greeting.wantsRelay) this.relaying ??= 'wanted';

@@ -3,6 +3,7 @@
  */
 
 import type { PieceReceiver } from '../framework/pieces.ts';
+import type { Gate } from './gate.ts';
 import type { Greeter } from './greeter.ts';
 import type { Handshake } from './handshake.ts';
 import type { Inboxes } from './inboxes.ts';
@@ -22,6 +23,7 @@ export interface PeerContext {
   readonly handshake: Handshake;
   /** Without it no greeting is sent, and those that come are ignored. */
   readonly greeter: Greeter | undefined;
+  readonly gate?: Gate | undefined;
   /** Whether this program's own server was removed: the others have nothing to say to it. */
   readonly isRemoved: boolean;
   /** A connection was dialled, and is now open. */

@@ -16,7 +16,8 @@ import { PieceReceiver } from '../framework/pieces.ts';
 import { describeEndPoint, type ServerIdentity } from '../identity/identity.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
 import { Farewells } from './farewell.ts';
-import type { Greeter } from './greeter.ts';
+import type { Gate } from './gate.ts';
+import type { Greeter, Versions } from './greeter.ts';
 import { encodeGreeting } from './greeting.ts';
 import type { Handshake, Objection } from './handshake.ts';
 import type { Inboxes } from './inboxes.ts';
@@ -41,6 +42,7 @@ export class Peers implements PeerContext, ListenerOwner {
   readonly relay: Relay;
   readonly handshake: Handshake;
   readonly greeter: Greeter | undefined;
+  gate: Gate | undefined;
   /** Called when {@link reached} or the servers themselves may have changed. */
   onReachChanged: () => void = () => {};
   readonly #farewells: Farewells;
@@ -114,15 +116,23 @@ export class Peers implements PeerContext, ListenerOwner {
     this.#tellNews();
   }
 
+  /** Tells all peers which versions of requests this server knows and requires. */
+  tellVersions(versions: Versions): void {
+    if (this.greeter === undefined) return;
+    this.greeter.versions = versions;
+    this.greeter.renew();
+    this.#tellNews();
+  }
+
   /** Dials every other server. */
   dialAll(): void {
-    for (const peer of this.#others()) peer.dial();
+    for (const peer of this.others()) peer.dial();
   }
 
   /** Sees from now on whether the other servers still answer. */
   watchSilence(): void {
     const check = (): void => {
-      for (const peer of this.#others()) peer.checkSilence();
+      for (const peer of this.others()) peer.checkSilence();
     };
     // After a while without a turn, what has come meanwhile is read first.
     this.#watch = setInterval(() => setImmediate(check), this.silenceTimes.checkMs).unref();
@@ -130,7 +140,7 @@ export class Peers implements PeerContext, ListenerOwner {
 
   /** The other servers with which messages can be exchanged. */
   get reached(): ReadonlySet<EndPoint> {
-    const reached = this.#others().filter((peer) => peer.isReached);
+    const reached = this.others().filter((peer) => peer.isReached);
     return new Set(reached.map(({ endPoint }) => endPoint));
   }
 
@@ -206,6 +216,7 @@ export class Peers implements PeerContext, ListenerOwner {
 
   abandoned(peer: Peer): void {
     if (!peer.isMember) this.#forget(peer);
+    this.gate?.noteGone(peer.endPoint);
     if (this.#closed) this.#checkEmpty();
   }
 
@@ -228,7 +239,8 @@ export class Peers implements PeerContext, ListenerOwner {
     return { reason: 'tooManyClients', detail: `the limit of ${clients} clients is reached` };
   }
 
-  #others(): Peer[] {
+  /** The other servers, also those that are joining. */
+  others(): Peer[] {
     return [...this.#peers.values()].filter(
       ({ isMember, endPoint }) => isMember && endPoint !== this.#me,
     );

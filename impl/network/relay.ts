@@ -19,6 +19,7 @@ import { endPoint } from '../framework/endPoints.ts';
 import type { Host } from '../framework/io.ts';
 import { byteArray, u64 } from '../framework/marshal.ts';
 import type { Connection } from './connection.ts';
+import type { Gate } from './gate.ts';
 import type { Inbox } from './inboxes.ts';
 import type { Peer } from './peer.ts';
 import type { PeerContext } from './peerContext.ts';
@@ -39,6 +40,7 @@ const OWNER = { drained() {}, overdrawn() {} };
 export class Relay {
   /** Knows who leads. */
   host: Pick<Host, 'leader' | 'isForLeader'> = {};
+  gate: Pick<Gate, 'noteRelayed'> | undefined;
   readonly #context: Pick<PeerContext, 'limits' | 'counters' | 'inboxes'>;
   readonly #peers: ReadonlyMap<EndPoint, Peer>;
   /** Over which connection requests went to the leader last. */
@@ -178,6 +180,7 @@ export class Relay {
     // As long as there is room for many more, their order does not matter.
     const isInPlace = known?.server === server && 2 * this.#routes.size <= this.#most;
     const { inbox } = isInPlace ? known : this.#setRoute(client, server, known);
+    this.gate?.noteRelayed(bytes);
     // The client's own server does not read from it for long before there is as much.
     if (4 * inbox.cost > limits.heldBytes) counters.droppedQueueFull++;
     else inboxes.put(inbox, [bytes], 0);

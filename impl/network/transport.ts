@@ -21,7 +21,8 @@ import type { Credentials } from '../identity/certificate.ts';
 import type { PrivateIdentity, ServiceIdentity } from '../identity/identity.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
 import { withAddressRotation } from './addressRotation.ts';
-import { Greeter, type ToldHost } from './greeter.ts';
+import type { Gate } from './gate.ts';
+import { Greeter, type ToldHost, type Versions } from './greeter.ts';
 import type { Greeting, NamedParameters } from './greeting.ts';
 import { handshakeOf } from './handshake.ts';
 import { type Inbox, Inboxes } from './inboxes.ts';
@@ -239,7 +240,7 @@ export class Transport implements Omit<Io, 'readClock'>, Flow {
 
   /** Connects a client in this process. Its end point must be no peer's. */
   join(client: EndPoint, listener: InnerListener): InnerClient {
-    const inner = new InnerClient(client, this.#inboxes, listener);
+    const inner = new InnerClient(client, this.#inboxes, listener, this.#peers.gate);
     this.#inner.set(client, inner);
     return inner;
   }
@@ -257,6 +258,26 @@ export class Transport implements Omit<Io, 'readClock'>, Flow {
   /** Which store this server has, and which the others have. */
   set stores(stores: PeerStores) {
     this.#peers.tellStores(stores);
+  }
+
+  /** What stands between clients and the host. It is set before the first client comes. */
+  set gate(gate: Gate) {
+    this.#peers.gate = gate;
+    this.#peers.relay.gate = gate;
+  }
+
+  set versions(versions: Versions) {
+    this.#peers.tellVersions(versions);
+  }
+
+  /** The other servers, also those that are joining, with what each has told last. */
+  get others(): readonly Pick<Peer, 'told' | 'isReached'>[] {
+    return this.#peers.others();
+  }
+
+  /** Whether a message to a client would be sent now, and not wait behind many others. */
+  hasRoomFor(client: EndPoint): boolean {
+    return (this.#peers.get(client)?.queued ?? 0) < this.#peers.limits.clientOutboxBytes;
   }
 
   /** What others are told of the host. */

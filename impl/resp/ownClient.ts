@@ -10,6 +10,7 @@ import { ServerLinks } from '../client/serverLinks.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { systemTimers } from '../framework/timers.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
+import { proofOf } from '../identity/proof.ts';
 import { transientIdentity } from '../identity/transientIdentity.ts';
 import type { Transport } from '../network/transport.ts';
 import { RslClient } from '../rsl/client/client.ts';
@@ -61,10 +62,7 @@ export const serveRedisClients = async (
 ): Promise<RespServer> => RespServer.open(settings, await openKeyspace(transport, me), warn);
 
 /** Throws a {@link UsageError} if Redis clients cannot use such a service. */
-async function openKeyspace(
-  transport: Transport,
-  { endPoint: own }: PrivateIdentity,
-): Promise<KeyspaceOwner> {
+async function openKeyspace(transport: Transport, server: PrivateIdentity): Promise<KeyspaceOwner> {
   const { service } = transport;
   const open = KEYSPACES[service.serviceType];
   if (open === undefined) {
@@ -75,11 +73,19 @@ async function openKeyspace(
   }
   return open(async () => {
     const me = await transientIdentity(service);
+    const proof = service.clients && (await proofOf(server, me.endPoint, service));
     return (listener) =>
-      new ServerLinks(service, me, systemTimers, listener, undefined, ({ endPoint }, index) =>
-        endPoint === own
-          ? new InnerLink(transport, me.endPoint, index, systemTimers, listener)
-          : undefined,
+      new ServerLinks(
+        service,
+        me,
+        systemTimers,
+        listener,
+        undefined,
+        ({ endPoint }, index) =>
+          endPoint === server.endPoint
+            ? new InnerLink(transport, me.endPoint, index, systemTimers, listener)
+            : undefined,
+        { proof },
       );
   }, transport);
 }

@@ -8,13 +8,7 @@
  * Servers keep only the latest reply for each client, in case it was lost. So each transaction that writes has a client
  * to itself, and what comes while all of these are busy is for the next one.
  */
-import {
-  decodeReply,
-  encodeRequest,
-  onlyReads,
-  type StoreRequest,
-  versionOf,
-} from '../apps/storeMessages.ts';
+import { decodeReply, encodeRequest, onlyReads, type StoreRequest } from '../apps/storeMessages.ts';
 import type { Settlement } from '../client/caller.ts';
 import type { RslClient } from '../rsl/client/client.ts';
 import type { Keyspace, KeyspaceOwner } from './keyspace.ts';
@@ -154,7 +148,6 @@ export class StoreKeys implements KeyspaceOwner, GroupSender {
     };
     client.request(encodeRequest(request), settlement, {
       reads: client === reader,
-      requestsVersion: versionOf(request),
     });
   }
 }

@@ -202,6 +202,11 @@ export class Replica implements DurableHost, ReplicaState {
     return this.membership.replicas[this.election.view.proposer];
   }
 
+  /** Whether it leads, and proposes. */
+  get leads(): boolean {
+    return isLeading(this);
+  }
+
   /** Another replica would take a read for a request that waits for its place in the log. */
   isForLeader(request: Uint8Array): boolean {
     return request[CASE] === READ;
@@ -347,7 +352,7 @@ export type ReplicaStatus = ReturnType<typeof statusOf>;
 
 /** How a replica is doing. What administrators are told: by it they decide whether members may change. */
 export function statusOf(r: Proposing) {
-  const { constants, executor, election, proposer, membership } = r;
+  const { constants, executor, election, membership } = r;
   const { last } = membership;
   return {
     place: constants.index,
@@ -358,11 +363,14 @@ export function statusOf(r: Proposing) {
     /** The place of the replica that leads the view. */
     leader: election.view.proposer,
     /** Whether it leads itself, and proposes. */
-    leads: proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a),
+    leads: isLeading(r),
     /** The last configuration that it knows; missing while it is joining, or if replicas are fixed. */
     ...(last && { members: withoutFile(last) }),
   };
 }
+
+const isLeading = ({ proposer, election }: Proposing): boolean =>
+  proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a);
 
 const withoutFile = ({ file: _, ...members }: Configuration): Omit<Configuration, 'file'> =>
   members;

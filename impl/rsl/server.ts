@@ -27,6 +27,7 @@ import {
   memoryOfProcess,
   storedStateBytes,
 } from '../server/stateBudget.ts';
+import { storeExtension } from '../store/extension.ts';
 import type { Members } from './membership.ts';
 import { NO_BUDGET, PARAMETERS, type ServiceParameters } from './parameters.ts';
 import { type Observer, Replica } from './replica.ts';
@@ -85,6 +86,7 @@ export async function runRslServer(
       requestsVersion: serviceClass.requestsVersion,
       quorum: Math.floor(service.servers.length / 2) + 1,
       heartbeatMs: parameters.heartbeatPeriod,
+      createExtension: storeExtension(serviceClass, service, parameters),
       beforeReady: (print) => {
         // A replica that is told to stop before it has served may keep its key.
         if (surroundings.signal.aborted || data !== undefined) return;
@@ -198,6 +200,9 @@ const USUAL = 512 * MEBIBYTE;
 /** Node 20 has no longer arrays than 4 GiB. */
 const LONGEST = 4095 * MEBIBYTE;
 
+/** Enough for what a state has beside its budget: the latest changes and the users of a store. */
+const BESIDE_BUDGET = 32 * MEBIBYTE;
+
 /** What a reply takes besides its bytes: the name of its client, and some numbers. */
 const REPLY_COST = 64;
 
@@ -211,7 +216,7 @@ const REPLY_COST = 64;
 export function longestMessageOf(parameters: ServiceParameters): number {
   const { maxStateBytes, maxCachedBytes, maxCachedReplies } = parameters;
   if (maxStateBytes === NO_BUDGET) return USUAL;
-  const others = maxCachedBytes + maxCachedReplies * REPLY_COST + MEBIBYTE;
+  const others = maxCachedBytes + maxCachedReplies * REPLY_COST + BESIDE_BUDGET;
   if (maxStateBytes + others <= LONGEST) return Math.max(maxStateBytes + others, USUAL);
   throw new UsageError(
     `storebytes=${maxStateBytes} is more than a replica that lags behind can be handed at once: `

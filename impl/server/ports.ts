@@ -9,7 +9,7 @@ import { shortageFor } from '../network/openFiles.ts';
 import { Transport } from '../network/transport.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { RespServer } from '../resp/respServer.ts';
-import type { ServerSettings } from './serve.ts';
+import type { Extension, ServerSettings } from './serve.ts';
 import { ServerMonitor } from './serverMonitor.ts';
 import { type StartWait, whenPossible } from './startWait.ts';
 
@@ -17,6 +17,7 @@ export interface Ports {
   readonly transport: Transport;
   readonly monitor: ServerMonitor | undefined;
   readonly redis: RespServer | undefined;
+  readonly extension: Extension | undefined;
   close(): Promise<void>;
 }
 
@@ -44,6 +45,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     log: settings.verbose ? tell : undefined,
     limits: { payloadBytes: longestMessage, clientPayloadBytes: longestRequest },
   });
+  const extension = settings.createExtension?.(transport);
   let monitor: ServerMonitor | undefined;
   let redis: RespServer | undefined;
   const close = async (): Promise<void> => {
@@ -66,7 +68,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     await whenPossible(listen, wait);
     const shortage = acceptClients ? shortageFor(DEFAULT_LIMITS.clients) : undefined;
     if (shortage !== undefined) tell(shortage);
-    return { transport, monitor, redis, close };
+    return { transport, monitor, redis, extension, close };
   } catch (error) {
     await close();
     throw error;

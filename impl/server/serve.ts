@@ -102,6 +102,19 @@ export interface ServerSettings extends CommonOptions {
     storage?: Storage,
     requests?: RequestWatch,
   ): Host;
+  /** Makes what the server does beside its host, before any client can connect. */
+  createExtension?: ((transport: Transport) => Extension) | undefined;
+}
+
+/** What a server does beside its host. */
+export interface Extension {
+  /** The data has been opened, and not yet read. Throws a {@link UsageError} if it cannot be used. */
+  opened(store: Store): void;
+  /** The host takes steps from now on. */
+  serves(host: Host, print: (line: string) => void): void;
+  /** The host has taken some. */
+  afterBatch(): void;
+  close(): void;
 }
 
 /** Measures how long requests wait. */
@@ -168,7 +181,7 @@ interface Serving {
 }
 
 async function serveOver(
-  { transport, monitor, redis }: Ports,
+  { transport, monitor, redis, extension }: Ports,
   { settings, output, warn, signal, onReady, watches }: Serving,
 ): Promise<RunSummary> {
   const print = (line: string): void => output.line(line);
@@ -182,6 +195,7 @@ async function serveOver(
       settings.data
       && (await DataFolder.open(settings.data, storeIdentity(settings), warn, signal, flushes));
     const store = data?.store;
+    if (store !== undefined) extension?.opened(store);
     recorder = openTrace(settings, store, warn);
     // What the host says while it is made is said when it serves.
     const early: string[] = [];
@@ -196,10 +210,9 @@ async function serveOver(
     const network = data?.recover(made, transport, print, recorder) ?? transport;
     if (data !== undefined) {
       transport.stores = data.peers;
-      const { service, me } = settings;
-      const { friendlyName, serviceType } = service;
-      const names = { service: friendlyName, serviceType, server: me.friendlyName };
-      data.onConnection = backupsOf(made, names);
+      const { friendlyName: service, serviceType } = settings.service;
+      const server = settings.me.friendlyName;
+      data.onConnection = backupsOf(made, { service, serviceType, server });
     }
     const health = () => ({
       ...healthOf(made, settings, data),
@@ -221,13 +234,18 @@ async function serveOver(
     watches.push(() => reach?.close(), watchRoom(health, transport.counters.refused, warn));
     monitor?.serves(made, health);
     redis?.serves();
-    const afterBatch = () => output.flush();
-    const watch = monitor?.metrics;
-    const summary = await runHost(host, network, { recorder, signal, afterBatch, watch });
+    extension?.serves(made, print);
+    const afterBatch = (): void => {
+      extension?.afterBatch();
+      output.flush();
+    };
+    const run = { recorder, signal, afterBatch, watch: monitor?.metrics };
+    const summary = await runHost(host, network, run);
     ended = true;
     profiler?.print();
     return summary;
   } finally {
+    extension?.close();
     if (isReady) recorder?.close(ended);
     else recorder?.discard();
     data?.close();

@@ -38,6 +38,8 @@ export interface Manifest extends StoreIdentity {
   /** Tells this store from every other, also from an earlier one of the same host. */
   readonly id: string;
   readonly state?: SavedState | undefined;
+  /** The version of the application's requests that the log may have, if that is not 1. */
+  readonly requestsVersion?: number;
   /** The numbers of the logs whose records came later, in their order. */
   readonly logs: readonly number[];
 }
@@ -47,9 +49,13 @@ export interface Manifest extends StoreIdentity {
  * is kept in harness/testing/stored. An earlier release would lose records that it does not know:
  *
  * - 2: changes of members;
- * - 3: several requests in one message, and proposals that say what is chosen.
+ * - 3: several requests in one message, and proposals that say what is chosen;
+ * - 4: a version of requests in the manifest.
  */
-export const LATEST_FORMAT = 3;
+export const LATEST_FORMAT = 4;
+
+/** The first format that has {@link Manifest.requestsVersion}. */
+export const VERSIONED_FORMAT = 4;
 
 const MANIFEST = 'manifest';
 

@@ -18,6 +18,7 @@ import {
   requireSameIdentity,
   type SavedState,
   type StoreIdentity,
+  VERSIONED_FORMAT,
   writeManifest,
 } from './manifest.ts';
 import {
@@ -133,6 +134,21 @@ export class Store implements Storage {
   recover(host: DurableHost, progress: (read: number) => void = () => {}): void {
     this.#begin(recoverHost(this.#disk, this.#manifest, host, progress));
     if (!this.isNew) host.restarted();
+  }
+
+  /** The version of the application's requests that a release must know to open this store. */
+  get requestsVersion(): number {
+    return this.#manifest.requestsVersion ?? 1;
+  }
+
+  /** Raises that version on disk; says whether it has. It does not while the manifest is being replaced. */
+  requireRequests(requestsVersion: number): boolean {
+    if (this.#isReplacing || this.#failure !== undefined) return false;
+    const format = Math.max(this.#manifest.format, VERSIONED_FORMAT);
+    this.#attempt(() =>
+      takeNow(this.#replaceManifest({ ...this.#manifest, format, requestsVersion })),
+    );
+    return this.#failure === undefined;
   }
 
   /**

@@ -186,12 +186,9 @@ export const USER_REQUESTS = {
   },
 } as const satisfies Requests;
 
-/** Servers do not let clients send requests with this number or a higher one, but those for administrators. */
-export const FIRST_RESERVED = 100;
-
 export const REQUESTS = {
   ...USER_REQUESTS,
-  /** A request with the rights of the user that has this key. It has the replies of that request. */
+  /** A request with the rights of the user that has this key. It has the replies of that request. Only servers send it. */
   as: { number: 100, since: 2, fields: { user: 'key', request: 'request' }, replies: [] },
 } as const satisfies Requests;
 

@@ -18,6 +18,7 @@
  * from somewhere else.
  */
 
+import { setMaxListeners } from 'node:events';
 import { MAX_REQUEST_BYTES } from '../../../spec/apps/application.ts';
 import { REQUESTS_VERSION } from '../../apps/service.ts';
 import { AbortListeners } from '../../client/abortListeners.ts';
@@ -40,11 +41,19 @@ import { FirstConnections, membersOf, troublesOf } from '../../client/firstConne
 import { LinkedList } from '../../client/linkedList.ts';
 import type { ClientNetwork, NetworkListener } from '../../client/network.ts';
 import { ServerLinks } from '../../client/serverLinks.ts';
+import { UsageError } from '../../commandLine/usageError.ts';
 import { systemTimers, type Timers } from '../../framework/timers.ts';
-import { readServiceIdentity, type ServiceIdentity } from '../../identity/identity.ts';
+import type { Credentials } from '../../identity/certificate.ts';
+import {
+  readCredentials,
+  readServiceIdentity,
+  type ServiceIdentity,
+} from '../../identity/identity.ts';
+import { proofOf } from '../../identity/proof.ts';
 import { transientIdentity } from '../../identity/transientIdentity.ts';
 import { Call, type Calls } from './call.ts';
 import { HEADER } from './messages.ts';
+import { Polls } from './polls.ts';
 import { Session, type SessionCounters } from './session.ts';
 
 export interface SubmitOptions extends Waiting {
@@ -77,6 +86,11 @@ export interface ConnectOptions extends RslClientOptions, ConnectionOptions {
    * then serve more clients, and each request takes a little longer. Requests of megabytes are better sent without.
    */
   readonly relay?: boolean | undefined;
+  /**
+   * For a store with users: the private key of a user or an administrator, or the path of its file. Any number of
+   * clients may have the same.
+   */
+  readonly key?: Credentials | string | undefined;
 }
 
 /** All numbers count from the start of the client. */
@@ -102,6 +116,8 @@ export class RslClient {
   readonly #timers: Timers;
   readonly #timeout: number;
   readonly #calls: Calls;
+  readonly #polls: Polls;
+  readonly #closing = new AbortController();
   readonly #first: FirstConnections;
   /** How long a request may be for every server, in bytes, as far as they have told. */
   #longestRequest = MAX_REQUEST_BYTES;
@@ -126,14 +142,21 @@ export class RslClient {
         this.#session.setMembers(this.#network.names.length, membersOf(this.#network));
         this.#first.noteChange();
       },
-      disconnected: (server) => this.#session.disconnected(server),
+      disconnected: (server) => {
+        this.#session.disconnected(server);
+        this.#polls.giveUp(server);
+      },
       drained: (server) => this.#session.drained(server),
-      received: (server, message) => this.#session.received(server, message),
+      received: (server, message) => {
+        if (!this.#polls.take(message)) this.#session.received(server, message);
+      },
     };
     this.#timers = timers;
     this.#first = new FirstConnections(timers);
     this.#timeout = options.timeout ?? DEFAULTS.timeout;
     this.#network = network(listener);
+    this.#polls = new Polls(this.#network, timers);
+    setMaxListeners(0, this.#closing.signal);
     const limits = {
       inFlight: options.inFlight ?? DEFAULTS.inFlight,
       inFlightBytes: options.inFlightBytes ?? DEFAULTS.inFlightBytes,
@@ -163,10 +186,12 @@ export class RslClient {
     const { signal, log, timers = systemTimers } = options;
     const { connectTimeout = DEFAULTS.connectTimeout, relay } = options;
     const identity = typeof service === 'string' ? readServiceIdentity(service) : service;
+    const key = keyFor(identity, options);
     const me = options.identity ?? (await transientIdentity(identity));
+    const told = { wantsRelay: relay, proof: key && (await proofOf(key, me.endPoint, identity)) };
     signal?.throwIfAborted();
     const client = new RslClient(
-      (listener) => new ServerLinks(identity, me, timers, listener, log, undefined, relay),
+      (listener) => new ServerLinks(identity, me, timers, listener, log, undefined, told),
       options,
       timers,
     );
@@ -202,6 +227,39 @@ export class RslClient {
    */
   get leader(): number | undefined {
     return this.#session.guess.confirmed;
+  }
+
+  /** @internal The clock by which the client waits. */
+  get timers(): Timers {
+    return this.#timers;
+  }
+
+  /** @internal It is aborted when the client is closed. */
+  get closed(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  /** @internal The members that are not connected, or do not know a version of the store's requests. */
+  lacking(version: number): readonly string[] {
+    const network = this.#network;
+    return membersOf(network)
+      .filter(
+        (server) =>
+          network.trouble(server) !== undefined
+          || (network.greeting?.(server)?.knowsRequests ?? 1) < version,
+      )
+      .map(this.#calls.nameOf);
+  }
+
+  /** @internal Sends a poll of `impl/store/polls.ts`, to the leader if that is known. Gives nothing if no answer comes. */
+  poll(request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array | undefined> {
+    const network = this.#network;
+    const isConnected = (server: number): boolean => network.trouble(server) === undefined;
+    const { target } = this.#session.guess;
+    const server =
+      target !== undefined && isConnected(target) ? target : membersOf(network).find(isConnected);
+    if (server === undefined || this.#closed || signal?.aborted) return Promise.resolve(undefined);
+    return this.#polls.send(server, request, signal);
   }
 
   /** How many requests wait for their turn, and how many are in flight. */
@@ -312,6 +370,21 @@ export class RslClient {
     this.#closed = true;
     this.#session.close();
     this.#network.close();
+    this.#polls.giveUp();
+    this.#closing.abort(new ClientClosedError(false));
     for (const call of this.#calls.open.items) call.fail(new ClientClosedError(call.wasSent));
   }
+}
+
+/** The key whose rights a client has. Throws a {@link UsageError} if the service needs one, and there is none. */
+function keyFor(
+  { clients, friendlyName }: ServiceIdentity,
+  { key, identity }: ConnectOptions,
+): Credentials | undefined {
+  if (clients === undefined) return undefined;
+  if (key !== undefined || identity !== undefined)
+    return typeof key === 'string' ? readCredentials(key) : key;
+  throw new UsageError(
+    `Service ${friendlyName} has users: give the private key file of one as the option key`,
+  );
 }

@@ -11,32 +11,30 @@
  * Keys and values are bytes; a string stands for its UTF-8. They come back as Buffers, which are parts of the
  * reply's bytes. What else can go wrong is said in `impl/client/errors.ts`.
  */
+import { LONGEST_TTL } from '../../../spec/apps/storeTime.ts';
 import type { Text } from '../../apps/messages.ts';
 import {
   type Condition,
-  decodeReply,
   type Entry,
-  encodeRequest,
-  FAILURES,
-  type Failure,
-  isFailure,
   OPERATIONS,
   type Operation,
   type OperationReply,
-  onlyReads,
   type ResultOf,
   type StoreReply,
-  type StoreRequest,
   type Transaction,
-  versionOf,
 } from '../../apps/storeMessages.ts';
-import {
-  FateUnknownError,
-  RequestRefusedError,
-  UnexpectedReplyError,
-} from '../../client/errors.ts';
 import { readServiceIdentity, requireServiceType } from '../../identity/identity.ts';
 import { type ConnectOptions, RslClient, type SubmitOptions } from './client.ts';
+import { holderIn, LEAST_LOCK_TTL, type LockOptions, StoreLock } from './storeLock.ts';
+import { errorOf, StoreRequests } from './storeRequests.ts';
+import { type StoreChange, Watches, type WatchOptions } from './storeWatch.ts';
+
+export { OperationFailedError } from './storeRequests.ts';
+
+export interface SetOptions extends SubmitOptions {
+  /** The key expires after this many milliseconds. Without it, the key stays, whatever time it had. */
+  readonly ttl?: number | undefined;
+}
 
 /** The result of each operation. */
 export type Results = { readonly [Type in Operation['type']]: ResultOf<Type> };
@@ -64,24 +62,16 @@ export interface Listed {
   readonly limit?: number | undefined;
 }
 
-/** An operation could not be executed, and nothing was changed. */
-export class OperationFailedError extends RequestRefusedError {
-  readonly failure: Failure;
-  /** The place of the operation in its transaction, from 0. */
-  readonly index: number;
-
-  constructor(failure: Failure, index = 0) {
-    super(`${FAILURES[failure].text}: nothing was changed`);
-    this.failure = failure;
-    this.index = index;
-  }
-}
-
 export class StoreClient {
   readonly client: RslClient;
+  readonly #requests: StoreRequests;
+  readonly #watches: Watches;
 
-  constructor(client: RslClient) {
+  /** `user` is for servers only: requests then have the rights of the user with that key. */
+  constructor(client: RslClient, user?: Text) {
     this.client = client;
+    this.#requests = new StoreRequests(client, user);
+    this.#watches = new Watches(this.#requests);
   }
 
   /** As {@link RslClient.connect}. Throws a UsageError for a service of another type, too. */
@@ -91,7 +81,23 @@ export class StoreClient {
   ): Promise<StoreClient> {
     const identity = typeof service === 'string' ? readServiceIdentity(service) : service;
     requireServiceType(identity, 'IronRSLStore');
-    return new StoreClient(await RslClient.connect(identity, options));
+    const store = new StoreClient(await RslClient.connect(identity, options));
+    try {
+      // A new service with users serves none of them before it has added them.
+      if (identity.clients) await store.ready({ signal: options?.signal });
+    } catch (error) {
+      store.close();
+      throw error;
+    }
+    return store;
+  }
+
+  /**
+   * Waits until the service has times to live, watches and locks: once all its servers have been seen with a release that
+   * knows them. Throws a ServersOutdatedError after a few seconds, as each such request does.
+   */
+  ready(options?: SubmitOptions): Promise<void> {
+    return this.#requests.ready(options);
   }
 
   /** The value of a key, if it has one. */
@@ -103,8 +109,24 @@ export class StoreClient {
    * Gives a key a value. A full store refuses a value that does not fit, with an
    * {@link OperationFailedError}; it still takes values that are no longer than the ones before.
    */
-  set(key: Text, value: Text, options?: SubmitOptions): Promise<undefined> {
-    return this.execute({ type: 'set', key, value }, options);
+  set(key: Text, value: Text, options?: SetOptions): Promise<undefined> {
+    if (options?.ttl === undefined) return this.execute({ type: 'set', key, value }, options);
+    return this.#setIf([], key, value, options).then(() => undefined);
+  }
+
+  /** Gives a key a new time to live, in milliseconds; says whether it has a value. */
+  async expire(key: Text, ttl: number, options?: SubmitOptions): Promise<boolean> {
+    return this.execute({ type: 'expire', key, ttl: wholeTtl(ttl) }, options);
+  }
+
+  /** Takes a key's time to live away; says whether it had one. */
+  persist(key: Text, options?: SubmitOptions): Promise<boolean> {
+    return this.execute({ type: 'persist', key }, options);
+  }
+
+  /** What is left of a key's time to live, in milliseconds: `Infinity` if it has none, and nothing if it has no value. */
+  ttl(key: Text, options?: SubmitOptions): Promise<number | undefined> {
+    return this.execute({ type: 'ttl', key }, options);
   }
 
   /** Takes a key's value away; says whether it had one. */
@@ -120,12 +142,23 @@ export class StoreClient {
     key: Text,
     expected: Text | undefined,
     value: Text,
-    options?: SubmitOptions,
+    options?: SetOptions,
   ): Promise<boolean> {
     const condition: Condition =
       expected === undefined ? { type: 'missing', key } : { type: 'is', key, value: expected };
-    const operations = [{ type: 'set', key, value }] as const;
-    return (await this.transaction({ conditions: [condition], operations }, options)).holds;
+    return this.#setIf([condition], key, value, options);
+  }
+
+  async #setIf(
+    conditions: readonly Condition[],
+    key: Text,
+    value: Text,
+    options?: SetOptions,
+  ): Promise<boolean> {
+    const operations: Operation[] = [{ type: 'set', key, value }];
+    if (options?.ttl !== undefined)
+      operations.push({ type: 'expire', key, ttl: wholeTtl(options.ttl) });
+    return (await this.transaction({ conditions, operations }, options)).holds;
   }
 
   /** Executes one operation. */
@@ -133,7 +166,7 @@ export class StoreClient {
     operation: Operation & { readonly type: Type },
     options?: SubmitOptions,
   ): Promise<Results[Type]> {
-    const reply = await this.#ask(operation, options);
+    const reply = await this.#requests.ask(operation, options);
     return resultOf(operation, reply) as Results[Type];
   }
 
@@ -158,12 +191,9 @@ export class StoreClient {
   ): Promise<Outcome<Operations, Otherwise>> {
     const branches = { operations, otherwise: otherwise ?? [] };
     const request = { type: 'transaction', conditions, ...branches } as const;
-    const reply = await this.#ask(request, options);
-    if (reply.type === 'aborted')
-      throw new OperationFailedError(failureIn(reply.reply), reply.index);
-    if (reply.type !== 'committed') throw unexpected(request, reply);
+    const reply = await this.#requests.expect('committed', request, options);
     const executed = reply.holds ? operations : branches.otherwise;
-    if (executed.length !== reply.replies.length) throw unexpected(request, reply);
+    if (executed.length !== reply.replies.length) throw errorOf(request, reply);
     const results = executed.map((each, at) => resultOf(each, reply.replies[at] as OperationReply));
     return { holds: reply.holds, results } as unknown as Outcome<Operations, Otherwise>;
   }
@@ -179,8 +209,7 @@ export class StoreClient {
     let next: Text = inOrder(prefix, from) < 0 ? from : prefix;
     while (limit > 0) {
       const request = { type: 'range', from: next, to: end, limit, keysOnly } as const;
-      const reply = await this.#ask(request, options);
-      if (reply.type !== 'entries') throw unexpected(request, reply);
+      const reply = await this.#requests.expect('entries', request, options);
       yield* reply.entries;
       const last = reply.entries.at(-1);
       if (!reply.more || last === undefined) return;
@@ -189,26 +218,58 @@ export class StoreClient {
     }
   }
 
+  /** The revision of the latest change. */
+  async revision(options?: SubmitOptions): Promise<number> {
+    return (await this.#requests.expect('status', { type: 'status' }, options)).revision;
+  }
+
+  /**
+   * The changes of keys: each once, in order, whatever becomes of servers and connections. Throws a ChangesForgottenError
+   * if the reader has fallen so far behind that the store no longer has the next one.
+   */
+  watch(options: WatchOptions = {}): AsyncGenerator<StoreChange, void> {
+    return this.#watches.watch(options);
+  }
+
+  /** Waits until it has the lock with this name, which is a key. The lock is renewed until it is released or lost. */
+  async lock(name: Text, options: LockOptions = {}): Promise<StoreLock> {
+    return (await StoreLock.take(
+      this.#requests,
+      name,
+      withTtl(options),
+      this.#watches,
+    )) as StoreLock;
+  }
+
+  /** The same, but gives nothing if the lock is held. */
+  async tryLock(name: Text, options: LockOptions = {}): Promise<StoreLock | undefined> {
+    return StoreLock.take(this.#requests, name, withTtl(options));
+  }
+
+  /** The `value` that the holder of a lock has given; nothing if the lock is free. */
+  async holder(name: Text, options?: SubmitOptions): Promise<Buffer | undefined> {
+    const value = await this.get(name, options);
+    return value && holderIn(value);
+  }
+
+  /** Ends watches, too. Locks that are not released end with their time to live. */
   close(): void {
     this.client.close();
   }
-
-  async #ask(request: StoreRequest, options: SubmitOptions | undefined): Promise<StoreReply> {
-    const bytes = encodeRequest(request);
-    const reads = onlyReads(request);
-    const more = { ...options, reads, requestsVersion: versionOf(request) };
-    for (;;) {
-      try {
-        const reply = decodeReply(await this.client.submit(bytes, more));
-        if (reply !== undefined) return reply;
-        throw new UnexpectedReplyError('The reply is none of a store; is it another service?');
-      } catch (error) {
-        // What changes nothing can be asked again.
-        if (!(reads && error instanceof FateUnknownError)) throw error;
-      }
-    }
-  }
 }
+
+/** In whole milliseconds. Throws a RangeError for a time that no key can have. */
+function wholeTtl(ttl: number, least = 1): number {
+  if (typeof ttl === 'number' && ttl >= least && ttl <= LONGEST_TTL) return Math.ceil(ttl);
+  throw new RangeError(
+    `A time to live is a number of milliseconds from ${least} to ${LONGEST_TTL} (a hundred years), not ${ttl}`,
+  );
+}
+
+const withTtl = (options: LockOptions) => ({
+  ...options,
+  ttl: wholeTtl(options.ttl ?? 10_000, LEAST_LOCK_TTL),
+});
 
 /** As many as a message can say. */
 const MOST = 0x7fff_ffff;
@@ -224,18 +285,9 @@ export function after(prefix: Text): Uint8Array {
 }
 
 function resultOf(operation: Operation, reply: StoreReply): unknown {
-  const { type } = reply;
-  if (isFailure(type)) throw new OperationFailedError(type);
   const results: Readonly<Record<string, (reply: never) => unknown>> =
     OPERATIONS[operation.type].results;
-  const result = results[type];
-  if (result === undefined) throw unexpected(operation, reply);
+  const result = results[reply.type];
+  if (result === undefined) throw errorOf(operation, reply);
   return result(reply as never);
 }
-
-const failureIn = ({ type }: OperationReply): Failure => (isFailure(type) ? type : 'invalid');
-
-const unexpected = ({ type }: StoreRequest, reply: StoreReply): Error =>
-  reply.type === 'invalid'
-    ? new OperationFailedError('invalid')
-    : new UnexpectedReplyError(`A ${type} was answered with ${reply.type}; is it another service?`);

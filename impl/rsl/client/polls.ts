@@ -1,0 +1,60 @@
+/**
+ * # The polls of a client
+ *
+ * They are no part of its session: each goes to one server, once, and may stay there for a while.
+ */
+import { type Abortable, AbortListeners } from '../../client/abortListeners.ts';
+import type { Network } from '../../client/network.ts';
+import type { Timers } from '../../framework/timers.ts';
+import { POLL_MS, pollFrame, readPoll } from '../../store/polls.ts';
+
+interface Pending extends Abortable {
+  readonly server: number;
+  settle(reply?: Uint8Array): void;
+}
+
+export class Polls {
+  readonly #network: Network;
+  readonly #timers: Timers;
+  readonly #aborts = new AbortListeners();
+  readonly #pending = new Map<number, Pending>();
+  #lastId = 0;
+
+  constructor(network: Network, timers: Timers) {
+    this.#network = network;
+    this.#timers = timers;
+  }
+
+  /** Gives the reply; nothing if none comes in time, or the signal is aborted. */
+  send(server: number, request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array | undefined> {
+    this.#lastId = (this.#lastId + 1) >>> 0;
+    const id = this.#lastId;
+    return new Promise((resolve) => {
+      const settle = (reply?: Uint8Array): void => {
+        cancel();
+        this.#pending.delete(id);
+        if (signal) this.#aborts.remove(signal, pending);
+        resolve(reply);
+      };
+      const pending = { server, settle, abort: () => settle() };
+      const cancel = this.#timers.after(2 * POLL_MS, pending.abort);
+      this.#pending.set(id, pending);
+      if (signal) this.#aborts.add(signal, pending);
+      this.#network.send(server, pollFrame(id, request));
+    });
+  }
+
+  /** Takes a frame if it answers a poll; says whether it does. */
+  take(frame: Uint8Array): boolean {
+    const poll = readPoll(frame);
+    // A copy, for the frame is a part of all that came with it.
+    if (poll !== undefined) this.#pending.get(poll.id)?.settle(Buffer.from(poll.message));
+    return poll !== undefined;
+  }
+
+  /** No answer will come from this server, or from any. */
+  giveUp(server?: number): void {
+    for (const each of this.#pending.values())
+      if (each.server === (server ?? each.server)) each.settle();
+  }
+}

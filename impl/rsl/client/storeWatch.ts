@@ -1,0 +1,127 @@
+/**
+ * # Watching a store
+ *
+ * A watcher reads the changes after its revision, again and again; see `spec/apps/storeChanges.ts`. Mostly it polls one
+ * server, which answers when there is a change. Whatever goes wrong with that, an ordinary read takes its place, and finds
+ * the leader.
+ */
+import type { Text } from '../../apps/messages.ts';
+import type { Change, StoreReply } from '../../apps/storeMessages.ts';
+import { ReplyUnavailableError } from '../../client/errors.ts';
+import { POLL_MS } from '../../store/polls.ts';
+import { errorOf, type StoreRequests } from './storeRequests.ts';
+
+export interface WatchOptions {
+  /** What the keys begin with. */
+  readonly prefix?: Text | undefined;
+  /** The changes after this revision are wanted: those after the call, unless it is given. */
+  readonly since?: number | undefined;
+  /** Ends the changes, as closing the client does. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface StoreChange {
+  readonly type: 'set' | 'deleted' | 'expired';
+  readonly revision: number;
+  readonly key: Buffer;
+  /** The value that was set, unless it is longer than 256 KiB. */
+  readonly value?: Buffer;
+}
+
+/** The store does not have the changes that a watcher needs next. */
+export class ChangesForgottenError extends Error {
+  override readonly name = 'ChangesForgottenError';
+
+  constructor(since: number, why: string) {
+    super(
+      `The store does not have the changes after revision ${since}: ${why}. Read the keys again, and watch from then on`,
+    );
+  }
+}
+
+/** A watcher whose polls fail reads this often, in milliseconds. */
+const AGAIN_MS = 100;
+
+const FOR_EVER = { timeout: Number.POSITIVE_INFINITY };
+
+export class Watches {
+  readonly #requests: StoreRequests;
+  /** When a watcher last made sure that the server it polls is not cut off from the others. */
+  #checkedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(requests: StoreRequests) {
+    this.#requests = requests;
+  }
+
+  watch(options: WatchOptions): AsyncGenerator<StoreChange, void> {
+    // The revision is asked for now, and not when the first change is.
+    const status = this.#requests.expect(
+      'status',
+      { type: 'status' },
+      { ...FOR_EVER, signal: options.signal },
+    );
+    status.catch(() => {});
+    return this.#changes(options, status);
+  }
+
+  async *#changes(
+    { prefix = '', since: given, signal }: WatchOptions,
+    status: Promise<{ readonly revision: number }>,
+  ): AsyncGenerator<StoreChange, void> {
+    const isOver = (): boolean => signal?.aborted === true || this.#requests.client.closed.aborted;
+    try {
+      const { revision } = await status;
+      let since = given ?? revision;
+      if (since > revision)
+        throw new ChangesForgottenError(since, `its latest revision is ${revision}`);
+      while (!isOver()) {
+        const reply = await this.#next(prefix, since, signal);
+        for (const change of reply.changes) {
+          if (isOver()) return;
+          yield told(change);
+        }
+        since = reply.revision;
+      }
+    } catch (error) {
+      if (!isOver()) throw error;
+    }
+  }
+
+  async #next(
+    prefix: Text,
+    since: number,
+    signal: AbortSignal | undefined,
+  ): Promise<StoreReply & { readonly type: 'changed' }> {
+    const [requests, request] = [this.#requests, { type: 'changes', prefix, since } as const];
+    const polled = await requests.poll(request, signal);
+    if (polled?.type === 'changed') {
+      if (polled.changes.length === 0) this.#checkLeader();
+      return polled;
+    }
+    const reply = await requests.ask(request, { ...FOR_EVER, signal }).catch((error) => {
+      if (error instanceof ReplyUnavailableError)
+        return { type: 'changed', revision: since, changes: [] } as const;
+      throw error;
+    });
+    if (reply.type === 'forgotten') {
+      throw new ChangesForgottenError(
+        since,
+        `it keeps only those after revision ${reply.revision}`,
+      );
+    }
+    if (reply.type !== 'changed') throw errorOf(request, reply);
+    if (reply.changes.length === 0 && polled !== undefined) await requests.sleep(AGAIN_MS, signal);
+    return reply;
+  }
+
+  /** A server that is cut off has no changes either. A request finds the one that leads, for the next polls. */
+  #checkLeader(): void {
+    const now = this.#requests.client.timers.now();
+    if (now - this.#checkedAt < POLL_MS) return;
+    this.#checkedAt = now;
+    this.#requests.ask({ type: 'status' }, { timeout: 2 * POLL_MS }).catch(() => {});
+  }
+}
+
+const told = (change: Change): StoreChange =>
+  change.type === 'setLong' ? { ...change, type: 'set' } : change;

@@ -1,0 +1,139 @@
+/**
+ * # The gate of a store
+ *
+ * The store believes what its log says, so servers see to it that only they can say some things. A client's request for a
+ * tick, an upgrade or the rights of a user is replaced by one that means nothing.
+ *
+ * In a service with users, a client proves in its greeting whose key it has. Each request of a user goes into the log as
+ * `as(key, request)`, and the store decides on the rights.
+ */
+import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
+import { MANAGEMENT, REQUESTS } from '../../spec/apps/storeMessages.ts';
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { Store } from '../apps/store.ts';
+import { encodeRequest } from '../apps/storeMessages.ts';
+import { isGenuine, keyIn } from '../identity/proof.ts';
+import type { Gate } from '../network/gate.ts';
+import type { Greeting } from '../network/greeting.ts';
+import type { Transport } from '../network/transport.ts';
+import { HEADER } from '../rsl/client/messages.ts';
+import { CASE, marshal, parse, READ } from '../rsl/messages.ts';
+import { readPoll } from './polls.ts';
+import type { Watchers } from './watchers.ts';
+
+/** A user is known by its key. In a service without users, every other client is `anonymous`. */
+type Role = 'server' | 'administrator' | 'anonymous' | { readonly user: EndPoint };
+
+/** Which role a request needs, by its number. */
+const RESERVED = new Map<number | undefined, Role>([
+  [REQUESTS.as.number, 'server'],
+  ...Object.values(MANAGEMENT).map(({ number, by }) => [number, by] as const),
+]);
+
+const NOTHING = new Uint8Array(0);
+
+const NO_KEY = 'this service has users; connect with the private key file of one';
+const UNKNOWN_KEY = 'its key is that of no user of this service; an administrator can add one';
+
+export class StoreGate implements Gate {
+  readonly #transport: Pick<Transport, 'service' | 'refuse'>;
+  readonly #store: () => Store | undefined;
+  readonly #watchers: Pick<Watchers, 'add'>;
+  readonly #beforeWrite: () => void;
+  /** The clients that have proved a key. */
+  readonly #roles = new Map<EndPoint, Role>();
+  readonly #administrators: ReadonlySet<EndPoint>;
+  readonly #hasUsers: boolean;
+
+  constructor(
+    transport: Pick<Transport, 'service' | 'refuse'>,
+    store: () => Store | undefined,
+    watchers: Pick<Watchers, 'add'>,
+    beforeWrite: () => void,
+  ) {
+    this.#transport = transport;
+    this.#store = store;
+    this.#watchers = watchers;
+    this.#beforeWrite = beforeWrite;
+    const { administrators = [], clients } = transport.service;
+    this.#administrators = new Set(administrators.map(({ endPoint }) => endPoint));
+    this.#hasUsers = clients !== undefined;
+  }
+
+  /** A client without a proof may stay: the greeting tells it how the server is doing. */
+  objectionTo(client: EndPoint, { proof }: Greeting): string | undefined {
+    if (!this.#hasUsers || proof === undefined || this.#roles.has(client)) return undefined;
+    const role = this.#roleOfKey(keyIn(proof));
+    if (role === undefined || !isGenuine(proof, client, this.#transport.service))
+      return UNKNOWN_KEY;
+    this.#roles.set(client, role);
+    return undefined;
+  }
+
+  /** A server that does not know the users yet takes any key for that of one. */
+  #roleOfKey(key: EndPoint): Role | undefined {
+    if (this.#administrators.has(key)) return 'administrator';
+    if (this.#transport.service.servers.some(({ endPoint }) => endPoint === key)) return 'server';
+    const users = this.#store()?.users;
+    return !users?.enrolled || users.byKey.has(key) ? { user: key } : undefined;
+  }
+
+  pass(client: EndPoint, messages: readonly Uint8Array[], isInner: boolean): readonly Uint8Array[] {
+    const role = isInner ? 'server' : this.#roleOf(client);
+    if (role === undefined) {
+      this.#transport.refuse(client, NO_KEY);
+      return [];
+    }
+    const passed: Uint8Array[] = [];
+    for (const message of messages) {
+      const poll = readPoll(message);
+      if (poll !== undefined) {
+        const user = typeof role === 'object' ? role.user : undefined;
+        this.#watchers.add(client, poll.id, poll.message, user);
+        continue;
+      }
+      this.noteRelayed(message);
+      passed.push(admitted(message, role));
+    }
+    return passed;
+  }
+
+  #roleOf(client: EndPoint): Role | undefined {
+    if (!this.#hasUsers) return 'anonymous';
+    return this.#administrators.has(client) ? 'administrator' : this.#roles.get(client);
+  }
+
+  noteRelayed(message: Uint8Array): void {
+    if (message[CASE] !== READ) this.#beforeWrite();
+  }
+
+  noteGone(client: EndPoint): void {
+    this.#roles.delete(client);
+  }
+}
+
+/** The message that the replica gets for one of a client. Messages that are no requests, it ignores. */
+function admitted(message: Uint8Array, role: Role): Uint8Array {
+  if (role === 'server') return message;
+  if (typeof role === 'object')
+    return withRequest(message, (request) => asUser(role.user, request));
+  const isSmall = message[HEADER] === 0 && message[HEADER + 1] === 0 && message[HEADER + 2] === 0;
+  const needed = isSmall ? RESERVED.get(message[HEADER + 3]) : undefined;
+  return needed === undefined || needed === role ? message : withRequest(message, () => NOTHING);
+}
+
+function withRequest(
+  message: Uint8Array,
+  replace: (request: Uint8Array) => Uint8Array,
+): Uint8Array {
+  const msg = parse(message, false);
+  return msg?.type === 'request' ? marshal({ ...msg, request: replace(msg.request) }) : message;
+}
+
+/** The request is the last field of `as`, so it need not be read. */
+function asUser(user: EndPoint, request: Uint8Array): Uint8Array {
+  const head = encodeRequest({ type: 'as', user, request: { type: 'status' } }).subarray(0, -4);
+  return head.length + request.length > MAX_REQUEST_BYTES
+    ? NOTHING
+    : Buffer.concat([head, request]);
+}

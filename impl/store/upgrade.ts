@@ -1,0 +1,134 @@
+/**
+ * # New requests in a rolling upgrade
+ *
+ * A replica of an earlier release refuses a request that a later one would execute. So a store executes new requests only
+ * after `upgrade` in its log, and that gets there in two steps:
+ *
+ * 1. A server that sees that all members know a version *requires* it. It writes that into its data, which earlier
+ *    releases then do not open, and tells it to other servers, so that those of earlier releases refuse it.
+ * 2. The leader sends `upgrade` when all members require the version. None of them can go back any more.
+ *
+ * The leader then adds the users that the service was created with.
+ */
+import { LATEST_VERSION, type Management } from '../../spec/apps/storeMessages.ts';
+import { REQUESTS_VERSION } from '../apps/service.ts';
+import type { Store } from '../apps/store.ts';
+import { UsageError } from '../commandLine/usageError.ts';
+import { fingerprint, userNameOf } from '../identity/identity.ts';
+import type { Greeting } from '../network/greeting.ts';
+import type { Transport } from '../network/transport.ts';
+import type { Store as Data } from '../storage/store.ts';
+import type { OwnRequests } from './ownRequests.ts';
+
+/** How often a server looks at what the others have told, until the upgrade is done; in milliseconds. */
+const LOOK_MS = 50;
+
+const requiredBy = (told: Greeting | undefined): number =>
+  Number(told?.parameters?.[REQUESTS_VERSION] ?? 1);
+
+interface Upgraded {
+  store(): Store | undefined;
+  leads(): boolean;
+}
+
+export class Upgrade {
+  readonly #transport: Transport;
+  readonly #requests: OwnRequests;
+  readonly #replica: Upgraded;
+  #data: Data | undefined;
+  #required = 1;
+  #print = (_: string): void => {};
+  /** Nothing once all is done. */
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(transport: Transport, requests: OwnRequests, replica: Upgraded) {
+    this.#transport = transport;
+    this.#requests = requests;
+    this.#replica = replica;
+    this.#require(1);
+  }
+
+  /** Throws a {@link UsageError} if the log may have requests that this release does not know. */
+  opened(data: Data): void {
+    if (data.requestsVersion > LATEST_VERSION) {
+      throw new UsageError(
+        `The store has requests of version ${data.requestsVersion}, and this release knows 1 to ${LATEST_VERSION}; `
+          + 'start the server with the release that wrote it, or a later one',
+      );
+    }
+    this.#data = data;
+    this.#require(data.requestsVersion);
+  }
+
+  begin(print: (line: string) => void): void {
+    this.#print = print;
+    this.#timer = setInterval(() => this.check(), LOOK_MS);
+  }
+
+  /** The state, the leader or what others have told may have changed. */
+  check(): void {
+    const store = this.#timer && this.#replica.store();
+    if (store === undefined) return;
+    const common = Math.min(LATEST_VERSION, Math.max(store.version, this.#commonVersion()));
+    if (common > this.#required && (this.#data?.requireRequests(common) ?? true)) {
+      this.#require(common);
+      this.#print(
+        `All servers know the requests of version ${common}; earlier releases are refused from now on`,
+      );
+    }
+    const request = this.#nextRequest(store);
+    if (request === undefined) {
+      if (Math.min(store.version, this.#required) === LATEST_VERSION) this.close();
+    } else if (this.#replica.leads() && !this.#requests.isBusy) {
+      this.#requests.ask(request, () => this.check());
+    }
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+  }
+
+  #require(required: number): void {
+    this.#required = required;
+    this.#transport.versions = { known: LATEST_VERSION, required };
+  }
+
+  /** The version that every member is known to have. */
+  get #least(): number {
+    return this.#transport.service.clients === undefined ? 1 : FIRST_WITH_USERS;
+  }
+
+  /** The latest version that all members know, or that one of them requires. */
+  #commonVersion(): number {
+    const { others } = this.#transport;
+    const known = others.map(({ told, isReached }) => (isReached && told?.knowsRequests) || 1);
+    return Math.max(this.#least, Math.min(...known), ...others.map(({ told }) => requiredBy(told)));
+  }
+
+  #nextRequest({ version: present, users }: Store): Management | undefined {
+    const { others, service } = this.#transport;
+    const required = others.map(({ told }) => Math.max(this.#least, requiredBy(told)));
+    const version = Math.min(this.#required, ...required);
+    if (version > present) return { type: 'upgrade', version };
+    if (service.clients === undefined || users.enrolled === fingerprint(service)) return undefined;
+    const rights = [{ type: 'write', prefix: '' }] as const;
+    return {
+      type: 'enrol',
+      service: fingerprint(service),
+      users: service.clients.map(
+        (client) =>
+          ({
+            type: 'user',
+            name: userNameOf(client),
+            key: client.endPoint,
+            password: '',
+            rights,
+          }) as const,
+      ),
+    };
+  }
+}
+
+/** Earlier releases have another fingerprint for a service with users, so they are never among its members. */
+const FIRST_WITH_USERS = 2;
