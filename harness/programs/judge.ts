@@ -4,7 +4,7 @@ import { show } from '../../spec/framework/difference.ts';
 import type { Outcome } from '../search/campaign/behaviour.ts';
 import type { Testimony } from '../simulation/historyRecorder.ts';
 import type { Moment } from './description.ts';
-import { type Calls, explanations, historyOf, type Made } from './history.ts';
+import { type Calls, type Encoded, explanations, historyOf, type Made } from './history.ts';
 import type { Output, SavedFiles, Step } from './world/messages.ts';
 
 export interface Observation extends Moment {
@@ -106,7 +106,13 @@ export abstract class Judge {
     const madeAt = (client: string | undefined, time: number | undefined): Made | undefined =>
       seen.calls.find(({ made }) => made.client === client && timeOf(made.began) === time)?.made;
     const table = partitions.get(refusal.place.about ?? '');
-    const madeIn = (row: number) => madeAt(clients[table?.client[row] ?? -1], table?.invoked[row]);
+    const madeIn = (row: number): Made | undefined => {
+      const client = clients[table?.client[row] ?? -1];
+      // A model may add a call for what another call has shown. Then both end together.
+      const endsThen = ({ made }: Encoded): boolean =>
+        made.client === client && timeOf(made.ended) === table?.completed[row];
+      return madeAt(client, table?.invoked[row]) ?? seen.calls.find(endsThen)?.made;
+    };
     const { refused = -1, unexplained = [], writers = [] } = refusal.calls ?? {};
     const last = madeIn(refused) ?? madeAt(impossible?.call.client, impossible?.call.invoked);
     const { length = 0 } = table?.op ?? {};

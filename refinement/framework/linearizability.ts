@@ -53,6 +53,15 @@ export interface CallModel extends ShownMachine {
   read(request: Bytes, reply: Bytes | undefined): PartitionedCall | undefined;
 
   /**
+   * Replaces `read` in a model that needs the times of calls. It also gives the steps that the
+   * service may take by itself because of the call, as calls without a reply.
+   */
+  readTimed?(call: Call): readonly TimedCall[];
+
+  /** What follows from all calls together: further calls that need a place in the order, or a violation. */
+  conclude?(): readonly TimedCall[] | Violation;
+
+  /**
    * The partition to which a partition belongs, as the calls that were read since have shown. Absent
    * if each stays on its own.
    */
@@ -80,6 +89,21 @@ export interface SharedObjection extends Objection {
 export interface PartitionedCall {
   readonly partition: string;
   readonly op: number;
+}
+
+export interface TimedCall extends PartitionedCall {
+  readonly client: string;
+  readonly invoked: number;
+  /** Infinity if there was no reply. */
+  readonly completed: number;
+}
+
+/** Calls of any partitions that contradict each other. They are shown as a partition with the name `about`. */
+export interface Violation {
+  readonly law: string;
+  readonly about: string;
+  /** The last one is refused. */
+  readonly calls: readonly TimedCall[];
 }
 
 /** Thrown by a model if a reply is wrong in every state. The message is the sentence that is not true. */
@@ -217,9 +241,22 @@ export class History {
     this.#calls++;
     if (call.completed === undefined) this.#unanswered++;
     const client = indexOf(this.#clients, call.client);
-    const read = this.#read(call);
-    if (read === undefined) return;
-    this.#partition(read.partition).add(client, invoked, completed, read.op);
+    try {
+      if (this.#model.readTimed !== undefined) {
+        for (const each of this.#model.readTimed(call)) this.#place(each);
+        return;
+      }
+      const read = this.#model.read(call.request, call.reply);
+      if (read !== undefined)
+        this.#partition(read.partition).add(client, invoked, completed, read.op);
+    } catch (error) {
+      if (!(error instanceof ImpossibleReply)) throw error;
+      this.#impossible ??= this.#impossibleCall(call, error);
+    }
+  }
+
+  #place({ partition, client, invoked, completed, op }: TimedCall): void {
+    this.#partition(partition).add(indexOf(this.#clients, client), invoked, completed, op);
   }
 
   /** Checks all calls. A partition that is refused ends it; one that is undecided does not. */
@@ -234,6 +271,11 @@ export class History {
     if (this.#impossible !== undefined) {
       return { verdict: 'refused', refusal: this.#impossible.refusal };
     }
+    const concluded = this.#model.conclude?.() ?? [];
+    if ('law' in concluded) {
+      return { verdict: 'refused', refusal: this.#refuseViolation(concluded, options) };
+    }
+    for (const call of concluded) this.#place(call);
     this.#join();
     let undecided = [...this.#partitions.keys()];
     let checked = 0;
@@ -287,19 +329,19 @@ export class History {
     }
   }
 
-  #read(call: Call): PartitionedCall | undefined {
-    try {
-      return this.#model.read(call.request, call.reply);
-    } catch (error) {
-      if (!(error instanceof ImpossibleReply)) throw error;
-      const { request, reply } = error;
-      const place = { host: call.client, step: this.#calls - 1, action: request };
-      const refusal = new HistoryRefusal(place, { failed: error.message }, [
-        `    answer    ${reply}`,
-      ]);
-      this.#impossible ??= { call, request, reply, refusal };
-      return undefined;
-    }
+  #impossibleCall(call: Call, { request, reply, message }: ImpossibleReply): ImpossibleCall {
+    const place = { host: call.client, step: this.#calls - 1, action: request };
+    const refusal = new HistoryRefusal(place, { failed: message }, [`    answer    ${reply}`]);
+    return { call, request, reply, refusal };
+  }
+
+  #refuseViolation({ law, about, calls }: Violation, options: HistoryOptions): HistoryRefusal {
+    const inOrder = [...new Set(calls)].sort((a, b) => a.invoked - b.invoked);
+    this.#partitions.delete(about);
+    for (const call of inOrder) this.#place({ ...call, partition: about });
+    const [row, rows] = [inOrder.indexOf(calls.at(-1) as TimedCall), [...inOrder.keys()]];
+    const table = this.#partition(about);
+    return this.#refuse({ partition: about, table, law, row, rows }, options);
   }
 
   #checkPartition(

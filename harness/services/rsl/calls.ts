@@ -105,7 +105,8 @@ export class RslHistoryRecorder extends HistoryRecorder {
   }
 
   protected createModel(): CallModel {
-    return CALL_MODELS[this.#application]();
+    // Here clients make the ticks, so time passes as they say.
+    return this.#application === 'store' ? new StoreCalls(0) : CALL_MODELS[this.#application]();
   }
 
   protected addTo(history: History): void {

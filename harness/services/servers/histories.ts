@@ -32,7 +32,9 @@ export function histories({ type, operations }: Served, all: readonly Made[]): r
     .map(({ ended = to, ...made }) => (ended < from ? { ...made, ended } : made));
   return [main, ...(restored.length > 0 ? [[...saved, ...restored]] : [])].map((calls) => ({
     newModel: () =>
-      new (isTable ? HashTableCalls : type === 'IronRSLKV' ? KeyValueCalls : StoreCalls)(),
+      type === 'IronRSLStore'
+        ? new StoreCalls(1)
+        : new (isTable ? HashTableCalls : KeyValueCalls)(),
     calls: calls.flatMap(isTable ? ofTable : ofStore),
   }));
 }

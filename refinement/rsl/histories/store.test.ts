@@ -88,3 +88,161 @@ describe('what clients of a store see', () => {
     expect(partitionsOf(['b', 0, 9, list('x'), listed('x')], ...sets)).toBe(2);
   });
 });
+
+describe('with time and revisions', () => {
+  const call = (who: string, from: number, to: number, request, reply?): Line =>
+    reply === undefined
+      ? [who, from, to, store.encodeRequest(request)]
+      : [who, from, to, store.encodeRequest(request), store.encodeReply(reply)];
+  const [key, STORED, NOT_FOUND] = ['k', { type: 'stored' }, { type: 'notFound' }];
+  const transaction = (conditions, ...operations) => ({
+    ...{ type: 'transaction', conditions, operations, otherwise: [] },
+  });
+  const committed = (holds, ...replies) => ({ type: 'committed', holds, replies });
+  const setting = (value) => ({ type: 'set', key, value });
+  const expiring = { type: 'expire', key, ttl: 100 };
+  const set = (at, value) => call('w', at, at + 1, setting(value), STORED);
+  /** `k` has the value `a` for 100 ms from 10 on. */
+  const leased = call(
+    'w',
+    10,
+    11,
+    transaction([], setting('a'), expiring),
+    committed(true, STORED, STORED),
+  );
+  const get = (at, value?) =>
+    call('r', at, at + 1, { type: 'get', key }, value ? { type: 'found', value } : NOT_FOUND);
+  const ttl = (at, left) =>
+    call('r', at, at, { type: 'ttl', key }, { type: 'number', number: left });
+  const ifTime = (type, reply?) =>
+    call('w', 20, 21, transaction([{ type, key, ttl: 50 }], setting('b')), reply);
+  const statusOf = (revision) => ({ type: 'status', revision, keys: 0, expiring: 0 });
+  const status = (at, revision) => call('r', at, at + 1, { type: 'status' }, statusOf(revision));
+  /** Each change is a revision and a value, or how the key has lost its value. */
+  const saw = (who, at, since, ...changes): Line =>
+    call(
+      who,
+      0,
+      at,
+      { type: 'changes', prefix: key, since },
+      {
+        type: 'changed',
+        revision: changes.at(-1)[0],
+        changes: changes.map(([revision, what]) =>
+          what.length > 1 ? { type: what, revision, key } : { ...setting(what), revision },
+        ),
+      },
+    );
+  const batch = (watched, ...requests) => ({ type: 'batch', watched, requests });
+  const batched = (holds, ...replies) => ({ type: 'batched', holds, replies });
+  const taking = batch([], transaction([{ type: 'missing', key }], setting('a'), expiring), {
+    type: 'status',
+  });
+  const takes = (who, at, token) =>
+    call(who, at, at + 1, taking, batched(true, committed(true, STORED, STORED), statusOf(token)));
+  const believes = (who, at, since) =>
+    call(who, at, at, batch([{ type: 'unchanged', key, since }]), batched(true));
+
+  test.each<[string, ...Line[]]>([
+    ['a key is gone after its time, or late', leased, get(500, 'a'), get(600)],
+    ['a key without a reply expires', set(0, 'a'), call('w', 10, 0, expiring), get(109)],
+    ['time has passed', leased, ttl(20, 95n), ifTime('expiresWithin', committed(true, STORED))],
+    ['a condition on time fails', leased, ifTime('outlasts', committed(false))],
+    ['a condition on time may have held', leased, ifTime('expiresWithin'), get(30, 'b')],
+    [
+      'version 1 refuses a new request',
+      set(0, 'a'),
+      call('w', 2, 3, expiring, { type: 'invalid' }),
+    ],
+    ['a user is denied', call('w', 0, 1, setting('a'), { type: 'denied' }), get(2)],
+    [
+      'a batch has failed in part',
+      call('w', 0, 0, batch([], setting('a'), setting('b'))),
+      get(5, 'a'),
+    ],
+    [
+      'a write of version 1 has no revision',
+      set(0, 'a'),
+      set(10, 'b'),
+      saw('x', 20, 0, [1, 'b']),
+      status(30, 1),
+    ],
+    ['a watcher sees an expiry', leased, saw('x', 109, 0, [1, 'a'], [2, 'expired']), get(120)],
+    [
+      'a lock passes on',
+      takes('a', 0, 1),
+      believes('a', 90, 1),
+      takes('b', 100, 3),
+      believes('b', 150, 3),
+    ],
+  ])('allowed: %s', (_, ...lines) => {
+    expect(check(new StoreCalls(1), lines)).toEqual({ verdict: 'linearizable' });
+  });
+
+  const ORDER = 'the history is linearizable';
+  test.each<[string, string, ...Line[]]>([
+    ['a key is gone early', ORDER, leased, get(107)],
+    ['a key comes back', ORDER, leased, get(200), get(300, 'a')],
+    ['a set leaves the timer', ORDER, leased, set(20, 'b'), get(200)],
+    ['a renewal does not count', ORDER, leased, call('w', 50, 51, expiring, STORED), get(140)],
+    ['more time is left than was given', ORDER, leased, ttl(20, 101n)],
+    ['a timer is forgotten', ORDER, leased, ttl(20, -1n)],
+    [
+      'a key without a timer expires soon',
+      ORDER,
+      set(0, 'a'),
+      ifTime('expiresWithin', committed(true, STORED)),
+    ],
+    [
+      'a watcher sees an early expiry',
+      'expiry of "k"',
+      leased,
+      saw('x', 108, 0, [1, 'a'], [2, 'expired']),
+    ],
+    ['a batch has too few replies', 'a reply answers', call('w', 0, 1, taking, batched(true))],
+    ['a change comes twice', 'once, and in order', set(0, 'a'), saw('x', 5, 1, [1, 'a'])],
+    ['a write is two changes', 'another write', set(0, 'a'), saw('x', 5, 0, [1, 'a'], [2, 'a'])],
+    ['a change comes before its write', 'another write', set(9, 'a'), saw('x', 5, 0, [1, 'a'])],
+    [
+      'watchers disagree',
+      'agree',
+      set(0, 'a'),
+      set(0, 'b'),
+      saw('x', 5, 0, [1, 'a']),
+      saw('y', 5, 0, [1, 'b']),
+    ],
+    [
+      'one watcher misses a change',
+      'misses no',
+      set(0, 'a'),
+      set(2, 'b'),
+      saw('x', 5, 0, [1, 'a']),
+      saw('y', 5, 0, [2, 'b']),
+    ],
+    [
+      'all watchers miss a write',
+      'every acknowledged',
+      status(0, 0),
+      set(2, 'a'),
+      set(4, 'b'),
+      saw('x', 9, 0, [2, 'b']),
+    ],
+    [
+      'changes are in the wrong order',
+      'in real time',
+      set(0, 'a'),
+      set(2, 'b'),
+      saw('x', 5, 0, [1, 'b'], [2, 'a']),
+    ],
+    ['a token does not grow', 'in real time', takes('a', 0, 1), takes('b', 200, 1)],
+    [
+      'two believe that they hold',
+      'a lock is held',
+      takes('a', 0, 1),
+      takes('b', 100, 3),
+      believes('a', 102, 1),
+    ],
+  ])('refused: %s', (_, message, ...lines) => {
+    expect(refusalOf(new StoreCalls(1), lines)).toContain(message);
+  });
+});

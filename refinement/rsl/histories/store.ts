@@ -10,15 +10,26 @@
  * range over all keys of a large history makes it one partition, which may remain undecided.
  *
  * A history does not say which budget the store had. A full store refuses only what would make it larger, and that is
- * all that is checked here of such a reply.
+ * all that is checked here of such a reply. Nor does it say which version the store had, or which rights a user had.
+ *
+ * **Time.** A call that sets a timer adds an *expiry* to the history: a call without a reply, made when the time to live
+ * has passed since the request. It removes the key if the key's present timer is due. So in a linearizable history no key is
+ * gone before its time, and none comes back. A history does not show faults, so a key may be late by any time.
+ *
+ * Revisions concern all keys together. They are checked in `storeRevisions.ts`.
  */
-import { onlyReads, type Store, store } from '../../../spec/apps/store.ts';
+import { type Store, store } from '../../../spec/apps/store.ts';
+import { NO_CHANGES } from '../../../spec/apps/storeChanges.ts';
 import {
+  decodeManagement,
   decodeReply,
   decodeRequest,
   encodeEntry,
+  encodeReply,
+  encodeRequest,
   isAnswer,
-  isFailure,
+  LATEST_VERSION,
+  MOST_ELEMENTS,
   type Range,
   type StoreReply,
   type StoreRequest,
@@ -26,30 +37,54 @@ import {
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import {
+  type Call,
   type CallModel,
   ImpossibleReply,
   type PartitionedCall,
+  type TimedCall,
+  type Violation,
 } from '../../framework/linearizability.ts';
 import { ILLEGAL, NO_STATE } from '../../framework/linearizing/machine.ts';
+import {
+  assuming,
+  dependsOnTime,
+  isWithoutEffect,
+  keysOf,
+  operationsOf,
+  type Part,
+  partsOf,
+} from './storeParts.ts';
+import { Revisions } from './storeRevisions.ts';
 
 interface Operation {
   readonly request: Bytes;
   readonly reply: Bytes | undefined;
+  readonly parts: readonly Part[];
   /** Whether it changes nothing where this is its reply. */
   readonly observes: boolean;
-  /** The only state in which this is the reply, if there is one. */
+  /** The only state without timers in which this is the reply, if there is one. */
   readonly wants: number;
+  /** Its timers have the numbers after this one; 0 if it sets none. */
+  readonly timers: number;
+  /** For an expiry: the time by which the timer of its key must be due. */
+  readonly expires?: { readonly key: Bytes; readonly by: number };
 }
 
 /** Operations have lower numbers. */
 const MOST_OPERATIONS = 2 ** 26;
 
+/** The clocks of servers may run this much faster than that of the history. */
+const DRIFT = 0.01;
+
+const INITIAL: Store = { ...(store.initial as Store), version: LATEST_VERSION };
+
 export class StoreCalls implements CallModel {
   readonly service = 'store';
   readonly initial = 0;
   readonly others = [];
-  readonly #states: Store[] = [store.initial as Store];
-  readonly #stateNumbers = new Map<Bytes, number>([['', 0]]);
+  readonly #millisecond: number;
+  readonly #states: Store[] = [INITIAL];
+  readonly #stateNumbers = new Map<Bytes, number>([[store.serialize(INITIAL), 0]]);
   readonly #shown: string[] = [];
   readonly #operations: Operation[] = [];
   readonly #operationNumbers = new Map<string, number>();
@@ -59,21 +94,90 @@ export class StoreCalls implements CallModel {
   readonly #joined = new Map<Bytes, Bytes>();
   /** Ranges whose keys are not joined yet, since others may come. */
   readonly #ranges: Range[] = [];
+  readonly #revisions = new Revisions();
+  /** When the calls that set timers were made. Each call has `MOST_ELEMENTS` numbers for its timers. */
+  readonly #timersSetAt: number[] = [];
+
+  /**
+   * `millisecond` is how many units of the history's time a millisecond has. History files count nanoseconds. With 0, a key
+   * may expire at once.
+   */
+  constructor(millisecond = 1e6) {
+    this.#millisecond = millisecond;
+  }
 
   read(request: Bytes, reply: Bytes | undefined): PartitionedCall | undefined {
+    const completed = reply === undefined ? undefined : 0;
+    return this.readTimed({ client: '', invoked: 0, completed, request, reply })[0];
+  }
+
+  readTimed({ client, invoked, completed = NEVER, request, reply }: Call): readonly TimedCall[] {
     const asked = decodeRequest(request);
+    if (asked === undefined && decodeManagement(request) !== undefined) return [];
     const answered = reply === undefined ? undefined : decodeReply(reply);
     const isPossible = answered !== undefined && isAnswer(answered, asked);
-    if (reply !== undefined && !isPossible) {
+    const parts = asked && partsOf(asked, answered);
+    if (reply !== undefined && (!isPossible || (asked && !parts))) {
       const shown = show(answered ?? reply);
       throw new ImpossibleReply('a reply answers its request', showRequest(asked), shown);
     }
-    if (asked === undefined || (answered === undefined && onlyReads(asked))) return undefined;
-    const keys = keysOf(asked);
+    if (asked === undefined || !parts?.length) return [];
+    if (reply === undefined && parts.every(isWithoutEffect)) return [];
+
+    const executed = parts.flatMap(operationsOf);
+    const set = executed.flatMap(([each]) => (each.type === 'expire' ? [each] : []));
+    const timers = set.length > 0 ? this.#timersSetAt.push(invoked) * MOST_ELEMENTS : 0;
+    const keys = parts.flatMap(keysOf);
     const [partition = ''] = keys;
     for (const key of keys) this.#join(key, partition);
-    if (asked.type === 'range') this.#ranges.push(asked);
-    return { partition, op: this.#numberOf(request, reply) };
+    for (const part of parts) if (part.request.type === 'range') this.#ranges.push(part.request);
+
+    const op = this.#numberOf(request, reply, timers);
+    const call = { client, invoked, completed, partition, op };
+    this.#revisions.add(call, parts);
+    if (keys.length === 0) return [];
+    const expiries = set.map(({ key, ttl }) => {
+      const by = this.#dueAt(invoked, ttl);
+      return { ...call, invoked: by, completed: NEVER, op: this.#expiry(key, by, undefined) };
+    });
+    if (reply !== undefined || isSimple(parts)) return [call, ...expiries];
+    // Without a reply, each part may have failed by itself, or have taken either branch.
+    const ways = parts
+      .filter((part) => !isWithoutEffect(part))
+      .flatMap((part) =>
+        (dependsOnTime(part) ? [true, false] : [true]).map(
+          (holds) => assuming(part, holds).request,
+        ),
+      );
+    const ops = ways.map((each) => this.#numberOf(encodeRequest(each), undefined, timers));
+    return [...ops.map((each) => ({ ...call, op: each })), ...expiries];
+  }
+
+  /** An expiry that a watcher saw must have a place in the order. */
+  conclude(): readonly TimedCall[] | Violation {
+    const expired = this.#revisions.check();
+    if ('law' in expired) return expired;
+    return expired.map(({ key, ...times }) => {
+      const op = this.#expiry(key, times.completed, encodeReply({ type: 'deleted' }));
+      return { ...times, partition: key, op };
+    });
+  }
+
+  #dueAt(invoked: number, ttl: number): number {
+    return invoked + ttl * (1 - DRIFT) * this.#millisecond;
+  }
+
+  #expiry(key: Bytes, by: number, reply: Bytes | undefined): number {
+    const parts = [{ request: { type: 'delete', key }, reply: undefined }] as const;
+    const expiry = { request: '', reply, parts, timers: 0, expires: { key, by } };
+    return this.#operations.push({ ...expiry, observes: false, wants: NO_STATE }) - 1;
+  }
+
+  #isDue({ time }: Store, key: Bytes, by: number): boolean {
+    const timer = time.timers.get(key);
+    if (timer?.type !== 'starting') return false;
+    const invoked = this.#timersSetAt[Math.floor((timer.number - 1) / MOST_ELEMENTS) - 1] ?? NEVER;
+    return this.#dueAt(invoked, timer.ttl) <= by;
   }
 
   partitionOf(name: string): string {
@@ -86,22 +190,25 @@ export class StoreCalls implements CallModel {
   }
 
   step(state: number, op: number): number {
+    const [before, operation] = [this.#states[state] as Store, this.#operations[op] as Operation];
+    const { expires, reply } = operation;
+    const otherwise = reply === undefined ? state : ILLEGAL;
+    if (expires !== undefined && !this.#isDue(before, expires.key, expires.by)) return otherwise;
     const at = state * MOST_OPERATIONS + op;
     let next = this.#steps.get(at);
     if (next === undefined) {
-      next = this.#handle(this.#states[state] as Store, this.#operations[op] as Operation);
+      next = this.#handle(before, operation) ?? otherwise;
       this.#steps.set(at, next);
     }
     return next;
   }
 
-  #handle(before: Store, { request, reply }: Operation): number {
-    const isFull = reply !== undefined && saysFull(reply);
-    const application = isFull ? (store.limitedTo?.(before.bytes) ?? store) : store;
-    const handled = application.handle(before, request);
-    const isRight =
-      reply === undefined || (isFull ? saysFull(handled.reply) : handled.reply === reply);
-    return isRight ? this.#numberOfState(handled.state as Store) : ILLEGAL;
+  #handle(before: Store, { parts, timers }: Operation): number | undefined {
+    let state: Store | undefined = { ...before, time: { ...before.time, timersSet: timers } };
+    for (const part of parts) if (keysOf(part).length > 0) state &&= after(state, part);
+    if (state === undefined) return undefined;
+    const time = { ...state.time, timersSet: 0 };
+    return this.#numberOfState({ ...state, time, changes: NO_CHANGES });
   }
 
   observes(op: number): boolean {
@@ -113,7 +220,7 @@ export class StoreCalls implements CallModel {
   }
 
   wants(op: number): number {
-    return (this.#operations[op] as Operation).wants;
+    return this.#timersSetAt.length > 0 ? NO_STATE : (this.#operations[op] as Operation).wants;
   }
 
   gives(): number {
@@ -121,7 +228,13 @@ export class StoreCalls implements CallModel {
   }
 
   forget(op: number): number {
-    return this.#numberOf((this.#operations[op] as Operation).request, undefined);
+    const operation = this.#operations[op] as Operation;
+    const { request, reply, timers, parts, expires } = operation;
+    if (reply === undefined) return op;
+    if (expires === undefined && isSimple(parts)) return this.#numberOf(request, undefined, timers);
+    // It does what its parts were answered with, or nothing.
+    const optional = { ...operation, reply: undefined, observes: false, wants: NO_STATE };
+    return this.#operations.push(optional) - 1;
   }
 
   anonymous(op: number): number {
@@ -129,7 +242,10 @@ export class StoreCalls implements CallModel {
   }
 
   showRequest(op: number): string {
-    return showRequest(decodeRequest((this.#operations[op] as Operation).request));
+    const { request, expires } = this.#operations[op] as Operation;
+    return expires
+      ? `expiry of ${show(expires.key, LONGEST)}`
+      : showRequest(decodeRequest(request));
   }
 
   showReply(op: number): string {
@@ -142,15 +258,16 @@ export class StoreCalls implements CallModel {
     return this.#shown[state];
   }
 
-  #numberOf(request: Bytes, reply: Bytes | undefined): number {
-    const name = `${request.length} ${request}${reply ?? ' '}`;
+  #numberOf(request: Bytes, reply: Bytes | undefined, timers: number): number {
+    const name = `${timers} ${request.length} ${request}${reply ?? ' '}`;
     let number = this.#operationNumbers.get(name);
     if (number === undefined) {
       const asked = decodeRequest(request) as StoreRequest;
       const answered = reply === undefined ? undefined : decodeReply(reply);
-      const observes = isWithoutEffect(asked, answered);
+      const parts = partsOf(asked, answered) ?? [];
+      const observes = reply !== undefined && parts.every(isWithoutEffect);
       const wants = this.#listed(asked, answered);
-      number = this.#operations.push({ request, reply, observes, wants }) - 1;
+      number = this.#operations.push({ request, reply, parts, observes, wants, timers }) - 1;
       this.#operationNumbers.set(name, number);
     }
     return number;
@@ -163,7 +280,9 @@ export class StoreCalls implements CallModel {
     }
     if (reply?.type !== 'entries' || reply.more) return NO_STATE;
     const state = store.deserialize(reply.entries.map(encodeEntry).join(''));
-    return state === undefined ? NO_STATE : this.#numberOfState(state as Store);
+    return state === undefined
+      ? NO_STATE
+      : this.#numberOfState({ ...(state as Store), version: LATEST_VERSION });
   }
 
   #numberOfState(state: Store): number {
@@ -194,35 +313,41 @@ export class StoreCalls implements CallModel {
 }
 
 const LONGEST = 60;
+const NEVER = Number.POSITIVE_INFINITY;
 
-/** The keys that a request concerns; of a range the first, whether it is there or not. */
-function keysOf(request: StoreRequest): readonly Bytes[] {
-  switch (request.type) {
-    case 'range':
-      return [request.from];
-    case 'transaction': {
-      const { conditions, operations, otherwise } = request;
-      return [...conditions, ...operations, ...otherwise].map(({ key }) => key);
-    }
-    default:
-      return 'key' in request ? [request.key] : [];
-  }
+/** Whether the state alone decides what a call does. */
+const isSimple = (parts: readonly Part[]): boolean =>
+  parts.length === 1 && !parts.some(dependsOnTime);
+
+/** The state after a part; nothing if the state gives another reply. Timers never start here, so all of their time is left. */
+function after(before: Store, part: Part): Store | undefined {
+  const { reply } = part;
+  const { request } = reply && 'holds' in reply ? assuming(part, reply.holds) : part;
+  const isFull = saysFull(reply);
+  const application = isFull ? (store.limitedTo?.(before.bytes) ?? store) : store;
+  const handled = application.handle(before, encodeRequest(request));
+  if (reply === undefined || handled.reply === encodeReply(reply)) return handled.state as Store;
+  const expected = decodeReply(handled.reply);
+  const isRight = isFull ? saysFull(expected) : hasLessTimeLeft(part, expected);
+  return isRight ? (handled.state as Store) : undefined;
 }
 
-/** Whether a call that was answered so has changed nothing. */
-function isWithoutEffect(request: StoreRequest, reply: StoreReply | undefined): boolean {
-  if (reply === undefined) return false;
-  if (onlyReads(request) || isFailure(reply) || reply.type === 'aborted') return true;
-  if (request.type !== 'transaction' || reply.type !== 'committed')
-    return reply.type === 'notDeleted';
-  return (reply.holds ? request.operations : request.otherwise).every(onlyReads);
+/** Whether a part's reply differs from the expected one only in that time has passed. */
+function hasLessTimeLeft(part: Part, expected: StoreReply | undefined): boolean {
+  const [seen, whole] = [operationsOf(part), operationsOf({ ...part, reply: expected })];
+  if (seen.length === 0 || seen.length !== whole.length) return false;
+  return seen.every(([operation, reply], at) => {
+    const [same, most] = whole[at] ?? [];
+    if (operation !== same || reply === undefined || most === undefined) return false;
+    if (operation.type === 'ttl' && reply.type === 'number' && most.type === 'number')
+      return reply.number === most.number || (reply.number >= 0 && reply.number < most.number);
+    return encodeReply(reply) === encodeReply(most);
+  });
 }
 
 /** Whether a store was full, in the reply to an operation or to a transaction. */
-function saysFull(bytes: Bytes): boolean {
-  const reply = decodeReply(bytes);
-  return (reply?.type === 'aborted' ? reply.reply : reply)?.type === 'full';
-}
+const saysFull = (reply: StoreReply | undefined): boolean =>
+  (reply?.type === 'aborted' ? reply.reply : reply)?.type === 'full';
 
 const showRequest = (request: StoreRequest | undefined): string => {
   if (request === undefined) return 'no request';
