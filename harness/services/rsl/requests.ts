@@ -100,6 +100,39 @@ function operation(random: Random): Bytes {
   }
 }
 
+const UPGRADE = storeMessages.encodeManagement({ type: 'upgrade', version: 2 });
+
+/** May read all keys, and write one. */
+const USER: storeMessages.User = {
+  ...{ type: 'user', name: 'u', key: 'u', password: '' },
+  rights: [
+    { type: 'read', prefix: '' },
+    { type: 'write', prefix: 'x' },
+  ],
+};
+const ADD_USER = storeMessages.encodeManagement({ type: 'addUser', user: USER });
+
+/** A request of version 2. Hosts have no server around them, so clients make the upgrade and the ticks. */
+function laterRequest(random: Random): Bytes {
+  const [key, value, few] = [random.pick(KEYS), random.pick(VALUES), random.below(3)];
+  const set = { type: 'set', key, value } as const;
+  const operations = [set, { type: 'expire', key, ttl: 1 }] as const;
+  const ifThere = { type: 'transaction', conditions: [{ type: 'exists', key }] } as const;
+  const requests: readonly storeMessages.StoreRequest[] = [
+    { type: 'transaction', conditions: [], operations, otherwise: [] },
+    { type: 'ttl', key },
+    { type: 'as', user: USER.key, request: { ...ifThere, operations: [], otherwise: [set] } },
+    { type: 'changes', prefix: key, since: few },
+    { type: 'batch', watched: [{ type: 'unchanged', key, since: few }], requests: [set] },
+    { type: 'batch', watched: [], requests: [set, { type: 'status' }] },
+  ];
+  const tick = { type: 'tick', from: 2 * few, to: 2 * few + 2, seen: random.below(2) } as const;
+  if (random.happens(0.35)) return random.happens(0.7) ? UPGRADE : ADD_USER;
+  return random.happens(0.4)
+    ? storeMessages.encodeManagement(tick)
+    : storeMessages.encodeRequest(random.pick(requests));
+}
+
 export const ASKED: Readonly<Record<ApplicationName, Asked>> = {
   counter: {
     application: counter,
@@ -116,9 +149,10 @@ export const ASKED: Readonly<Record<ApplicationName, Asked>> = {
   store: {
     application: store,
     longest: transaction('x', 'y', '0', true).length,
-    // A list of all keys, if none has counted far.
+    // A list of all keys, if none has counted far. Only a list of many changes is longer.
     replies: { shortest: 4, longest: 50 },
     request: (random) => {
+      if (random.happens(0.4)) return laterRequest(random);
       switch (random.below(5)) {
         case 0:
           return LIST;

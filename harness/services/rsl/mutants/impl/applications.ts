@@ -9,6 +9,7 @@ const SPEC = 'spec/apps/keyValue.ts';
 const REPLY = 'the reply is that of the application';
 const AT_REST = 'the state is that of the application';
 const RESTORED = 'the deserialized state is the serialized one';
+const SNAPSHOT = 'a snapshot is the state at the time of the call';
 const RESTORABLE = 'every valid state can be deserialized';
 const NO_STATE = 'deserialize refuses bytes that are not a state';
 
@@ -149,6 +150,7 @@ const of = (application: string, mutants: readonly AppMutant[]): readonly Servic
   }));
 
 const STORE = 'impl/apps/store.ts';
+const TIME = 'impl/apps/storeTime.ts';
 const KEYS = 'impl/apps/orderedKeys.ts';
 
 const THROWS = 'handleRequest throws no error';
@@ -184,6 +186,35 @@ export const store: readonly ServiceMutant[] = [
       'before.toReversed()',
       'before',
     ],
+  }),
+  ...bugsIn(STORE, by([REPLY, AT_REST], SETTINGS), {
+    'store: executes a new request before the upgrade': [
+      'decodeRequest(bytes, this.version)',
+      'decodeRequest(bytes)',
+    ],
+    'store: does not check the rights in the second branch': [
+      '!isAllowed(user, request.request)',
+      '!isAllowed(user, { ...request.request, otherwise: [] })',
+    ],
+  }),
+  ...bugsIn(STORE, by([REPLY, AT_REST, SNAPSHOT], {}, ALONE), {
+    'store: forgets timers in a snapshot': [
+      'this.#recordPieces(iterable(timers))',
+      'this.#recordPieces([])',
+    ],
+    'store: keeps the timer of a key that is set again': [
+      'return this.#overwrite(key, operation.value);',
+      'return this.#write(key, operation.value, STORED);',
+    ],
+    'store: tells watchers of the writes of a failed transaction': [
+      'if (this.#uncommitted !== undefined) this.#uncommitted.push([key, value]);\n    else if',
+      'if',
+    ],
+  }),
+  ...bugsIn(TIME, by([REPLY, AT_REST, RESTORED], {}, ALONE), {
+    'store: counts a stale tick': ['from !== this.now || ', ''],
+    'store: starts a timer at the time before the tick': ['to + ttl', 'from + ttl'],
+    'store: starts timers that a tick has not seen': ['if (number <= seen) ', ''],
   }),
 ].map((mutant) => ({ refusedBy: 'B6', ...mutant }));
 
