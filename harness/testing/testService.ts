@@ -26,6 +26,8 @@ interface ServiceOptions {
   /** How many servers, and how many administrators. */
   readonly count?: number;
   readonly administrators?: number;
+  /** The names of its users, if it has any. */
+  readonly users?: readonly string[];
   readonly useSsl?: boolean;
   /** What Node is given to run a server, before the files: unless given, the command line's. */
   readonly program?: readonly string[];
@@ -81,12 +83,19 @@ export class TestService {
     const admins = await Promise.all(
       Array.from({ length: administrators }, (_, index) => identity(`admin${index + 1}`, '', 0)),
     );
+    const clients = await Promise.all((options.users ?? []).map((name) => identity(name, '', 0)));
     mkdirSync(directory, { recursive: true });
-    for (const each of [...servers, ...admins]) {
+    for (const each of [...servers, ...admins, ...clients]) {
       const file = join(directory, privateFileName(each.friendlyName));
       writeFileSync(file, privateFileText(each), { mode: 0o600 });
     }
-    const service = { friendlyName: 'Test', serviceType: type, servers, useSsl };
+    const service = {
+      friendlyName: 'Test',
+      serviceType: type,
+      servers,
+      useSsl,
+      ...(options.users && { clients }),
+    };
     writeFileSync(
       join(directory, `Test.${type}.service.txt`),
       serviceFileText(administrators > 0 ? { ...service, administrators: admins } : service),
@@ -106,6 +115,10 @@ export class TestService {
   /** Of the administrator with this number, counted from 1. */
   administratorFile(number: number): string {
     return this.#file(`admin${number}.private`);
+  }
+
+  userFile(name: string): string {
+    return this.#file(`${name}.private`);
   }
 
   traceFile(number: number): string {

@@ -11,6 +11,7 @@ Settings (keys in any case; values are taken as they stand):
   addr<n>=HOST     where server n is found, a host name or an IP address alone
   port<n>=PORT     and on which port; n counts from 1
   admins=N         how many administrators it has      (0)
+  clients=NAMES    the users of a store, with commas between them
   usessl=BOOL      mutual TLS, or plain TCP that trusts everyone (true)
   verbose=BOOL     also tell the keys                  (false)
   overwrite=BOOL   replace files that exist            (false)
@@ -21,6 +22,11 @@ NAME.TYPE.server<n>.private.txt, which only that server should ever see.
 Where a service has administrators, only they may have keys of a sharded hash table moved; without
 any, whoever can reach the servers may, as in the original. Each has a key of its own, in
 NAME.TYPE.admin<n>.private.txt. Whoever has that file is that administrator.
+
+With clients= the service is a store (IronRSLStore) with one administrator, unless admins= says more.
+It serves only its users and administrators. Each user has a key in NAME.TYPE.<user>.private.txt, and
+may at first read and write everything; \`ironfleet users\` changes that. Without clients= a service
+serves every client that reaches it.
 
 Example, three hosts that share a lock:
   $ npx ironfleet create-certs name=MyLock type=IronLock outputdir=certs \\

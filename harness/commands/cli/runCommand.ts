@@ -35,6 +35,7 @@ import { register as shtServer } from './shtServer.ts';
 import { register as status } from './status.ts';
 import { register as stores } from './store.ts';
 import { register as testIo } from './testIo.ts';
+import { register as users } from './users.ts';
 import { register as worker } from './worker.ts';
 
 const COMMANDS = {
@@ -44,6 +45,7 @@ const COMMANDS = {
     local,
     createCerts,
     stores,
+    users,
     status,
     backup,
     monitor,

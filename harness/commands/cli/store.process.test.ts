@@ -129,11 +129,43 @@ describe('a store', () => {
     expect((await ask('set', 'lock', 'b', '--if-value', 'a', '--if-missing'))[0]).toBe(2);
   });
 
+  test('gives a key a time to live, which has a unit', async () => {
+    expect(await ask('set', 'brief', 'a', '--ttl', '1h')).toEqual([0, '', '']);
+    expect(await ask('ttl', 'brief')).toEqual([0, expect.stringMatching(/^3\d{6}\n$/), '']);
+    expect(await ask('set', 'brief', 'b')).toEqual([0, '', '']);
+    expect(await ask('ttl', 'brief')).toEqual([0, 'never\n', '']);
+    expect(await ask('ttl', 'none')).toEqual([4, '', '']);
+    for (const ttl of ['30', '0s', '-1s', '365000d']) {
+      expect(await ask('set', 'a', 'b', `--ttl=${ttl}`)).toEqual([
+        2,
+        '',
+        expect.stringContaining('have a unit'),
+      ]);
+    }
+  });
+
+  test('does not watch from a revision that it never had', async () => {
+    expect(await ask('watch', '--since', '99999')).toEqual([
+      6,
+      '',
+      expect.stringContaining('Read the keys again'),
+    ]);
+  });
+
+  test('without users says that it is open', async () => {
+    const [code, , errors] = await shell(['users', 'list', services.store.serviceFile]);
+    expect([code, errors]).toEqual([2, expect.stringContaining('has no users: every client')]);
+  });
+
   test('of texts says which type has lists and conditions', async () => {
-    for (const args of [['list'], ['set', 'a', 'b', '--if-missing']]) {
+    for (const args of [
+      ['list'],
+      ['set', 'a', 'b', '--if-missing'],
+      ['set', 'a', 'b', '--ttl', '1s'],
+    ]) {
       const [request = '', ...others] = args;
       const [code, , errors] = await shell(['kv', request, services.kv.serviceFile, ...others]);
-      expect([code, errors]).toEqual([2, expect.stringContaining('type IronRSLStore can')]);
+      expect([code, errors]).toEqual([2, expect.stringContaining('type IronRSLStore have')]);
     }
   });
 });

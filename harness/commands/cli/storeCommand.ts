@@ -13,26 +13,35 @@ import {
 } from '../../../impl/client/errors.ts';
 import { terminalLine, terminalText } from '../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { ServiceIdentity } from '../../../impl/identity/identity.ts';
+import { readServiceIdentity } from '../../../impl/identity/identity.ts';
 import { MAX_PAYLOAD } from '../../../impl/network/frame.ts';
 import { CounterClient } from '../../../impl/rsl/client/counterClient.ts';
 import { type Listed, StoreClient } from '../../../impl/rsl/client/storeClient.ts';
+import { ChangesForgottenError, type WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
 import { printReport } from './printReport.ts';
 import { orderedStore, STORES, type Store, type StoreKind, serviceOfType } from './storeKinds.ts';
 import { type ExitCode, useService } from './useService.ts';
 
-export interface Request {
-  readonly store: keyof typeof STORES;
+/** Which service is asked, and how. */
+export interface Target {
   readonly service: string;
-  readonly key: string;
   /** How long to wait for a connection, and for the reply, in seconds. */
   readonly timeout: number;
+  /** That of a user. */
+  readonly keyFile?: string | undefined;
+}
+
+export interface Request extends Target {
+  readonly store: keyof typeof STORES;
+  readonly key: string;
 }
 
 /** The exit code of a `get` that finds no value. */
 const NO_VALUE = 4;
 /** The exit code of a `set` whose condition does not hold. */
 const CONDITION_FAILED = 5;
+/** The exit code of a `watch` whose next change is no longer kept. */
+const FORGOTTEN = 6;
 
 const EXPECTED = [ServiceUnreachableError, RequestError, RequestRefusedError, UnexpectedReplyError];
 const MAY_CHANGE = 'The request may have been executed, or still be';
@@ -61,13 +70,15 @@ export async function set(
   request: Request,
   text: string | undefined,
   expected?: Expected,
+  ttl?: number,
 ): Promise<ExitCode> {
-  const { service, key, timeout } = request;
-  const ordered = expected && orderedStore(service);
+  const { service, key } = request;
+  const ordered = (expected ?? ttl) && orderedStore(service);
   const value = text === undefined ? await readInput() : Buffer.from(text);
-  if (ordered !== undefined) {
-    return useStore(ordered, timeout, MAY_CHANGE, async (store, options) => {
-      const isSet = await store.compareAndSet(key, expected?.value, value, options);
+  if (ordered) {
+    return useStore(request, MAY_CHANGE, async (store, options) => {
+      if (expected === undefined) return store.set(key, value, { ...options, ttl }).then(() => 0);
+      const isSet = await store.compareAndSet(key, expected.value, value, { ...options, ttl });
       return isSet ? 0 : CONDITION_FAILED;
     });
   }
@@ -85,12 +96,8 @@ export const remove = (request: Request): Promise<ExitCode> =>
   });
 
 /** Prints entries, one a line: the key, a tab and the value, or JSON. */
-export function list(
-  { service, timeout }: Pick<Request, 'service' | 'timeout'>,
-  listed: Listed,
-  json: boolean,
-): Promise<ExitCode> {
-  return useStore(orderedStore(service), timeout, undefined, async (store, options) => {
+export function list(target: Target, listed: Listed, json: boolean): Promise<ExitCode> {
+  return useStore(target, undefined, async (store, options) => {
     for await (const [key, value] of store.list(listed, options)) {
       const { keysOnly } = listed;
       if (json) {
@@ -103,6 +110,41 @@ export function list(
     return 0;
   });
 }
+
+/** Prints what is left of a key's time to live. */
+export const timeLeft = (target: Target, key: string): Promise<ExitCode> =>
+  useStore(target, 'Nothing was changed', async (store, options) => {
+    const left = await store.ttl(key, options);
+    if (left !== undefined) printReport(Number.isFinite(left) ? `${left}` : 'never');
+    return left === undefined ? NO_VALUE : 0;
+  });
+
+/** Prints changes, one a line, until it is interrupted. */
+export const watch = (target: Target, watched: WatchOptions, json: boolean): Promise<ExitCode> =>
+  useStore(target, undefined, async (store, options) => {
+    await store.ready(options);
+    try {
+      for await (const { revision, type, key, value } of store.watch(watched)) {
+        if (json)
+          printReport(
+            JSON.stringify({ revision, type, ...keyJson(key), ...(value && valueJson(value)) }),
+          );
+        else
+          printLine([
+            Buffer.from(`${revision}`),
+            Buffer.from(type),
+            key,
+            ...(value ? [value] : []),
+          ]);
+        await outputTaken();
+      }
+      return 0;
+    } catch (error) {
+      if (!(error instanceof ChangesForgottenError)) throw error;
+      process.stderr.write(`ERROR - ${error.message}\n`);
+      return FORGOTTEN;
+    }
+  });
 
 /** Waits only for the reader of the output. If it goes away, the process ends as in every command; see harness/cli.ts. */
 async function outputTaken(): Promise<void> {
@@ -119,29 +161,30 @@ function printLine(parts: readonly Buffer[]): void {
   stdout.write(`${text}\n`, stdout.isTTY ? 'utf8' : 'latin1');
 }
 
-const useStore = (
-  service: ServiceIdentity,
-  timeout: number,
+export const useStore = (
+  target: Target,
   whenInterrupted: string | undefined,
   work: (store: StoreClient, options: SubmitOptions) => Promise<ExitCode>,
 ): Promise<ExitCode> =>
   useService({
-    connect: (signal) => StoreClient.connect(service, { ...waiting(timeout), signal }),
-    work: (store, signal) => work(store, { ...waiting(timeout), signal }),
+    connect: (signal) =>
+      StoreClient.connect(orderedStore(target.service), { ...connecting(target), signal }),
+    work: (store, signal) => work(store, { ...waiting(target.timeout), signal }),
     ...(whenInterrupted !== undefined && { whenInterrupted }),
     expected: EXPECTED,
   });
 
 function ask(
-  { store, service, key, timeout }: Request,
+  request: Request,
   value: Uint8Array | undefined,
   work: (store: Store) => Promise<ExitCode>,
   whenInterrupted = MAY_CHANGE,
 ): Promise<ExitCode> {
+  const { store, service, key } = request;
   const kind: StoreKind = STORES[store](service);
   kind.check(key, value);
   return useService({
-    connect: (signal) => kind.connect(service, { ...waiting(timeout), signal }),
+    connect: (signal) => kind.connect(service, { ...connecting(request), signal }),
     work,
     whenInterrupted,
     expected: EXPECTED,
@@ -166,6 +209,13 @@ export const count = (service: string, timeout: number, json: boolean): Promise<
   });
 
 const waiting = (seconds: number) => ({ timeout: seconds * 1000, connectTimeout: seconds * 1000 });
+
+/** Throws a {@link UsageError} if the service needs a key, and none is given. */
+function connecting({ service, timeout, keyFile: key }: Target) {
+  const { clients, friendlyName } = readServiceIdentity(service);
+  if (clients === undefined || key !== undefined) return { ...waiting(timeout), key };
+  throw new UsageError(`Service ${friendlyName} has users: give --key the private key file of one`);
+}
 
 async function readInput(): Promise<Buffer> {
   const { stdin } = process;

@@ -93,8 +93,8 @@ export function orderedStore(file: string): ServiceIdentity {
   const service = serviceOfType(file, STORE, TEXTS);
   if (service.serviceType === STORE) return service;
   throw new UsageError(
-    `Service ${service.friendlyName} is of type ${TEXTS}, which can neither list keys nor set them `
-      + `under a condition; services of type ${STORE} can`,
+    `Service ${service.friendlyName} is of type ${TEXTS}, which can only get, set and delete; `
+      + `services of type ${STORE} have lists, conditions, times to live, watches and users`,
   );
 }
 

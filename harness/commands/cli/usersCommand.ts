@@ -1,0 +1,145 @@
+/** # What `ironfleet users` does */
+import { existsSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { Writable } from 'node:stream';
+import { requireAdministrator } from '../../../impl/client/caller.ts';
+import { RequestRefusedError } from '../../../impl/client/errors.ts';
+import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
+import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { createServerCredentials } from '../../../impl/identity/certificate.ts';
+import { isUserName, USER_NAME } from '../../../impl/identity/certSettings.ts';
+import { privateFileName, writeFiles } from '../../../impl/identity/createCerts.ts';
+import { readCredentials, type ServiceIdentity } from '../../../impl/identity/identity.ts';
+import { privateFileText } from '../../../impl/identity/identityText.ts';
+import { type Access, type StoreUser, StoreUsers } from '../../../impl/rsl/client/storeUsers.ts';
+import { printReport } from './printReport.ts';
+import { useStore } from './storeCommand.ts';
+import { orderedStore } from './storeKinds.ts';
+import type { ExitCode } from './useService.ts';
+
+interface Flags {
+  readonly timeout: number;
+  readonly key?: string;
+  readonly json?: boolean;
+  readonly outputDir?: string;
+  readonly none?: boolean;
+}
+
+interface Given {
+  readonly service: ServiceIdentity;
+  readonly user: string;
+  readonly words: readonly string[];
+  readonly flags: Flags & { readonly outputDir: string };
+  readonly password: string | undefined;
+}
+
+const ORDERS = {
+  async list(users, { flags }) {
+    for (const user of await users.list()) printReport(flags.json ? jsonOf(user) : textOf(user));
+  },
+  add,
+  remove: (users, { user }) => users.remove(user),
+  async grant(users, { user, words: [access, prefix = ''] }) {
+    await users.grant(user, prefix, access as Access);
+    await printRights(users, user);
+  },
+  async revoke(users, { user, words: [prefix = ''] }) {
+    const wasThere = await users.revoke(user, prefix);
+    await printRights(users, user);
+    if (!wasThere) throw new RequestRefusedError(`${user} has no right with exactly this prefix`);
+  },
+  password: (users, { user, password }) => users.setPassword(user, password),
+} as const satisfies Readonly<Record<string, (users: StoreUsers, given: Given) => Promise<void>>>;
+
+export type Order = keyof typeof ORDERS;
+
+export async function run(
+  order: Order,
+  [file = '', user = '', ...words]: readonly string[],
+  flags: Flags,
+): Promise<ExitCode> {
+  const service = orderedStore(file);
+  if (service.clients === undefined) {
+    throw new UsageError(
+      `Service ${service.friendlyName} has no users: every client that reaches a server may read and change all keys. `
+        + 'To close it, restore its backup in a new service that is created with clients=',
+    );
+  }
+  const { timeout, key: keyFile, outputDir = dirname(file) } = flags;
+  if (keyFile === undefined) throw new UsageError("Give --key an administrator's private key file");
+  requireAdministrator(service, readCredentials(keyFile));
+  const password = order === 'password' && !flags.none ? await readPassword() : undefined;
+  const whenInterrupted = order === 'list' ? undefined : 'The change may have been made';
+  return useStore(
+    { service: file, timeout, keyFile },
+    whenInterrupted,
+    async ({ client }, options) => {
+      const given = { service, user, words, password, flags: { ...flags, outputDir } };
+      await ORDERS[order](new StoreUsers(client, options), given);
+      return 0;
+    },
+  );
+}
+
+/** The key is on disk before the service knows it. A key that is there is never used: it may be a removed user's. */
+async function add(
+  users: StoreUsers,
+  { service, user, flags: { outputDir } }: Given,
+): Promise<void> {
+  if (!isUserName(user)) throw new UsageError(`The name of a user is ${USER_NAME}`);
+  const whose = `${service.friendlyName}.${service.serviceType}.${user}`;
+  const path = join(outputDir, privateFileName(whose));
+  if (existsSync(path))
+    throw new UsageError(`${path} exists already; remove it, or give --output-dir`);
+  const key = await createServerCredentials(whose, new Date());
+  const text = privateFileText({ ...key, host: '', port: 0 });
+  await writeFiles(outputDir, [{ name: privateFileName(whose), text, mode: 0o600 }]);
+  await users.add(user, key.endPoint).catch((error) => {
+    if (error instanceof RequestRefusedError) rmSync(path);
+    throw error;
+  });
+  printReport(
+    `Added ${user}, with its key in ${path}. It has no rights yet; see ironfleet users grant`,
+  );
+}
+
+async function printRights(users: StoreUsers, name: string): Promise<void> {
+  for (const user of await users.list()) if (user.name === name) printReport(textOf(user));
+}
+
+/** A right that is an exception from a wider one says so. */
+function textOf({ name, hasPassword, rights }: StoreUser): string {
+  const sorted = rights.toSorted((a, b) => a.prefix.compare(b.prefix));
+  const keysOf = (prefix: Buffer) => (prefix.length === 0 ? 'all keys' : `${prefix}*`);
+  const lines = sorted.map(({ access, prefix }, at) => {
+    const wider = sorted.slice(0, at).findLast((other) => prefix.indexOf(other.prefix) === 0);
+    const note =
+      wider && wider.access !== access
+        ? `, overriding ${wider.access} for ${keysOf(wider.prefix)}`
+        : '';
+    return `  ${access.padEnd(5)}  ${keysOf(prefix)}${note}`;
+  });
+  const head = `${name}${hasPassword ? ' (has a password)' : ''}`;
+  return [head, ...(lines.length > 0 ? lines : ['  no rights'])].map(terminalLine).join('\n');
+}
+
+const jsonOf = ({ rights, ...user }: StoreUser): string =>
+  JSON.stringify({
+    ...user,
+    rights: rights.map(({ prefix, access }) => ({ prefix: `${prefix}`, access })),
+  });
+
+/** The first line of the input. A terminal does not show it. */
+async function readPassword(): Promise<string> {
+  const { stdin: input, stderr } = process;
+  const terminal = input.isTTY === true;
+  if (terminal) stderr.write('Password: ');
+  const output = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const lines = createInterface({ input, output, terminal });
+  const { value = '' } = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  if (terminal) stderr.write('\n');
+  if (value === '') throw new UsageError('The password is empty; --none takes one away');
+  return value;
+}

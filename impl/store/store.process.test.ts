@@ -1,0 +1,185 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { ironfleet } from '../../harness/testing/commandLine.ts';
+import { testFolder } from '../../harness/testing/testFolder.ts';
+import { testCredentials } from '../../harness/testing/testKeys.ts';
+import { TestService } from '../../harness/testing/testService.ts';
+import { encodeManagement, encodeRequest } from '../../spec/apps/storeMessages.ts';
+import { decodeReply } from '../apps/storeMessages.ts';
+import { readCredentials } from '../identity/identity.ts';
+import { ChangesForgottenError, RslClient, StoreClient, StoreUsers } from '../index.ts';
+
+const directory = testFolder();
+const clients = [];
+afterAll(() => {
+  for (const client of clients) client.close();
+});
+
+async function connect({ serviceFile }, key, Client = StoreClient) {
+  const client = await Client.connect(serviceFile, { key, identity: await testCredentials() });
+  clients.push(client);
+  return client;
+}
+
+const replyTo = async (client, bytes) =>
+  decodeReply(await client.submit(Buffer.from(bytes, 'latin1'))).type;
+const TICK = encodeManagement({ type: 'tick', from: 0, to: 1e12, seen: 0 });
+const shown = ({ value: { type, key, value } }) => `${type} ${key} ${value}`;
+
+describe('a store without users', () => {
+  let service: TestService;
+  let store: StoreClient;
+  beforeAll(async () => {
+    service = await TestService.create('IronRSLStore', join(directory, 'open'), {
+      count: 1,
+      useSsl: false,
+    });
+    await service.startAll([`data=${join(directory, 'data')}`]);
+    store = await connect(service);
+    await store.ready();
+  });
+
+  test('notes in its data that earlier releases must not open it', () => {
+    const [manifest] = readFileSync(join(directory, 'data', 'manifest'), 'utf8').split('\n');
+    expect(JSON.parse(manifest)).toMatchObject({ format: 4, requestsVersion: 2 });
+  });
+
+  test('takes neither the time nor users from a client', async () => {
+    const asUser = encodeRequest({ type: 'as', user: 'u', request: { type: 'status' } });
+    for (const request of [TICK, asUser, encodeManagement({ type: 'users', name: '' })])
+      expect(await replyTo(store.client, request)).toBe('invalid');
+  });
+
+  test('tells a watcher of changes after its call, until it is told to stop', async () => {
+    const stop = new AbortController();
+    const changes = store.watch({ prefix: 'a/', signal: stop.signal });
+    await Promise.all([store.set('b', '0'), store.set('a/1', '1', { ttl: 1 })]);
+    expect([shown(await changes.next()), shown(await changes.next())]).toEqual([
+      'set a/1 1',
+      'expired a/1 undefined',
+    ]);
+    const next = changes.next();
+    stop.abort();
+    expect((await next).done).toBe(true);
+  });
+
+  test('forgets changes that a watcher does not read, but not a watcher of other keys', async () => {
+    const [slow, quiet] = [store.watch(), store.watch({ prefix: 'quiet' }).next()];
+    for (let count = 0; count < 70; count++) await store.set('long', Buffer.alloc(250_000));
+    await store.set('quiet', 'now');
+    await expect(slow.next()).rejects.toThrow(ChangesForgottenError);
+    expect(shown(await quiet)).toBe('set quiet now');
+  });
+
+  test('gives a lock to one holder after the other, with rising tokens', async () => {
+    const first = await store.lock('lock', { ttl: 60_000, value: 'first' });
+    const waiting = store.lock('lock', { ttl: 60_000 });
+    expect([await store.tryLock('lock'), `${await store.holder('lock')}`]).toEqual([
+      undefined,
+      'first',
+    ]);
+    await first.release();
+    const second = await waiting;
+    await first.release();
+    expect([first.isHeld, second.isHeld, await store.tryLock('lock')]).toEqual([
+      false,
+      true,
+      undefined,
+    ]);
+    expect(second.token).toBeGreaterThan(first.token);
+  });
+
+  test('has a holder that was asleep know at once that its lock is lost', async () => {
+    const lock = await store.lock('brief', { ttl: 200 });
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+    expect(() => lock.signal.throwIfAborted()).toThrow('brief is not held any more');
+  });
+
+  test.for([0, -1, Number.NaN, 1e14, '30'])('refuses the time to live %s', async (ttl) => {
+    await expect(store.set('k', 'v', { ttl })).rejects.toThrow(RangeError);
+  });
+});
+
+test('new requests are refused until all servers have been seen', async () => {
+  const service = await TestService.create('IronRSLStore', join(directory, 'three'), {
+    useSsl: false,
+  });
+  await Promise.all([1, 2].map((number) => service.start(number).printed('[[READY]]')));
+  const store = await connect(service);
+  await store.set('old', 'served');
+  await expect(store.set('new', '', { ttl: 60_000 })).rejects.toMatchObject({
+    fate: 'not executed',
+    message: expect.stringMatching(/start, upgrade or replace Test.IronRSLStore.server3/),
+  });
+  await service.start(3).printed('All servers know the requests of version 2');
+  await store.set('new', '', { ttl: 60_000 });
+});
+
+describe('a store with users', () => {
+  let service: TestService;
+  let users: StoreUsers;
+  const admin = (...[order, ...words]) =>
+    ironfleet('users', order, service.serviceFile, ...words, '--key', service.administratorFile(1));
+  beforeAll(async () => {
+    const options = { count: 1, administrators: 1, users: ['ann', 'bob'] };
+    service = await TestService.create('IronRSLStore', join(directory, 'closed'), options);
+    await service.startAll();
+    users = new StoreUsers((await connect(service, service.administratorFile(1))).client);
+  });
+
+  test('lets no other client in', async () => {
+    await expect(StoreClient.connect(service.serviceFile)).rejects.toThrow('has users');
+    await expect(connect(service, await testCredentials())).rejects.toThrow('that of no user');
+    const { publicKey } = readCredentials(service.userFile('ann'));
+    await expect(connect(service, { ...(await testCredentials()), publicKey })).rejects.toThrow(
+      'that of no user',
+    );
+    const keyless = await connect(service, undefined, RslClient);
+    const set = Buffer.from(encodeRequest({ type: 'set', key: 'stranger', value: '' }), 'latin1');
+    await expect(keyless.submit(set, { timeout: 300 })).rejects.toThrow();
+    expect(await (await connect(service, service.userFile('ann'))).get('stranger')).toBeUndefined();
+  });
+
+  test('takes neither the time from an administrator, nor its requests from a user', async () => {
+    const [administrator, ann] = await Promise.all(
+      [service.administratorFile(1), service.userFile('ann')].map((key) => connect(service, key)),
+    );
+    expect(await replyTo(administrator.client, TICK)).toBe('invalid');
+    await expect(new StoreUsers(ann.client).remove('bob')).rejects.toThrow('Only an administrator');
+  });
+
+  test('changes rights, and removes a user, while that is connected and watches', async () => {
+    const bob = await connect(service, service.userFile('bob'));
+    const watching = expect(bob.watch({ prefix: 'a' }).next()).rejects.toMatchObject({
+      failure: 'denied',
+    });
+    expect((await admin('grant', 'bob', 'read', 'a')).stdout).toBe(
+      'bob\n  write  all keys\n  read   a*, overriding write for all keys\n',
+    );
+    await expect(bob.set('a', '')).rejects.toMatchObject({ failure: 'denied' });
+    await bob.set('b', '');
+    expect((await admin('remove', 'bob')).code).toBe(0);
+    await expect(bob.get('b')).rejects.toThrow('has been removed');
+    await (await connect(service, service.userFile('ann'))).set('a', 'secret');
+    await watching;
+    expect(await admin('remove', 'bob')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('no such user'),
+    });
+    expect([(await admin('add', 'bob')).code, existsSync(service.userFile('bob'))]).toEqual([
+      2,
+      true,
+    ]);
+  });
+
+  test('knows a user by its password, once it has one', async () => {
+    expect(await users.login('ann', '')).toBeUndefined();
+    await users.setPassword('ann', 'right');
+    const { endPoint } = readCredentials(service.userFile('ann'));
+    expect(await Promise.all(['right', 'wrong'].map((word) => users.login('ann', word)))).toEqual([
+      endPoint,
+      undefined,
+    ]);
+  });
+});
