@@ -6,7 +6,12 @@ import { type Chapter, chapters } from './readingOrder.ts';
 import { addressOf, PAGES, read, type Sources, titleOf } from './sources.ts';
 
 export const README = 'README.md';
-export const MANUALS = ['harness/programs/README.md', 'harness/README.md', 'impl/README.md'];
+export const MANUALS = [
+  'harness/programs/README.md',
+  'harness/README.md',
+  'impl/README.md',
+  'impl/store/README.md',
+];
 
 const item = (path: string): SidebarItem => ({
   text: titleOf(path),

@@ -19,6 +19,8 @@ import { RslAdministrator } from '../../../impl/rsl/client/administrator.ts';
 import { CounterClient } from '../../../impl/rsl/client/counterClient.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
 import { newcomer } from '../../../impl/rsl/client/newcomer.ts';
+import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
+import { StoreUsers } from '../../../impl/rsl/client/storeUsers.ts';
 import type { Replica } from '../../../impl/rsl/replica.ts';
 import { ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
@@ -61,6 +63,8 @@ const areLevel = (): boolean => {
   );
 };
 
+const keyFileOf = (whose: string): string => `Stored.IronRSLStore.${whose}.private.txt`;
+
 const USES: Readonly<Record<Kind, (serviceFile: string) => Promise<void>>> = {
   lock: () => until(() => running<LockHost>().every(({ epoch }) => epoch > 100)),
   async counter(serviceFile) {
@@ -78,6 +82,19 @@ const USES: Readonly<Record<Kind, (serviceFile: string) => Promise<void>>> = {
     await client.set('größe', '♥');
     await until(areLevel);
     client.close();
+  },
+  async store(serviceFile) {
+    const keyOf = (whose: string) => join(dirname(serviceFile), keyFileOf(whose));
+    const administrator = await StoreClient.connect(serviceFile, { key: keyOf('admin1') });
+    await new StoreUsers(administrator.client).grant('ann', 'closed', 'none');
+    const ann = await StoreClient.connect(serviceFile, { key: keyOf('ann') });
+    await ann.set('brief', 'gone', { ttl: 1 });
+    await ann.set('lasting', 'there', { ttl: 3_600_000 });
+    for (let key = 0; key < 20; key++) await ann.set(`key${key % 12}`, `value ${key}`);
+    await ann.delete('key3');
+    await until(areLevel);
+    administrator.close();
+    ann.close();
   },
   async members(serviceFile) {
     const client = await CounterClient.connect(serviceFile);
@@ -131,7 +148,7 @@ async function make(name: Kind, target: string): Promise<void> {
     `addr${server}=127.0.0.1`,
     `port${server}=${server}`,
   ]);
-  const admins = name === 'members' ? ['admins=1'] : [];
+  const admins = name === 'members' ? ['admins=1'] : name === 'store' ? ['clients=ann'] : [];
   await createCerts(['name=Stored', `type=${type}`, `outputdir=${work}`, ...admins, ...addresses], {
     now: new Date(),
     print: () => {},
@@ -146,6 +163,7 @@ async function make(name: Kind, target: string): Promise<void> {
   await USES[name](servers.serviceFile);
   await servers.stop();
   makeFolder(target);
+  if (name === 'store') cpSync(join(work, keyFileOf('ann')), join(target, 'ann.private.txt'));
   for (const [index, server] of SERVERS.entries()) {
     const files = filesOf(work, server);
     const kept = filesOf(target, server);

@@ -6,7 +6,7 @@
  * later formats. Every later release must open these files, so they are never changed. A release that writes
  * another format adds a folder, with all services that write it:
  *
- *     npm run stored harness/testing/stored/format4 kv members
+ *     npm run stored harness/testing/stored/format5 kv members
  */
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,6 +14,7 @@ import { Writable } from 'node:stream';
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { KeyValueService } from '../../../impl/apps/keyValue.ts';
 import type { ServiceClass } from '../../../impl/apps/service.ts';
+import { StoreService } from '../../../impl/apps/store.ts';
 import type { DurableHost } from '../../../impl/framework/durable.ts';
 import { toJson } from '../../../impl/framework/json.ts';
 import type { HostAdapter, RunningHost } from '../../../impl/framework/runningHost.ts';
@@ -83,6 +84,8 @@ export const KINDS = {
   }),
   counter: replicas(CounterService),
   kv: replicas(KeyValueService),
+  /** With users, times to live and changes. */
+  store: replicas(StoreService),
   /** With an administrator, who has changed the members. */
   members: replicas(CounterService),
   sht: kind<ShtHost>({

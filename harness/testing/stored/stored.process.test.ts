@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { CounterClient } from '../../../impl/rsl/client/counterClient.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
+import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { until } from '../transports.ts';
 import { type Kind, STORED, StoredServers } from './services.ts';
@@ -42,6 +43,18 @@ test('a key-value store has its values', () =>
       '♥',
     ]);
     client.close();
+  }));
+
+test('a store has its users, times to live and changes', () =>
+  serve('store', async ({ serviceFile }) => {
+    const ann = await StoreClient.connect(serviceFile, {
+      key: join(serviceFile, '..', 'ann.private.txt'),
+    });
+    await expect(ann.get('closed')).rejects.toMatchObject({ failure: 'denied' });
+    expect((await ann.ttl('lasting')) / 3_600_000).toBeCloseTo(1, 1);
+    const brief = ann.watch({ prefix: 'brief', since: 1 });
+    expect((await brief.next()).value.type).toBe('expired');
+    ann.close();
   }));
 
 test('a hash table has its values, also those that were on their way', () =>
