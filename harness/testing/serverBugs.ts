@@ -18,7 +18,7 @@ export const SERVER_BUGS = {
     replace: 'stored === undefined',
   },
   'a scan skips keys that begin with the last one of a part': {
-    file: 'impl/resp/dataCommands.ts',
+    file: 'impl/resp/listing.ts',
     find: 'Buffer.concat([last, Buffer.of(0)])',
     replace: 'after(last)',
   },

@@ -3,7 +3,11 @@
  */
 import { CONNECTION_COMMANDS, type ConnectionCommand } from './connectionCommands.ts';
 import { DATA_COMMANDS, type DataCommand } from './dataCommands.ts';
-import { Failure, type Reply, Status, wrongArity } from './replies.ts';
+import { Failure, MOST_TOLD, type Reply, Status, wrongArity } from './replies.ts';
+import { SCRIPT } from './scripts.ts';
+import { SERVER_COMMANDS } from './serverCommands.ts';
+import { SUBSCRIPTION_COMMANDS } from './subscriptions.ts';
+import { TRANSACTION_COMMANDS } from './transactions.ts';
 
 // What words a command takes. The syntax of a command is written once, as people read it, and what programs are told
 // of it follows:
@@ -81,9 +85,14 @@ export type Command = (ConnectionCommand | DataCommand) & {
 const DEFINITIONS: Readonly<Record<string, ConnectionCommand | DataCommand>> = {
   ...DATA_COMMANDS,
   ...CONNECTION_COMMANDS,
+  ...TRANSACTION_COMMANDS,
+  ...SUBSCRIPTION_COMMANDS,
+  ...SERVER_COMMANDS,
+  SCRIPT,
   COMMAND: {
     syntax: '[COUNT|INFO|DOCS] [name]...',
     summary: 'Tells which commands there are, and what words they take',
+    isQueued: true,
     run: (_, words) => describeCommands(words),
   },
 };
@@ -109,8 +118,6 @@ export function unknownCommand([name = Buffer.alloc(0), ...words]: readonly Buff
   const told = name.toString('utf8', 0, MOST_TOLD);
   return new Failure(`ERR unknown command '${told}', with args beginning with: ${args}`);
 }
-
-const MOST_TOLD = 128;
 
 function describeCommands([word, ...names]: readonly Buffer[]): Reply {
   const all = [...COMMANDS];

@@ -2,29 +2,34 @@
  * # The connection with a Redis client
  *
  * Requests are executed as they come, many at a time, and answered in their order. A client is not read from while
- * many of its requests are under way, or while it does not take its replies.
+ * many of its requests are under way, or while it does not take its replies. A command of several steps blocks the
+ * client's later commands until it has its reply.
  */
 import type { Socket } from 'node:net';
-import type { StoreReply } from '../apps/storeMessages.ts';
+import { type StoreReply, type StoreRequest, versionOf } from '../apps/storeMessages.ts';
 import { Fifo } from '../framework/fifo.ts';
-import { COMMANDS, isArity, unknownCommand } from './commands.ts';
-import { type ClientState, Session } from './connectionCommands.ts';
-import type { DataCommand } from './dataCommands.ts';
-import { failureIn, failureOf, type Keyspace } from './keyspace.ts';
-import type { Password } from './password.ts';
-import type { Question } from './questions.ts';
-import { Failure, type Protocol, type Reply, ReplyWriter, wrongArity } from './replies.ts';
+import { COMMANDS, type Command, isArity, unknownCommand } from './commands.ts';
+import { type ClientState, type ServerState, Session } from './connectionCommands.ts';
+import {
+  CommandError,
+  failureIn,
+  failureOf,
+  type Keyspace,
+  NO_PERMISSION,
+  type StoreFeatures,
+} from './keyspace.ts';
+import { answerOf, type Execute, isQuestion, type Question, STATUS } from './questions.ts';
+import { Failure, type Protocol, Pushes, type Reply, ReplyWriter, wrongArity } from './replies.ts';
 import { ProtocolError, type RequestLimits, RequestReader, type Words } from './requestReader.ts';
-import type { Scans } from './scans.ts';
+import { refuse } from './transactions.ts';
+import type { GivenWords } from './words.ts';
 
 /** What all connections of a server share. */
-export interface ConnectionOwner {
-  readonly password: Password | undefined;
-  readonly scans: Scans;
+export interface ConnectionOwner extends ServerState {
+  readonly store: StoreFeatures | undefined;
   /** Why keys cannot be used now, if that is so. */
   readonly unready: Failure | undefined;
   readonly counters: { commands: number };
-  info: ClientState['info'];
   /** A connection holds more bytes than before, or fewer if `bytes` is negative; says whether there is room for them. */
   charge(bytes: number): boolean;
 }
@@ -47,13 +52,16 @@ const MOST_OPEN_BYTES = 1024 * 1024;
 const MOST_UNSENT = 1024 * 1024;
 const MOST_EXPECTED = 16 * 1024 * 1024;
 
+/** A subscriber for which more bytes are pending is disconnected. */
+const MOST_BACKLOG = 32 * 1024 * 1024;
+
 /** How long a client that is to go may take nothing of its last replies, in milliseconds. */
 const CLOSING_MS = 1000;
 
 /** A request and its reply. */
 interface Exchange {
   readonly cost: number;
-  readonly protocol: Protocol;
+  protocol: Protocol;
   /** Whether the client wants the reply. */
   readonly isWanted: boolean;
   isAnswered: boolean;
@@ -62,10 +70,11 @@ interface Exchange {
 
 export class RespConnection implements ClientState {
   readonly id: number;
+  readonly server: ConnectionOwner;
+  readonly peer: ClientState['peer'];
   session: Session;
   isEnding = false;
   readonly #socket: Socket;
-  readonly #owner: ConnectionOwner;
   readonly #keys: Keyspace;
   readonly #reader: RequestReader;
   readonly #writer: ReplyWriter;
@@ -78,15 +87,21 @@ export class RespConnection implements ClientState {
   /** How many bytes the owner has been told of. */
   #charged = 0;
   #isScheduled = false;
+  /** Whether a command of several steps is in progress. */
+  #isBlocked = false;
+  /** Whether the store is being asked if the user still exists. */
+  #isCheckingUser = false;
   /** Whether the client has asked all that it will; that is still answered. */
   #hasEnded = false;
 
   constructor(socket: Socket, id: number, owner: ConnectionOwner, keys: Keyspace) {
     this.id = id;
     this.#socket = socket;
-    this.#owner = owner;
+    this.server = owner;
+    const { remoteAddress: host = '', remotePort: port = 0 } = socket;
+    this.peer = { host, port, connectedAtMs: performance.now() };
     this.#keys = keys;
-    this.session = new Session(owner.password);
+    this.session = new Session(owner);
     this.#reader = new RequestReader(this.#limits);
     this.#writer = new ReplyWriter(socket);
     socket.setNoDelay(true);
@@ -101,7 +116,10 @@ export class RespConnection implements ClientState {
       this.#schedule();
     });
     socket.on('error', () => {}); // It closes next.
-    socket.once('close', () => this.#charge(0));
+    socket.once('close', () => {
+      owner.notifications?.remove(this);
+      this.#charge(0);
+    });
   }
 
   /** Ends it after the replies to what has been asked. */
@@ -110,12 +128,62 @@ export class RespConnection implements ClientState {
     this.#schedule();
   }
 
-  get password(): Password | undefined {
-    return this.#owner.password;
+  fail(failure: Failure): void {
+    if (this.isEnding) return;
+    this.#settle(this.#enqueue(0, true), failure);
+    this.close();
   }
 
-  info(): ReturnType<ClientState['info']> {
-    return this.#owner.info();
+  get isClosed(): boolean {
+    return this.#socket.destroyed;
+  }
+
+  readonly execute: Execute = async (request) => {
+    if (this.#objection === undefined && versionOf(request) > 1) await this.server.store?.ready();
+    const reply = await this.#send(request);
+    const failure = reply instanceof Failure ? reply : failureIn(reply);
+    if (failure !== undefined) throw new CommandError(failure);
+    return reply as StoreReply;
+  };
+
+  notify(key: Buffer, messages: readonly (readonly Reply[])[], cost: number): void {
+    if (this.isEnding || this.isClosed) return;
+    if (this.#openBytes + this.#socket.writableLength > MOST_BACKLOG) {
+      this.#socket.destroy();
+      return;
+    }
+    const [exchange, pushes] = [this.#enqueue(cost, true), new Pushes(messages)];
+    const { user } = this.session;
+    if (user === undefined) {
+      this.#settle(exchange, pushes);
+      return;
+    }
+    // Rights change while a subscription lasts, so the store decides for each key.
+    const checked = (reply: StoreReply | Failure): void => {
+      const failure = reply instanceof Failure ? reply : failureIn(reply);
+      this.#settle(exchange, failure === undefined ? pushes : new Pushes([]));
+      if (failure === NO_PERMISSION) this.#checkUser(user.key);
+      else if (failure !== undefined) this.fail(failure);
+    };
+    this.#keys.execute({ type: 'length', key }, checked, user.key);
+  }
+
+  /** Ends the connection if the user has been removed. Only then is a status denied. */
+  #checkUser(user: string): void {
+    if (this.#isCheckingUser) return;
+    this.#isCheckingUser = true;
+    const checked = (reply: StoreReply | Failure): void => {
+      this.#isCheckingUser = false;
+      if (!(reply instanceof Failure) && reply.type === 'denied') this.fail(NO_PERMISSION);
+    };
+    this.#keys.execute(STATUS, checked, user);
+  }
+
+  /** Why the client cannot use keys now, if that is so. */
+  get #objection(): Failure | undefined {
+    const { isAuthenticated, isElsewhere } = this.session;
+    if (!isAuthenticated) return NO_PASSWORD;
+    return isElsewhere ? NO_DATABASE : this.server.unready;
   }
 
   get #limits(): RequestLimits {
@@ -130,7 +198,8 @@ export class RespConnection implements ClientState {
   get #isFull(): boolean {
     const open = this.#open;
     return (
-      this.#socket.writableLength > MOST_UNSENT
+      this.#isBlocked
+      || this.#socket.writableLength > MOST_UNSENT
       || open >= MOST_OPEN
       || open * this.#replyBytes >= MOST_EXPECTED
       || (open > 0 && this.#openBytes >= MOST_OPEN_BYTES)
@@ -165,7 +234,8 @@ export class RespConnection implements ClientState {
     }
     this.#writer.flush();
     if (this.isEnding && this.#open === 0) this.#end();
-    this.#charge(this.#reader.held + this.#openBytes + this.#socket.writableLength);
+    const kept = this.session.transaction.bytes + this.session.subscriptions.bytes;
+    this.#charge(this.#reader.held + this.#openBytes + this.#socket.writableLength + kept);
   }
 
   /** Executes the next request, if it has come; says whether it has. After one that cannot be read, nothing can. */
@@ -183,38 +253,99 @@ export class RespConnection implements ClientState {
   }
 
   #execute(words: Words): void {
-    this.#owner.counters.commands++;
+    const { session, server } = this;
+    const { transaction } = session;
+    server.counters.commands++;
+    const command = this.#commandIn(words);
+    const cost = this.#reader.cost;
+    if (command instanceof Failure) this.#reply(refuse(this, words, command));
+    else if (transaction.queue !== undefined && !('isImmediate' in command)) {
+      this.#reply(transaction.add(command, words, cost));
+    } else if ('ask' in command) {
+      const asked = this.#objection ?? command.ask(words as GivenWords, server.scans);
+      this.#start(typeof asked === 'function' ? asked(this.execute) : asked, cost);
+    } else {
+      // The request of an EXEC has all that was queued.
+      this.#start(command.run(this, words.slice(1)), cost + transaction.bytes);
+      this.#reader.limits = this.#limits;
+    }
+  }
+
+  /** The command with these words, or why it is refused. */
+  #commandIn(words: Words): Command | Failure {
     const [name = NO_NAME] = words;
     const command = COMMANDS.get(name.toString('latin1').toUpperCase());
     const { session } = this;
-    if (session.transaction !== 'none' && !(command && 'isImmediate' in command)) {
-      session.transaction = 'failed';
-      this.#reply(NO_TRANSACTIONS);
-    } else if (command === undefined) {
-      this.#reply(unknownCommand(words));
+    if (command === undefined) {
       // Pages of the web can have a browser send HTTP to this machine. Its lines must not be taken for commands.
       if (/^(?:post|host:)$/i.test(`${name}`)) this.isEnding = true;
-    } else if (!isArity(command.arity, words.length)) this.#reply(wrongArity(`${name}`));
-    else if (!session.isAuthenticated && !('isOpen' in command)) this.#reply(NO_PASSWORD);
-    else if (!('ask' in command)) {
-      this.#reply(command.run(this, words.slice(1)));
-      this.#reader.limits = this.#limits;
-    } else if (session.isElsewhere) this.#reply(NO_DATABASE);
-    else this.#ask(command, words);
+      return unknownCommand(words);
+    }
+    if (!isArity(command.arity, words.length)) return wrongArity(`${name}`);
+    if (!session.isAuthenticated && !('isOpen' in command)) return NO_PASSWORD;
+    if (!session.isOnlySubscriber || 'isForSubscribers' in command) return command;
+    return new Failure(
+      `ERR Can't execute '${`${name}`.toLowerCase()}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET `
+        + 'are allowed in this context',
+    );
   }
 
-  #ask(command: DataCommand, words: Words): void {
-    const { unready, scans } = this.#owner;
-    const question = unready ?? command.ask(words as Parameters<DataCommand['ask']>[0], scans);
-    if (question instanceof Failure) {
-      this.#reply(question);
-      return;
+  #start(result: Reply | Promise<Reply> | Question, cost: number): void {
+    if (isQuestion(result)) this.#ask(result, cost);
+    else if (result instanceof Promise) this.#block(result, cost);
+    else this.#reply(result);
+  }
+
+  #ask(question: Question, cost: number): void {
+    const { store } = this.server;
+    const objection = this.#objection;
+    const request =
+      store === undefined ? (question.fallback ?? question.request) : question.request;
+    if (objection !== undefined) this.#reply(objection);
+    else if (store?.isReady === false && versionOf(request) > 1) {
+      this.#block(
+        this.#askNew(store, question).then((reply) => answerOf(question, reply)),
+        cost,
+      );
+    } else {
+      const exchange = this.#begin(cost);
+      const done = (reply: StoreReply | Failure) =>
+        this.#settle(exchange, answerOf(question, reply));
+      this.#keys.execute(request, done, this.session.user?.key);
     }
-    const exchange = this.#begin(this.#reader.cost);
-    this.#keys.execute(question.request, (reply) => {
-      exchange.reply = reply instanceof Failure ? reply : answerOf(question, reply);
-      exchange.isAnswered = true;
-      this.#schedule();
+  }
+
+  /** Asks what a store of version 1 refuses, while the store's version is not known. */
+  async #askNew(
+    store: StoreFeatures,
+    { request, fallback }: Question,
+  ): Promise<StoreReply | Failure> {
+    if (fallback === undefined) return this.execute(request);
+    const reply = await this.#send(request);
+    if (reply instanceof Failure) return reply;
+    if (reply.type === 'invalid') return this.#send(fallback);
+    store.ready().catch(() => {}); // The next such command need not block.
+    return reply;
+  }
+
+  #send(request: StoreRequest): Promise<StoreReply | Failure> {
+    return new Promise((resolve) => {
+      const objection = this.#objection;
+      if (objection !== undefined) resolve(objection);
+      else this.#keys.execute(request, resolve, this.session.user?.key);
+    });
+  }
+
+  /** No further command is executed until the reply has come. */
+  #block(pending: Promise<Reply>, cost: number): void {
+    const exchange = this.#begin(cost);
+    this.#isBlocked = true;
+    void pending.catch(failureOf).then((reply) => {
+      this.#isBlocked = false;
+      // It may have been a login.
+      this.#reader.limits = this.#limits;
+      exchange.protocol = this.session.protocol;
+      this.#settle(exchange, reply);
     });
   }
 
@@ -222,16 +353,21 @@ export class RespConnection implements ClientState {
     const { session } = this;
     const isWanted = session.unwanted === 0;
     if (!isWanted) session.unwanted--;
-    const exchange = {
-      cost,
-      protocol: session.protocol,
-      isWanted,
-      isAnswered: false,
-      reply: undefined,
-    };
+    return this.#enqueue(cost, isWanted);
+  }
+
+  #enqueue(cost: number, isWanted: boolean): Exchange {
+    const { protocol } = this.session;
+    const exchange = { cost, protocol, isWanted, isAnswered: false, reply: undefined };
     this.#openBytes += cost;
     this.#exchanges.push(exchange);
     return exchange;
+  }
+
+  #settle(exchange: Exchange, reply: Reply): void {
+    exchange.reply = reply;
+    exchange.isAnswered = true;
+    this.#schedule();
   }
 
   /** The server's own answer, which takes its turn. */
@@ -247,7 +383,7 @@ export class RespConnection implements ClientState {
       const { cost, protocol, isWanted, reply } = this.#first;
       const before = this.#writer.written;
       this.#writer.protocol = protocol;
-      if (isWanted) this.#writer.write(reply);
+      if (isWanted || reply instanceof Pushes) this.#writer.write(reply);
       this.#replyBytes = Math.max(this.#writer.written - before, this.#replyBytes / 2);
       this.#openBytes -= cost;
       this.#first = undefined;
@@ -266,7 +402,7 @@ export class RespConnection implements ClientState {
     const more = held - this.#charged;
     if (more === 0) return;
     this.#charged = held;
-    if (this.#owner.charge(more) || held <= MOST_OPEN_BYTES) return;
+    if (this.server.charge(more) || held <= MOST_OPEN_BYTES) return;
     this.#writer.write(TOO_MUCH);
     this.#writer.flush();
     this.#socket.destroy();
@@ -277,10 +413,6 @@ const NO_NAME = Buffer.alloc(0);
 
 const NO_PASSWORD = new Failure('NOAUTH Authentication required.');
 
-const NO_TRANSACTIONS = new Failure(
-  'ERR this server has no transactions: nothing is executed before EXEC or DISCARD. Send the commands without MULTI',
-);
-
 const NO_DATABASE = new Failure(
   'ERR this server has only database 0, and the client has asked for another one; go back with SELECT 0',
 );
@@ -288,11 +420,3 @@ const NO_DATABASE = new Failure(
 const TOO_MUCH = new Failure(
   'ERR all clients together have too many bytes under way, and this one has many',
 );
-
-function answerOf(question: Question, reply: StoreReply): Reply {
-  try {
-    return failureIn(reply) ?? question.answer(reply);
-  } catch (error) {
-    return failureOf(error as Error);
-  }
-}

@@ -3,35 +3,81 @@
  *
  * They are answered by the server itself.
  */
+import type { Logins } from './logins.ts';
+import type { Notifications } from './notifications.ts';
 import type { Password } from './password.ts';
-import { Failure, OK, type Protocol, type Reply, Status, wrongArity } from './replies.ts';
+import type { Execute, Question } from './questions.ts';
+import {
+  Failure,
+  MOST_TOLD,
+  OK,
+  type Protocol,
+  type Reply,
+  Status,
+  SYNTAX,
+  unknownSubcommand,
+  wrongArity,
+} from './replies.ts';
+import type { Scans } from './scans.ts';
+import { Subscriptions } from './subscriptions.ts';
+import { Transaction } from './transactions.ts';
+import { tokenIn } from './words.ts';
 
 /** What a client has set for its later commands. */
 export class Session {
   name = '';
   protocol: Protocol = 2;
   isAuthenticated: boolean;
+  /** In a service with users, the one that has logged in. */
+  user: { readonly name: string; readonly key: string } | undefined;
   /** Whether the client has asked for a database that there is not, so that its later commands are not meant for this one. */
   isElsewhere = false;
-  /** Whether `MULTI` has begun a transaction, and whether a command in it has been refused. */
-  transaction: 'none' | 'begun' | 'failed' = 'none';
+  transaction = new Transaction();
+  readonly subscriptions = new Subscriptions();
   /** How many of the next replies the client does not want. */
   unwanted = 0;
 
-  constructor(password: Password | undefined) {
-    this.isAuthenticated = password === undefined;
+  constructor({ password, logins }: ServerState) {
+    this.isAuthenticated = password === undefined && logins === undefined;
   }
+
+  /** In protocol 2, replies look like messages. So a subscriber may send only a few commands. */
+  get isOnlySubscriber(): boolean {
+    return this.protocol === 2 && this.subscriptions.count > 0;
+  }
+}
+
+/** Lines of `name:value`, by the section that they are in. */
+export type Info = Readonly<Record<string, Readonly<Record<string, string | number>>>>;
+
+/** What such commands use of the server. */
+export interface ServerState {
+  readonly password: Password | undefined;
+  /** Present if the service has users. */
+  readonly logins: Logins | undefined;
+  /** Present if the service is a store. */
+  readonly notifications: Notifications | undefined;
+  readonly scans: Scans;
+  readonly clients: readonly ClientState[];
+  /** How the server is doing. */
+  info(): Info;
 }
 
 /** What such commands read and change of a connection. */
 export interface ClientState {
   readonly id: number;
-  readonly password: Password | undefined;
+  readonly server: ServerState;
+  readonly peer: { readonly host: string; readonly port: number; readonly connectedAtMs: number };
   session: Session;
   /** Whether it ends after the next reply. */
   isEnding: boolean;
-  /** How the server is doing: lines of `name:value`, by the section that they are in. */
-  info(): Readonly<Record<string, Readonly<Record<string, string | number>>>>;
+  readonly isClosed: boolean;
+  /** The request takes effect after the client's earlier ones, and has the rights of its user. */
+  readonly execute: Execute;
+  /** Sends messages about a key, if the user may read it. `cost` is their size in bytes. */
+  notify(key: Buffer, messages: readonly (readonly Reply[])[], cost: number): void;
+  /** Ends the connection with this error, after the replies that are pending. */
+  fail(failure: Failure): void;
 }
 
 export interface ConnectionCommand {
@@ -40,9 +86,14 @@ export interface ConnectionCommand {
   readonly summary: string;
   /** Whether it is answered before the client has given the password. */
   readonly isOpen?: boolean;
-  /** Whether it is executed in a transaction, which other commands are refused in. */
+  /** Whether it is executed at once in a transaction. */
   readonly isImmediate?: boolean;
-  run(state: ClientState, words: readonly Buffer[]): Reply;
+  /** Whether it is queued in a transaction. Then it gives a reply, and has no effect. Other commands are refused there. */
+  readonly isQueued?: boolean;
+  /** Whether a subscriber may send it in protocol 2. */
+  readonly isForSubscribers?: boolean;
+  /** The client's later commands wait for a promise, but not for a question. */
+  run(state: ClientState, words: readonly Buffer[]): Reply | Promise<Reply> | Question;
 }
 
 /** The release of Redis whose replies these are. Some clients decide by it what they use. */
@@ -52,12 +103,17 @@ export const CONNECTION_COMMANDS: Readonly<Record<string, ConnectionCommand>> = 
   PING: {
     syntax: '[message]',
     summary: 'Answers PONG, or the message',
-    run: (_, [text, ...more]) =>
-      more.length > 0 ? wrongArity('ping') : (text ?? new Status('PONG')),
+    isQueued: true,
+    isForSubscribers: true,
+    run({ session }, [text, ...more]) {
+      if (more.length > 0) return wrongArity('ping');
+      return session.isOnlySubscriber ? ['pong', text ?? ''] : (text ?? new Status('PONG'));
+    },
   },
   ECHO: {
     syntax: 'message',
     summary: 'Answers the message',
+    isQueued: true,
     run: (_, [text]) => text,
   },
   // Some clients go on when it is refused. What they ask then must not change the database that there is.
@@ -69,44 +125,16 @@ export const CONNECTION_COMMANDS: Readonly<Record<string, ConnectionCommand>> = 
       return session.isElsewhere ? new Failure('ERR DB index is out of range') : OK;
     },
   },
-  // Clients send a transaction without waiting for the reply to MULTI. So that is accepted, and what follows is refused.
-  MULTI: {
-    syntax: '',
-    summary: 'Begins a transaction. This server has none, so it will be refused',
-    isImmediate: true,
-    run: multi,
-  },
-  EXEC: {
-    syntax: '',
-    summary: 'Ends what MULTI has begun',
-    isImmediate: true,
-    run: exec,
-  },
-  DISCARD: {
-    syntax: '',
-    summary: 'Ends what MULTI has begun',
-    isImmediate: true,
-    run: discard,
-  },
-  WATCH: {
-    syntax: 'key...',
-    summary: 'Is refused, for this server has no transactions',
-    isImmediate: true,
-    run: watch,
-  },
-  UNWATCH: {
-    syntax: '',
-    summary: 'Does nothing, for no keys are watched',
-    run: () => OK,
-  },
   RESET: {
     syntax: '',
     summary: 'Takes back all that the client has set for the connection',
     isOpen: true,
     isImmediate: true,
+    isForSubscribers: true,
     run(state) {
       const { unwanted } = state.session;
-      state.session = new Session(state.password);
+      state.server.notifications?.remove(state);
+      state.session = new Session(state.server);
       // Its own reply may be one to skip.
       if (unwanted === 1) state.session.unwanted = 1;
       return new Status('RESET');
@@ -117,6 +145,7 @@ export const CONNECTION_COMMANDS: Readonly<Record<string, ConnectionCommand>> = 
     summary: 'Ends the connection',
     isOpen: true,
     isImmediate: true,
+    isForSubscribers: true,
     run(state) {
       state.isEnding = true;
       return OK;
@@ -124,10 +153,12 @@ export const CONNECTION_COMMANDS: Readonly<Record<string, ConnectionCommand>> = 
   },
   AUTH: {
     syntax: '[username] password',
-    summary: 'Gives the password of the server',
+    summary: 'Logs in as a user, or gives the password of the server',
     isOpen: true,
     run: (state, words) =>
-      words.length > 2 ? SYNTAX : (authenticate(state, words.at(-1), words[1] && words[0]) ?? OK),
+      words.length > 2
+        ? SYNTAX
+        : authenticate(state, words.at(-1) as Buffer, words[1] && words[0], () => OK),
   },
   HELLO: {
     syntax: '[protocol] [AUTH username password] [SETNAME name]',
@@ -136,25 +167,16 @@ export const CONNECTION_COMMANDS: Readonly<Record<string, ConnectionCommand>> = 
     run: hello,
   },
   CLIENT: {
-    syntax: '(ID|GETNAME|SETNAME name|SETINFO attribute value|REPLY mode)',
-    summary: 'Names the connection, or chooses which replies it gets: ON, OFF or SKIP',
-    run: (state, [name, ...words]) => client(state, `${name}`, words),
-  },
-  INFO: {
-    syntax: '[section]...',
-    summary: 'Tells how the server is doing',
-    run: (state, sections) =>
-      textOf(
-        state.info(),
-        sections.map((word) => `${word}`),
-      ),
+    syntax: '(ID|INFO|LIST|GETNAME|SETNAME name|SETINFO attribute value|REPLY mode)',
+    summary: 'Lists connections, names this one, or chooses which replies it gets: ON, OFF or SKIP',
+    run: (state, [name, ...words]) => client(state, name, words),
   },
 };
 
-const SYNTAX = new Failure('ERR syntax error');
-
-/** The only one that there is. */
+/** The only one in a service without users. */
 const DEFAULT_USER = Buffer.from('default');
+
+const WRONG_PASSWORD = new Failure('WRONGPASS invalid username-password pair or user is disabled.');
 
 /** Some clients go on when they read this. */
 const NO_PASSWORD = new Failure(
@@ -162,23 +184,34 @@ const NO_PASSWORD = new Failure(
     + 'configuration is correct?',
 );
 
-/** Gives the reason if the client is not let in. One that was already in stays so, as with Redis. */
+/** Gives `accepted()` if the client is let in. One that was already in stays so if it is refused, as with Redis. */
 function authenticate(
-  { password: expected, session }: ClientState,
-  password: Buffer | undefined,
-  user?: Buffer,
-): Failure | undefined {
-  if (expected === undefined && user === undefined) return NO_PASSWORD;
-  const isRight = password !== undefined && (expected?.is(password) ?? true);
-  if (!isRight || !(user ?? DEFAULT_USER).equals(DEFAULT_USER)) {
-    return new Failure('WRONGPASS invalid username-password pair or user is disabled.');
+  state: ClientState,
+  password: Buffer,
+  user: Buffer | undefined,
+  accepted: () => Reply,
+): Reply | Promise<Reply> {
+  const { session, server } = state;
+  const name = user ?? DEFAULT_USER;
+  if (server.logins !== undefined) {
+    return server.logins.check(state, name, password).then((key) => {
+      if (key === undefined) return WRONG_PASSWORD;
+      session.user = { name: `${name}`, key };
+      session.isAuthenticated = true;
+      return accepted();
+    });
   }
+  if (server.password === undefined && user === undefined) return NO_PASSWORD;
+  if (server.password?.is(password) === false || !name.equals(DEFAULT_USER)) return WRONG_PASSWORD;
   session.isAuthenticated = true;
-  return undefined;
+  return accepted();
 }
 
 /** `HELLO [2|3 [AUTH user password] [SETNAME name]]`. If it is refused, it changes nothing. */
-function hello(state: ClientState, [version, ...options]: readonly Buffer[]): Reply {
+function hello(
+  state: ClientState,
+  [version, ...options]: readonly Buffer[],
+): Reply | Promise<Reply> {
   const { session } = state;
   const protocol = version === undefined ? session.protocol : protocolIn(version);
   if (protocol instanceof Failure) return protocol;
@@ -199,8 +232,11 @@ function hello(state: ClientState, [version, ...options]: readonly Buffer[]): Re
       return new Failure(`ERR Syntax error in HELLO option '${option}'`);
     }
   }
-  const failure = login && authenticate(state, login[1], login[0]);
-  if (failure !== undefined) return failure;
+  const accepted = (): Reply => greet(state, name, protocol);
+  return login ? authenticate(state, login[1], login[0], accepted) : accepted();
+}
+
+function greet({ id, session }: ClientState, name: string, protocol: Protocol): Reply {
   if (!session.isAuthenticated) {
     return new Failure(
       'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH '
@@ -213,7 +249,7 @@ function hello(state: ClientState, [version, ...options]: readonly Buffer[]): Re
     ['server', 'redis'],
     ['version', REDIS_VERSION],
     ['proto', protocol],
-    ['id', state.id],
+    ['id', id],
     ['mode', 'standalone'],
     ['role', 'master'],
     ['modules', []],
@@ -228,40 +264,23 @@ function protocolIn(word: Buffer): Protocol | Failure {
     : new Failure('ERR Protocol version is not an integer or out of range');
 }
 
-function multi({ session }: ClientState): Reply {
-  if (session.transaction !== 'none') return new Failure('ERR MULTI calls can not be nested');
-  session.transaction = 'begun';
-  return OK;
-}
-
-function exec({ session }: ClientState): Reply {
-  const { transaction } = session;
-  if (transaction === 'none') return new Failure('ERR EXEC without MULTI');
-  session.transaction = 'none';
-  return transaction === 'begun'
-    ? []
-    : new Failure(
-        'EXECABORT Transaction discarded because of previous errors: this server has no transactions',
-      );
-}
-
-function discard({ session }: ClientState): Reply {
-  if (session.transaction === 'none') return new Failure('ERR DISCARD without MULTI');
-  session.transaction = 'none';
-  return OK;
-}
-
-function watch({ session }: ClientState): Reply {
-  return session.transaction === 'none'
-    ? new Failure('ERR this server has no transactions, and watches no keys for them')
-    : new Failure('ERR WATCH inside MULTI is not allowed');
-}
-
-function client({ id, session }: ClientState, subcommand: string, words: readonly Buffer[]): Reply {
+function client(
+  state: ClientState,
+  subcommand: Buffer | undefined,
+  words: readonly Buffer[],
+): Reply {
+  const { id, session, server } = state;
   const [word = Buffer.alloc(0)] = words;
-  switch (`${subcommand.toUpperCase()} ${words.length}`) {
+  switch (`${tokenIn(subcommand)} ${words.length}`) {
     case 'ID 0':
       return id;
+    case 'INFO 0':
+      return describe(state);
+    case 'LIST 0':
+      return server.clients
+        .filter((other) => other.session.user?.key === session.user?.key)
+        .map(describe)
+        .join('');
     case 'GETNAME 0':
       return session.name === '' ? undefined : session.name;
     case 'SETNAME 1': {
@@ -273,15 +292,29 @@ function client({ id, session }: ClientState, subcommand: string, words: readonl
     case 'SETINFO 2': // What library the client uses.
       return /^lib-(?:name|ver)$/i.test(`${word}`)
         ? OK
-        : new Failure(`ERR Unrecognized option '${word.toString('utf8', 0, 128)}'`);
+        : new Failure(`ERR Unrecognized option '${word.toString('utf8', 0, MOST_TOLD)}'`);
     case 'REPLY 1':
       return setReplies(session, `${word}`.toUpperCase());
     default:
-      return new Failure(
-        `ERR unknown subcommand or wrong number of arguments for '${subcommand.slice(0, 128)}'. Try `
-          + 'ID, GETNAME, SETNAME, SETINFO or REPLY.',
-      );
+      return unknownSubcommand(subcommand, 'ID, INFO, LIST, GETNAME, SETNAME, SETINFO or REPLY');
   }
+}
+
+/** Libraries fail if these fields are missing. This server does not measure them. */
+const UNMEASURED = 'idle=0 qbuf=0 qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=0 tot-mem=0';
+
+function describe({ id, peer, session }: ClientState): string {
+  const { name, protocol, user, transaction, subscriptions } = session;
+  const fields = {
+    ...{ id, addr: `${peer.host}:${peer.port}`, name },
+    ...{ age: Math.floor((performance.now() - peer.connectedAtMs) / 1000), db: 0 },
+    ...{ sub: subscriptions.channels.size, psub: subscriptions.patterns.size },
+    ...{ multi: transaction.queue?.length ?? -1, user: user?.name ?? 'default', resp: protocol },
+  };
+  const texts = Object.entries(fields).map(([field, value]) =>
+    `${field}=${value}`.replace(/\s/g, '_'),
+  );
+  return `${texts.join(' ')} ${UNMEASURED}\n`;
 }
 
 /** The client does not expect a reply to this one either, unless it wants all from now on. */
@@ -300,21 +333,4 @@ function nameIn(word: Buffer): string | Failure {
   return /^[!-~]*$/.test(name) && name.length <= LONGEST_NAME
     ? name
     : new Failure('ERR Client names cannot contain spaces, newlines or special characters.');
-}
-
-/** As Redis writes it; only these sections, if any are named. */
-function textOf(info: ReturnType<ClientState['info']>, named: readonly string[]): string {
-  const wanted = new Set(named.map((name) => name.toLowerCase()));
-  const isAll =
-    wanted.size === 0 || ['all', 'default', 'everything'].some((all) => wanted.has(all));
-  return Object.entries(info)
-    .filter(([section]) => isAll || wanted.has(section.toLowerCase()))
-    .map(([section, lines]) =>
-      [
-        `# ${section}`,
-        ...Object.entries(lines).map(([name, value]) => `${name}:${value}`),
-        '',
-      ].join('\r\n'),
-    )
-    .join('\r\n');
 }

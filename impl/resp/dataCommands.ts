@@ -1,12 +1,12 @@
 /**
  * # Commands that concern keys
  *
- * Each becomes one request of the service, which takes effect at one moment.
+ * Each becomes one request of the service, which takes effect at one moment. Only `KEYS` and one script need several.
  */
-import { LONGEST_LIST } from '../apps/messages.ts';
+import { ENTRY_BYTES } from '../apps/entries.ts';
 import type { Condition, Operation } from '../apps/storeMessages.ts';
-import { after } from '../rsl/client/storeClient.ts';
-import { matcherOf, prefixOf } from './glob.ts';
+import { EXPIRY_SYNTAX, expire, expiring, optionsIn, timeLeft, UNITS } from './expiry.ts';
+import { listKeys, scan } from './listing.ts';
 import {
   all,
   count,
@@ -14,24 +14,47 @@ import {
   one,
   provided,
   type Question,
-  unexpected,
+  STATUS,
+  type Steps,
+  statusIn,
   valueIn,
 } from './questions.ts';
-import { Failure, OK, type Reply, wrongArity } from './replies.ts';
-import { NO_CURSOR, type Scans } from './scans.ts';
-
-/** The arity of a command has been checked before it is asked, so its first words are there. */
-type GivenWords = readonly [name: Buffer, first: Buffer, second: Buffer, ...others: Buffer[]];
+import {
+  Failure,
+  NO_INTEGER,
+  OK,
+  Status,
+  SYNTAX,
+  unknownSubcommand,
+  wrongArity,
+} from './replies.ts';
+import type { Scans } from './scans.ts';
+import { evaluate, hashOf } from './scripts.ts';
+import { type GivenWords, integerIn, tokenIn } from './words.ts';
 
 export interface DataCommand {
   /** As `commands.ts` reads it. */
   readonly syntax: string;
   readonly summary: string;
   readonly isWriting: boolean;
-  ask(words: GivenWords, scans: Scans): Question | Failure;
+  /** Whether it may be in a transaction. */
+  readonly isQueued: boolean;
+  ask(words: GivenWords, scans: Scans): Question | Steps | Failure;
 }
 
 type Definition = readonly [syntax: string, summary: string, ask: DataCommand['ask']];
+
+/** A command for each way to give a time, such as `EXPIRE` for `EX`. */
+const forUnits = (
+  names: Partial<Record<keyof typeof UNITS, string>>,
+  define: (unit: (typeof UNITS)[keyof typeof UNITS], token: Buffer) => Definition,
+): Record<string, Definition> =>
+  Object.fromEntries(
+    Object.entries(names).map(([token, name]) => [
+      name,
+      define(UNITS[token as keyof typeof UNITS], Buffer.from(token)),
+    ]),
+  );
 
 const READING: Readonly<Record<string, Definition>> = {
   GET: ['key', 'Gives the value of a key', ([, key]) => one({ type: 'get', key }, valueIn)],
@@ -58,11 +81,45 @@ const READING: Readonly<Record<string, Definition>> = {
         (replies) => count(replies, (reply) => numberIn(reply) !== undefined),
       ),
   ],
+  GETRANGE: [
+    'key start end',
+    'Gives a part of the value of a key',
+    ([, key, start, end]) => getRange(key, integerIn(start), integerIn(end)),
+  ],
+  TYPE: [
+    'key',
+    'Gives the type of a key: string, or none',
+    ([, key]) =>
+      one(
+        { type: 'length', key },
+        (reply) => new Status(numberIn(reply) === undefined ? 'none' : 'string'),
+      ),
+  ],
+  MEMORY: [
+    'USAGE [key] [SAMPLES count]',
+    "Tells how many bytes of the store's budget a key and its value take",
+    ([, word, ...[key, ...options]]) => memoryUsage(word, key, options),
+  ],
+  DBSIZE: [
+    '',
+    'Tells how many keys there are',
+    () => ({ request: STATUS, answer: (reply) => statusIn(reply).keys }),
+  ],
+  ...forUnits({ EX: 'TTL', PX: 'PTTL', EXAT: 'EXPIRETIME', PXAT: 'PEXPIRETIME' }, (unit) => [
+    'key',
+    `Tells when a key expires, in ${unit.name}; -1 if it does not, and -2 if it is missing`,
+    ([, key]) => timeLeft(key, unit),
+  ]),
+};
+
+/** They read ranges, which cannot be in a batch. */
+const LISTING: Readonly<Record<string, Definition>> = {
   SCAN: [
     'cursor [MATCH pattern] [COUNT count] [TYPE type]',
     'Lists the keys, a part at a time. Begin with cursor 0, and end when you get 0',
     ([, cursor, ...options], scans) => scan(cursor, options, scans),
   ],
+  KEYS: ['pattern', 'Lists the keys that match a pattern', ([, pattern]) => listKeys(pattern)],
 };
 
 const remove: DataCommand['ask'] = ([, ...keys]) =>
@@ -73,14 +130,34 @@ const remove: DataCommand['ask'] = ([, ...keys]) =>
 
 const WRITING: Readonly<Record<string, Definition>> = {
   SET: [
-    'key value [NX|XX] [GET] [KEEPTTL]',
+    `key value [NX|XX] [GET] [${EXPIRY_SYNTAX}|KEEPTTL]`,
     'Sets a key; with NX only if it is missing, with XX only if it exists. GET gives the value before',
-    ([, key, value, ...options]) => set(key, value, options),
+    ([name, key, value, ...options]) => set(name, key, value, options),
+  ],
+  ...forUnits({ EX: 'SETEX', PX: 'PSETEX' }, (unit, token) => [
+    `key ${unit.name} value`,
+    'Sets a key with a time to live',
+    ([name, key, time, value]) => set(name, key, value as Buffer, [token, time]),
+  ]),
+  ...forUnits({ EX: 'EXPIRE', PX: 'PEXPIRE', EXAT: 'EXPIREAT', PXAT: 'PEXPIREAT' }, (unit) => [
+    `key ${unit.name} [NX|XX|GT|LT]`,
+    'Sets when a key expires; with NX only if it does not, XX if it does, GT if that is later, LT if earlier',
+    (words) => expire(words, unit),
+  ]),
+  PERSIST: [
+    'key',
+    'Removes the time to live of a key',
+    ([, key]) => one({ type: 'persist', key }, ({ type }) => (type === 'deleted' ? 1 : 0)),
+  ],
+  GETEX: [
+    `key [${EXPIRY_SYNTAX}|PERSIST]`,
+    'Gives the value of a key, and sets or removes its time to live',
+    ([name, key, ...options]) => getEx(name, key, options),
   ],
   GETSET: [
     'key value',
     'Sets a key, and gives the value before',
-    ([, key, value]) => set(key, value, [Buffer.from('GET')]),
+    ([name, key, value]) => set(name, key, value, [Buffer.from('GET')]),
   ],
   GETDEL: [
     'key',
@@ -135,29 +212,57 @@ const WRITING: Readonly<Record<string, Definition>> = {
     'Subtracts from the number that a key has',
     ([, key, text]) => subtract(key, integerIn(text)),
   ],
+  EVAL: [
+    'script numkeys [key]... [arg]...',
+    "Does what one of the scripts of redis-py's lock does. There is no Lua",
+    ([, script, ...words]) => evaluate(hashOf(script), words, 'text'),
+  ],
+  EVALSHA: [
+    'sha1 numkeys [key]... [arg]...',
+    'Does what EVAL does, for the script with this hash',
+    ([, hash, ...words]) => evaluate(tokenIn(hash).toLowerCase(), words, 'hash'),
+  ],
 };
 
 /** By name, in capitals. */
 export const DATA_COMMANDS: Readonly<Record<string, DataCommand>> = Object.fromEntries(
-  [READING, WRITING].flatMap((definitions) =>
+  [READING, LISTING, WRITING].flatMap((definitions) =>
     Object.entries(definitions).map(([name, [syntax, summary, ask]]) => [
       name,
-      { syntax, summary, ask, isWriting: definitions === WRITING },
+      {
+        syntax,
+        summary,
+        ask,
+        isWriting: definitions === WRITING,
+        isQueued: definitions !== LISTING,
+      },
     ]),
   ),
 );
 
-const SYNTAX = new Failure('ERR syntax error');
-const NO_EXPIRY = new Failure('ERR syntax error: keys of this service do not expire');
-const NO_INTEGER = new Failure('ERR value is not an integer or out of range');
+function set(
+  name: Buffer,
+  key: Buffer,
+  value: Buffer,
+  words: readonly Buffer[],
+): Question | Failure {
+  const plain: Operation = { type: 'set', key, value };
+  if (words.length === 0) return one(plain, () => OK);
+  const options = optionsIn(name, words, ['NX', 'XX', 'GET'], 'KEEPTTL');
+  if (options === undefined || (options.flags.has('NX') && options.flags.has('XX'))) return SYNTAX;
+  const { flags, ttl } = options;
+  if (ttl instanceof Failure) return ttl;
+  if (flags.has('KEEPTTL')) {
+    const { request: fallback } = setIf(flags, key, [plain]);
+    return { ...setIf(flags, key, [{ type: 'replace', key, value }]), fallback };
+  }
+  if (ttl === undefined) return setIf(flags, key, [plain]);
+  return setIf(flags, key, ttl > 0 ? [plain, expiring(key, ttl)] : [expiring(key, ttl)]);
+}
 
-function set(key: Buffer, value: Buffer, options: readonly Buffer[]): Question | Failure {
-  const names = new Set(options.map((option) => option.toString('latin1').toUpperCase()));
-  const [nx, xx, get] = ['NX', 'XX', 'GET'].map((name) => names.delete(name));
-  if (['EX', 'PX', 'EXAT', 'PXAT'].some((name) => names.has(name))) return NO_EXPIRY;
-  names.delete('KEEPTTL'); // No key expires.
-  if (names.size > 0 || (nx && xx)) return SYNTAX;
-  const write: Operation = { type: 'set', key, value };
+/** Executes the writes of a `SET` as its flags `NX`, `XX` and `GET` say. */
+function setIf(flags: ReadonlySet<string>, key: Buffer, writes: readonly Operation[]): Question {
+  const [nx, xx, get] = ['NX', 'XX', 'GET'].map((flag) => flags.has(flag));
   const conditions: Condition[] = nx
     ? [{ type: 'missing', key }]
     : xx
@@ -165,11 +270,56 @@ function set(key: Buffer, value: Buffer, options: readonly Buffer[]): Question |
       : [];
   if (get) {
     const read: Operation = { type: 'get', key };
-    const branches = { conditions, operations: [read, write], otherwise: [read] };
+    const branches = { conditions, operations: [read, ...writes], otherwise: [read] };
     return provided(branches, ([old]) => old && valueIn(old));
   }
-  if (conditions.length === 0) return one(write, () => OK);
-  return provided({ conditions, operations: [write] }, (_, holds) => (holds ? OK : undefined));
+  if (conditions.length === 0) return all(writes, () => OK);
+  return provided({ conditions, operations: writes }, (_, holds) => (holds ? OK : undefined));
+}
+
+function getEx(name: Buffer, key: Buffer, words: readonly Buffer[]): Question | Failure {
+  const options = optionsIn(name, words, [], 'PERSIST');
+  if (options === undefined) return SYNTAX;
+  const { flags, ttl } = options;
+  // Redis looks for the key before it checks the time.
+  if (ttl instanceof Failure) {
+    return one({ type: 'length', key }, (reply) =>
+      numberIn(reply) === undefined ? undefined : ttl,
+    );
+  }
+  const operations: Operation[] = [{ type: 'get', key }];
+  if (ttl !== undefined) operations.push(expiring(key, ttl));
+  if (flags.has('PERSIST')) operations.push({ type: 'persist', key });
+  return all(operations, ([old]) => old && valueIn(old));
+}
+
+/** Both ends are included. Negative ones count from the end of the value. */
+function getRange(
+  key: Buffer,
+  start: bigint | undefined,
+  end: bigint | undefined,
+): Question | Failure {
+  if (start === undefined || end === undefined) return NO_INTEGER;
+  return one({ type: 'get', key }, (reply) => {
+    const value = valueIn(reply);
+    if (value === undefined || (start < 0 && start > end && end < 0)) return '';
+    const index = (at: bigint): number => Math.max(0, Number(at) + (at < 0 ? value.length : 0));
+    return value.subarray(index(start), index(end) + 1);
+  });
+}
+
+function memoryUsage(
+  word: Buffer,
+  key: Buffer | undefined,
+  options: readonly Buffer[],
+): Question | Failure {
+  if (tokenIn(word) !== 'USAGE' || key === undefined) return unknownSubcommand(word, 'USAGE');
+  if (options.length > 0 && (options.length !== 2 || tokenIn(options[0]) !== 'SAMPLES'))
+    return SYNTAX;
+  return one({ type: 'length', key }, (reply) => {
+    const length = numberIn(reply);
+    return length === undefined ? undefined : Number(length) + key.length + ENTRY_BYTES;
+  });
 }
 
 /** Sets all keys, or none if one of them exists. */
@@ -198,74 +348,3 @@ const subtract = (key: Buffer, amount: bigint | undefined): Question | Failure =
   amount === LEAST
     ? new Failure('ERR decrement would overflow')
     : add(key, amount === undefined ? undefined : -amount);
-
-/** A whole number of 64 bits, as Redis writes it. */
-function integerIn(word: Buffer): bigint | undefined {
-  const text = word.length > 20 ? '' : word.toString('latin1');
-  if (!/^(?:0|-?[1-9]\d*)$/.test(text)) return undefined;
-  const number = BigInt(text);
-  return BigInt.asIntN(64, number) === number ? number : undefined;
-}
-
-/** How many keys a part of a scan has if the client does not say, and at most. */
-const USUAL_COUNT = 10;
-const MOST_COUNT = BigInt(LONGEST_LIST);
-
-/** Longer patterns could take long for each key. */
-const LONGEST_PATTERN = 256;
-
-const UNKNOWN_CURSOR = new Failure(
-  'ERR invalid cursor: this server does not know it, or no longer; begin again with SCAN 0',
-);
-
-function scan(cursor: Buffer, options: readonly Buffer[], scans: Scans): Question | Failure {
-  const place = scans.find(cursor.toString('latin1'));
-  if (place === undefined) return UNKNOWN_CURSOR;
-  const given = scanOptionsIn(options);
-  if (given instanceof Failure) return given;
-  const { limit, pattern, type } = given;
-  const prefix = prefixOf(pattern);
-  const from = place.length === 0 ? prefix : place;
-  const isWanted = matcherOf(pattern);
-  return {
-    request: { type: 'range', from, to: after(prefix), limit, keysOnly: true },
-    answer(reply): Reply {
-      if (reply.type !== 'entries') throw unexpected(reply);
-      const keys = reply.entries.map(([key]) => key);
-      const last = reply.more ? keys.at(-1) : undefined;
-      const next = last === undefined ? NO_CURSOR : scans.keep(Buffer.concat([last, Buffer.of(0)]));
-      return [next, type === 'string' ? keys.filter(isWanted) : []];
-    },
-  };
-}
-
-interface ScanOptions {
-  readonly limit: number;
-  readonly pattern: Uint8Array;
-  /** Which type of keys is wanted. All have type `string`. */
-  readonly type: string;
-}
-
-function scanOptionsIn(options: readonly Buffer[]): ScanOptions | Failure {
-  let limit = USUAL_COUNT;
-  let pattern = Buffer.from('*');
-  let type = 'string';
-  for (let at = 0; at < options.length; at += 2) {
-    const [name, value] = [options[at]?.toString('latin1').toUpperCase(), options[at + 1]];
-    if (value === undefined) return SYNTAX;
-    if (name === 'COUNT') {
-      const number = integerIn(value);
-      if (number === undefined) return NO_INTEGER;
-      if (number < 1n) return SYNTAX;
-      limit = Number(number > MOST_COUNT ? MOST_COUNT : number);
-    } else if (name === 'MATCH') {
-      if (value.length > LONGEST_PATTERN) return new Failure('ERR the pattern is too long');
-      pattern = Buffer.from(value);
-    } else if (name === 'TYPE') {
-      type = value.toString('latin1').toLowerCase();
-    } else {
-      return SYNTAX;
-    }
-  }
-  return { limit, pattern, type };
-}

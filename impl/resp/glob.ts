@@ -10,8 +10,12 @@ type Part = ReadonlySet<number> | 'any' | undefined;
 
 const [STAR, ONE, OPEN, CLOSE, NOT, DASH, ESCAPE] = [...Buffer.from('*?[]^-\\')];
 
-/** How many bytes are compared for all keys together: some hundredths of a second. */
+/** Longer patterns could take long for each key. */
+export const LONGEST_PATTERN = 256;
+
+/** The budget of comparisons, some hundredths of a second, and what each byte of a key refills of it. */
 const MOST_COMPARED = 5_000_000;
+const COMPARED_PER_BYTE = 4;
 
 /**
  * Says of each of several keys whether it matches. Throws an Error if that would take too long, which it does only
@@ -23,7 +27,10 @@ export function matcherOf(pattern: Uint8Array): (key: Uint8Array) => boolean {
   const count = (): void => {
     if (--left < 0) throw new Error('it takes too long to match the keys with this pattern');
   };
-  return (key) => matches(parts, key, count);
+  return (key) => {
+    left = Math.min(MOST_COMPARED, left + COMPARED_PER_BYTE * key.length);
+    return matches(parts, key, count);
+  };
 }
 
 /** What all keys begin with that match. */

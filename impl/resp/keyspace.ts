@@ -10,17 +10,53 @@ import { Failure } from './replies.ts';
 
 /** A service as one connection sees it: requests for the same key take effect in the order in which they are made. */
 export interface Keyspace {
-  /** Calls back once, perhaps from within the client of the service, which must not be used then. */
-  execute(request: StoreRequest, done: (reply: StoreReply | Failure) => void): void;
+  /**
+   * Calls back once, perhaps from within the client of the service, which must not be used then. With `user`, the key of
+   * a user, the request has only that user's rights.
+   */
+  execute(request: StoreRequest, done: (reply: StoreReply | Failure) => void, user?: string): void;
 }
 
 /** A service. */
 export interface KeyspaceOwner {
+  readonly store?: StoreFeatures | undefined;
   /** For a new connection. */
   connect(): Keyspace;
   /** Requests that are under way fail. */
   close(): void;
 }
+
+export interface KeyEvent {
+  readonly type: 'set' | 'deleted' | 'expired';
+  readonly revision: number;
+  readonly key: Buffer;
+}
+
+/** What only a service of type `IronRSLStore` has. */
+export interface StoreFeatures {
+  /** Whether the store is known to execute the requests of version 2. */
+  readonly isReady: boolean;
+  /** Resolves once that is so. Rejects after a few seconds if it is not. */
+  ready(): Promise<void>;
+  /** The changes of all keys after a revision. */
+  watch(since: number, signal: AbortSignal): AsyncIterable<KeyEvent>;
+  /** Gives the key of the user with this name and password. Absent if the service has no users. */
+  readonly login?: ((name: Buffer, password: Buffer) => Promise<string | undefined>) | undefined;
+}
+
+/** Ends a command of several steps with this reply. */
+export class CommandError extends Error {
+  readonly failure: Failure;
+
+  constructor(failure: Failure) {
+    super(failure.text);
+    this.failure = failure;
+  }
+}
+
+export const NO_PERMISSION = new Failure(
+  'NOPERM this user has no permissions to access one of the keys used as arguments, or has been removed',
+);
 
 /** What Redis says where the store says this. */
 const TEXTS: Partial<Record<keyof typeof FAILURES, string>> = {
@@ -33,11 +69,13 @@ const TEXTS: Partial<Record<keyof typeof FAILURES, string>> = {
 /** Why the store did nothing, if that is so. */
 export function failureIn(reply: StoreReply): Failure | undefined {
   const { type } = reply.type === 'aborted' ? reply.reply : reply;
+  if (type === 'denied') return NO_PERMISSION;
   return isFailure(type) ? new Failure(TEXTS[type] ?? `ERR ${FAILURES[type].text}`) : undefined;
 }
 
 /** What Redis clients are told of an error of the client library. */
 export function failureOf(error: Error): Failure {
+  if (error instanceof CommandError) return error.failure;
   if (!(error instanceof ClientClosedError)) return new Failure(`ERR ${error.message}`);
   const fate = error.fate === 'unknown' ? 'may have been executed' : 'was not executed';
   return new Failure(`ERR this server is stopping: the request ${fate}`);

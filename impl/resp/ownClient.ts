@@ -14,8 +14,10 @@ import { proofOf } from '../identity/proof.ts';
 import { transientIdentity } from '../identity/transientIdentity.ts';
 import type { Transport } from '../network/transport.ts';
 import { RslClient } from '../rsl/client/client.ts';
+import { StoreClient } from '../rsl/client/storeClient.ts';
+import { StoreUsers } from '../rsl/client/storeUsers.ts';
 import { ShtClient } from '../sht/client/client.ts';
-import type { KeyspaceOwner } from './keyspace.ts';
+import type { KeyspaceOwner, StoreFeatures } from './keyspace.ts';
 import { NumberedKeys } from './numberedKeys.ts';
 import type { RespSettings } from './options.ts';
 import { RespServer } from './respServer.ts';
@@ -36,7 +38,10 @@ type OpenKeyspace = (
 ) => Promise<KeyspaceOwner>;
 
 const KEYSPACES: Readonly<Record<string, OpenKeyspace>> = {
-  IronRSLStore: async (connect) => new StoreKeys(await storeClients(connect)),
+  async IronRSLStore(connect, { service }) {
+    const clients = await storeClients(connect);
+    return new StoreKeys(clients, featuresOf(clients.reader, service.clients !== undefined));
+  },
   IronRSLKV: async (connect) => new TextKeys(await storeClients(connect)),
   async IronSHT(connect, { service }) {
     const endPoints = service.servers.map(({ endPoint }) => endPoint);
@@ -51,6 +56,30 @@ async function storeClients(connect: () => Promise<MakeNetwork>): Promise<StoreC
   const singles = Array.from({ length: SINGLES }, client);
   const [reader, writer, ...others] = await Promise.all([client(), client(), ...singles]);
   return { reader, writer, singles: others };
+}
+
+function featuresOf(client: RslClient, hasUsers: boolean): StoreFeatures {
+  const [store, users] = [new StoreClient(client), new StoreUsers(client)];
+  /** All commands that wait for the upgrade share one inquiry. */
+  let pending: Promise<void> | undefined;
+  let isReady = false;
+  const ready = async (): Promise<void> => {
+    pending ??= store.ready().finally(() => {
+      pending = undefined;
+    });
+    await pending;
+    isReady = true;
+  };
+  return {
+    get isReady() {
+      return isReady;
+    },
+    ready,
+    watch: (since, signal) => store.watch({ since, signal }),
+    login: hasUsers
+      ? (name, password) => ready().then(() => users.login(name, password))
+      : undefined,
+  };
 }
 
 /** Serves Redis clients of the server with this transport. Throws as {@link RespServer.open} does. */

@@ -11,13 +11,41 @@ import type {
   Transaction,
 } from '../apps/storeMessages.ts';
 import { UnexpectedReplyError } from '../client/errors.ts';
-import type { Reply } from './replies.ts';
+import { failureIn, failureOf } from './keyspace.ts';
+import { Failure, type Reply } from './replies.ts';
 
 /** What is asked, and how the reply is told. */
 export interface Question {
   readonly request: StoreRequest;
   /** The reply is no failure. Throws an {@link UnexpectedReplyError} for what answers another question. */
   answer(reply: StoreReply): Reply;
+  /** What a service without times to live is asked instead. It has the same replies. */
+  readonly fallback?: StoreRequest;
+}
+
+/** Has a request executed. Rejects with a `CommandError` if it fails. */
+export type Execute = (request: StoreRequest) => Promise<StoreReply>;
+
+/** A command that needs several requests. The client's later commands wait for it. */
+export type Steps = (execute: Execute) => Promise<Reply>;
+
+export const isQuestion = (result: Reply | Promise<Reply> | Question): result is Question =>
+  typeof result === 'object' && result !== null && 'request' in result;
+
+export function answerOf(question: Question, reply: StoreReply | Failure): Reply {
+  if (reply instanceof Failure) return reply;
+  try {
+    return failureIn(reply) ?? question.answer(reply);
+  } catch (error) {
+    return failureOf(error as Error);
+  }
+}
+
+export const STATUS = { type: 'status' } as const;
+
+export function statusIn(reply: StoreReply): StoreReply & typeof STATUS {
+  if (reply.type !== 'status') throw unexpected(reply);
+  return reply;
 }
 
 export const one = (operation: Operation, answer: (reply: OperationReply) => Reply): Question => ({

@@ -60,8 +60,9 @@ describe('the key-value store', () => {
     expect(await ask(1, 'del', 'colour')).toBe('1');
     expect(await ask(0, 'exists', 'colour')).toBe('0');
     expect(await ask(0, 'incr', 'n')).toMatch(/^ERR .*IronRSLStore/);
-    expect(await ask(0, 'expire', 'n', '1')).toMatch(/^ERR unknown command 'expire'/);
-    expect(await ask(0, 'help', 'set')).toContain('key value [NX|XX] [GET] [KEEPTTL]');
+    expect(await ask(0, 'expire', 'n', '1')).toMatch(/^ERR .*IronRSLStore/);
+    expect(await ask(0, 'set', 'n', '1', 'keepttl')).toBe('OK');
+    expect(await ask(0, 'help', 'set')).toContain('key value [NX|XX] [GET] [EX seconds|');
   });
 });
 

@@ -2,7 +2,8 @@
  * # Replies to Redis clients
  *
  * A reply is a value of JavaScript: a number is an integer, a string or bytes are a string, `undefined` is the null
- * reply, and an array is an array. A client of protocol 2 gets a map as an array of its keys and values.
+ * reply, and an array is an array. A client of protocol 2 gets a map as an array of its keys and values, and `null` as
+ * the null array.
  */
 
 /** The protocol that a client speaks. */
@@ -14,6 +15,8 @@ export type Reply =
   | string
   | Uint8Array
   | undefined
+  | null
+  | Pushes
   | Status
   | Failure
   | readonly Reply[]
@@ -37,7 +40,26 @@ export class Failure {
   }
 }
 
+/** Any number of messages to a subscriber. A client of protocol 2 gets each as an array. */
+export class Pushes {
+  readonly messages: readonly (readonly Reply[])[];
+
+  constructor(messages: readonly (readonly Reply[])[]) {
+    this.messages = messages;
+  }
+}
+
 export const OK = new Status('OK');
+export const SYNTAX = new Failure('ERR syntax error');
+export const NO_INTEGER = new Failure('ERR value is not an integer or out of range');
+
+/** How many bytes of a client's word an error repeats. */
+export const MOST_TOLD = 128;
+
+export const unknownSubcommand = (word: Buffer | undefined, known: string): Failure =>
+  new Failure(
+    `ERR unknown subcommand or wrong number of arguments for '${word?.toString('utf8', 0, MOST_TOLD)}'. Try ${known}.`,
+  );
 
 export const wrongArity = (command: string): Failure =>
   new Failure(`ERR wrong number of arguments for '${command.toLowerCase()}' command`);
@@ -91,6 +113,8 @@ export class ReplyWriter {
     else if (typeof reply === 'number' || typeof reply === 'bigint') this.#text += `:${reply}\r\n`;
     else if (reply instanceof Status) this.#text += `+${reply.text}\r\n`;
     else if (reply instanceof Failure) this.#text += `-${inOneLine(reply.text)}\r\n`;
+    else if (reply === null) this.#text += this.protocol === 3 ? '_\r\n' : '*-1\r\n';
+    else if (reply instanceof Pushes) this.#addPushes(reply);
     else if (reply instanceof Map) this.#addMap(reply);
     else this.#addArray(reply as readonly Reply[]);
   }
@@ -110,8 +134,12 @@ export class ReplyWriter {
     this.#text = '\r\n';
   }
 
-  #addArray(replies: readonly Reply[]): void {
-    this.#text += `*${replies.length}\r\n`;
+  #addPushes({ messages }: Pushes): void {
+    for (const message of messages) this.#addArray(message, this.protocol === 3 ? '>' : '*');
+  }
+
+  #addArray(replies: readonly Reply[], mark = '*'): void {
+    this.#text += `${mark}${replies.length}\r\n`;
     for (const each of replies) this.write(each);
   }
 

@@ -118,7 +118,19 @@ describe('a client', () => {
         .replaceAll(/^(-\w+) .*$/gm, '$1')
         .split('\r\n'),
     ).toEqual([
-      ...['+OK', '-ERR', '-ERR', '-ERR', '-EXECABORT', '+OK', '*0', '+OK', '-ERR', '+OK', '-ERR'],
+      ...[
+        '+OK',
+        '+QUEUED',
+        '-ERR',
+        '-ERR',
+        '-EXECABORT',
+        '+OK',
+        '*0',
+        '+OK',
+        '+QUEUED',
+        '+OK',
+        '-ERR',
+      ],
       ...['-ERR', '-ERR', '+PONG', '+OK', '$1', '1', ''],
     ]);
   });

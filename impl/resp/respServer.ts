@@ -6,6 +6,7 @@
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
+import { UsageError } from '../commandLine/usageError.ts';
 import { VERSION } from '../commandLine/version.ts';
 import { listenAt } from '../server/extraPort.ts';
 import {
@@ -17,8 +18,10 @@ import {
   watchCertificate,
 } from './certificate.ts';
 import { type ConnectionOwner, RespConnection } from './connection.ts';
-import { type ClientState, REDIS_VERSION } from './connectionCommands.ts';
-import type { KeyspaceOwner } from './keyspace.ts';
+import { type ClientState, type Info, REDIS_VERSION } from './connectionCommands.ts';
+import type { KeyspaceOwner, StoreFeatures } from './keyspace.ts';
+import { Logins } from './logins.ts';
+import { Notifications } from './notifications.ts';
 import type { RespSettings } from './options.ts';
 import { Password } from './password.ts';
 import { Failure } from './replies.ts';
@@ -43,6 +46,9 @@ const FULL = '-ERR max number of clients reached\r\n';
 
 export class RespServer implements ConnectionOwner {
   readonly password: Password | undefined;
+  readonly store: StoreFeatures | undefined;
+  readonly logins: Logins | undefined;
+  readonly notifications: Notifications | undefined;
   readonly scans = new Scans();
   readonly counters = { connections: 0, commands: 0 };
   /** Until the server serves. */
@@ -58,6 +64,15 @@ export class RespServer implements ConnectionOwner {
 
   private constructor(settings: RespSettings, keys: KeyspaceOwner, renewals: Renewals) {
     const { password, tls } = settings;
+    const { store } = keys;
+    if (store?.login !== undefined && password !== undefined) {
+      throw new UsageError(
+        'resppassword= cannot be used, because this service has users. Remove it: Redis clients log in with AUTH USER PASSWORD',
+      );
+    }
+    this.store = store;
+    this.logins = store?.login && new Logins(store.login);
+    this.notifications = store && new Notifications(store);
     this.#settings = settings;
     this.#keys = keys;
     this.password = password === undefined ? undefined : new Password(password);
@@ -70,7 +85,7 @@ export class RespServer implements ConnectionOwner {
     });
   }
 
-  /** Throws a {@link UsageError} if it cannot listen, or the certificate cannot be used. */
+  /** Throws a {@link UsageError} if it cannot listen, or the certificate or the password cannot be used. */
   static async open(
     settings: RespSettings,
     keys: KeyspaceOwner,
@@ -81,7 +96,8 @@ export class RespServer implements ConnectionOwner {
     try {
       const server = new RespServer(settings, keys, { warn, lookMs });
       await listenAt(server.#server, address, { option: 'resp', what: 'Redis clients' });
-      if (password === undefined && !/^(?:127\.|::1$|localhost$)/.test(address.host)) {
+      const isOpen = password === undefined && server.logins === undefined;
+      if (isOpen && !/^(?:127\.|::1$|localhost$)/.test(address.host)) {
         warn(
           'WARNING - Everyone who reaches resp= can read and change all keys: set resppassword=',
         );
@@ -103,6 +119,10 @@ export class RespServer implements ConnectionOwner {
     return this.#connections.size;
   }
 
+  get clients(): readonly ClientState[] {
+    return [...this.#connections.values()];
+  }
+
   /** How many bytes all connections hold. */
   get held(): number {
     return this.#held;
@@ -113,7 +133,7 @@ export class RespServer implements ConnectionOwner {
     return this.#held <= LIMITS.heldBytes;
   }
 
-  info(): ReturnType<ClientState['info']> {
+  info(): Info {
     return {
       Server: {
         redis_version: REDIS_VERSION,
@@ -124,6 +144,7 @@ export class RespServer implements ConnectionOwner {
         uptime_in_seconds: Math.floor(process.uptime()),
       },
       Clients: { connected_clients: this.connected, maxclients: LIMITS.clients },
+      Memory: { used_memory: process.memoryUsage.rss(), maxmemory_policy: 'noeviction' },
       Persistence: { loading: this.unready === undefined ? 0 : 1 },
       Stats: {
         total_connections_received: this.counters.connections,

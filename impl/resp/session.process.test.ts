@@ -1,18 +1,16 @@
 import { connect } from 'node:net';
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
+import { LocalStore } from '../../harness/testing/localStore.ts';
 import { RedisServer } from '../../harness/testing/redisServer.ts';
-import { vacantPorts } from '../../harness/testing/serverProcess.ts';
-import type { KeyspaceOwner } from './keyspace.ts';
-import { RespServer } from './respServer.ts';
 
-/** Has no keys. */
-const NO_KEYS: KeyspaceOwner = {
-  connect: () => ({ execute: (_, done) => done({ type: 'notFound' }) }),
-  close() {},
-};
+const redis = await RedisServer.start();
+const store = await LocalStore.serve();
+store.manage({ type: 'upgrade', version: 2 });
 
-/** Sends all commands at once, on a connection of their own. Gives all replies, and of errors only the kind. */
+afterAll(() => Promise.all([redis.stop(), store.close()]));
+
+/** Sends all commands at once, on a connection of their own, and gives all replies. */
 const ask = (port: number, commands: readonly string[]): Promise<string> =>
   new Promise((resolve, reject) => {
     let text = '';
@@ -21,35 +19,27 @@ const ask = (port: number, commands: readonly string[]): Promise<string> =>
       text += data.toString('latin1');
     });
     socket.on('error', reject);
-    socket.on('close', () =>
-      resolve(
-        text
-          .replaceAll(/^(-\w+) .*$/gm, '$1')
-          .replaceAll(/(\$7\r\nversion\r\n)\$\d+\r\n.*/g, '$1')
-          .replaceAll(/(\$2\r\nid\r\n):\d+/g, '$1'),
-      ),
-    );
+    socket.on('close', () => resolve(text));
     socket.end(`${commands.join('\r\n')}\r\n`);
   });
 
-const TRANSACTION = ['MULTI', 'EXEC', 'DISCARD', 'RESET', 'WATCH'];
+const askBoth = (commands: readonly string[]): Promise<string[]> =>
+  Promise.all([Number(new URL(redis.url).port), store.port].map((port) => ask(port, commands)));
 
-/** What is in a transaction fails in Redis, too. */
-function withoutTransactions(commands: readonly string[]): readonly string[] {
+const TRANSACTION = ['MULTI', 'EXEC', 'DISCARD', 'RESET', 'WATCH', 'WATCH a'];
+
+/** Redis queues some commands that this server refuses in a transaction. */
+function withoutRefused(commands: readonly string[]): readonly string[] {
   let isInside = false;
   return commands.map((command) => {
-    if (!TRANSACTION.includes(command)) return isInside ? 'NONE' : command;
-    if (command !== 'WATCH') isInside = command === 'MULTI';
-    return command;
+    if (/^(?:MULTI|EXEC|DISCARD|RESET)$/.test(command)) isInside = command === 'MULTI';
+    return isInside && /^(?:SELECT|CLIENT|HELLO|AUTH|P?(?:UN)?SUBSCRIBE|KEYS)/.test(command)
+      ? 'NONE'
+      : command;
   });
 }
 
 test('what a client sets for its connection has the same effect as with Redis', async () => {
-  const redis = await RedisServer.start();
-  const [port = 0] = await vacantPorts(1);
-  const settings = { address: { host: '127.0.0.1', port }, password: undefined, tls: undefined };
-  const server = await RespServer.open(settings, NO_KEYS, () => {});
-  server.serves();
   const command = fc.constantFrom(
     ...[...TRANSACTION, 'UNWATCH', 'SELECT 0', 'PING', 'ECHO "a b"', 'GET a', 'GET', 'NONE'],
     ...['ON', 'OFF', 'SKIP', 'SKIP', 'NONE', ''].map((mode) => `CLIENT REPLY ${mode}`),
@@ -57,14 +47,76 @@ test('what a client sets for its connection has the same effect as with Redis', 
       (options) => `HELLO ${options}`,
     ),
     ...['CLIENT SETNAME b', 'CLIENT GETNAME', 'AUTH a', 'AUTH default a', 'AUTH a b', 'AUTH a b c'],
+    ...['SUBSCRIBE __keyevent@0__:del', 'UNSUBSCRIBE', 'PSUBSCRIBE a* a*', 'PUNSUBSCRIBE a* b'],
   );
   await fc.assert(
     fc.asyncProperty(fc.array(command, { size: 'medium' }), async (commands) => {
-      const sent = withoutTransactions(commands);
-      const theirs = await ask(Number(new URL(redis.url).port), sent);
-      expect(await ask(port, sent)).toBe(theirs);
+      const [theirs, ours] = (await askBoth(withoutRefused(commands))).map((text) =>
+        text
+          .replaceAll(/^(-\w+) .*$/gm, '$1')
+          .replaceAll(/(\$7\r\nversion\r\n)\$\d+\r\n.*/g, '$1')
+          .replaceAll(/(\$2\r\nid\r\n):\d+/g, '$1'),
+      );
+      expect(ours).toBe(theirs);
     }),
     { numRuns: 300 },
   );
-  await Promise.all([redis.stop(), server.close()]);
+});
+
+/** The words of a command: one of each list. */
+const words = (...lists: readonly (readonly string[])[]): fc.Arbitrary<string> =>
+  fc.tuple(...lists.map((list) => fc.constantFrom(...list))).map((chosen) => chosen.join(' '));
+
+/** `T1` is a time of one to nine days in the command's unit. All differ, so that no comparison depends on timing. */
+function withTimes(command: string, index: number): string {
+  const start = /AT\b/.test(command) ? Math.floor(Date.now() / 1000) : 0;
+  const factor = /\bP(?:X|SETEX|EXPIRE)/.test(command) ? 1000 : 1;
+  return command.replaceAll(
+    /\bT(\d)/g,
+    (_, n) => `${(start + n * 100_000 + (index + 1) * 500) * factor}`,
+  );
+}
+
+test('times to live and transactions have the replies and errors of Redis', async () => {
+  const key = ['a', 'b'];
+  const time = ['T1', 'T2', 'T3', 'T4', '0', '-1', 'x', `${2n ** 63n}`];
+  const flag = ['', '', '', 'NX', 'xx', 'GET', 'KEEPTTL', 'PERSIST', 'EX'];
+  const condition = ['', '', '', 'NX', 'XX', 'gt', 'LT', 'other'];
+  const index = ['0', '1', '-1', '-2', '-9', '9', 'x'];
+  const command = fc.oneof(
+    words(['SET'], key, ['7', 'text'], flag, flag),
+    words(['SET a 7', 'SET b 7', 'GETEX a', 'GETEX b'], ['EX', 'PX', 'EXAT', 'PXAT'], time, flag),
+    words(
+      ['SET a 7', 'GETEX a'],
+      ['EXAT 1', 'PXAT 1', 'PERSIST', '', 'EX x EX T1', 'EX 9 PX 9', `EX ${2n ** 62n}`],
+    ),
+    words(['SETEX', 'PSETEX'], key, time, ['7']),
+    words(['EXPIRE', 'PEXPIRE', 'EXPIREAT', 'PEXPIREAT'], key, time, condition, condition),
+    words(['TTL', 'PTTL', 'EXPIRETIME', 'PEXPIRETIME', 'PERSIST'], key),
+    words(['GET', 'INCR', 'DEL', 'TYPE', 'KEYS'], key),
+    words(['GETRANGE'], key, index, index),
+    words(['MULTI', 'MULTI', 'EXEC', 'EXEC', 'EXEC', 'DISCARD', 'PING', 'UNWATCH', 'GET']),
+  );
+  const TIMES = /^:\d{6,}/gm;
+  await fc.assert(
+    fc.asyncProperty(fc.array(command, { size: 'medium' }), async (commands) => {
+      const sent = [
+        'DEL a b',
+        ...withoutRefused(commands).map(withTimes),
+        'EXEC',
+        'TTL a',
+        'TTL b',
+      ];
+      const [theirs = '', ours = ''] = await askBoth([...sent, 'DEL a b']);
+      expect(ours.replaceAll(TIMES, '')).toBe(theirs.replaceAll(TIMES, ''));
+      const [expected = [], got = []] = [theirs, ours].map((text) =>
+        [...text.matchAll(TIMES)].map(([line]) => Number(line.slice(1))),
+      );
+      for (const [at, time] of expected.entries()) {
+        const isSeconds = [6, 10].includes(`${time}`.length);
+        expect(Math.abs((got[at] ?? 0) - time)).toBeLessThan(isSeconds ? 200 : 200_000);
+      }
+    }),
+    { numRuns: 200 },
+  );
 });

@@ -48,6 +48,8 @@ export interface Group {
   /** Whether it may be in a transaction with others. */
   readonly isTogether: boolean;
   readonly operations: number;
+  /** The key of the user whose requests these are, if the service has users. */
+  readonly user: string | undefined;
 }
 
 export const NO_REPLY = new Failure('ERR the service gave a reply that is none of a store');
@@ -60,6 +62,7 @@ export class Asked {
   /** Its operations, if it may be in a transaction with others. */
   readonly joined: readonly Operation[] | undefined;
   readonly done: (outcome: Outcome) => void;
+  readonly user: string | undefined;
   outcome: Outcome = NO_REPLY;
   /** Whether it was executed or refused, certainly had no effect, or may have had one. */
   fate: 'done' | 'undone' | 'lost' = 'done';
@@ -72,11 +75,13 @@ export class Asked {
     connection: StoreConnection,
     request: StoreRequest,
     done: (outcome: Outcome) => void,
+    user: string | undefined,
   ) {
     this.#connection = connection;
     this.request = request;
     this.joined = joinedIn(request);
     this.done = done;
+    this.user = user;
   }
 
   /** It was in a transaction with others, and these are the replies to its operations. */
@@ -114,8 +119,8 @@ export class StoreConnection implements Keyspace {
     this.#sender = sender;
   }
 
-  execute(request: StoreRequest, done: (outcome: Outcome) => void): void {
-    this.#waiting.push(new Asked(this, request, done));
+  execute(request: StoreRequest, done: (outcome: Outcome) => void, user?: string): void {
+    this.#waiting.push(new Asked(this, request, done, user));
     if (this.#open === 0 && this.#waiting.length === 1) this.#sender.noteReady(this);
   }
 
@@ -125,8 +130,9 @@ export class StoreConnection implements Keyspace {
     const isSlow = this.#slow > 0 || !this.#sender.hasTransactions;
     const isTogether = !isSlow && waiting[0]?.joined !== undefined;
     const most = this.#slow > 0 && this.#isSingle ? 1 : MOST_TOGETHER;
+    const user = waiting[0]?.user;
     let [end, operations] = [0, 0];
-    while (end < waiting.length && operations < most) {
+    while (end < waiting.length && operations < most && waiting[end]?.user === user) {
       const joined = waiting[end]?.joined;
       if (!isSlow && (joined !== undefined) !== isTogether) break;
       operations += joined?.length ?? 1;
@@ -135,7 +141,7 @@ export class StoreConnection implements Keyspace {
     this.#group = waiting.splice(0, end);
     this.#open = end;
     this.#slow = Math.max(0, this.#slow - end);
-    return { asked: this.#group, isTogether, operations };
+    return { asked: this.#group, isTogether, operations, user };
   }
 
   noteSettled(): void {

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { VirtualTimers } from '../../harness/simulation/virtualTimers.ts';
 import { FakeReplicas } from '../../harness/testing/fakeReplicas.ts';
 import { store } from '../../spec/apps/store.ts';
+import { encodeManagement } from '../../spec/apps/storeMessages.ts';
 import {
   decodeReply,
   encodeRequest,
@@ -31,9 +32,8 @@ class Specified {
   }
 }
 
-function scene() {
+function scene({ answer } = new Specified()) {
   const timers = new VirtualTimers();
-  const { answer } = new Specified();
   const replicas = new FakeReplicas({ servers: 2, allReply: false, delay: 5, answer }, timers, 1);
   const client = RslClient.over(replicas.network, timers);
   const keys = new StoreKeys({ reader: client, singles: [client], writer: client });
@@ -115,6 +115,35 @@ test('what all ask at the same time is one request of the service', async () => 
   expect(replicas.log.length).toBe(1);
   expect(replies).toEqual(
     Array.from({ length: 50 }, (_, index) => ({ type: 'number', number: BigInt(index + 1) })),
+  );
+});
+
+test("requests have their own user's rights, whatever is asked at the same time", async () => {
+  const specified = new Specified();
+  specified.answer(encodeManagement({ type: 'upgrade', version: 2 }));
+  for (const name of ['a', 'b']) {
+    const user = {
+      type: 'user',
+      name,
+      key: name,
+      password: '',
+      rights: [{ type: 'write', prefix: name }],
+    } as const;
+    specified.answer(encodeManagement({ type: 'addUser', user }));
+  }
+  const { keys, pass } = scene(specified);
+  const replies: string[] = [];
+  const shared = keys.connect();
+  for (const connect of [() => keys.connect(), () => shared]) {
+    for (const [user, key] of ['aa', 'ba', 'ab', 'bb']) {
+      const done = (reply: StoreReply | Failure) =>
+        replies.push(`${user}${key} ${'type' in reply && reply.type}`);
+      connect().execute({ type: 'set', key: `${key}`, value: '' }, done, user);
+    }
+  }
+  for (let times = 0; times < 30; times++) await pass(10);
+  expect(replies.sort()).toEqual(
+    ['aa stored', 'ab denied', 'ba denied', 'bb stored'].flatMap((each) => [each, each]),
   );
 });
 

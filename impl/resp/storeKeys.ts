@@ -3,15 +3,21 @@
  *
  * The server asks its own service for them. What all connections ask at the same time becomes one transaction, which
  * costs the replicas little more than a single request; and one more for what only reads, which need not wait for
- * writes.
+ * writes. A transaction has the rights of one user, so only requests of the same user are joined.
  *
  * Servers keep only the latest reply for each client, in case it was lost. So each transaction that writes has a client
  * to itself, and what comes while all of these are busy is for the next one.
  */
-import { decodeReply, encodeRequest, onlyReads, type StoreRequest } from '../apps/storeMessages.ts';
+import {
+  decodeReply,
+  encodeRequest,
+  onlyReads,
+  type StoreRequest,
+  type UserRequest,
+} from '../apps/storeMessages.ts';
 import type { Settlement } from '../client/caller.ts';
 import type { RslClient } from '../rsl/client/client.ts';
-import type { Keyspace, KeyspaceOwner } from './keyspace.ts';
+import type { Keyspace, KeyspaceOwner, StoreFeatures } from './keyspace.ts';
 import {
   type Asked,
   type Group,
@@ -34,15 +40,17 @@ export interface StoreClients {
 /** A service of type `IronRSLStore`. */
 export class StoreKeys implements KeyspaceOwner, GroupSender {
   readonly hasTransactions: boolean = true;
+  readonly store: StoreFeatures | undefined;
   readonly #clients: StoreClients;
   /** Those with nothing in flight. */
   readonly #free: RslClient[];
   /** The connections that have something to ask, and nothing under way. */
   #ready: StoreConnection[] = [];
-  /** Transactions that wait for a client; the last one still grows. */
+  /** Transactions that wait for a client; the last one of each user still grows. */
   readonly #writes: Joint[] = [];
 
-  constructor(clients: StoreClients) {
+  constructor(clients: StoreClients, store?: StoreFeatures) {
+    this.store = store;
     this.#clients = clients;
     this.#free = [...clients.singles];
   }
@@ -101,10 +109,11 @@ export class StoreKeys implements KeyspaceOwner, GroupSender {
     }
     const operations = together.flatMap((asked) => asked.joined ?? []);
     const request = { type: 'transaction', conditions: [], operations, otherwise: [] } as const;
-    this.#submit(client, request, {
+    this.#submit(client, asUser(first.user, request), {
       resolve(bytes) {
         const reply = decodeReply(bytes);
-        const isUndone = reply?.type === 'aborted' || reply?.type === 'invalid';
+        const isUndone =
+          reply?.type === 'aborted' || reply?.type === 'invalid' || reply?.type === 'denied';
         const failed = reply?.type === 'aborted' ? reply.index : -1;
         let end = 0;
         for (const asked of together) {
@@ -122,7 +131,7 @@ export class StoreKeys implements KeyspaceOwner, GroupSender {
   }
 
   #ask(client: RslClient, asked: Asked): void {
-    this.#submit(client, asked.request, {
+    this.#submit(client, asUser(asked.user, asked.request), {
       resolve: (reply) => asked.settle('done', decodeReply(reply) ?? NO_REPLY),
       reject: (error) => asked.fail(error),
     });
@@ -146,23 +155,25 @@ export class StoreKeys implements KeyspaceOwner, GroupSender {
         reject(error);
       },
     };
-    client.request(encodeRequest(request), settlement, {
-      reads: client === reader,
-    });
+    client.request(encodeRequest(request), settlement, { reads: client === reader });
   }
 }
+
+const asUser = (user: string | undefined, request: StoreRequest): StoreRequest =>
+  user === undefined ? request : { type: 'as', user, request: request as UserRequest };
 
 /** Requests that will be one transaction, and how many operations they have. */
 interface Joint {
   readonly asked: Asked[];
+  readonly user: string | undefined;
   operations: number;
 }
 
-/** Adds a group to the last transaction, unless that has enough. */
-function join(transactions: Joint[], { asked, operations }: Group): void {
-  const last = transactions.at(-1);
+/** Adds a group to the last transaction of its user, unless that has enough. */
+function join(transactions: Joint[], { asked, operations, user }: Group): void {
+  const last = transactions.findLast((joint) => joint.user === user);
   if (last === undefined || last.operations >= MOST_TOGETHER) {
-    transactions.push({ asked: [...asked], operations });
+    transactions.push({ asked: [...asked], operations, user });
     return;
   }
   last.asked.push(...asked);

@@ -1,0 +1,86 @@
+/**
+ * # Keyspace notifications
+ *
+ * While a server has subscribers, it watches all keys of the store, once for all of them. Each change is published on
+ * two channels:
+ *
+ *     __keyspace@0__:KEY     with the event: set, del or expired
+ *     __keyevent@0__:EVENT   with the key
+ *
+ * A subscriber gets every change after its subscription's reply, in order, or it is disconnected.
+ */
+import type { ClientState } from './connectionCommands.ts';
+import type { KeyEvent, StoreFeatures } from './keyspace.ts';
+import { Failure, type Reply } from './replies.ts';
+import { WORD_COST } from './requestReader.ts';
+
+const EVENTS = { set: 'set', deleted: 'del', expired: 'expired' } as const;
+
+export class Notifications {
+  readonly #store: StoreFeatures;
+  readonly #subscribers = new Set<ClientState>();
+  #watching: AbortController | undefined;
+
+  constructor(store: StoreFeatures) {
+    this.#store = store;
+  }
+
+  /** A watch that is running may be past `revision`, but only by changes that precede the subscription's reply. */
+  add(subscriber: ClientState, revision: number): void {
+    this.#subscribers.add(subscriber);
+    if (this.#watching !== undefined) return;
+    this.#watching = new AbortController();
+    void this.#watch(revision, this.#watching.signal);
+  }
+
+  remove(subscriber: ClientState): void {
+    if (!this.#subscribers.delete(subscriber) || this.#subscribers.size > 0) return;
+    this.#watching?.abort();
+    this.#watching = undefined;
+  }
+
+  async #watch(since: number, signal: AbortSignal): Promise<void> {
+    try {
+      for await (const change of this.#store.watch(since, signal)) {
+        if (signal.aborted) return;
+        this.#publish(change);
+      }
+    } catch (error) {
+      if (signal.aborted) return;
+      for (const subscriber of [...this.#subscribers]) this.#drop(subscriber, error as Error);
+    }
+  }
+
+  #publish({ type, revision, key: given }: KeyEvent): void {
+    // A copy, so that pending messages do not keep the values of the changes in memory.
+    const key = Buffer.from(given);
+    const event = EVENTS[type];
+    const published = [
+      { text: `__keyspace@0__:${key.toString('latin1')}`, payload: event },
+      { text: `__keyevent@0__:${event}`, payload: key },
+    ].map((each) => ({ ...each, channel: Buffer.from(each.text, 'latin1') }));
+    for (const subscriber of this.#subscribers) {
+      const { channels, patterns } = subscriber.session.subscriptions;
+      const messages: Reply[][] = [];
+      try {
+        for (const { text, channel, payload } of published) {
+          if (revision > (channels.get(text)?.since ?? revision))
+            messages.push(['message', channel, payload]);
+          for (const { since, name, matches } of patterns.values()) {
+            if (revision > since && matches?.(channel))
+              messages.push(['pmessage', name, channel, payload]);
+          }
+        }
+      } catch (error) {
+        this.#drop(subscriber, error as Error);
+      }
+      if (messages.length === 0) continue;
+      subscriber.notify(key, messages, messages.length * (key.length + 2 * WORD_COST));
+    }
+  }
+
+  #drop(subscriber: ClientState, { message }: Error): void {
+    this.remove(subscriber);
+    subscriber.fail(new Failure(`ERR notifications were lost, so subscribe again: ${message}`));
+  }
+}
