@@ -41,7 +41,7 @@ export function manageUsers(users: Users, request: UserManagement): Answer {
   if (request.type === 'addUser') return add(users, request.user);
   if (request.type === 'enrol') {
     if (users.enrolled === request.service) return [users, { type: 'taken' }];
-    const added = request.users.reduce((all, user) => add(all, user)[0], users);
+    const added = request.users.reduce(enrol, users);
     return [{ ...added, enrolled: request.service }, { type: 'stored' }];
   }
   const user = named(users, request.name);
@@ -79,6 +79,13 @@ function add(users: Users, user: User): Answer {
   if (users.byKey.size >= USER_LIMITS.users) return [users, { type: 'full' }];
   const isTaken = users.byKey.has(user.key) || named(users, user.name) !== undefined;
   return isTaken ? [users, { type: 'taken' }] : put(users, user);
+}
+
+/** A restored backup may have a user of this name. That gets the new key, and keeps its rights and its password. */
+function enrol(users: Users, user: User): Users {
+  const earlier = named(users, user.name) ?? user;
+  const byKey = withEntry(users.byKey, earlier.key, undefined);
+  return add({ ...users, byKey }, { ...earlier, key: user.key })[0];
 }
 
 /** Of two rights for one prefix, the later one stays. */

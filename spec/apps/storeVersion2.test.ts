@@ -231,6 +231,16 @@ describe('a user', () => {
     );
   });
 
+  test('of a restored backup gets the key from the new service file, and no more rights', () => {
+    const ask = asking();
+    ask('enrol', { service: 'lost', users: [ANN] });
+    ask('enrol', {
+      service: 'new',
+      users: [{ ...ANN, key: 'B', rights: [{ type: 'write', prefix: '' }] }],
+    });
+    expect(ask('users', { name: '' }).users).toEqual([{ ...ANN, key: 'B' }]);
+  });
+
   test('of the service file does not come back once it is removed', () => {
     const ask = asking();
     ask('enrol', { service: 's', users: [ANN] });
