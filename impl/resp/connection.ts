@@ -128,12 +128,6 @@ export class RespConnection implements ClientState {
     this.#schedule();
   }
 
-  fail(failure: Failure): void {
-    if (this.isEnding) return;
-    this.#settle(this.#enqueue(0, true), failure);
-    this.close();
-  }
-
   get isClosed(): boolean {
     return this.#socket.destroyed;
   }
@@ -163,7 +157,7 @@ export class RespConnection implements ClientState {
       const failure = reply instanceof Failure ? reply : failureIn(reply);
       this.#settle(exchange, failure === undefined ? pushes : new Pushes([]));
       if (failure === NO_PERMISSION) this.#checkUser(user.key);
-      else if (failure !== undefined) this.fail(failure);
+      else if (failure !== undefined) this.close();
     };
     this.#keys.execute({ type: 'length', key }, checked, user.key);
   }
@@ -174,7 +168,7 @@ export class RespConnection implements ClientState {
     this.#isCheckingUser = true;
     const checked = (reply: StoreReply | Failure): void => {
       this.#isCheckingUser = false;
-      if (!(reply instanceof Failure) && reply.type === 'denied') this.fail(NO_PERMISSION);
+      if (!(reply instanceof Failure) && reply.type === 'denied') this.close();
     };
     this.#keys.execute(STATUS, checked, user);
   }

@@ -76,8 +76,8 @@ export interface ClientState {
   readonly execute: Execute;
   /** Sends messages about a key, if the user may read it. `cost` is their size in bytes. */
   notify(key: Buffer, messages: readonly (readonly Reply[])[], cost: number): void;
-  /** Ends the connection with this error, after the replies that are pending. */
-  fail(failure: Failure): void;
+  /** Ends the connection after the replies that are pending. */
+  close(): void;
 }
 
 export interface ConnectionCommand {

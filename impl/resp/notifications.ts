@@ -11,7 +11,7 @@
  */
 import type { ClientState } from './connectionCommands.ts';
 import type { KeyEvent, StoreFeatures } from './keyspace.ts';
-import { Failure, type Reply } from './replies.ts';
+import type { Reply } from './replies.ts';
 import { WORD_COST } from './requestReader.ts';
 
 const EVENTS = { set: 'set', deleted: 'del', expired: 'expired' } as const;
@@ -45,9 +45,9 @@ export class Notifications {
         if (signal.aborted) return;
         this.#publish(change);
       }
-    } catch (error) {
+    } catch {
       if (signal.aborted) return;
-      for (const subscriber of [...this.#subscribers]) this.#drop(subscriber, error as Error);
+      for (const subscriber of [...this.#subscribers]) this.#drop(subscriber);
     }
   }
 
@@ -71,16 +71,17 @@ export class Notifications {
               messages.push(['pmessage', name, channel, payload]);
           }
         }
-      } catch (error) {
-        this.#drop(subscriber, error as Error);
+      } catch {
+        this.#drop(subscriber);
       }
       if (messages.length === 0) continue;
       subscriber.notify(key, messages, messages.length * (key.length + 2 * WORD_COST));
     }
   }
 
-  #drop(subscriber: ClientState, { message }: Error): void {
+  /** It would miss a change. It gets no error, since libraries fail on a reply that they have not asked for. */
+  #drop(subscriber: ClientState): void {
     this.remove(subscriber);
-    subscriber.fail(new Failure(`ERR notifications were lost, so subscribe again: ${message}`));
+    subscriber.close();
   }
 }

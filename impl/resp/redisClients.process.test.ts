@@ -1,16 +1,19 @@
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import fc from 'fast-check';
 import { Redis } from 'ioredis';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test, vi } from 'vitest';
 import { RedisServer } from '../../harness/testing/redisServer.ts';
 import { selfSignedFile } from '../../harness/testing/selfSigned.ts';
 import { vacantPorts } from '../../harness/testing/serverProcess.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
 import { type ServiceType, TestService } from '../../harness/testing/testService.ts';
 import { KvClient } from '../rsl/client/keyValueClient.ts';
+import { StoreClient } from '../rsl/client/storeClient.ts';
+import { StoreUsers } from '../rsl/client/storeUsers.ts';
 
 const directory = testFolder();
 const clients: Redis[] = [];
@@ -35,8 +38,11 @@ async function serve(type: ServiceType, options: readonly string[] = []) {
   return { service, ports, metrics };
 }
 
-function connect(port: number | undefined): Redis {
-  const client = new Redis({ port: port ?? 0, host: '127.0.0.1' });
+function connect(
+  port: number | undefined,
+  login: { username?: string; password?: string } = {},
+): Redis {
+  const client = new Redis({ port: port ?? 0, host: '127.0.0.1', ...login });
   clients.push(client);
   return client;
 }
@@ -116,6 +122,36 @@ describe('the store', () => {
     );
     expect(ours).toEqual(theirs);
     await redis.stop();
+    const subscriber = connect(ports[2]);
+    await subscriber.subscribe('__keyevent@0__:expired');
+    const heard = once(subscriber, 'message');
+    await own.multi().set('brief', 1, 'PX', 1).exec();
+    expect(await heard).toEqual(['__keyevent@0__:expired', 'brief']);
+  });
+
+  test('that has users admits them by their passwords, with their rights', async () => {
+    const options = { count: 1, administrators: 1, users: ['ann'] };
+    const service = await TestService.create(
+      'IronRSLStore',
+      mkdtempSync(join(directory, 'users')),
+      options,
+    );
+    const [port] = await vacantPorts(1);
+    await service.startAll([`resp=${port}`]);
+    const store = await StoreClient.connect(service.identity, {
+      key: service.administratorFile(1),
+    });
+    const users = new StoreUsers(store.client);
+    await store.ready();
+    await vi.waitFor(() => users.setPassword('ann', 'right'), 20_000);
+    await users.grant('ann', 'secret/', 'none');
+    store.close();
+    const stranger = connect(port).on('error', () => {});
+    await expect(stranger.get('a')).rejects.toThrow(/^NOAUTH/);
+    stranger.disconnect();
+    const ann = connect(port, { username: 'ann', password: 'right' });
+    expect(await ann.set('a', 1)).toBe('OK');
+    await expect(ann.get('secret/a')).rejects.toThrow(/^NOPERM/);
   });
 
   test('can be scanned, and takes and gives large requests', async () => {

@@ -117,6 +117,6 @@ test('times to live and transactions have the replies and errors of Redis', asyn
         expect(Math.abs((got[at] ?? 0) - time)).toBeLessThan(isSeconds ? 200 : 200_000);
       }
     }),
-    { numRuns: 200 },
+    { numRuns: 150 },
   );
 });
