@@ -45,8 +45,8 @@ const SHOWN = {
     says: /B7.*range[\s\S]*about +100/,
   },
   'a Redis command is submitted again when its reply is late': {
-    calls: [call('redis1', 200, 'increment', '20')],
-    faults: ALL.map((server) => fault('slowDisk', server, 100, 200, 1_200)),
+    calls: [call('redis1', 2_100, 'increment', '20')],
+    faults: ALL.map((server) => fault('slowDisk', server, 2_000, 200, 1_200)),
     says: /B7[\s\S]*as if redis1's increment 20 .* had been executed twice/,
   },
   'the disk does not wait for its flush': {
