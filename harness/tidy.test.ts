@@ -42,6 +42,7 @@ const ROOMS = [
   'storage',
   'commandLine',
   'resp',
+  'store',
 ];
 
 /** A service's own folder in a level, such as `impl/lock/`. */

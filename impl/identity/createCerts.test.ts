@@ -167,6 +167,19 @@ describe('create-certs', () => {
 });
 
 describe('the settings', () => {
+  test('with users are those of a store with an administrator', () => {
+    const parse = (...more) => parseCertSettings(['addr1=h', 'port1=1', ...more]);
+    expect(parse('clients=a,b')).toMatchObject({
+      type: 'IronRSLStore',
+      administrators: 1,
+      clients: ['a', 'b'],
+    });
+    for (const other of ['usessl=false', 'admins=0', 'type=IronSHT'])
+      expect(() => parse('clients=a', other)).toThrow('clients= needs');
+    for (const names of ['a,A', 'server1', '../a', 'a,', '3'])
+      expect(() => parse(`clients=${names}`)).toThrow('different names');
+  });
+
   test('have the defaults of the original', () => {
     expect(parseCertSettings(['addr1=h', 'port1=65535'])).toEqual({
       name: 'MyIronfleetService',
@@ -174,6 +187,7 @@ describe('the settings', () => {
       outputDir: '.',
       addresses: [{ host: 'h', port: 65_535 }],
       administrators: 0,
+      clients: [],
       useSsl: true,
       verbose: false,
       overwrite: false,

@@ -70,7 +70,7 @@ test('a message may have 512 MiB, and more where a state may', () => {
   expect(longestMessageOf({ ...DEFAULT, maxStateBytes: NO_BUDGET })).toBe(512 * MiB);
   const large = longestMessageOf({ ...DEFAULT, maxStateBytes: 1024 * MiB });
   expect(large).toBeGreaterThan((1024 + 128) * MiB);
-  expect(large).toBeLessThan((1024 + 130) * MiB);
+  expect(large).toBeLessThan((1024 + 162) * MiB);
 });
 
 test('a full state fits, with as many clients and replies as are remembered', () => {

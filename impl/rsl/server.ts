@@ -216,8 +216,9 @@ const REPLY_COST = 64;
 export function longestMessageOf(parameters: ServiceParameters): number {
   const { maxStateBytes, maxCachedBytes, maxCachedReplies } = parameters;
   if (maxStateBytes === NO_BUDGET) return USUAL;
-  const others = maxCachedBytes + maxCachedReplies * REPLY_COST + BESIDE_BUDGET;
-  if (maxStateBytes + others <= LONGEST) return Math.max(maxStateBytes + others, USUAL);
+  const others = maxCachedBytes + maxCachedReplies * REPLY_COST + MEBIBYTE;
+  const whole = maxStateBytes + others;
+  if (whole <= LONGEST) return Math.min(Math.max(whole + BESIDE_BUDGET, USUAL), LONGEST);
   throw new UsageError(
     `storebytes=${maxStateBytes} is more than a replica that lags behind can be handed at once: `
       + `give all servers storebytes=${Math.floor((LONGEST - others) / MEBIBYTE)}MiB or less`,

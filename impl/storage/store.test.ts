@@ -56,9 +56,9 @@ describe('a store', () => {
     const disk = new SimulatedDisk();
     Store.open(disk, IDENTITY, 'id').recover(new Ledger());
     const manifest = readManifest(disk) as Manifest;
-    takeNow(writeManifest(disk, { ...manifest, format: 4 }));
+    takeNow(writeManifest(disk, { ...manifest, format: 5 }));
     expect(recovered(disk)).toMatch(
-      /has format 4, and this release reads 1 to 3; start the server/,
+      /has format 5, and this release reads 1 to 4; start the server/,
     );
   });
 

@@ -14,7 +14,7 @@
  * So its *timer* first waits: timers are numbered as they are set, and a tick starts those that its maker had `seen`
  * before it read its clock.
  *
- * **Promise.** A key is not gone before its time to live has passed since the request that gave it was made. That is so
+ * **What holds.** A key is not gone before its time to live has passed since the request that gave it was made. That is so
  * by the leaders' monotonic clocks; by a clock that runs 1 % slower than these, it is 1 % less.
  */
 import { withEntry } from '../framework/arrivalMap.ts';

@@ -18,7 +18,6 @@
  * from somewhere else.
  */
 
-import { setMaxListeners } from 'node:events';
 import { MAX_REQUEST_BYTES } from '../../../spec/apps/application.ts';
 import { REQUESTS_VERSION } from '../../apps/service.ts';
 import { AbortListeners } from '../../client/abortListeners.ts';
@@ -156,7 +155,6 @@ export class RslClient {
     this.#timeout = options.timeout ?? DEFAULTS.timeout;
     this.#network = network(listener);
     this.#polls = new Polls(this.#network, timers);
-    setMaxListeners(0, this.#closing.signal);
     const limits = {
       inFlight: options.inFlight ?? DEFAULTS.inFlight,
       inFlightBytes: options.inFlightBytes ?? DEFAULTS.inFlightBytes,

@@ -18,6 +18,7 @@ import {
   type UserRequest,
   versionOf,
 } from '../../apps/storeMessages.ts';
+import { AbortListeners } from '../../client/abortListeners.ts';
 import {
   FateUnknownError,
   RequestRefusedError,
@@ -57,6 +58,7 @@ const STATUS = { type: 'status' } as const;
 export class StoreRequests {
   readonly client: RslClient;
   readonly #user: Text | undefined;
+  readonly #aborts = new AbortListeners();
   /** Whether the store is known to take new requests. */
   #isReady = false;
   /** How many requests have been made that may change something. */
@@ -113,11 +115,12 @@ export class StoreRequests {
     return new Promise((done) => {
       const end = (): void => {
         cancel();
-        for (const each of signals) each.removeEventListener('abort', end);
+        for (const each of signals) this.#aborts.remove(each, sleeper);
         done();
       };
+      const sleeper = { abort: end };
       const cancel = this.client.timers.after(milliseconds, end);
-      for (const each of signals) each.addEventListener('abort', end);
+      for (const each of signals) this.#aborts.add(each, sleeper);
     });
   }
 
