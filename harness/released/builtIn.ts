@@ -24,6 +24,7 @@ import { system as sht } from '../services/sht/system.ts';
 import { campaignAt, type System } from '../system/system.ts';
 
 export * from '../evidence/history/checkHistories.ts';
+export * from '../evidence/history/recordedStore.ts';
 export * from '../evidence/history/writer.ts';
 export * from '../evidence/trace/checkTraces.ts';
 export * from '../search/campaign/services.ts';

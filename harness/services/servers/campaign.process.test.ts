@@ -77,7 +77,7 @@ function refusalOf({ tls = false, faults = [], calls = [], seed = 1, option = 'w
     ...{ latency: 1, healsAt: 6_000, faults, calls: calls.map((each, id) => ({ ...each, id })) },
     setup: { servers: 3, tls, data: true, trace: true, option },
   });
-  return run(serverPrograms('store', CHECKERS, cli), config, seed, undefined).refusal?.message;
+  return run(serverPrograms('store', CHECKERS, { cli }), config, seed, undefined).refusal?.message;
 }
 
 const build = new PatchedBuild('harness/cli.js');

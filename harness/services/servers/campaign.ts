@@ -28,6 +28,7 @@ import {
 import type { Keys } from './scripts/keys.ts';
 import type { Script } from './scripts/script.ts';
 import { CLIENTS, OPERATOR, SERVED, type Served, serverNames, type Task } from './served.ts';
+import { clockRates } from './timeScenario.ts';
 
 /** The world runs what was built, also where this module runs from its source. */
 const built = (path: string): string =>
@@ -46,11 +47,11 @@ const LONGEST_MS = 3_600_000;
 export const serverCampaign = (name: keyof typeof SERVED, checkers: Checkers): AnyCampaignService =>
   campaignOf(serverPrograms(name, checkers));
 
-/** `cli` is the main module of `ironfleet`. */
+/** `cli` is the main module of `ironfleet`, and `client` that of the clients' script. */
 export function serverPrograms(
   name: keyof typeof SERVED,
   checkers: Checkers,
-  cli = CLI,
+  { cli = CLI, client = built('scripts/client.js') } = {},
 ): Programs<Scenario> {
   const served: Served = SERVED[name];
   return {
@@ -64,7 +65,7 @@ export function serverPrograms(
         duration: Number(settings['duration'] ?? EPISODE_MS),
         earlier: mainOf(settings['earlier']),
       }),
-    order: (scenario, seed, signal) => order({ served, cli }, scenario, seed, signal),
+    order: (scenario, seed, signal) => order({ served, cli, client }, scenario, seed, signal),
     judge: (scenario) => new ServerJudge(served, scenario, checkers),
     guess,
     tell: ({ setup: { servers, tls, earlier } }) =>
@@ -85,7 +86,7 @@ function guess(smaller: Smaller<Scenario>): void {
   only(({ client }) => client !== OPERATOR);
   if (refusal.boundary === 'B7')
     only(
-      ({ key, op, client }) => key === refusal.place.about || op === 'scan' || client === OPERATOR,
+      ({ key, client }) => key === undefined || key === refusal.place.about || client === OPERATOR,
     );
   for (const simpler of [{ tls: false }, { servers: Math.min(3, scenario.setup.servers) }])
     smaller.try({ setup: { ...smaller.scenario.setup, ...simpler } });
@@ -139,13 +140,13 @@ function objectionsTo(
   ].filter((objection) => typeof objection === 'string');
 }
 
-const scripted = (name: string, module: string, script: Script | Keys): MachineOrder => ({
+const scripted = (name: string, file: string, script: Script | Keys): MachineOrder => ({
   ...{ name, group: 'client', exit: 'done', script },
-  command: { file: built(`scripts/${module}.js`), args: [], env: {}, folder: HOME },
+  command: { file, args: [], env: {}, folder: HOME },
 });
 
 function* order(
-  { served, cli }: Pick<Script, 'served' | 'cli'>,
+  { served, cli, client }: Pick<Script, 'served' | 'cli'> & { readonly client: string },
   scenario: Scenario,
   seed: number,
   signal: Stop,
@@ -155,23 +156,24 @@ function* order(
   if (earlier !== undefined && !existsSync(earlier))
     throw new UsageError(`the behaviour begins with the release in ${earlier}, which is not there`);
   const setup = { ...scenario.setup, earlier: earlier && realpathSync(earlier) };
-  const keys = scripted('keys', 'keys', {
+  const keys = scripted('keys', built('scripts/keys.js'), {
     served,
     setup: { servers, tls },
   });
   const saved = yield* prepared(projectOf([CLI]), keys, 'the script for keys', signal);
-  const callsOf = (name: string) => calls.filter(({ client }) => client === name);
+  const callsOf = (name: string) => calls.filter((call) => call.client === name);
   const clients = Object.keys(CLIENTS).filter((name) => callsOf(name).length > 0);
-  const script = { served, setup, cli, clients, healsAt };
+  const [isTimed, { slowest }] = [calls.some(({ ttl }) => ttl !== undefined), clockRates(faults)];
+  const script = { served, setup, cli, clients, healsAt, isTimed, slowest, latency };
   const machines = [
     ...serverNames(servers + 1).map(
       (name) => ({ name, group: 'server', exit: 'restart' }) as const,
     ),
-    scripted(OPERATOR, 'operator', { ...script, calls: callsOf(OPERATOR) }),
-    ...clients.map((name) => scripted(name, 'client', { ...script, calls: callsOf(name) })),
+    scripted(OPERATOR, built('scripts/operator.js'), { ...script, calls: callsOf(OPERATOR) }),
+    ...clients.map((name) => scripted(name, client, { ...script, calls: callsOf(name) })),
   ].map((machine) => ({ ...machine, saved }));
   return {
-    ...projectOf([CLI, cli, setup.earlier ?? cli]),
+    ...projectOf([CLI, cli, client, setup.earlier ?? cli]),
     seed,
     latency,
     healsAt,

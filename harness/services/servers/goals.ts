@@ -31,6 +31,14 @@ const REPLICAS: Patterns = {
   'a backup is restored': /^operator restore .* is done/,
 };
 
+const TIME: Patterns = {
+  'a watcher sees a key expire': /^\w+ sees \d+ expired/,
+  'a key is gone in time while nothing is wrong': /^judge sees that a key is gone in time/,
+  'a lock is taken': /^\w+ holds the lock with token/,
+  'a holder loses its lock': /^\w+ has lost the lock/,
+  'the tick of a client is refused': /^\w+ tick is done/,
+};
+
 const TABLE: Patterns = {
   'keys move': counted('keysAdopted'),
   'a message is sent again': counted('resent'),
@@ -39,7 +47,7 @@ const TABLE: Patterns = {
 
 const BY_TYPE: Readonly<Record<string, Patterns>> = {
   IronRSLKV: { ...STORES, ...REPLICAS },
-  IronRSLStore: { ...STORES, ...REPLICAS },
+  IronRSLStore: { ...STORES, ...REPLICAS, ...TIME },
   IronSHT: { ...STORES, ...TABLE },
 };
 
@@ -48,9 +56,17 @@ const UPGRADES: Patterns = {
   'a server goes back to the earlier release': /^operator downgrade .* is done/,
 };
 
+const NEW_REQUESTS: Patterns = {
+  'a new request is refused during an upgrade': /: The request is new/,
+  'a new request is served after an upgrade': /^operator see a key expire is done/,
+};
+
 export const goalsOf = ({ type }: Served, { earlier }: Setup) =>
   Object.fromEntries(
-    Object.entries({ ...ALL, ...BY_TYPE[type], ...(earlier && UPGRADES) }).map(
-      ([name, pattern]) => [name, (line: string) => pattern.test(line)],
-    ),
+    Object.entries({
+      ...ALL,
+      ...BY_TYPE[type],
+      ...(earlier && UPGRADES),
+      ...(earlier && type === 'IronRSLStore' && NEW_REQUESTS),
+    }).map(([name, pattern]) => [name, (line: string) => pattern.test(line)]),
   );

@@ -18,8 +18,15 @@ import type { Calls, Encoded, Made } from '../../programs/history.ts';
 import type { Reply, Request } from './scripts/script.ts';
 import { KEYS, type Served } from './served.ts';
 
-/** A restored service has a history of its own, which begins with that of the first one up to the backup. */
-export function histories({ type, operations }: Served, all: readonly Made[]): readonly Calls[] {
+/**
+ * A restored service has a history of its own, which begins with that of the first one up to the backup. No
+ * server's clock runs more than `fastest` times as fast as time.
+ */
+export function histories(
+  { type, operations }: Served,
+  all: readonly Made[],
+  fastest: number,
+): readonly Calls[] {
   if (operations.length === 0) return [];
   const isTable = type === 'IronSHT';
   const of = (service: string): readonly Made<Request>[] =>
@@ -33,7 +40,7 @@ export function histories({ type, operations }: Served, all: readonly Made[]): r
   return [main, ...(restored.length > 0 ? [[...saved, ...restored]] : [])].map((calls) => ({
     newModel: () =>
       type === 'IronRSLStore'
-        ? new StoreCalls(1)
+        ? new StoreCalls(1 / fastest)
         : new (isTable ? HashTableCalls : KeyValueCalls)(),
     calls: calls.flatMap(isTable ? ofTable : ofStore),
   }));
@@ -55,18 +62,27 @@ function ofTable(made: Made<Request>): Encoded {
 }
 
 const ofStore = (made: Made<Request>): readonly Encoded[] =>
-  messagesOf(made.request, made.reply as Reply).map(([request, reply]) => ({
-    made,
-    request: encodeRequest(request),
-    reply: made.ended === undefined ? undefined : encodeReply(reply),
-  }));
+  made.request.op === 'message'
+    ? [
+        {
+          made,
+          request: made.request.value,
+          reply: made.ended === undefined ? undefined : `${made.reply}`,
+        },
+      ]
+    : messagesOf(made.request, made.reply as Reply).map(([request, reply]) => ({
+        made,
+        request: encodeRequest(request),
+        reply: made.ended === undefined ? undefined : encodeReply(reply),
+      }));
 
 function messagesOf(
-  { op, key, value }: Request,
+  { op, key, value, ttl }: Request,
   reply: Reply,
 ): (readonly [StoreRequest, StoreReply])[] {
   const set = { type: 'set', key, value } as const;
-  const holds = reply === true;
+  const expire = { type: 'expire', key, ttl: ttl ?? 0 } as const;
+  const [holds, stored] = [reply === true, { type: 'stored' } as const];
   switch (op) {
     case 'get':
       return [
@@ -76,7 +92,27 @@ function messagesOf(
         ],
       ];
     case 'set':
-      return [[set, { type: 'stored' }]];
+      if (ttl === undefined) return [[set, stored]];
+      return [
+        [
+          { type: 'transaction', conditions: [], operations: [set, expire], otherwise: [] },
+          { type: 'committed', holds: true, replies: [stored, stored] },
+        ],
+      ];
+    case 'expire':
+      return [[expire, holds ? stored : { type: 'notFound' }]];
+    case 'ttl':
+      return [
+        [
+          { type: op, key },
+          reply === undefined
+            ? { type: 'notFound' }
+            : { type: 'number', number: BigInt(Number(reply)) },
+        ],
+      ];
+    case 'message':
+      return [];
+    case 'persist':
     case 'delete':
       return [[{ type: op, key }, { type: holds ? 'deleted' : 'notDeleted' }]];
     case 'increment':
@@ -95,7 +131,7 @@ function messagesOf(
             operations: [set],
             otherwise: [],
           },
-          { type: 'committed', holds, replies: holds ? [{ type: 'stored' }] : [] },
+          { type: 'committed', holds, replies: holds ? [stored] : [] },
         ],
       ];
     case 'scan': {

@@ -23,8 +23,11 @@ import { Goals } from '../../system/goals.ts';
 import { type Checkers, checkData, checkTraces, type Evidence } from './evidence.ts';
 import { goalsOf } from './goals.ts';
 import { histories } from './histories.ts';
+import { Lateness } from './lateness.ts';
 import type { Scenario } from './scenario.ts';
+import type { Request } from './scripts/script.ts';
 import { CLIENTS, DIRECTORY_FILE, type Directory, OPERATOR, type Served } from './served.ts';
+import { clockRates } from './timeScenario.ts';
 
 /**
  * How long a service has after the last fault, in milliseconds. After a power cut a server waits 10 s for its own lease,
@@ -41,6 +44,7 @@ export class ServerJudge extends Judge {
   readonly #checkers: Checkers;
   readonly #pending = new Map<string, Made>();
   readonly #faults: Fault[] = [];
+  readonly #lateness = new Lateness();
   /** When the latest fault is over, or a server has started or ended. */
   #troubledUntil = 0;
   /** When a call began or ended last, and the clients that still run. */
@@ -66,6 +70,7 @@ export class ServerJudge extends Judge {
     if (action === 'start' && program in CLIENTS) this.#clients.add(program);
     if (fault || (action.endsWith('start') && program.startsWith('server')))
       this.#troubledUntil = Math.max(this.#troubledUntil, time + (fault?.for ?? 0));
+    this.#lateness.take(step);
     super.take(step);
   }
 
@@ -85,10 +90,23 @@ export class ServerJudge extends Judge {
     const [made, pending] = [this.calls.get(name), this.#pending.get(name)];
     if (output.type === 'call' && made) this.#pending.set(name, made);
     else this.#pending.delete(name);
+    if (output.type === 'reply' && made) this.#checkLateness(made as Made<Request>);
     if (output.type !== 'failure') return;
     if (output.hadNoEffect) this.calls.delete(name);
+    // A lock gives up its own requests, and its client gives up waiting. The operator sees that new requests are served.
+    const { op } = Object(pending?.request);
+    if (op === 'message' || op === 'lock') return;
+    if (this.#scenario.setup.earlier && text.includes('The request is new')) return;
     if (pending && this.#timeOf(pending) > this.#troubledUntil + RECOVERY_MS)
       throw this.#unserved('a call succeeds while nothing is wrong', pending, output.text);
+  }
+
+  #checkLateness(read: Made<Request>): void {
+    const calls = this.calls as ReadonlyMap<string, Made<Request>>;
+    const isInTime = this.#lateness.isInTime(read, calls, (made) => this.#timeOf(made));
+    if (isInTime) this.#goals.look('judge sees that a key is gone in time');
+    if (isInTime !== false) return;
+    throw this.#unserved('a key is gone within 100 ms of its time while nothing is wrong', read);
   }
 
   #exit({ program, time }: Step, { code, signal, isAsked, file, detail }: Exit): void {
@@ -182,7 +200,8 @@ export class ServerJudge extends Judge {
     if (this.#isTraced) this.#checked = checkTraces(evidence);
     // Shrinking ends behaviours early.
     if (!this.#isOver) return;
-    for (const seen of histories(this.#served, [...this.calls.values()])) {
+    const { fastest } = clockRates(this.#faults);
+    for (const seen of histories(this.#served, [...this.calls.values()], fastest)) {
       const { calls: count, undecided } = this.checkHistory(seen);
       const before = this.#testimony ?? { calls: 0, undecided: 0 };
       this.#testimony = { calls: before.calls + count, undecided: before.undecided + undecided };

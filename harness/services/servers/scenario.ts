@@ -17,6 +17,7 @@ import {
 import type { Random } from '../../simulation/random.ts';
 import {
   CLIENTS,
+  COORDINATION,
   COUNTERS,
   KEYS,
   OPERATIONS,
@@ -27,16 +28,19 @@ import {
   type Task,
   type Way,
 } from './served.ts';
+import { drawTimed, lastCalls } from './timeScenario.ts';
 
 const call = z.strictObject({
   client: z.string(),
   at: z.number().min(0).max(1e9),
-  op: z.enum([...OPERATIONS, ...TASKS, 'probe']),
+  op: z.enum([...OPERATIONS, ...COORDINATION, ...TASKS, 'probe']),
   key: z.string().max(100).optional(),
   /** Makes the value that it writes unique. */
   id: z.int().min(0),
   /** The value is filled up to this length. */
   bytes: z.int().min(0).max(1e7).optional(),
+  /** The time to live of its key or its lock. */
+  ttl: z.int().min(1).max(1e9).optional(),
   /** Whether it is made without waiting for the one before. */
   together: z.boolean().optional(),
 });
@@ -100,12 +104,18 @@ export function drawScenario(random: Random, served: Served, wanted: Wanted): Sc
   // A server without data must never be started again.
   const data = earlier !== undefined || tasks.includes('restore') || random.happens(0.9);
   const kinds = wanted.kinds.filter((kind) => data || !FAULTS[kind].ends);
-  const faults = drawEpisodes(
+  const { faults, starts } = drawEpisodes(
     random,
     names,
     clients.map(([name]) => name),
     { kinds, duration },
   );
+  // Ticks keep a service busy, and some bugs need an idle one.
+  const isTimed = served.type === 'IronRSLStore' && random.happens(0.8);
+  const timed = (isTimed ? starts : []).flatMap((start) => {
+    const length = Math.min(EPISODE_MS, duration - start);
+    return drawTimed(random, { servers: names, kinds, start, length }, faults);
+  });
   const healsAt = Math.max(duration, ...faults.map((each) => each.at + each.for));
   const latency = drawLatency(random);
   const draws = new Calls(random, served);
@@ -123,6 +133,7 @@ export function drawScenario(random: Random, served: Served, wanted: Wanted): Sc
         draws.add(client, way, Math.max(0, at - random.below(4 * latency + 2)), true);
     draws.push({ client, at: healsAt, op: 'probe' });
   }
+  for (const each of isTimed ? [...timed, ...lastCalls(healsAt)] : []) draws.push(each);
   const upgrades = earlier === undefined ? [] : (['upgrade'] as const);
   for (const op of [...tasks, ...upgrades]) {
     const times = op === 'move' ? 2 + Math.ceil(duration / 20_000) : 1;
@@ -147,9 +158,10 @@ function drawEpisodes(
   servers: readonly string[],
   clients: readonly string[],
   { kinds: all, duration }: Pick<Wanted, 'kinds' | 'duration'>,
-): Fault[] {
-  const faults: Fault[] = [];
+): { faults: Fault[]; starts: number[] } {
+  const [faults, starts]: [Fault[], number[]] = [[], []];
   for (let start = 0; start < duration; start += random.pick(PAUSES_MS)) {
+    starts.push(start);
     const choices = { clients, duration: Math.min(EPISODE_MS, duration - start) };
     const span = Math.ceil(choices.duration * random.pick([0.3, 1, 1]));
     const draw = (kinds: readonly FaultKind[]): Fault[] =>
@@ -161,7 +173,7 @@ function drawEpisodes(
       faults.push(...victims.map((program) => ({ ...fault, program, at: start + fault.at })));
     }
   }
-  return faults;
+  return { faults, starts };
 }
 
 /** The first start of a server in a task, with a backup or another release, happens only once. So it is often cut short. */

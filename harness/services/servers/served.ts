@@ -1,8 +1,21 @@
 /** # The built-in services as they are deployed: their commands, files and ports, and who uses them */
 
-export const OPERATIONS = ['get', 'set', 'delete', 'increment', 'create', 'scan'] as const;
+export const OPERATIONS = [
+  'get',
+  'set',
+  'delete',
+  'increment',
+  'create',
+  'scan',
+  'expire',
+  'persist',
+  'ttl',
+] as const;
 /** `create` sets a key that has no value. */
 export type Operation = (typeof OPERATIONS)[number];
+
+/** What only a library client of the store does; see `scripts/coordination.ts`. */
+export const COORDINATION = ['watch', 'lock', 'tick'] as const;
 
 /** What an operator does while clients go on. */
 export const TASKS = ['replace', 'restore', 'move', 'upgrade'] as const;
@@ -64,6 +77,9 @@ export const SERVED = {
 /** Numbers, so that all stores take them. Some begin with others, and scans ask for those that begin with `PREFIX`. */
 export const PREFIX = '1';
 export const KEYS = ['1', '10', '100', '11', '110', '12', '120', '13'];
+/** Keys that only get values with a time to live, and the name of the lock. */
+export const LEASED = ['14', '15', '16', '17'];
+export const LOCK = '18';
 export const COUNTERS = ['20', '21'];
 
 /** The service with which a behaviour begins, and that into which its backup is restored. */

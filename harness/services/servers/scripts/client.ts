@@ -1,5 +1,6 @@
 /** # A client: makes its calls at their times, each in its own way */
 import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { Call } from '../scenario.ts';
 import {
@@ -13,6 +14,7 @@ import {
   serviceFile,
   type Way,
 } from '../served.ts';
+import type { Coordination } from './coordination.ts';
 import type { Connection } from './library.ts';
 import {
   ask,
@@ -30,6 +32,12 @@ import {
 /** A call is left out if the client was held up for this long after its time, in milliseconds. */
 const LATE_MS = 2_000;
 
+/** A key is gone this long after its time, if nothing is wrong; and after so many packets, which ticks take. */
+const [LATEST_MS, PACKETS] = [100, 6];
+
+/** A client reads a key before and after its time, if its time to live is at most this. */
+const AWAITED_MS = 1_000;
+
 export async function main(script: Script, shell: Shell): Promise<void> {
   await new Promise((done) => {
     process.once('SIGHUP', done);
@@ -44,17 +52,21 @@ export async function main(script: Script, shell: Shell): Promise<void> {
     if (!isLate) pending = Promise.all([pending, client.make(call)]);
   }
   await pending;
+  await Promise.all(client.background);
   // A library that is closed leaves nothing open, so the script ends by itself.
   client.close();
 }
 
 export class Client {
+  /** Calls that later ones do not wait for. */
+  readonly background: Promise<unknown>[] = [];
   readonly #script: Script;
   readonly #shell: Shell;
   readonly #way: Way;
   #directory = directory();
   #connection: Promise<Connection> | undefined;
   #open: Connection | undefined;
+  #coordination: Promise<Coordination> | undefined;
   /** For Redis: the server, if it is not left to chance, and that of the connection. */
   readonly #fixed: string | undefined;
   #server: string | undefined;
@@ -75,21 +87,56 @@ export class Client {
       (connection) => connection.close(),
       () => {},
     );
-    [this.#connection, this.#open] = [undefined, undefined];
+    [this.#connection, this.#open, this.#coordination] = [undefined, undefined, undefined];
   }
 
   /** A probe shows that the client is served again: it is repeated until it is answered. */
-  async make({ op, key = '', id, bytes = 0, at }: Call): Promise<void> {
+  async make({ op, key = '', id, bytes = 0, at, ttl }: Call): Promise<void> {
     const way = this.#way;
     if (way === 'stranger')
       return (await import('./stranger.ts')).disturb(this.#script.served, this.#directory);
+    const [value, began] = [`v${id}`.padEnd(bytes, '.'), performance.now()];
+    if (op === 'watch' || op === 'lock' || op === 'tick') {
+      const made = async (): Promise<void> => {
+        const coordination = await this.#coordinate();
+        await (op === 'lock' ? coordination.lock(ttl ?? 0) : coordination[op](value));
+      };
+      this.background.push(told(this.#shell, [op, ttl && `for ${ttl} ms`], { op }, made));
+      return;
+    }
     if (op !== 'probe') {
-      await this.request(op as Operation, key, `v${id}`.padEnd(bytes, '.'));
+      const isAnswered = await this.request(op as Operation, key, op === 'get' ? '' : value, ttl);
+      if (isAnswered && op === 'set' && ttl !== undefined && ttl <= AWAITED_MS)
+        this.background.push(this.#readAroundTheEnd(key, value, began + 0.9 * ttl, ttl));
       return;
     }
     const probe = () => (way === 'monitor' ? this.#monitor() : this.#read(KEYS[0] ?? ''));
     const isLast = at >= this.#script.healsAt;
     await told(this.#shell, ['a probe'], { op }, isLast ? () => untilDone(probe) : probe);
+  }
+
+  async #readAroundTheEnd(key: string, value: string, early: number, ttl: number): Promise<void> {
+    const { slowest, latency } = this.#script;
+    const late = performance.now() + slowest * (ttl + LATEST_MS) + PACKETS * latency;
+    await until(early);
+    await this.request('get', key);
+    await until(late);
+    await this.request('get', key, value);
+  }
+
+  #coordinate(): Promise<Coordination> {
+    const { service } = this.#directory;
+    this.#coordination ??= this.#connected().then(async ({ store }) => {
+      if (store === undefined) throw new TypeError('only a store has watches and locks');
+      return new (await import('./coordination.ts')).Coordination(store, this.#shell, service);
+    });
+    return this.#coordination;
+  }
+
+  /** Sets a key with a time to live, and reads until it is gone. */
+  async awaitExpiry(key: string): Promise<void> {
+    if (!(await this.request('set', key, 'last', 1))) throw new Error('no reply');
+    while ((await this.#open?.store?.get(key)) !== undefined) await sleep(LATEST_MS);
   }
 
   /** Reads until it has each value. */
@@ -102,30 +149,39 @@ export class Client {
   }
 
   /** Gives whether it was answered. */
-  async request(op: Operation, key: string, value = ''): Promise<boolean> {
+  async request(op: Operation, key: string, value = '', ttl?: number): Promise<boolean> {
     const { service, resp } = this.#directory;
     if (this.#way === 'redis' && resp.length === 0) return true;
     if (this.#open?.isLost) this.close();
     if (this.#way === 'redis' && !this.#connection) this.#server = this.#fixed ?? pick(resp);
     const writes = op === 'set' || op === 'create';
-    const words = [op, key, writes && value, this.#server && `at ${this.#server}`];
-    const request: Request = { op, key, value: writes ? value : '', service };
+    const words = [
+      op,
+      key,
+      writes && value,
+      ttl && `for ${ttl} ms`,
+      this.#server && `at ${this.#server}`,
+    ];
+    const request: Request = { op, key, value: writes || op === 'get' ? value : '', ttl, service };
     return told(this.#shell, words, request, async () => {
-      this.#connection ??= this.#connect();
+      const connecting = this.#connected();
       const used = this.#connection;
-      const forget = (): void => {
-        if (this.#connection === used) this.close();
-      };
-      const connection = await used.catch((error: Error) => {
-        forget();
-        throw new NotExecuted(error.message);
-      });
-      if (this.#connection === used) this.#open = connection;
-      return connection.execute(request).catch((error) => {
-        if (this.#way === 'redis') forget();
+      return (await connecting).execute(request).catch((error) => {
+        if (this.#way === 'redis' && this.#connection === used) this.close();
         throw error;
       });
     });
+  }
+
+  async #connected(): Promise<Connection> {
+    this.#connection ??= this.#connect();
+    const used = this.#connection;
+    const connection = await used.catch((error: Error) => {
+      if (this.#connection === used) this.close();
+      throw new NotExecuted(error.message);
+    });
+    if (this.#connection === used) this.#open = connection;
+    return connection;
   }
 
   async #connect(): Promise<Connection> {

@@ -9,6 +9,7 @@ export interface Connection {
   execute(request: Request): Promise<Reply>;
   /** Whether the server has closed it. A library connects again by itself. */
   readonly isLost?: boolean;
+  readonly store?: StoreClient;
   close(): void;
 }
 
@@ -27,7 +28,10 @@ export async function connectLibrary(
     return { execute: (request) => ofTable(table, request), close: () => table.close() };
   }
   const store = await (type === 'IronRSLKV' ? KvClient : StoreClient).connect(file, options);
-  return { execute: (request) => ofStore(store, request), close: () => store.close() };
+  return {
+    ...{ execute: (request) => ofStore(store, request), close: () => store.close() },
+    ...(store instanceof StoreClient && { store }),
+  };
 }
 
 async function ofTable(table: ShtClient, { op, key, value }: Request): Promise<Reply> {
@@ -36,10 +40,17 @@ async function ofTable(table: ShtClient, { op, key, value }: Request): Promise<R
   return undefined;
 }
 
-async function ofStore(store: KvClient | StoreClient, { op, key, value }: Request): Promise<Reply> {
+async function ofStore(
+  store: KvClient | StoreClient,
+  { op, key, value, ttl }: Request,
+): Promise<Reply> {
   if (op === 'get') return textOf(await store.get(key));
   if (op === 'delete') return store.delete(key);
-  if (op === 'set' || store instanceof KvClient) return void (await store.set(key, value));
+  if (store instanceof KvClient) return void (await store.set(key, value));
+  if (op === 'set') return store.set(key, value, { ttl });
+  if (op === 'expire') return store.expire(key, ttl ?? 0);
+  if (op === 'persist') return store.persist(key);
+  if (op === 'ttl') return store.ttl(key).then((left) => (left === Infinity ? -1 : left));
   if (op === 'create') return store.compareAndSet(key, undefined, value);
   if (op === 'increment') return Number(await store.execute({ type: 'add', key, amount: 1n }));
   const keys: string[] = [];

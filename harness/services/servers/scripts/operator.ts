@@ -14,6 +14,7 @@ import {
   dataFolder,
   KEYS,
   keyFile,
+  LOCK,
   SERVICES,
   type ServiceName,
   serverNames,
@@ -170,9 +171,12 @@ class Operator {
     await this.#startAll(setup.earlier ?? cli, []);
   }
 
-  /** One server after the other, in any order. Some go back for a while, if the format of their data is the same. */
+  /**
+   * One server after the other, in any order. Some go back for a while, if the format of their data is the same. No server of
+   * a store goes back once all are new.
+   */
   async upgrade(): Promise<void> {
-    const { cli } = this.#script;
+    const { cli, served } = this.#script;
     const formatOf = (machine: string) => /"format":\s*(\d+)/.exec(this.#manifestOf(machine))?.[1];
     const waiting = shuffled(this.#servers);
     for (const [machine, old] of waiting) {
@@ -180,9 +184,17 @@ class Operator {
       if (old.cli === cli) continue;
       await this.#restart('upgrade', machine, { ...old, cli });
       await sleep(below(1_500));
-      if (format !== formatOf(machine) || below(4) > 0) continue;
-      await this.#restart('downgrade', machine, old);
-      waiting.push([machine, old]);
+      const areAllNew = [...this.#servers.values()].every((each) => each.cli === cli);
+      if ((areAllNew && served.type === 'IronRSLStore') || below(4) > 0) continue;
+      // A server may change the format for as long as it runs.
+      await this.#shell.stop(machine);
+      const mayGoBack = format === formatOf(machine);
+      await this.#restart(
+        mayGoBack ? 'downgrade' : 'restart',
+        machine,
+        mayGoBack ? old : { ...old, cli },
+      );
+      if (mayGoBack) waiting.push([machine, old]);
     }
   }
 
@@ -284,6 +296,11 @@ class Operator {
       const client = new Client(script, shell, 'redis', server);
       const keys = [...KEYS, ...COUNTERS].filter((_, index) => index % resp.length === at);
       await this.task(`read at ${server}`, () => client.readAll(keys));
+      client.close();
+    }
+    if (script.isTimed && [...this.#servers.values()].every(({ cli }) => cli === script.cli)) {
+      const client = new Client(script, shell, 'library');
+      await this.task('see a key expire', () => client.awaitExpiry(LOCK));
       client.close();
     }
     await this.task('stop the servers', () => this.#stopAll());

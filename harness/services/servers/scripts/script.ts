@@ -17,13 +17,20 @@ export interface Script {
   /** The clients that the operator tells of changes, and when the last fault is over. */
   readonly clients: readonly string[];
   readonly healsAt: number;
+  /** Whether any client uses times to live. */
+  readonly isTimed: boolean;
+  /** By which factor the slowest clock is slow, and how long a packet may take. */
+  readonly slowest: number;
+  readonly latency: number;
 }
 
 /** A request for data, as histories have it. */
 export interface Request {
-  readonly op: Operation;
+  readonly op: Operation | 'message';
   readonly key: string;
+  /** What is written; the bytes of a `message`; for a `get`, the value whose time is over. */
   readonly value: string;
+  readonly ttl?: number | undefined;
   readonly service: ServiceName;
 }
 
@@ -97,7 +104,9 @@ export async function told(
   try {
     const value = await make();
     const result =
-      value === undefined && request.op !== 'get' ? 'is done' : `gives ${short(value)}`;
+      (value === undefined && request.op !== 'get') || request.op === 'message'
+        ? 'is done'
+        : `gives ${short(value)}`;
     shell.tell({ type: 'reply', call, value, text: `${text} ${result}` });
     return true;
   } catch (error) {

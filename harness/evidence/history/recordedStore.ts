@@ -1,0 +1,103 @@
+/**
+ * # A client of a store that records its history
+ *
+ * Requests are recorded as they are sent. Watches and locks are recorded as the program sees them, each as the store's
+ * message that says the same:
+ *
+ * | the program sees | the history has |
+ * | --- | --- |
+ * | a change | a read of the changes since the one before |
+ * | that it has taken a lock | a read of the revision, which gives the token |
+ * | that `isHeld` is true | a batch that finds the lock's key unchanged since the token |
+ */
+import type { Text } from '../../../impl/apps/messages.ts';
+import { encodeReply, encodeRequest } from '../../../impl/apps/storeMessages.ts';
+import type { RslClient } from '../../../impl/rsl/client/client.ts';
+import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
+import type { LockOptions, StoreLock } from '../../../impl/rsl/client/storeLock.ts';
+import type { StoreChange, WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
+import type { HistoryWriter } from './writer.ts';
+
+type Submit = Parameters<HistoryWriter['record']>[2];
+
+/**
+ * Uses the connections of `store`, and records under the name `client`.
+ *
+ * @example
+ * const history = HistoryWriter.create('a.history', 'store', false);
+ * const store = new RecordedStore(await StoreClient.connect(serviceFile), history, 'a');
+ * process.on('exit', () => history.close());
+ */
+export class RecordedStore extends StoreClient {
+  readonly #record: (request: Uint8Array, submit: Submit) => Promise<Uint8Array>;
+
+  constructor(store: StoreClient, history: Pick<HistoryWriter, 'record'>, client: string) {
+    const record = history.record.bind(history, client);
+    const submit: RslClient['submit'] = (request, options) =>
+      record(request, () => store.client.submit(request, options));
+    super(
+      new Proxy(store.client, {
+        get(target, name) {
+          const member = name === 'submit' ? submit : Reflect.get(target, name);
+          return typeof member === 'function' ? member.bind(target) : member;
+        },
+      }),
+    );
+    this.#record = record;
+  }
+
+  override watch(options: WatchOptions = {}): AsyncGenerator<StoreChange, void> {
+    return this.#recordChanges(super.watch(options), options);
+  }
+
+  override async lock(name: Text, options?: LockOptions): Promise<StoreLock> {
+    return (await this.#recordLock(name, () => super.lock(name, options))) as StoreLock;
+  }
+
+  override tryLock(name: Text, options?: LockOptions): Promise<StoreLock | undefined> {
+    return this.#recordLock(name, () => super.tryLock(name, options));
+  }
+
+  async *#recordChanges(changes: AsyncIterable<StoreChange>, options: WatchOptions) {
+    let { prefix = '', since } = options;
+    for await (const change of changes) {
+      const { type, revision, key, value } = change;
+      const request = encodeRequest({ type: 'changes', prefix, since: since ?? revision - 1 });
+      const seen =
+        value === undefined
+          ? ({ type: type === 'set' ? 'setLong' : type, revision, key } as const)
+          : ({ type: 'set', revision, key, value } as const);
+      await this.#record(request, async () =>
+        encodeReply({ type: 'changed', revision, changes: [seen] }),
+      );
+      since = revision;
+      yield change;
+    }
+  }
+
+  async #recordLock(key: Text, take: () => Promise<StoreLock | undefined>) {
+    let lock: StoreLock | undefined;
+    await this.#record(encodeRequest({ type: 'status' }), async () => {
+      lock = await take();
+      // Without a lock the call says nothing.
+      if (lock === undefined) return encodeReply({ type: 'denied' });
+      return encodeReply({ type: 'status', revision: lock.token, keys: 0, expiring: 0 });
+    });
+    return lock && this.#recordBeliefs(key, lock);
+  }
+
+  #recordBeliefs(key: Text, lock: StoreLock): StoreLock {
+    const watched = [{ type: 'unchanged', key, since: lock.token }] as const;
+    const request = encodeRequest({ type: 'batch', watched, requests: [] });
+    const get = (): boolean => {
+      let holds = false;
+      // The call begins before the lock looks at its clock.
+      void this.#record(request, async () => {
+        holds = Reflect.get(Object.getPrototypeOf(lock), 'isHeld', lock);
+        return encodeReply({ type: 'batched', holds, replies: [] });
+      });
+      return holds;
+    };
+    return Object.defineProperty(lock, 'isHeld', { get });
+  }
+}

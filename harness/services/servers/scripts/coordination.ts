@@ -1,0 +1,95 @@
+/** # Watches and locks of a library client. Their calls are recorded as those of a real program are. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ServersOutdatedError } from '../../../../impl/client/errors.ts';
+import type { StoreClient } from '../../../../impl/rsl/client/storeClient.ts';
+import {
+  decodeRequest,
+  encodeManagement,
+  encodeReply,
+} from '../../../../spec/apps/storeMessages.ts';
+import { RecordedStore } from '../../../evidence/history/recordedStore.ts';
+import type { Shell } from '../../../programs/world/shell.ts';
+import { LOCK, PREFIX, type ServiceName } from '../served.ts';
+import { below, told, Unexpected } from './script.ts';
+
+/** How often a holder asks whether it holds the lock, and a watcher whether it may begin; in milliseconds. */
+const LOOK_MS = 100;
+
+const INVALID = encodeReply({ type: 'invalid' });
+
+const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
+
+export class Coordination {
+  readonly #store: RecordedStore;
+  readonly #shell: Shell;
+  /** While it watches: the revision of the latest change. */
+  #seen: number | undefined;
+  #watching: Promise<unknown> | undefined;
+
+  constructor(store: StoreClient, shell: Shell, service: ServiceName) {
+    const record: ConstructorParameters<typeof RecordedStore>[1]['record'] = (_, request, submit) =>
+      new Promise((resolve, reject) => {
+        const value = latin1(request);
+        const words = ['the message', decodeRequest(value)?.type];
+        void told(shell, words, { op: 'message', key: '', value, service }, () => {
+          const reply = submit(request);
+          reply.then(resolve, reject);
+          return reply.then(latin1);
+        });
+      });
+    this.#store = new RecordedStore(store, { record }, shell.name);
+    this.#shell = shell;
+  }
+
+  /** Begins to watch, until the client is closed. A second call waits until the watcher has seen a new write. */
+  async watch(value: string): Promise<void> {
+    this.#watching ??= this.#watch();
+    if (this.#seen === undefined) return;
+    const before = await this.#store.revision();
+    await this.#store.set(`${PREFIX}9`, value);
+    while (this.#seen !== undefined && this.#seen <= before) await sleep(LOOK_MS);
+  }
+
+  async #watch(): Promise<void> {
+    const { closed } = this.#store.client;
+    while (!closed.aborted) {
+      try {
+        const since = await this.#store.revision();
+        this.#seen = since;
+        for await (const { type, key, revision } of this.#store.watch({ prefix: PREFIX, since })) {
+          this.#seen = revision;
+          this.#note(`sees ${key} ${type} at revision ${revision}`);
+        }
+      } catch (error) {
+        if (!(closed.aborted || error instanceof ServersOutdatedError)) {
+          const [clause, detail] = ['a watch goes on until its client is closed', [`${error}`]];
+          this.#shell.tell({ type: 'refused', clause, detail });
+        }
+        this.#note(`cannot watch: ${Object(error).message}`);
+      }
+    }
+    this.#seen = undefined;
+  }
+
+  /** Holds the lock for up to twice its time to live. */
+  async lock(ttl: number): Promise<void> {
+    const lock = await this.#store.lock(LOCK, { ttl, signal: AbortSignal.timeout(3 * ttl) });
+    this.#note(`holds the lock with token ${lock.token}`);
+    for (let turns = below((2 * ttl) / LOOK_MS); turns >= 0; turns--) {
+      await sleep(LOOK_MS);
+      if (!lock.isHeld) return this.#note('has lost the lock');
+    }
+    await lock.release();
+  }
+
+  /** Only servers may move the time. */
+  async tick(): Promise<void> {
+    const tick = encodeManagement({ type: 'tick', from: 0, to: 60_000, seen: 0 });
+    const reply = await this.#store.client.submit(Buffer.from(tick, 'latin1'));
+    if (latin1(reply) !== INVALID) throw new Unexpected('the store has taken the tick of a client');
+  }
+
+  #note(text: string): void {
+    this.#shell.tell({ type: 'note', text });
+  }
+}

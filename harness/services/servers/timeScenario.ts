@@ -1,0 +1,73 @@
+/** # What scenarios of the store add: times to live, watches and locks, and faults of the clocks. Times are in milliseconds. */
+import type { Fault, FaultKind } from '../../programs/scenario.ts';
+import type { Random } from '../../simulation/random.ts';
+import type { Call } from './scenario.ts';
+import { KEYS, LEASED } from './served.ts';
+
+const WATCHERS = ['library1', 'relayed1'];
+const HOLDERS = ['library2', 'relayed2'];
+
+/** A holder relies on 90 % of its time to live. So locks are safe only while no server's clock is faster by this many percent. */
+const LOCK_DRIFT = 10;
+
+interface Episode {
+  readonly servers: readonly string[];
+  readonly kinds: readonly FaultKind[];
+  readonly start: number;
+  readonly length: number;
+}
+
+/** How much faster than real time the fastest clock runs, and how much slower the slowest: factors of at least 1. */
+export function clockRates(faults: readonly Fault[]): { fastest: number; slowest: number } {
+  const rates = faults.flatMap(({ kind, by }) => (kind === 'drift' ? [1 + by / 100] : []));
+  return { fastest: Math.max(1, ...rates), slowest: 1 / Math.min(1, ...rates) };
+}
+
+/** Adds to `faults`, and gives the calls. */
+export function drawTimed(
+  random: Random,
+  { servers, kinds, start, length }: Episode,
+  faults: Fault[],
+): readonly Omit<Call, 'id'>[] {
+  const calls: Omit<Call, 'id'>[] = [];
+  const time = (): number => start + 1 + random.below(length);
+  const add = (kind: FaultKind, program: string, at: number, lasts: number, by = 0): void => {
+    const until = Math.min(at + lasts, start + length);
+    if (kinds.includes(kind) && at <= until)
+      faults.push({ kind, program, at, for: until - at, by });
+  };
+  for (const server of random.happens(0.5) ? servers : [])
+    add('jump', server, time(), 0, random.pick([-5_000, 1_000, 5_000]));
+  if (random.happens(0.3)) add('pause', random.pick(servers), time(), random.pick([300, 2_500]));
+  for (const client of WATCHERS) {
+    if (start === 0) calls.push({ client, at: 0, op: 'watch' });
+    if (random.happens(0.5)) add('partition', client, time(), 1_000);
+    if (random.happens(0.5)) add('reset', client, time(), 0);
+  }
+
+  // Some key has a timer nearly all the time.
+  const [standing = '', ...others] = LEASED;
+  const ttl = random.pick([3_000, 5_000, 20_000]);
+  calls.push({ client: 'library1', at: start + 100, op: 'set', key: standing, ttl });
+  for (let count = 0; count < length / 700; count++) {
+    const op = random.pick(['set', 'set', 'set', 'set', 'expire', 'persist', 'ttl'] as const);
+    calls.push({
+      ...{ client: random.pick([...WATCHERS, ...HOLDERS]), at: time(), op },
+      key: random.pick(random.happens(0.7) ? others : KEYS),
+      ...((op === 'set' || op === 'expire') && { ttl: random.pick([1, 200, 200, 600, 2_000]) }),
+    });
+  }
+  calls.push({ client: random.pick(HOLDERS), at: time(), op: 'tick' });
+
+  const isSafe = clockRates(faults).fastest < 1 + LOCK_DRIFT / 100;
+  for (const client of isSafe ? [...HOLDERS, ...HOLDERS] : []) {
+    const [at, ttl] = [time(), random.pick([400, 1_000])];
+    calls.push({ client, at, op: 'lock', ttl });
+    if (random.happens(0.4)) add('pause', client, at + random.below(ttl), 2 * ttl);
+  }
+  return calls;
+}
+
+/** After the last fault each watcher must catch up. */
+export const lastCalls = (at: number): readonly Omit<Call, 'id'>[] =>
+  WATCHERS.map((client) => ({ client, at, op: 'watch' }));
