@@ -1,6 +1,10 @@
 /** # Deliberate bugs in the code around the hosts, which only campaigns of whole programs reach */
 import type { Patch } from './mutants/mutant.ts';
 
+const TIMEKEEPER = 'impl/store/timekeeper.ts';
+const WATCH = 'impl/rsl/client/storeWatch.ts';
+const LOCK = 'impl/rsl/client/storeLock.ts';
+
 export const SERVER_BUGS = {
   'a server that waits for its lease takes SIGTERM for a failure': {
     file: 'impl/server/serve.ts',
@@ -43,5 +47,65 @@ export const SERVER_BUGS = {
     file: 'impl/rsl/client/changeMembers.ts',
     find: 'await overseer.probe(survey);',
     replace: '',
+  },
+} as const satisfies Readonly<Record<string, Patch>>;
+
+/** Those of the store's time, watches and locks. */
+export const STORE_BUGS = {
+  'time is taken from the wall clock': {
+    file: TIMEKEEPER,
+    find: 'if (this.#requests.isBusy) return;\n    const now = this.#timers.now();',
+    replace: 'if (this.#requests.isBusy) return;\n    const now = Date.now();',
+  },
+  'time is taken from a client': {
+    file: 'impl/store/gate.ts',
+    find: 'needed === undefined || needed === role',
+    replace: "needed !== 'administrator' || needed === role",
+  },
+  'a new leader counts from the start of its process': {
+    file: TIMEKEEPER,
+    find: 'offset: time.now - now,',
+    replace: 'offset: 0,',
+  },
+  'a new leader counts time that it has not seen': {
+    file: TIMEKEEPER,
+    find: 'offset: time.now - now,',
+    replace: 'offset: time.now - now + (time.isStarting ? 0 : PERIOD_MS),',
+  },
+  'a timer starts at the stale time': {
+    file: TIMEKEEPER,
+    find: 'const to = Math.floor(now + clock.offset);',
+    replace: 'const to = Math.min(due, Math.floor(now + clock.offset));',
+  },
+  'the leader ticks only once a second': {
+    file: TIMEKEEPER,
+    find: 'Math.min(now + PERIOD_MS, firstDeadline + 1)',
+    replace: 'now + PERIOD_MS',
+  },
+  'a watcher skips what came while it reconnected': {
+    file: WATCH,
+    find: 'const reply = await requests.ask(request,',
+    replace: `request.since = (await requests.expect('status', { type: 'status' }, FOR_EVER)).revision;
+    const reply = await requests.ask(request,`,
+  },
+  'a watcher gets a change twice': {
+    file: WATCH,
+    find: 'since = reply.revision;',
+    replace: 'since = reply.changes[0]?.revision ?? reply.revision;',
+  },
+  'a server skips the change that wakes a poll': {
+    file: 'impl/store/watchers.ts',
+    find: 'Math.max(poll.since, this.#seen)',
+    replace: 'Math.max(poll.since, this.#seen + 1)',
+  },
+  'a holder that slept does not notice': {
+    file: LOCK,
+    find: 'return !this.signal.aborted;',
+    replace: 'queueMicrotask(() => this.signal); return !this.#ending.signal.aborted;',
+  },
+  'a token does not grow': {
+    file: LOCK,
+    find: 'lock.#token = revision;',
+    replace: 'lock.#token++;',
   },
 } as const satisfies Readonly<Record<string, Patch>>;

@@ -7,9 +7,7 @@
 import type { Made } from '../../programs/history.ts';
 import type { Step } from '../../programs/world/messages.ts';
 import type { Request } from './scripts/script.ts';
-
-/** A server waits this long for the reply to its last tick, in milliseconds. */
-const SETTLING_MS = 2_000;
+import { SETTLING_MS } from './served.ts';
 
 export class Lateness {
   /** From this time on nothing is wrong, as far as is known yet. */

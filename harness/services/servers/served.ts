@@ -82,6 +82,9 @@ export const LEASED = ['14', '15', '16', '17'];
 export const LOCK = '18';
 export const COUNTERS = ['20', '21'];
 
+/** After a fault, keys may be late for this many milliseconds: a server waits so long for the reply to its last tick. */
+export const SETTLING_MS = 2_000;
+
 /** The service with which a behaviour begins, and that into which its backup is restored. */
 export const SERVICES = {
   Main: { port: 4001, resp: 6379, http: 4201 },

@@ -135,7 +135,9 @@ export class Client {
 
   /** Sets a key with a time to live, and reads until it is gone. */
   async awaitExpiry(key: string): Promise<void> {
-    if (!(await this.request('set', key, 'last', 1))) throw new Error('no reply');
+    const [value, began, ttl] = [`last at ${performance.now()}`, performance.now(), 100];
+    if (!(await this.request('set', key, value, ttl))) throw new Error('no reply');
+    await this.#readAroundTheEnd(key, value, began + 0.9 * ttl, ttl);
     while ((await this.#open?.store?.get(key)) !== undefined) await sleep(LATEST_MS);
   }
 

@@ -16,6 +16,7 @@ import {
   keyFile,
   LOCK,
   SERVICES,
+  SETTLING_MS,
   type ServiceName,
   serverNames,
   serviceFile,
@@ -300,6 +301,7 @@ class Operator {
     }
     if (script.isTimed && [...this.#servers.values()].every(({ cli }) => cli === script.cli)) {
       const client = new Client(script, shell, 'library');
+      await sleep(SETTLING_MS);
       await this.task('see a key expire', () => client.awaitExpiry(LOCK));
       client.close();
     }
