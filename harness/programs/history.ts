@@ -61,6 +61,8 @@ export function explanations(
   const isLinearizable = (changed: readonly Encoded[]): boolean =>
     historyOf({ newModel, calls: changed }, timeOf).check({ isOver: () => true }).verdict
     === 'linearizable';
+  // What a later call has shown, no earlier one explains.
+  if (isLinearizable(calls)) return [];
   const model = newModel();
   const writes = calls.filter(({ request }) => model.read(request, undefined) !== undefined);
   const found: Explanation[] = [];

@@ -111,7 +111,7 @@ export abstract class Judge {
       // A model may add a call for what another call has shown. Then both end together.
       const endsThen = ({ made }: Encoded): boolean =>
         made.client === client && timeOf(made.ended) === table?.completed[row];
-      return madeAt(client, table?.invoked[row]) ?? seen.calls.find(endsThen)?.made;
+      return madeAt(client, table?.invoked[row]) ?? seen.calls.findLast(endsThen)?.made;
     };
     const { refused = -1, unexplained = [], writers = [] } = refusal.calls ?? {};
     const last = madeIn(refused) ?? madeAt(impossible?.call.client, impossible?.call.invoked);

@@ -62,10 +62,10 @@ export const STORE_BUGS = {
     find: 'needed === undefined || needed === role',
     replace: "needed !== 'administrator' || needed === role",
   },
-  'a new leader counts from the start of its process': {
+  'a new leader begins at 0': {
     file: TIMEKEEPER,
     find: 'offset: time.now - now,',
-    replace: 'offset: 0,',
+    replace: 'offset: -now,',
   },
   'a new leader counts time that it has not seen': {
     file: TIMEKEEPER,

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
 import { run } from '../../programs/behaviour.ts';
 import { ironfleet } from '../../testing/commandLine.ts';
-import { SERVER_BUGS } from '../../testing/serverBugs.ts';
+import { SERVER_BUGS, STORE_BUGS } from '../../testing/serverBugs.ts';
 import { REPLICA_STORES } from '../rsl/stores.ts';
 import { REPLICA_TRACES } from '../rsl/trace.ts';
 import { serverPrograms } from './campaign.ts';
@@ -72,25 +72,78 @@ const SHOWN = {
   },
 };
 
-function refusalOf({ tls = false, faults = [], calls = [], seed = 1, option = 'window=8' }, cli) {
+function refusalOf({ faults = [], calls = [], seed = 1, healsAt = 6_000, ...others }, mains) {
+  const { tls = false, trace = true, option = 'window=8' } = others;
   const config = scenario.parse({
-    ...{ latency: 1, healsAt: 6_000, faults, calls: calls.map((each, id) => ({ ...each, id })) },
-    setup: { servers: 3, tls, data: true, trace: true, option },
+    ...{ latency: 1, healsAt, faults, calls: calls.map((each, id) => ({ ...each, id })) },
+    setup: { servers: 3, tls, data: true, trace, option },
   });
-  return run(serverPrograms('store', CHECKERS, { cli }), config, seed, undefined).refusal?.message;
+  return run(serverPrograms('store', CHECKERS, mains), config, seed, undefined).refusal?.message;
 }
 
-const build = new PatchedBuild('harness/cli.js');
+const BUILDS = {
+  cli: new PatchedBuild('harness/cli.js'),
+  client: new PatchedBuild('harness/services/servers/scripts/client.js'),
+};
+
+function refusalWith(patch, behaviour) {
+  const main = patch.file.startsWith('impl/rsl/client/store') ? 'client' : 'cli';
+  return BUILDS[main].with([patch], async (url) =>
+    refusalOf(behaviour, { [main]: fileURLToPath(url) }),
+  );
+}
 
 test.for(Object.entries(SERVER_BUGS))(
   'refused, and allowed without it: %s',
   async ([name, patch]) => {
     expect(refusalOf(SHOWN[name])).toBeUndefined();
-    await build.with([patch], async (main) => {
-      expect(refusalOf(SHOWN[name], fileURLToPath(main))).toMatch(SHOWN[name].says);
-    });
+    expect(await refusalWith(patch, SHOWN[name])).toMatch(SHOWN[name].says);
   },
 );
+
+/** One behaviour shows all bugs of time, watches and locks. */
+const TIMED = {
+  ...{ trace: false, healsAt: 1_500 },
+  calls: [
+    call('library1', 0, 'watch'),
+    call('library1', 100, 'tick'),
+    { ...call('library1', 100, 'set', '14'), ttl: 1_300 },
+    { ...call('library2', 400, 'set', '15'), ttl: 400 },
+    { ...call('library2', 900, 'lock'), ttl: 200 },
+    ...['1', '10'].map((key) => call('library2', 1_000, 'set', key)),
+    call('library1', 1_500, 'watch'),
+  ].sort((a, b) => a.at - b.at),
+  faults: [
+    fault('jump', 'server1', 200, 0, 5_000),
+    fault('stop', 'server1', 600, 100),
+    fault('partition', 'library1', 950, 100),
+    fault('reset', 'library1', 1_040, 0),
+    fault('pause', 'library2', 1_010, 400),
+  ],
+};
+
+const [EARLY, LATE] = [/B7.*expiry of/, /a key is gone within 100 ms/];
+const SAYS = {
+  'time is taken from the wall clock': EARLY,
+  'time is taken from a client': /has taken the tick of a client/,
+  'a new leader begins at 0': LATE,
+  'a new leader counts time that it has not seen': EARLY,
+  'a timer starts at the stale time': EARLY,
+  'the leader ticks only once a second': LATE,
+  'a watcher skips what came while it reconnected': /watchers get every acknowledged write/,
+  'a watcher gets a change twice': /once, and in order/,
+  'a server skips the change that wakes a poll': /library1 watch\s+✗ every call ends/,
+  'a holder that slept does not notice': /a lock is held/,
+  'a token does not grow': /revisions grow in real time/,
+};
+
+test('times to live, a watch and a lock are allowed through a change of the leader', () => {
+  expect(refusalOf(TIMED)).toBeUndefined();
+});
+
+test.for(Object.entries(STORE_BUGS))('refused: %s', async ([name, patch]) => {
+  expect(await refusalWith(patch, TIMED)).toMatch(SAYS[name]);
+});
 
 test('the traces are allowed where a server that was down gets a 1a of a new member', () => {
   const sets = [100, 3_000, 4_500].map((at) => call('library1', at, 'set', '1'));

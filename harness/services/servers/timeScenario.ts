@@ -36,8 +36,11 @@ export function drawTimed(
     if (kinds.includes(kind) && at <= until)
       faults.push({ kind, program, at, for: until - at, by });
   };
-  for (const server of random.happens(0.5) ? servers : [])
-    add('jump', server, time(), 0, random.pick([-5_000, 1_000, 5_000]));
+  for (const server of random.happens(0.8) ? servers : [])
+    add('jump', server, time(), 0, random.pick([-5_000, 5_000, 60_000]));
+  // The first server leads at first, and hands over while timers run.
+  if (random.happens(0.5))
+    add('stop', servers[0] ?? '', start + 200 + random.below(length / 2), 100);
   if (random.happens(0.3)) add('pause', random.pick(servers), time(), random.pick([300, 2_500]));
   for (const client of WATCHERS) {
     if (start === 0) calls.push({ client, at: 0, op: 'watch' });
@@ -47,14 +50,16 @@ export function drawTimed(
 
   // Some key has a timer nearly all the time.
   const [standing = '', ...others] = LEASED;
-  const ttl = random.pick([3_000, 5_000, 20_000]);
+  const ttl = random.pick([4_000, 5_000]);
   calls.push({ client: 'library1', at: start + 100, op: 'set', key: standing, ttl });
   for (let count = 0; count < length / 700; count++) {
     const op = random.pick(['set', 'set', 'set', 'set', 'expire', 'persist', 'ttl'] as const);
     calls.push({
       ...{ client: random.pick([...WATCHERS, ...HOLDERS]), at: time(), op },
       key: random.pick(random.happens(0.7) ? others : KEYS),
-      ...((op === 'set' || op === 'expire') && { ttl: random.pick([1, 200, 200, 600, 2_000]) }),
+      ...((op === 'set' || op === 'expire') && {
+        ttl: random.pick([1, 200, 200, 600, 2_000, 20_000]),
+      }),
     });
   }
   calls.push({ client: random.pick(HOLDERS), at: time(), op: 'tick' });

@@ -249,7 +249,8 @@ export class StoreCalls implements CallModel {
   }
 
   showReply(op: number): string {
-    const { reply } = this.#operations[op] as Operation;
+    const { reply, expires } = this.#operations[op] as Operation;
+    if (expires && reply !== undefined) return 'a watcher saw it';
     return reply === undefined ? 'no answer' : show(decodeReply(reply), LONGEST);
   }
 
