@@ -114,7 +114,7 @@ const TIMED = {
     call('library1', 1_500, 'watch'),
   ].sort((a, b) => a.at - b.at),
   faults: [
-    fault('jump', 'server1', 200, 0, 5_000),
+    fault('jump', 'server1', 380, 0, 5_000),
     fault('stop', 'server1', 600, 100),
     fault('partition', 'library1', 950, 100),
     fault('reset', 'library1', 1_040, 0),
@@ -128,7 +128,7 @@ const SAYS = {
   'time is taken from a client': /has taken the tick of a client/,
   'a new leader begins at 0': LATE,
   'a new leader counts time that it has not seen': EARLY,
-  'a timer starts at the stale time': EARLY,
+  'a timer starts at the stale time': /B7/,
   'the leader ticks only once a second': LATE,
   'a watcher skips what came while it reconnected': /watchers get every acknowledged write/,
   'a watcher gets a change twice': /once, and in order/,

@@ -93,10 +93,12 @@ export class ServerJudge extends Judge {
     if (output.type === 'reply' && made) this.#checkLateness(made as Made<Request>);
     if (output.type !== 'failure') return;
     if (output.hadNoEffect) this.calls.delete(name);
-    // A lock gives up its own requests, and its client gives up waiting. The operator sees that new requests are served.
-    const { op } = Object(pending?.request);
+    const { op, ttl } = Object(pending?.request);
+    // A lock gives up its own requests, and its client gives up waiting.
     if (op === 'message' || op === 'lock') return;
-    if (this.#scenario.setup.earlier && text.includes('The request is new')) return;
+    // The operator sees that new requests are served after an upgrade.
+    const isNew = ttl !== undefined || op === 'persist' || op === 'ttl';
+    if (isNew && this.#scenario.setup.earlier) return;
     if (pending && this.#timeOf(pending) > this.#troubledUntil + RECOVERY_MS)
       throw this.#unserved('a call succeeds while nothing is wrong', pending, output.text);
   }

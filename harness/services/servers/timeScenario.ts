@@ -55,7 +55,7 @@ export function drawTimed(
   for (let count = 0; count < length / 700; count++) {
     const op = random.pick(['set', 'set', 'set', 'set', 'expire', 'persist', 'ttl'] as const);
     calls.push({
-      ...{ client: random.pick([...WATCHERS, ...HOLDERS]), at: time(), op },
+      ...{ client: random.pick([...WATCHERS, ...HOLDERS, 'redis1', 'redis2']), at: time(), op },
       key: random.pick(random.happens(0.7) ? others : KEYS),
       ...((op === 'set' || op === 'expire') && {
         ttl: random.pick([1, 200, 200, 600, 2_000, 20_000]),

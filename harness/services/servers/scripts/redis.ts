@@ -85,9 +85,13 @@ function parse(text: string, start: number): { answer: Answer; end: number } | u
   return { answer, end };
 }
 
-async function execute(send: Send, { op, key, value }: Request): Promise<Reply> {
+async function execute(send: Send, { op, key, value, ttl }: Request): Promise<Reply> {
   if (op === 'get') return (await send('GET', key)) as string | undefined;
-  if (op === 'set') return void (await send('SET', key, value));
+  if (op === 'set') return void (await send('SET', key, value, ...(ttl ? ['PX', `${ttl}`] : [])));
+  if (op === 'expire') return (await send('PEXPIRE', key, `${ttl}`)) === 1;
+  if (op === 'persist') return (await send('PERSIST', key)) === 1;
+  if (op === 'ttl')
+    return send('PTTL', key).then((left) => (left === -2 ? undefined : Number(left)));
   if (op === 'delete') return (await send('DEL', key)) === 1;
   if (op === 'create') return (await send('SETNX', key, value)) === 1;
   if (op === 'increment') return (await send('INCR', key)) as number;
