@@ -29,6 +29,9 @@ Examples:
   $ ironfleet check-history kv.history
   $ ironfleet check-history ./poll.ts poll.history
 
+Of the store it also checks times to live, watches and locks. Programs record them with
+RecordedStore, from ironfleet/harness/history/writer.
+
 Record a system of your own, in any language, as two lines of JSON for each call: one
 before it is made, and one when its reply has come. This is a write to the register x,
 a read of it, and a write that was never answered:

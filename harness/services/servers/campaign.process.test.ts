@@ -50,10 +50,10 @@ const SHOWN = {
     says: /B7[\s\S]*as if redis1's increment 20 .* had been executed twice/,
   },
   'the disk does not wait for its flush': {
-    calls: [call('library1', 200, 'set', '1')],
+    calls: [call('library1', 600, 'set', '1')],
     faults: ALL.flatMap((server) => [
-      fault('slowDisk', server, 100, 300, 1_000),
-      fault('powerCut', server, 300, 100),
+      fault('slowDisk', server, 500, 300, 1_000),
+      fault('powerCut', server, 700, 100),
     ]),
     says: /B5.*restart|The store is damaged/,
   },
