@@ -222,9 +222,15 @@ export function headerOfSame(line: string, own: TraceHeader): TraceHeader | unde
     restart,
     hosts = [],
     host = -1,
+    parameters,
     ...others
-  }: Partial<TraceHeader>) =>
-    JSON.stringify([hosts[host]?.endPoint, own.members ? [] : hosts, others]);
+  }: Partial<TraceHeader>) => {
+    // Releases write their parameters in different orders.
+    const inOrder = Object.entries(Object(parameters))
+      .filter(([, value]) => value !== undefined)
+      .sort();
+    return JSON.stringify([hosts[host]?.endPoint, own.members ? [] : hosts, inOrder, others]);
+  };
   try {
     const { seal: _, ...recorded } = JSON.parse(line);
     const isOfServer =
