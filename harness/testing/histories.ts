@@ -112,15 +112,39 @@ const STORE_MESSAGES = storeMessages(
   2,
 );
 
-/** A store of two keys, with calls that concern both. */
+/** A store of version 1 with two keys, and calls that concern both. */
 export const ASKED_STORE: Asked = {
   application: specifiedStore,
   model: () => new StoreCalls(),
-  request: STORE_MESSAGES.request.map(store.encodeRequest),
-  // A history does not say how large a store may be, so none refuses that it is full.
+  request: STORE_MESSAGES.request
+    .map(store.encodeRequest)
+    .filter((request) => store.decodeRequest(request, 1) !== undefined),
+  // A history does not say how large a store may be or who may use it, so none refuses that it is full or denies.
   reply: STORE_MESSAGES.reply
-    .filter((reply) => (reply.type === 'aborted' ? reply.reply : reply).type !== 'full')
+    .filter(
+      (reply) =>
+        (reply.type === 'aborted' ? reply.reply : reply).type !== 'full' && reply.type !== 'denied',
+    )
     .map(store.encodeReply),
+};
+
+const TICKS = fc
+  .tuple(fc.nat(2), fc.nat(2))
+  .map(([at, seen]) =>
+    store.encodeManagement({ type: 'tick', from: 4 * at, to: 4 * at + 4, seen }),
+  );
+
+/** Any request of the latest version. Time passes as its ticks say. */
+export const ASKED_LATEST_STORE: Omit<Asked, 'reply'> = {
+  application: {
+    ...specifiedStore,
+    initial: { ...Object(specifiedStore.initial), version: store.LATEST_VERSION },
+  },
+  model: () => new StoreCalls(0),
+  request: fc.oneof(
+    { weight: 3, arbitrary: STORE_MESSAGES.request.map(store.encodeRequest) },
+    { weight: 1, arbitrary: TICKS },
+  ),
 };
 
 export const ASKED_COUNTER: Asked = {

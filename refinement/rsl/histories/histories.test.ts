@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   ASKED_COUNTER,
+  ASKED_LATEST_STORE,
   ASKED_STORE,
   type Asked,
   askedFullStore,
@@ -50,6 +51,16 @@ describe.each(SUBJECTS)('histories of %s', (__, asked) => {
     expect(verdicts.undecided).toBe(0);
     expect(Math.min(verdicts.linearizable, verdicts.refused)).toBeGreaterThan(200);
   });
+});
+
+test('histories with time and revisions are linearizable where calls took effect one after the other', () => {
+  const { application, model, request } = ASKED_LATEST_STORE;
+  fc.assert(
+    fc.property(fc.array(drawnCall(request), { maxLength: 30, size: 'max' }), (calls) => {
+      expect(checkHistory(model(), seenBy(application, calls)).verdict).toBe('linearizable');
+    }),
+    { numRuns: 300 },
+  );
 });
 
 /** The budgets that make a difference to two keys, of one letter each, with these values. */
