@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { vacantPorts } from '../serverProcess.ts';
+import { field, grpcMessage } from './etcdClient.ts';
 import { isInstalled } from './machine.ts';
 
 const MEMBERS = 3;
@@ -24,16 +25,13 @@ export type AskEtcd = (
   operation?: 'put' | 'get',
 ) => Promise<number>;
 
-/**
- * Starts a cluster with its data in this folder and waits for its leader. Its values have this length. Gives nothing if this machine lacks one of the programs; Debian's packages are `etcd-server` and
- * `nghttp2-client`.
- */
-export async function startEtcd(folder: string, valueBytes: number): Promise<AskEtcd | undefined> {
-  if (!['etcd', 'h2load'].every(isInstalled)) return undefined;
+/** Starts a cluster with its data in this folder and waits for its leader. Gives nothing if this machine lacks etcd. */
+export async function startEtcdCluster(folder: string) {
+  if (!isInstalled('etcd')) return undefined;
   const ports = await vacantPorts(2 * MEMBERS);
   const urls = ports.map((port) => `http://127.0.0.1:${port}`);
   const [clientUrls, peerUrls] = [urls.slice(0, MEMBERS), urls.slice(MEMBERS)];
-  for (const [index, url] of clientUrls.entries()) {
+  const pids = clientUrls.map((url, index) => {
     const peer = peerUrls[index];
     const options = {
       name: `m${index}`,
@@ -47,9 +45,18 @@ export async function startEtcd(folder: string, valueBytes: number): Promise<Ask
       'log-level': 'error',
     };
     const args = Object.entries(options).map(([key, value]) => `--${key}=${value}`);
-    spawn('etcd', args, { stdio: 'ignore' });
-  }
-  const leader = await leaderAmong(clientUrls);
+    return spawn('etcd', args, { stdio: 'ignore' }).pid ?? 0;
+  });
+  return { leader: await leaderAmong(clientUrls), pids };
+}
+
+/**
+ * Starts a cluster for `h2load`, with values of this length. Gives nothing if this machine lacks one of the programs;
+ * Debian's packages are `etcd-server` and `nghttp2-client`.
+ */
+export async function startEtcd(folder: string, valueBytes: number): Promise<AskEtcd | undefined> {
+  const cluster = isInstalled('h2load') ? await startEtcdCluster(folder) : undefined;
+  if (cluster === undefined) return undefined;
   const key = field(1, Buffer.from('aaa'));
   const requests = {
     put: { method: 'Put', content: [key, field(2, Buffer.alloc(valueBytes, 'a'))] },
@@ -67,7 +74,7 @@ export async function startEtcd(folder: string, valueBytes: number): Promise<Ask
       `--data=${data}`,
       '--header=content-type: application/grpc',
       '--header=te: trailers',
-      `${leader}/etcdserverpb.KV/${method}`,
+      `${cluster.leader}/etcdserverpb.KV/${method}`,
     ]);
     const failed = /status codes: .* (\d+) 5xx/.exec(stdout)?.[1];
     const rate = /finished in .*, ([\d.]+) req\/s/.exec(stdout)?.[1];
@@ -93,15 +100,4 @@ async function leaderAmong(urls: readonly string[]): Promise<string> {
 interface Status {
   readonly leader?: string;
   readonly header?: { readonly member_id?: string };
-}
-
-/** A field of a request: in `etcdserverpb`, field 1 is the key and field 2 the value. */
-const field = (number: number, content: Buffer): Buffer =>
-  Buffer.concat([Buffer.of((number << 3) | 2, content.length), content]);
-
-function grpcMessage(fields: readonly Buffer[]): Buffer {
-  const content = Buffer.concat(fields);
-  const header = Buffer.alloc(5);
-  header.writeUInt32BE(content.length, 1);
-  return Buffer.concat([header, content]);
 }

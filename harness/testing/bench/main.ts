@@ -13,6 +13,8 @@ import { parseArgs } from 'node:util';
 import { exitCodeOf, type StopSignal } from '../../../impl/server/stopSignals.ts';
 import { benchCampaigns, benchDescribed } from './campaigns.ts';
 import { benchCores } from './cores.ts';
+import { benchEarlier } from './earlier.ts';
+import { benchExpiry } from './expiry.ts';
 import { benchExplorer } from './explorers.ts';
 import type { Bench, Row, Table } from './figures.ts';
 import { benchLeaderLoss } from './leaderLoss.ts';
@@ -32,11 +34,14 @@ import { benchSearch } from './search.ts';
 import { benchSht } from './sht.ts';
 import { benchShtMove } from './shtMove.ts';
 import { benchTraces } from './traces.ts';
+import { benchWatching } from './watching.ts';
 
 const BENCHES: Readonly<Record<string, readonly Bench[]>> = {
   campaign: [benchCampaigns],
   cores: [benchCores],
   described: [benchDescribed],
+  earlier: [benchEarlier],
+  expiry: [benchExpiry],
   explorer: [benchExplorer],
   joining: [benchJoining],
   'leader-loss': [benchLeaderLoss],
@@ -58,6 +63,7 @@ const BENCHES: Readonly<Record<string, readonly Bench[]>> = {
   sht: [false, true].map((useTls) => (options) => benchSht(useTls, options)),
   'sht-move': [benchShtMove],
   traces: [benchTraces],
+  watching: [benchWatching],
 };
 
 /** What a figure depends on besides the code. */
