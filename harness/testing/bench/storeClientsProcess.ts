@@ -3,7 +3,6 @@
  *
  * Connects them, and then follows the orders of its parent; see `storeClients.ts`.
  */
-import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import { ChangesForgottenError, type WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
@@ -40,7 +39,7 @@ async function connect(servers: Servers): Promise<BenchClient> {
 }
 
 const clients: BenchClient[] = [];
-let watching = new AbortController();
+const watching: AbortController[] = [];
 let changes = 0;
 let onChange = (): void => {};
 
@@ -59,24 +58,25 @@ const ORDERS = {
 
   /** The clients share this many watchers. Each watches the prefix, with its own number for `#`. */
   async watch(prefix: string, watchers: number): Promise<void> {
-    watching = new AbortController();
-    setMaxListeners(0, watching.signal);
     changes = 0;
     const count = (): void => {
       changes++;
       onChange();
     };
-    for (let number = 0; number < watchers; number++)
+    for (let number = 0; number < watchers; number++) {
+      const end = new AbortController();
+      watching.push(end);
       await clients[number % clients.length]?.watch(
         prefix.replace('#', `${number}`),
         count,
-        watching.signal,
+        end.signal,
       );
+    }
   },
 
   /** Gives how many changes the watchers have got together. */
   stopWatching(): number {
-    watching.abort();
+    for (const end of watching.splice(0)) end.abort();
     return changes;
   },
 
