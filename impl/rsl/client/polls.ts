@@ -2,9 +2,13 @@
  * # The polls of a client
  *
  * They are no part of its session: each goes to one server, once, and may stay there for a while.
+ *
+ * Polls are sent by a timer. The answers that have arrived by then are delivered first, and the polls for one server share
+ * a write.
  */
 import { type Abortable, AbortListeners } from '../../client/abortListeners.ts';
 import type { Network } from '../../client/network.ts';
+import { Alarm } from '../../client/retry.ts';
 import type { Timers } from '../../framework/timers.ts';
 import { POLL_MS, pollFrame, readPoll } from '../../store/polls.ts';
 
@@ -18,11 +22,15 @@ export class Polls {
   readonly #timers: Timers;
   readonly #aborts = new AbortListeners();
   readonly #pending = new Map<number, Pending>();
+  /** The requests that have yet to be sent, by the numbers of their polls. */
+  readonly #unsent = new Map<number, Uint8Array>();
+  readonly #alarm: Alarm;
   #lastId = 0;
 
   constructor(network: Network, timers: Timers) {
     this.#network = network;
     this.#timers = timers;
+    this.#alarm = new Alarm(timers, () => this.#flush());
   }
 
   /** Gives the reply; nothing if none comes in time, or the signal is aborted. */
@@ -40,8 +48,17 @@ export class Polls {
       const cancel = this.#timers.after(2 * POLL_MS, pending.abort);
       this.#pending.set(id, pending);
       if (signal) this.#aborts.add(signal, pending);
-      this.#network.send(server, pollFrame(id, request));
+      this.#unsent.set(id, request);
+      this.#alarm.set(this.#timers.now());
     });
+  }
+
+  #flush(): void {
+    for (const [id, request] of this.#unsent) {
+      const poll = this.#pending.get(id);
+      if (poll !== undefined) this.#network.send(poll.server, pollFrame(id, request));
+    }
+    this.#unsent.clear();
   }
 
   /** Takes a frame if it answers a poll; says whether it does. */
