@@ -134,7 +134,7 @@ type Limits = StoreLimits & ChangeLimits & { readonly expiredAtOnce: number };
 
 /** The limits that may be left out. */
 export const USUAL_LIMITS = {
-  expiredAtOnce: 1_000,
+  expiredAtOnce: 500,
   changesBytes: 0x100_0000,
   changedValueBytes: 0x4_0000,
 } as const;
