@@ -137,7 +137,7 @@ export class Store implements Service {
   #recordPieces(timers: Iterable<StoreRecord>): Generator<Uint8Array> {
     const { version, users } = this;
     const [{ now, timersSet }, { forgotten: revision }] = [this.time, this.changes];
-    const changes = this.changes.after(revision);
+    const changes = this.changes.snapshot();
     function* records(): Generator<StoreRecord> {
       yield { type: 'head', version, now, timersSet, revision, enrolled: users.enrolled };
       yield* timers;

@@ -1,20 +1,28 @@
 /**
  * # The changes of the store that runs
  *
- * They are kept as `spec/apps/storeChanges.ts` says. A change shares its value with the entry.
+ * They are kept as `spec/apps/storeChanges.ts` says, one after the other in a buffer. As objects they would live long
+ * enough for the garbage collector to move them, which makes every write a quarter more expensive. Each change is
+ *
+ *     its type (1 byte), the length of its key (4), the key, the value if it has one
  */
 import type { ChangeLimits } from '../../spec/apps/storeChanges.ts';
 import type { Change } from '../../spec/apps/storeMessages.ts';
 import { type ByteString, ENTRY_BYTES, type Value } from './entries.ts';
 import type { SentReply } from './storeMessages.ts';
 
+const TYPES = ['set', 'setLong', 'deleted', 'expired'] as const;
+const HEAD = 5;
+
 export class StoreChanges {
   /** That of the latest change. */
   revision = 0;
   readonly #limits: ChangeLimits;
-  /** Oldest first. Those before `#first` are forgotten, and gone. */
-  #kept: (Change | undefined)[] = [];
+  #buffer = Buffer.alloc(0);
+  /** Where each change starts, oldest first, and where the next one will. Those before `#first` are forgotten. */
+  #starts = [0];
   #first = 0;
+  /** How much of the budget is used. */
   #bytes = 0;
 
   constructor(limits: ChangeLimits) {
@@ -23,7 +31,12 @@ export class StoreChanges {
 
   /** The revision of the latest change that is no longer kept. */
   get forgotten(): number {
-    return this.revision - (this.#kept.length - this.#first);
+    return this.revision - (this.#end - this.#first);
+  }
+
+  /** The index of the next change. */
+  get #end(): number {
+    return this.#starts.length - 1;
   }
 
   /** A key has got a value, or has been deleted. */
@@ -37,26 +50,49 @@ export class StoreChanges {
 
   /** Keeps the next change. */
   keep(change: Change): void {
-    const kept = this.#kept;
-    kept.push(change);
+    const { type, key } = change;
+    const value = type === 'set' ? change.value : '';
+    const length = HEAD + key.length + value.length;
+    if (this.#start(this.#end) + length > this.#buffer.length) this.#makeRoom(length);
+    const [buffer, start] = [this.#buffer, this.#start(this.#end)];
+    buffer[start] = TYPES.indexOf(type);
+    buffer.writeUInt32BE(key.length, start + 1);
+    buffer.write(key, start + HEAD, 'latin1');
+    buffer.write(value, start + HEAD + key.length, 'latin1');
+    this.#starts.push(start + length);
     this.revision = change.revision;
-    this.#bytes += bytesOf(change);
-    while (this.#bytes > this.#limits.changesBytes) {
-      this.#bytes -= bytesOf(kept[this.#first] as Change);
-      kept[this.#first++] = undefined;
-    }
-    if (2 * this.#first <= kept.length) return;
-    this.#kept = kept.slice(this.#first);
+    this.#bytes += this.#bytesOf(this.#end - 1);
+    while (this.#bytes > this.#limits.changesBytes) this.#bytes -= this.#bytesOf(this.#first++);
+  }
+
+  /** Moves the kept changes to the front of the buffer, or of a larger one if little would be free. */
+  #makeRoom(length: number): void {
+    const from = this.#start(this.#first);
+    const kept = this.#buffer.subarray(from, this.#start(this.#end));
+    const needed = kept.length + length;
+    if (1.5 * needed > this.#buffer.length) this.#buffer = Buffer.alloc(2 * needed);
+    kept.copy(this.#buffer);
+    this.#starts = this.#starts.slice(this.#first).map((start) => start - from);
     this.#first = 0;
   }
 
-  /** The changes after a revision, in order. They must not be forgotten. */
-  after(since: number): readonly Change[] {
-    return this.#kept.slice(this.#indexAfter(since)) as Change[];
+  /** All changes that are kept now, in order, whatever changes while they are read. */
+  snapshot(): Iterable<Change> {
+    const [starts, { forgotten }] = [this.#starts.slice(this.#first), this];
+    const from = this.#start(this.#first);
+    const copy = Buffer.from(this.#buffer.subarray(from, this.#start(this.#end)));
+    return (function* () {
+      for (let at = 1; at < starts.length; at++) {
+        const [start, end] = [starts[at - 1] as number, starts[at] as number];
+        yield changeIn(copy, start - from, end - from, forgotten + at);
+      }
+    })();
   }
 
-  #indexAfter(since: number): number {
-    return this.#kept.length - (this.revision - since);
+  /** The keys of the changes after a revision, in order. They must not be forgotten. */
+  keysAfter(since: number): readonly ByteString[] {
+    const starts = this.#starts.slice(this.#indexAfter(since), -1);
+    return starts.map((start) => keyIn(this.#buffer, start));
   }
 
   read(prefix: ByteString, since: number): SentReply {
@@ -64,14 +100,14 @@ export class StoreChanges {
     const { rangeEntries, rangeBytes } = this.#limits;
     const changes: Change[] = [];
     let bytes = 0;
-    for (let at = this.#indexAfter(since); at < this.#kept.length; at++) {
-      const change = this.#kept[at] as Change;
-      if (!change.key.startsWith(prefix)) continue;
-      bytes += bytesOf(change);
+    for (let at = this.#indexAfter(since); at < this.#end; at++) {
+      if (!hasPrefix(this.#buffer, this.#start(at), prefix)) continue;
+      const revision = this.revision - (this.#end - 1 - at);
+      bytes += this.#bytesOf(at);
       if (changes.length >= rangeEntries || (changes.length > 0 && bytes > rangeBytes)) {
-        return { type: 'changed', revision: change.revision - 1, changes };
+        return { type: 'changed', revision: revision - 1, changes };
       }
-      changes.push(change);
+      changes.push(changeIn(this.#buffer, this.#start(at), this.#start(at + 1), revision));
     }
     return { type: 'changed', revision: Math.max(since, this.revision), changes };
   }
@@ -84,10 +120,36 @@ export class StoreChanges {
       earliest.set(key, Math.min(since, earliest.get(key) ?? since));
       first = Math.min(first, since);
     }
-    const isAllowed = ({ key, revision }: Change) => revision <= (earliest.get(key) ?? revision);
-    return first >= this.forgotten && this.after(first).every(isAllowed);
+    const isAllowed = (key: ByteString, at: number) =>
+      first + at < (earliest.get(key) ?? this.revision);
+    return first >= this.forgotten && this.keysAfter(first).every(isAllowed);
+  }
+
+  #indexAfter(since: number): number {
+    return this.#end - (this.revision - since);
+  }
+
+  #start(index: number): number {
+    return this.#starts[index] as number;
+  }
+
+  /** What a change takes of the budget. */
+  #bytesOf(index: number): number {
+    return ENTRY_BYTES + this.#start(index + 1) - this.#start(index) - HEAD;
   }
 }
 
-const bytesOf = (change: Change): number =>
-  ENTRY_BYTES + change.key.length + (change.type === 'set' ? change.value.length : 0);
+const keyIn = (buffer: Buffer, start: number): ByteString =>
+  buffer.toString('latin1', start + HEAD, start + HEAD + buffer.readUInt32BE(start + 1));
+
+function hasPrefix(buffer: Buffer, start: number, prefix: ByteString): boolean {
+  for (let at = 0; at < prefix.length; at++)
+    if (buffer[start + HEAD + at] !== prefix.charCodeAt(at)) return false;
+  return prefix.length <= buffer.readUInt32BE(start + 1);
+}
+
+function changeIn(buffer: Buffer, start: number, end: number, revision: number): Change {
+  const [type, key] = [TYPES[buffer.readUInt8(start)] as Change['type'], keyIn(buffer, start)];
+  if (type !== 'set') return { type, revision, key };
+  return { type, revision, key, value: buffer.toString('latin1', start + HEAD + key.length, end) };
+}

@@ -96,7 +96,7 @@ export class Watchers {
     const changes = this.#store()?.changes;
     if (changes === undefined || changes.revision === this.#seen) return false;
     if (this.#seen < changes.forgotten) this.#wakeIf(() => true);
-    for (const { key } of this.#waiting.size > 0 ? changes.after(this.#seen) : []) {
+    for (const key of this.#waiting.size > 0 ? changes.keysAfter(this.#seen) : []) {
       for (const [length, byPrefix] of this.#waiting) {
         const prefix = key.slice(0, length);
         const polls = byPrefix.get(prefix);
