@@ -117,17 +117,22 @@ function laterRequest(random: Random): Bytes {
   const [key, value, few] = [random.pick(KEYS), random.pick(VALUES), random.below(3)];
   const set = { type: 'set', key, value } as const;
   const operations = [set, { type: 'expire', key, ttl: 1 }] as const;
-  const ifThere = { type: 'transaction', conditions: [{ type: 'exists', key }] } as const;
+  const never = { type: 'transaction', conditions: [{ type: 'is', key, value: '-' }] } as const;
+  const request = { ...never, operations: [], otherwise: [set] };
+  const expiring = { type: 'transaction', conditions: [], operations, otherwise: [] } as const;
   const requests: readonly storeMessages.StoreRequest[] = [
-    { type: 'transaction', conditions: [], operations, otherwise: [] },
+    ...[expiring, expiring, expiring],
     { type: 'ttl', key },
-    { type: 'as', user: USER.key, request: { ...ifThere, operations: [], otherwise: [set] } },
     { type: 'changes', prefix: key, since: few },
     { type: 'batch', watched: [{ type: 'unchanged', key, since: few }], requests: [set] },
     { type: 'batch', watched: [], requests: [set, { type: 'status' }] },
   ];
-  const tick = { type: 'tick', from: 2 * few, to: 2 * few + 2, seen: random.below(2) } as const;
-  if (random.happens(0.35)) return random.happens(0.7) ? UPGRADE : ADD_USER;
+  // It is stale until a timer is set, and the first one that counts starts that timer.
+  const from = random.pick([0, 0, 2]);
+  const tick = { type: 'tick', from, to: from + 2, seen: 1 } as const;
+  if (random.happens(0.4)) return random.happens(0.6) ? UPGRADE : ADD_USER;
+  if (random.happens(0.25))
+    return storeMessages.encodeRequest({ type: 'as', user: USER.key, request });
   return random.happens(0.4)
     ? storeMessages.encodeManagement(tick)
     : storeMessages.encodeRequest(random.pick(requests));
@@ -152,7 +157,7 @@ export const ASKED: Readonly<Record<ApplicationName, Asked>> = {
     // A list of all keys, if none has counted far. Only a list of many changes is longer.
     replies: { shortest: 4, longest: 50 },
     request: (random) => {
-      if (random.happens(0.4)) return laterRequest(random);
+      if (random.happens(0.5)) return laterRequest(random);
       switch (random.below(5)) {
         case 0:
           return LIST;

@@ -14,7 +14,8 @@
  *
  * **Time.** A call that sets a timer adds an *expiry* to the history: a call without a reply, made when the time to live
  * has passed since the request. It removes the key if the key's present timer is due. So in a linearizable history no key is
- * gone before its time, and none comes back. A history does not show faults, so a key may be late by any time.
+ * gone before its time, and none comes back. A history does not show faults, so a key may be late by any time. The search
+ * is quadratic in the timers of one key: a few thousand take seconds.
  *
  * Revisions concern all keys together. They are checked in `storeRevisions.ts`.
  */
