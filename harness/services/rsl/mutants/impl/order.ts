@@ -113,7 +113,7 @@ export const liveness: readonly ServiceMutant[] = [
   },
   {
     name: 'counts bytes of the proposals of a view that is over',
-    clauses: PROGRESS,
+    clauses: [...PROGRESS, QUIET],
     options: DEFAULT,
     patches: [
       SHORT_LOG,
