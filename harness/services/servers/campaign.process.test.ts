@@ -18,10 +18,12 @@ const call = (client, at, op, key) => ({ client, at, op, key });
 /** For each bug a behaviour of the store that shows it, and what its refusal says. */
 const SHOWN = {
   'a server that waits for its lease takes SIGTERM for a failure': {
+    trace: false,
     faults: [fault('powerCut', 'server1', 100, 100), fault('stop', 'server1', 1_000, 100)],
     says: /after SIGTERM a server ends with exit code 0[\s\S]*its host failed: SIGTERM/,
   },
   'relayed requests count as those of the server that relays them': {
+    healsAt: 1_000,
     calls: [100, 200].flatMap((at) =>
       ['relayed1', 'relayed2'].map((each) => call(each, at, 'set', '1')),
     ),
@@ -38,6 +40,7 @@ const SHOWN = {
     says: /differ in their state|B7/,
   },
   'a scan skips keys that begin with the last one of a part': {
+    ...{ trace: false, healsAt: 1_000 },
     calls: [
       ...['1', '10', '100'].map((key) => call('redis1', 100, 'set', key)),
       call('redis1', 200, 'scan'),
@@ -58,14 +61,14 @@ const SHOWN = {
     says: /B5.*restart|The store is damaged/,
   },
   'rsl-admin does not wait for servers that start': {
-    tls: true,
+    ...{ tls: true, trace: false },
     calls: [call('operator', 1_000, 'replace')],
     faults: ALL.map((server) => fault('powerCut', server, 100, 100)),
     says: /exit code 2: ERROR - The members of Main cannot change/,
   },
   'rsl-admin waits for a leader that an idle service does not replace': {
     // With this seed server2 is switched off first. Then server1 hands over to it, before the change counts.
-    ...{ tls: true, seed: 9, option: 'window=256' },
+    ...{ tls: true, trace: false, seed: 9, option: 'window=256' },
     calls: [call('operator', 300, 'replace')],
     faults: [fault('crash', 'server3', 400, 100), fault('stop', 'server1', 1_200, 100)],
     says: /operator replace server2 by server4\s+✗ every call ends/,
