@@ -5,7 +5,8 @@
  * soon after the last fault, and succeeds if there has been none for a while. In the end: their traces, what clients
  * saw, and their data, by the checkers that real servers have.
  */
-import { realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { LivenessRefusal } from '../../../refinement/framework/refusal.ts';
 import type { Made } from '../../programs/history.ts';
@@ -26,7 +27,14 @@ import { histories } from './histories.ts';
 import { Lateness } from './lateness.ts';
 import type { Scenario } from './scenario.ts';
 import type { Request } from './scripts/script.ts';
-import { CLIENTS, DIRECTORY_FILE, type Directory, OPERATOR, type Served } from './served.ts';
+import {
+  CLIENTS,
+  DIRECTORY_FILE,
+  type Directory,
+  LAST_UPGRADE,
+  OPERATOR,
+  type Served,
+} from './served.ts';
 import { clockRates } from './timeScenario.ts';
 
 /**
@@ -51,6 +59,8 @@ export class ServerJudge extends Judge {
   #lastCall = 0;
   readonly #clients = new Set<string>();
   #isOver = false;
+  /** Whether some member has a release without times to live. */
+  #hasOldMember: boolean;
   /** An upgrade may end the traces. */
   #isTraced: boolean;
   #checked: Record<string, number> = {};
@@ -60,7 +70,9 @@ export class ServerJudge extends Judge {
   constructor(served: Served, scenario: Scenario, checkers: Checkers) {
     super();
     [this.#served, this.#scenario, this.#checkers] = [served, scenario, checkers];
-    this.#isTraced = scenario.setup.trace;
+    const { trace, earlier } = scenario.setup;
+    this.#isTraced = trace;
+    this.#hasOldMember = earlier !== undefined && !existsSync(join(earlier, '../../impl/store'));
     this.#goals = new Goals(goalsOf(served, scenario.setup));
   }
 
@@ -84,23 +96,30 @@ export class ServerJudge extends Judge {
         throw this.refuseProgram('a server records every step', []);
       this.#isTraced = false;
     }
+    if (text.endsWith(LAST_UPGRADE)) this.#hasOldMember = false;
+    if (this.#hasOldMember && text.includes(' watches from revision ')) throw this.#refuseEarly();
     if (!('call' in output)) return;
     this.#lastCall = time;
     const name = `${program} ${output.call}`;
     const [made, pending] = [this.calls.get(name), this.#pending.get(name)];
     if (output.type === 'call' && made) this.#pending.set(name, made);
     else this.#pending.delete(name);
+    const { op, ttl } = Object(pending?.request);
+    const isNew = ttl !== undefined || op === 'persist' || op === 'ttl';
+    if (this.#hasOldMember && isNew && output.type === 'reply') throw this.#refuseEarly();
     if (output.type === 'reply' && made) this.#checkLateness(made as Made<Request>);
     if (output.type !== 'failure') return;
     if (output.hadNoEffect) this.calls.delete(name);
-    const { op, ttl } = Object(pending?.request);
     // A lock gives up its own requests, and its client gives up waiting.
     if (op === 'message' || op === 'lock') return;
     // The operator sees that new requests are served after an upgrade.
-    const isNew = ttl !== undefined || op === 'persist' || op === 'ttl';
     if (isNew && this.#scenario.setup.earlier) return;
     if (pending && this.#timeOf(pending) > this.#troubledUntil + RECOVERY_MS)
       throw this.#unserved('a call succeeds while nothing is wrong', pending, output.text);
+  }
+
+  #refuseEarly(): Error {
+    return this.refuseProgram('no new request is executed before all servers are upgraded', []);
   }
 
   #checkLateness(read: Made<Request>): void {

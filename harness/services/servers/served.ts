@@ -32,6 +32,9 @@ export const CLIENTS: Readonly<Record<string, Way>> = {
 
 export const OPERATOR = 'operator';
 
+/** What it tells the judge before it stops the last server of an earlier release. */
+export const LAST_UPGRADE = 'upgrades the last server';
+
 export interface Served {
   readonly type: string;
   /** The command of a server, its own options to choose from, and the command for one request. */

@@ -56,6 +56,7 @@ export class Coordination {
       try {
         const since = await this.#store.revision();
         this.#seen = since;
+        this.#note(`watches from revision ${since}`);
         for await (const { type, key, revision } of this.#store.watch({ prefix: PREFIX, since })) {
           this.#seen = revision;
           this.#note(`sees ${key} ${type} at revision ${revision}`);

@@ -14,6 +14,7 @@ import {
   dataFolder,
   KEYS,
   keyFile,
+  LAST_UPGRADE,
   LOCK,
   SERVICES,
   SETTLING_MS,
@@ -183,10 +184,11 @@ class Operator {
     for (const [machine, old] of waiting) {
       const format = formatOf(machine);
       if (old.cli === cli) continue;
+      const isLast = [...this.#servers.values()].filter((each) => each.cli !== cli).length === 1;
+      if (isLast) this.#shell.tell({ type: 'note', text: LAST_UPGRADE });
       await this.#restart('upgrade', machine, { ...old, cli });
       await sleep(below(1_500));
-      const areAllNew = [...this.#servers.values()].every((each) => each.cli === cli);
-      if ((areAllNew && served.type === 'IronRSLStore') || below(4) > 0) continue;
+      if ((isLast && served.type === 'IronRSLStore') || below(4) > 0) continue;
       // A server may change the format for as long as it runs.
       await this.#shell.stop(machine);
       const mayGoBack = format === formatOf(machine);
