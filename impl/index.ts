@@ -52,8 +52,6 @@ export { KvClient } from './rsl/client/keyValueClient.ts';
 export { ImpossibleMembersError } from './rsl/client/memberSteps.ts';
 export type { MemberSurvey } from './rsl/client/memberSurvey.ts';
 export { OperationFailedError, StoreClient } from './rsl/client/storeClient.ts';
-export { LockLostError, type LockOptions, type StoreLock } from './rsl/client/storeLock.ts';
-export { type StoreUser, StoreUsers } from './rsl/client/storeUsers.ts';
 export {
   ChangesForgottenError,
   type StoreChange,
@@ -84,3 +82,5 @@ export {
   UnansweredError,
   UnknownOwnerError,
 } from './sht/client/errors.ts';
+export { LockLostError, type LockOptions, type StoreLock } from './store/lock.ts';
+export { type StoreUser, StoreUsers } from './store/users.ts';

@@ -3,7 +3,7 @@ import type { Patch } from './mutants/mutant.ts';
 
 const TIMEKEEPER = 'impl/store/timekeeper.ts';
 const WATCH = 'impl/rsl/client/storeWatch.ts';
-const LOCK = 'impl/rsl/client/storeLock.ts';
+const LOCK = 'impl/store/lock.ts';
 
 export const SERVER_BUGS = {
   'a server that waits for its lease takes SIGTERM for a failure': {

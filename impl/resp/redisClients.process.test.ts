@@ -13,7 +13,7 @@ import { testFolder } from '../../harness/testing/testFolder.ts';
 import { type ServiceType, TestService } from '../../harness/testing/testService.ts';
 import { KvClient } from '../rsl/client/keyValueClient.ts';
 import { StoreClient } from '../rsl/client/storeClient.ts';
-import { StoreUsers } from '../rsl/client/storeUsers.ts';
+import { StoreUsers } from '../store/users.ts';
 
 const directory = testFolder();
 const clients: Redis[] = [];

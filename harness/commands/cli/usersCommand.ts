@@ -12,7 +12,7 @@ import { isUserName, USER_NAME } from '../../../impl/identity/certSettings.ts';
 import { privateFileName, writeFiles } from '../../../impl/identity/createCerts.ts';
 import { readCredentials, type ServiceIdentity } from '../../../impl/identity/identity.ts';
 import { privateFileText } from '../../../impl/identity/identityText.ts';
-import { type Access, type StoreUser, StoreUsers } from '../../../impl/rsl/client/storeUsers.ts';
+import { type Access, type StoreUser, StoreUsers } from '../../../impl/store/users.ts';
 import { printReport } from './printReport.ts';
 import { useStore } from './storeCommand.ts';
 import { orderedStore } from './storeKinds.ts';

@@ -14,8 +14,8 @@ import type { Text } from '../../../impl/apps/messages.ts';
 import { encodeReply, encodeRequest } from '../../../impl/apps/storeMessages.ts';
 import type { RslClient } from '../../../impl/rsl/client/client.ts';
 import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
-import type { LockOptions, StoreLock } from '../../../impl/rsl/client/storeLock.ts';
 import type { StoreChange, WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
+import type { LockOptions, StoreLock } from '../../../impl/store/lock.ts';
 import type { HistoryWriter } from './writer.ts';
 
 type Submit = Parameters<HistoryWriter['record']>[2];

@@ -20,12 +20,12 @@ import { CounterClient } from '../../../impl/rsl/client/counterClient.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
 import { newcomer } from '../../../impl/rsl/client/newcomer.ts';
 import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
-import { StoreUsers } from '../../../impl/rsl/client/storeUsers.ts';
 import type { Replica } from '../../../impl/rsl/replica.ts';
 import { ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import type { ShtHost } from '../../../impl/sht/host.ts';
 import { Store } from '../../../impl/storage/store.ts';
+import { StoreUsers } from '../../../impl/store/users.ts';
 import { until } from '../transports.ts';
 import {
   filesOf,

@@ -24,8 +24,8 @@ import {
   type Transaction,
 } from '../../apps/storeMessages.ts';
 import { readServiceIdentity, requireServiceType } from '../../identity/identity.ts';
+import { holderIn, LEAST_LOCK_TTL, type LockOptions, StoreLock } from '../../store/lock.ts';
 import { type ConnectOptions, RslClient, type SubmitOptions } from './client.ts';
-import { holderIn, LEAST_LOCK_TTL, type LockOptions, StoreLock } from './storeLock.ts';
 import { errorOf, StoreRequests } from './storeRequests.ts';
 import { type StoreChange, Watches, type WatchOptions } from './storeWatch.ts';
 

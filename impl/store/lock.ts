@@ -11,12 +11,12 @@
  * lock was taken, so every later holder has a higher one.
  */
 import { randomUUID } from 'node:crypto';
-import type { Text } from '../../apps/messages.ts';
-import type { Operation, Transaction } from '../../apps/storeMessages.ts';
-import { FateUnknownError, RequestTimeoutError } from '../../client/errors.ts';
-import type { SubmitOptions } from './client.ts';
-import { errorOf, type StoreRequests } from './storeRequests.ts';
-import { ChangesForgottenError, type Watches } from './storeWatch.ts';
+import type { Text } from '../apps/messages.ts';
+import type { Operation, Transaction } from '../apps/storeMessages.ts';
+import { FateUnknownError, RequestTimeoutError } from '../client/errors.ts';
+import type { SubmitOptions } from '../rsl/client/client.ts';
+import { errorOf, type StoreRequests } from '../rsl/client/storeRequests.ts';
+import { ChangesForgottenError, type Watches } from '../rsl/client/storeWatch.ts';
 
 export interface LockOptions {
   /** How long the lock outlasts a holder that has ended or is cut off, in milliseconds: 10,000. At least 100. */

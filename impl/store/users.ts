@@ -14,12 +14,12 @@ import {
   type ManagementReply,
   type Right,
   type User,
-} from '../../../spec/apps/storeMessages.ts';
-import { USER_LIMITS } from '../../../spec/apps/storeUsers.ts';
-import type { EndPoint } from '../../../spec/framework/environment.ts';
-import type { Text } from '../../apps/messages.ts';
-import { RequestRefusedError } from '../../client/errors.ts';
-import type { RslClient, SubmitOptions } from './client.ts';
+} from '../../spec/apps/storeMessages.ts';
+import { USER_LIMITS } from '../../spec/apps/storeUsers.ts';
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { Text } from '../apps/messages.ts';
+import { RequestRefusedError } from '../client/errors.ts';
+import type { RslClient, SubmitOptions } from '../rsl/client/client.ts';
 
 export type Access = Right['type'];
 
