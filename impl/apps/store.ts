@@ -2,7 +2,7 @@
  * # The store that runs
  *
  * It does what `spec/apps/store.ts` says. Requests are handled one after another, so none may take long: a
- * transaction has so many operations at most, and a range comes in parts.
+ * transaction has a limited number of operations, and a range comes in parts.
  *
  * A transaction changes the entries at once, and keeps what they were, so that it can undo the changes if one of its
  * operations fails.

@@ -40,7 +40,7 @@ export function register(program: Command): void {
       '--output-dir <folder>',
       'where the key file goes; that of the service file if not given',
     );
-  order('remove', 'remove a user; its key is of no use from then on').argument('<user>');
+  order('remove', 'remove a user; its key is refused from then on').argument('<user>');
   order('grant', 'give a user a right, in place of the one that it has for this prefix')
     .argument('<user>')
     .addArgument(new Argument('<access>').choices(['read', 'write', 'none']))

@@ -3,6 +3,7 @@
  *
  * Connects them, and then follows the orders of its parent; see `storeClients.ts`.
  */
+import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import { ChangesForgottenError, type WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
@@ -50,7 +51,7 @@ const ORDERS = {
     let answers = 0;
     const ask = async (client: BenchClient): Promise<void> => {
       for (; performance.now() < end; answers++)
-        await client[operation](`key/${Math.floor(Math.random() * KEYS)}/`, VALUE);
+        await client[operation](`key/${randomInt(KEYS)}/`, VALUE);
     };
     await Promise.all(clients.map(ask));
     return answers;
