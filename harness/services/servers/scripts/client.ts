@@ -32,7 +32,7 @@ import {
 /** A call is left out if the client was held up for this long after its time, in milliseconds. */
 const LATE_MS = 2_000;
 
-/** A key is gone this long after its time, if nothing is wrong; and after so many packets, which ticks take. */
+/** A key is gone this long after its time, if nothing is wrong; and after the packets that ticks take. */
 const [LATEST_MS, PACKETS] = [100, 6];
 
 /** A client reads a key before and after its time, if its time to live is at most this. */
