@@ -90,7 +90,7 @@ const BUILDS = {
 };
 
 function refusalWith(patch, behaviour) {
-  const main = patch.file.startsWith('impl/rsl/client/store') ? 'client' : 'cli';
+  const main = /^impl\/(?:rsl\/client\/store|store\/lock)/.test(patch.file) ? 'client' : 'cli';
   return BUILDS[main].with([patch], async (url) =>
     refusalOf(behaviour, { [main]: fileURLToPath(url) }),
   );
