@@ -14,7 +14,7 @@
  */
 import { equal } from '../../spec/framework/equal.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
-import { fromJson, toJson, UnreadableError } from './json.ts';
+import { fromJson, toJson, UnknownKindError, UnreadableError } from './json.ts';
 import { inGroups } from './wholeState.ts';
 
 type List = readonly unknown[];
@@ -156,16 +156,19 @@ export function changed(before: unknown, change: Change, stays = true): unknown 
     case 'set':
       return changedSet(before as Elements, change, stays);
   }
-  throw unreadable(change);
+  throw unreadable(before, change);
 }
 
 function changedList(before: List, change: Change, stays: boolean): List {
   const { edits, in: inside } = change;
-  if (edits === undefined && inside === undefined) throw unreadable(change);
+  if (edits === undefined && inside === undefined) throw unreadable(before, change);
   const after = stays || Object.isFrozen(before) ? before.slice() : (before as unknown[]);
   for (const [at, each] of inside ?? [])
     after[Number(at)] = changed(after[Number(at)], each, stays);
   for (const [from, drop, add] of edits ?? []) {
+    if (from + drop > after.length) {
+      throw new UnreadableError(`needs a list of ${from + drop} items, and finds ${after.length}`);
+    }
     const rest = after.splice(from);
     for (const item of add) after.push(fromJson(item));
     for (const item of rest.slice(drop)) after.push(item);
@@ -174,7 +177,7 @@ function changedList(before: List, change: Change, stays: boolean): List {
 }
 
 function changedEntries(before: Entries, change: Change, stays: boolean): Entries {
-  if (change.in === undefined) throw unreadable(change);
+  if (change.in === undefined) throw unreadable(before, change);
   const after = stays ? new Map(before) : (before as Map<unknown, unknown>);
   for (const key of change.without ?? []) after.delete(fromJson(key));
   for (const [written, each] of change.in) {
@@ -185,15 +188,21 @@ function changedEntries(before: Entries, change: Change, stays: boolean): Entrie
 }
 
 function changedSet(before: Elements, change: Change, stays: boolean): Elements {
-  if (change.add === undefined) throw unreadable(change);
+  if (change.add === undefined) throw unreadable(before, change);
   const after = stays ? new Set(before) : (before as Set<unknown>);
   for (const element of change.without ?? []) after.delete(fromJson(element));
   for (const element of change.add) after.add(fromJson(element));
   return after;
 }
 
-const unreadable = (change: Change): UnreadableError =>
-  new UnreadableError(`{ ${Object.keys(change).join(', ')} } is no change of the value before it`);
+const KINDS: readonly string[] = ['is', 'edits', 'add', 'without', 'in'] satisfies (keyof Change)[];
+
+function unreadable(before: unknown, change: Change): UnreadableError {
+  const unknown = Object.keys(change).find((key) => !KINDS.includes(key));
+  if (unknown !== undefined) return new UnknownKindError(`"${unknown}" is no known kind of change`);
+  const found = before === undefined ? 'no earlier record has' : 'is of another kind';
+  return new UnreadableError(`changes a part of a value that ${found}`);
+}
 
 /** How many items are written at once. */
 const GROUP = 256;

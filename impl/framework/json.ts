@@ -12,6 +12,9 @@ export class UnreadableError extends Error {
   override readonly name = 'UnreadableError';
 }
 
+/** What was to be read back is of a kind that this release never writes. */
+export class UnknownKindError extends UnreadableError {}
+
 /** Throws a TypeError where a value is, or contains, what is not plain data. */
 export function toJson(value: unknown): unknown {
   switch (kindOf(value)) {
@@ -78,7 +81,7 @@ export function fromJson(json: unknown): unknown {
   }
   const read = READERS[key];
   if (read === undefined || entries.length > 1)
-    throw new UnreadableError(`${key} is nothing known`);
+    throw new UnknownKindError(`${key} is nothing known`);
   return read(content);
 }
 

@@ -140,6 +140,21 @@ describe('a host with a disk', () => {
       /a record that this release cannot read/,
     );
   });
+
+  test.each([
+    [
+      '{"in":[["count",{"in":[]}]]}',
+      '`count` changes a part of a value that no earlier record has',
+    ],
+    [
+      '{"in":[["count",{"is":[]}],["count",{"edits":[[2,0,[1]]]}]]}',
+      'list of 2 items, and finds 0',
+    ],
+  ])('says what is missing before the record %s', (record, words) => {
+    const storage = new MemoryStorage();
+    storage.write([Buffer.from(record)]);
+    expect(() => storage.recover(counter(storage))).toThrow(words);
+  });
 });
 
 describe('timers', () => {

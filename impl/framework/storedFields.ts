@@ -8,7 +8,7 @@ import { tooDeep } from '../../spec/framework/kind.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { type Change, changed, changeOf, piecesOf } from './change.ts';
 import type { Storage } from './durable.ts';
-import { fromJson, toJson } from './json.ts';
+import { fromJson, toJson, UnknownKindError } from './json.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -68,15 +68,22 @@ export class StoredFields {
     }
   }
 
-  /** Takes over a record from disk. Throws a {@link UsageError} where it is none. */
+  /** Takes over a record from disk. Throws a {@link UsageError} if its kind is unknown, and a RangeError if it does not fit. */
   redo(record: Uint8Array): void {
+    let change: Change | undefined;
     try {
-      const change: Change = JSON.parse(Buffer.from(record).toString());
+      change = JSON.parse(Buffer.from(record).toString()) as Change;
       this.#fields = changed(this.#fields, change, this.#isSaving) as Fields;
     } catch (error) {
-      throw new UsageError(
-        `The store has a record that this release cannot read: ${(error as Error).message}`,
-      );
+      const { message } = error as Error;
+      if (error instanceof UnknownKindError) {
+        throw new UsageError(
+          `The store has a record that this release cannot read: ${message}; start the server with the release that `
+            + 'wrote it, or a later one',
+        );
+      }
+      const fields = change?.in?.map(([name]) => `\`${name}\``).join(', ');
+      throw new RangeError(`a record ${fields ? `of ${fields}` : 'is malformed:'} ${message}`);
     }
   }
 }

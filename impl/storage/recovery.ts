@@ -6,13 +6,19 @@
  * apart.
  */
 
-import { UsageError } from '../commandLine/usageError.ts';
 import type { DurableHost } from '../framework/durable.ts';
 import type { Disk } from './disk.ts';
 import { type Entry, EntryReader } from './entries.ts';
 import { firstLineOf, LogReader, logFiles, NEW_LOG } from './log.ts';
 import { PartJoiner } from './longRecords.ts';
-import { damaged, type Manifest, readManifest, type SavedState } from './manifest.ts';
+import {
+  DamagedStore,
+  damaged,
+  type Manifest,
+  REPLACEMENT,
+  readManifest,
+  type SavedState,
+} from './manifest.ts';
 
 export const stateFile = (number: number): string => `state-${number}`;
 
@@ -123,9 +129,13 @@ export function recoverHost(
     });
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    throw new UsageError(
-      `The store has what this release cannot read (${error.message}); start the server with the release `
-        + 'that wrote it, or a later one',
+    // Records of a later release come with a later format, which the manifest has ruled out.
+    const isState = state !== undefined && replay.last === state.after;
+    const where = isState ? stateFile(state.number) : `batch ${replay.last} of its log`;
+    throw new DamagedStore(
+      `The store is inconsistent at ${where}: ${error.message}. Its checksums are right and its format is known, so the `
+        + 'server left out a record, or wrote one incompletely or out of order. Keep the folder for a bug report. If the '
+        + `service's own code has changed, start the version that wrote the store; if not, the server is lost: ${REPLACEMENT}`,
     );
   }
   return replay;
@@ -136,7 +146,7 @@ export const storeFiles = (disk: Disk): readonly string[] =>
   disk.list().filter((name) => /^(?:log-\d+[ab]|state-\d+)$/.test(name));
 
 /**
- * The manifest of the store on a disk, or nothing if there is no store. Throws a {@link UsageError} if
+ * The manifest of the store on a disk, or nothing if there is no store. Throws a UsageError if
  * it cannot be used, is missing, or is older than the store: then there are later logs that are more
  * than the beginning of a start that the power ended.
  */

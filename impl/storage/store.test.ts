@@ -62,6 +62,21 @@ describe('a store', () => {
     );
   });
 
+  test('does not blame the release for a record that needs one that was not written', () => {
+    const disk = new SimulatedDisk();
+    const store = Store.open(disk, IDENTITY, 'id');
+    store.recover(new Ledger());
+    store.write([Buffer.from('second')]);
+    const host = Object.assign(new Ledger(), {
+      redo() {
+        throw new RangeError('no first');
+      },
+    });
+    expect(() => Store.open(disk, IDENTITY, 'id').recover(host)).toThrow(
+      /^The store is inconsistent at batch 1 of its log: no first\. .* left out a record/,
+    );
+  });
+
   test('is the same in files of the system', () => {
     const folder = mkdtempSync(join(tmpdir(), 'store-'));
     for (const seed of SEEDS.slice(0, 15)) {
