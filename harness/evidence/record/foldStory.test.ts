@@ -7,24 +7,25 @@ const step = (action, sent = 'hello', spec = '') => ({
 });
 const times = (count, make) => Array.from({ length: count }, (_, index) => make(index));
 
-test('what is repeated while nothing comes about is told twice, and what explains it always', () => {
-  const chaos = times(4, () => step('crash'));
-  const [asks, answers] = [step('ask'), step('answer')];
-  const end = { ...step('wait'), spec: undefined };
-  const story = [...chaos, asks, answers, ...times(18, () => asks), end];
-  expect(foldStory(story, 4, 60)).toEqual([
-    ...[...chaos, asks, answers, asks],
-    ...[{ leftOut: 17, like: 'this' }, end],
+const end = { ...step('wait'), spec: undefined };
+const heading = (words) => ({ heading: expect.stringContaining(words) });
+
+test('a short story is told whole, and a long one has each kind of step once', () => {
+  const [crash, starts] = [step('restart'), step('start')];
+  const healed = [crash, heading('network works')];
+  expect(foldStory([crash, starts, end], 1, 20)).toEqual([...healed, starts, end]);
+  const votes = times(1_000, (n) => ({ ...step('vote', `vote(round ${n})`), host: 'ab'[n % 2] }));
+  expect(foldStory([crash, starts, ...votes, end], 1, 20)).toEqual([
+    ...[...healed, heading('come to an end'), starts, heading('last 999 steps only repeat')],
+    ...[{ ...votes[999], host: 'a b', times: 999 }, end],
   ]);
 });
 
-test('steps that differ in numbers are left out where there are too many, and then the middle', () => {
-  const rounds = times(100, (round) => step('vote', `vote(round ${round})`));
-  expect(foldStory(rounds, 0, 60)).toEqual([...rounds.slice(0, 2), { leftOut: 98, like: 'this' }]);
-  const all = times(100, (index) => step('x'.repeat(index + 1)));
-  const told = foldStory(all, 0, 60);
-  expect(told.slice(39, 42)).toEqual([all[39], { leftOut: 40 }, all[80]]);
-  expect(told).toHaveLength(61);
+test('of many steps before the network healed, faults and the last progress are told', () => {
+  const chaos = times(500, (n) => step(n === 7 ? 'restart' : 'ask', 'ask()', n < 300 ? '0' : '1'));
+  chaos[400].lostFor = 'b';
+  const told = foldStory([...chaos, end], 500, 20).slice(1, -2);
+  expect(told.map((each) => chaos.indexOf(each))).toEqual([7, 300, 400]);
 });
 
 test('of a long text the part is told that has changed', () => {

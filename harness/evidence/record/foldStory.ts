@@ -1,76 +1,77 @@
 /**
  * # A long story without what repeats itself
  *
- * Where something should come about and does not, hosts mostly do the same again and again. What explains it are the
- * steps before, so these are told, and of the others how many there are.
+ * Where progress does not come, hosts mostly do the same again and again. The story then has three parts: the faults
+ * before the network healed, the steps that came to an end after it, and those that repeat.
  */
 import { type StoryStep, tellDeed } from './story.ts';
 
 /** Steps that are left out. */
 export interface LeftOut {
   readonly leftOut: number;
-  /** Whether they are like the step right before, or like some that are told before them. */
-  readonly like?: 'this' | 'these';
 }
 
-export type ToldStep = StoryStep | LeftOut;
+/** A step that stands for this number of similar ones, a line between steps, or steps that are left out. */
+export type ToldStep =
+  | (StoryStep & { readonly times?: number })
+  | { readonly heading: string }
+  | LeftOut;
 
-/** So often something is told before its repetitions are left out. */
-const TOLD = 2;
-/** Fewer steps than this are told, too. */
-const FEW = 3;
-/** What share of a story that is still too long is told of its end. */
-const END = 1 / 3;
-
-/**
- * At most about `most` steps. From the step `from` on, those that repeat themselves are left out; if that is too
- * little, also those that differ in numbers, and then the middle.
- */
+/** A story whose network heals before the step `healed`. Each part has at most about `most` lines. */
 export function foldStory(
   story: readonly StoryStep[],
-  from: number,
+  healed: number,
   most: number,
 ): readonly ToldStep[] {
-  const exact = fold(story, from, whatHappens);
-  if (exact.length <= most) return exact;
-  const rough = fold(story, from, (step) => whatHappens(step).replace(/\d+/g, '#'));
-  if (rough.length <= most) return rough;
-  const end = Math.floor(most * END);
-  const middle = rough.slice(most - end, -end);
-  const leftOut = middle.reduce((sum, step) => sum + ('leftOut' in step ? step.leftOut : 1), 0);
-  return [...rough.slice(0, most - end), { leftOut }, ...rough.slice(-end)];
+  const [before, after] = [story.slice(0, healed), story.slice(healed, -1)];
+  return [
+    ...(before.length <= most ? before : faultsIn(before, most / 2)),
+    ...(healed > 0 ? [{ heading: 'The network works from here on.' }] : []),
+    ...(after.length <= most ? after : byKind(after, most)),
+    ...story.slice(-1),
+  ];
 }
 
-const whatHappens = (step: StoryStep): string =>
-  [step.host, step.action, tellDeed(step), step.spec].join('\n');
+/** Steps are of one kind if they take the same action with the same types of messages, at whatever host. */
+const kindOf = (step: StoryStep): string =>
+  [step.action, ...new Set(tellDeed(step).match(/\w+(?=\()/g))].join();
 
-function fold(
-  story: readonly StoryStep[],
-  from: number,
-  likeness: (step: StoryStep) => string,
-): readonly ToldStep[] {
-  const told: ToldStep[] = story.slice(0, from);
-  const times = new Map<string, number>();
-  let repeated: StoryStep[] = [];
-  let before = '';
-  const end = (): void => {
-    const areSame = repeated.every((step) => likeness(step) === before);
-    if (repeated.length < FEW) told.push(...repeated);
-    else told.push({ leftOut: repeated.length, like: areSame ? 'this' : 'these' });
-    repeated = [];
-  };
-  for (const step of story.slice(from)) {
-    const like = likeness(step);
-    const count = times.get(like) ?? 0;
-    times.set(like, count + 1);
-    if (count >= TOLD && step.spec !== undefined) {
-      repeated.push(step);
-      continue;
-    }
-    end();
-    told.push(step);
-    before = like;
-  }
-  end();
-  return told;
+/** The last step of each kind. */
+function lastOfEach(steps: readonly StoryStep[]): readonly StoryStep[] {
+  const last = new Set(new Map(steps.map((step) => [kindOf(step), step])).values());
+  return steps.filter((step) => last.has(step));
+}
+
+/** The latest restarts, the latest steps whose packets were lost, and the last that changed the specification. */
+function faultsIn(steps: readonly StoryStep[], most: number): readonly ToldStep[] {
+  const told = new Set([
+    ...steps.filter(({ action }) => action === 'restart').slice(-most / 2),
+    ...lastOfEach(steps.filter(({ lostFor }) => lostFor !== undefined)).slice(-most),
+    steps.findLast(({ spec }, at) => spec !== steps[at - 1]?.spec),
+  ]);
+  const heading = `Of the first ${steps.length} steps, the latest faults and the last progress:`;
+  return [{ heading }, ...steps.filter((step) => told.has(step))];
+}
+
+/** After the last new kind of step has come up, the story only repeats itself. */
+function byKind(steps: readonly StoryStep[], most: number): readonly ToldStep[] {
+  const kinds = steps.map(kindOf);
+  const lastNew = kinds.indexOf([...new Set(kinds)].at(-1) ?? '');
+  const from = steps.length - lastNew > most / 2 ? lastNew + 1 : steps.length;
+  const rest = steps.slice(from);
+  const repeating = lastOfEach(rest).map((step) => {
+    const kind = kindOf(step);
+    const hosts = rest.filter((_, at) => kinds[from + at] === kind).map(({ host }) => host);
+    return { ...step, host: [...new Set(hosts)].sort().join(' '), times: hosts.length };
+  });
+  const ended = lastOfEach(steps).slice(0, -repeating.length || undefined);
+  const part = (heading: string, told: readonly ToldStep[]): readonly ToldStep[] => [
+    ...(told.length > 0 ? [{ heading }] : []),
+    ...(told.length > most ? [{ leftOut: told.length - most }] : []),
+    ...told.slice(-most),
+  ];
+  return [
+    ...part('These kinds of steps come to an end; the last of each:', ended),
+    ...part(`The last ${rest.length} steps only repeat these kinds; the last of each:`, repeating),
+  ];
 }

@@ -16,6 +16,8 @@ export interface StoryStep {
   /** The values that were chosen, where a handler left something open. */
   readonly chose?: string;
   readonly sent: readonly string[];
+  /** The hosts that never receive what it sent to them, where that is told. */
+  readonly lostFor?: string;
   readonly output?: readonly string[];
   /** What else there is to say of it. */
   readonly note?: string;
@@ -70,13 +72,21 @@ function tellStep(record: BehaviourRecord, step: RecordedStep): StoryStep {
 }
 
 /** What a step did besides, in one line. */
-export const tellDeed = ({ received, chose, sent, output = [], note }: StoryStep): string =>
+export const tellDeed = ({
+  received,
+  chose,
+  sent,
+  lostFor,
+  output = [],
+  note,
+}: StoryStep): string =>
   [
     ...(note === undefined ? [] : [note]),
     ...(received === undefined ? [] : [`receives ${received}`]),
     ...(chose === undefined ? [] : [`chooses ${chose}`]),
     ...output,
     ...sent.map((packet) => `sends ${packet}`),
+    ...(lostFor === undefined ? [] : [`lost for ${lostFor}`]),
   ].join(', ');
 
 /** What goes to several, one after the other, is said once. */

@@ -8,7 +8,7 @@ import { match } from 'ts-pattern';
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { BOUNDARIES, type Boundary } from '../../../refinement/framework/refusal.ts';
 import { equal } from '../../../spec/framework/equal.ts';
-import type { LeftOut, ToldStep } from '../../evidence/record/foldStory.ts';
+import type { ToldStep } from '../../evidence/record/foldStory.ts';
 import { tellDeed } from '../../evidence/record/story.ts';
 import type { FirstStates } from '../explorer/firstStates.ts';
 import type { Tally } from './batch.ts';
@@ -292,21 +292,16 @@ function progressOf(
 export const reportJson = (request: CampaignRequest, result: CampaignResult): string =>
   JSON.stringify({ verdict: verdictOf(request, result), ...request, ...result });
 
-/** Such as `17 more times`, in place of as many steps. */
-export const tellLeftOut = ({ leftOut, like }: LeftOut): string =>
-  like === undefined
-    ? plural(leftOut, 'step')
-    : `${leftOut} more ${like === 'this' ? 'times' : 'like these'}`;
-
 /**
  * A behaviour, a step a line: what a host did, and the specification's state after it.
  */
 export function tell(steps: readonly ToldStep[], level?: Level): string {
   const rows = steps.map((each) => {
-    if ('leftOut' in each) return ['…', tellLeftOut(each), '', '', ''];
-    const { step, host, action, clock, spec } = each;
+    if ('leftOut' in each) return ['…', plural(each.leftOut, 'step'), '', '', ''];
+    if ('heading' in each) return ['', '', '', '', ''];
+    const { step, times, host, action, clock, spec } = each;
     return [
-      `${step ?? ''}`,
+      times === undefined ? `${step ?? ''}` : `${times}×`,
       `${host} ${action}`.trimEnd(),
       `${clock ?? ''}`,
       tellDeed(each),
@@ -324,7 +319,9 @@ export function tell(steps: readonly ToldStep[], level?: Level): string {
     style: { 'padding-left': 0, 'padding-right': 0, head: [], border: [] },
   });
   drawn.push(...rows);
-  return trimEnds(drawn.toString());
+  // A heading in a cell would widen its column.
+  const headings = steps.flatMap((each) => ('heading' in each ? `  — ${each.heading}` : []));
+  return trimEnds(drawn.toString()).replace(/^$/gm, () => headings.shift() ?? '');
 }
 
 /** A service, or its protocol alone. */

@@ -15,6 +15,9 @@ import { lineWith, sourceOf } from './sourcePlace.ts';
 /** How many steps of a long behaviour are told. */
 const TOLD = 60;
 
+/** How many lines each part of a story without progress has. */
+const PART = 20;
+
 /** The packets of a program's step are told if that takes no more characters. */
 const SENT = 100;
 
@@ -87,14 +90,28 @@ export function retell(
 }
 
 /** The last steps. If something did not come about, the first are told, too: they explain why not. */
-function shortened(
-  story: readonly StoryStep[],
-  { healed = 0, omitted, refusal }: BehaviourRecord,
-): readonly ToldStep[] {
+function shortened(story: readonly StoryStep[], record: BehaviourRecord): readonly ToldStep[] {
+  const { healed = 0, omitted, refusal } = record;
   const isAwaited = refusal?.boundary === 'liveness';
-  const told = isAwaited ? foldStory(story, healed, TOLD) : story.slice(-TOLD);
+  const told = isAwaited ? foldStory(withLosses(story, record), healed, PART) : story.slice(-TOLD);
   const leftOut = omitted + (isAwaited ? 0 : story.length - told.length);
   return leftOut > 0 ? [{ leftOut }, ...told] : told;
+}
+
+/** Each step before the network healed names the hosts that never received its packets. The last names what is missing. */
+function withLosses(story: readonly StoryStep[], record: BehaviourRecord): readonly StoryStep[] {
+  const { steps, packets, participants, healed = 0 } = record;
+  return story.map((step, at) => {
+    if (at >= steps.length)
+      return { ...step, host: 'deadline', action: '', note: `still missing: ${step.host}` };
+    const lost = (at < healed ? (steps[at]?.sent ?? []) : [])
+      .flatMap((place) => packets[place] ?? [])
+      .flatMap(({ to, receivedBy }) =>
+        receivedBy.length > 0 ? [] : (participants[Number(to)] ?? []),
+      )
+      .flatMap(({ kind, name }) => (kind === 'host' ? name : []));
+    return lost.length === 0 ? step : { ...step, lostFor: [...new Set(lost)].join(' ') };
+  });
 }
 
 /** Programs take many steps. Those that led to the refusal are told. */

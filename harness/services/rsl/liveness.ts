@@ -130,6 +130,7 @@ export function expectReply(
   const conversation = conversationWith(application);
   const clientOf = (asked: readonly EndPoint[]) =>
     new PersistentClient(request, asked, conversation, PERIOD);
+  const replyOf = (replica: EndPoint): string => `the reply of ${replica} to ${name}#${FRESH}`;
   /** The client reaches one live replica, and asks all of them once that has answered. */
   const beginAtOne = (healed: Healed): Expectation<Message> => {
     const going = goingOn(healed.live, states);
@@ -141,7 +142,9 @@ export function expectReply(
       observe: () => {},
       law: 'once a quorum lives and the network delivers, any live replica has a request answered in time',
       bound: replyBound(states, healed, pace, 1) + (areFixed(states) ? 0 : catchUp(healed)),
-      waitsFor: () => (client.answeredBy.size > 0 || !going().includes(place) ? [] : [reached]),
+      waitsFor: () =>
+        client.answeredBy.size > 0 || !going().includes(place) ? [] : [replyOf(reached)],
+      story: () => tellReplicas(states, healed),
       after: begin,
     };
   };
@@ -150,14 +153,14 @@ export function expectReply(
   const begin = (healed: Healed): Expectation<Message> => {
     const asked = healed.live.map((place) => replicas[place] as EndPoint);
     const client = clientOf(asked);
-    const common = { client, observe: () => {} };
+    const common = { client, observe: () => {}, story: () => tellReplicas(states, healed) };
     const bound = replyBound(states, healed, pace);
     if (parameters.compatible) {
       return {
         ...common,
         law: 'once a quorum lives and the network delivers, a request is answered in time',
         bound,
-        waitsFor: () => (client.answeredBy.size > 0 ? [] : [`${client.name}#${FRESH}`]),
+        waitsFor: () => (client.answeredBy.size > 0 ? [] : [`a reply to ${client.name}#${FRESH}`]),
       };
     }
     const going = goingOn(healed.live, states);
@@ -169,7 +172,7 @@ export function expectReply(
         const silent = asked.filter((replica) => !client.answeredBy.has(replica));
         if (silent.length === 0) return silent;
         const members = going();
-        return silent.filter((replica) => members.includes(replicas.indexOf(replica)));
+        return silent.filter((replica) => members.includes(replicas.indexOf(replica))).map(replyOf);
       },
       after: (now) => expectQuiet(states, now, pace),
     };
@@ -191,6 +194,7 @@ function expectQuiet(states: readonly Replica[], healed: Healed, pace: Pace): Ex
   return {
     law: 'once nobody asks for more, nothing waits anywhere and views end no more, in time',
     bound: quietBound(states, healed, pace),
+    story: () => tellReplicas(states, healed),
     observe: () => {},
     waitsFor: () => {
       const impatient = live().filter(isImpatient);
@@ -202,6 +206,21 @@ function expectQuiet(states: readonly Replica[], healed: Healed, pace: Pace): Ex
     },
   };
 }
+
+/** Where each replica stands. */
+const tellReplicas = (states: readonly Replica[], { live }: Healed): readonly string[] =>
+  states.map(({ constants, election, proposer, acceptor, executor }, place) => {
+    const { view, suspectors, receivedEarlier, receivedThisEpoch } = election;
+    const facts = [
+      `view ${view.seqno}.${view.proposer}, suspected by ${suspectors.size}`,
+      ['follows', 'collects promises', `leads, next operation ${proposer.nextOperation}`][
+        proposer.phase
+      ],
+      `log from ${acceptor.logTruncationPoint}, ${executor.operationsComplete} executed`,
+      `waiting requests: ${receivedEarlier.length + receivedThisEpoch.length}`,
+    ];
+    return `    ${constants.me.padEnd(9)} ${live.includes(place) ? facts.join('; ') : 'has stopped for ever'}`;
+  });
 
 const nameOf = ({ constants }: Replica): EndPoint => constants.me;
 const viewOf = ({ election }: Replica): Ballot => election.view;

@@ -32,6 +32,7 @@
  *   back (2L + R), twice if it is first told with which number to begin: that is C = A + 5L + 2R. It
  *   sets a key, and then gets it: 2(n + 1)C.
  */
+import { plural } from '../../../impl/commandLine/counts.ts';
 import { isBeyondBudget } from '../../../protocol/sht/budget.ts';
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Content, Message } from '../../../protocol/sht/messages.ts';
@@ -112,16 +113,19 @@ function underWay(
   const isReady = (host: EndPoint): boolean =>
     !states.some((other) => other.constants.me === host && isBeyondBudget(other));
   const hosts = constants.hosts.filter(isReady);
-  const waiting = received === undefined ? [] : [`what ${me} has accepted`];
+  const waiting =
+    received === undefined ? [] : [`${me}'s handling of the message that it has accepted`];
   const unacked = hosts.flatMap((host) => {
     const count = peers.get(host)?.unacked.length ?? 0;
-    return count === 0 ? [] : [`${count} from ${me} to ${host}`];
+    return count === 0
+      ? []
+      : [`${host}'s acknowledgement of ${plural(count, 'message')} from ${me}`];
   });
   return [
     ...waiting,
     ...orders
       .filter(({ recipient }) => isReady(recipient))
-      .map(({ recipient }) => `${me}'s order for ${recipient}`),
+      .map(({ recipient }) => `${me}'s delegation of keys to ${recipient}`),
     ...unacked,
   ];
 }
