@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { Packet } from '../../spec/framework/environment.ts';
-import { clause, type Verdict } from '../../spec/framework/verdict.ts';
+import { clause, explain, type Verdict } from '../../spec/framework/verdict.ts';
 import { invariantTables } from './invariantTables.ts';
 import { lawList } from './laws.ts';
 import { type Invariants, quantifiers } from './quantifiers.ts';
@@ -135,6 +135,12 @@ test('without a step everything is evaluated', () => {
   expect(systemInvariants['X7']?.(whole)).toBeUndefined();
   expect(asked).toEqual(['epoch of 0', 'box', 'x, open: true', 'all 2', 'all 2 and packets']);
   expect(sampledInvariants['X1']?.(whole)).toEqual({ failed: 'epoch of 1' });
+});
+
+test('a refusal says what the step changed in the parts that the statement depends on', () => {
+  const box = { open: true, votes: new Map() };
+  const refusal = lawList(stepInvariants)(BEFORE, { epoch: 2, box });
+  expect(explain(refusal)).toMatch(/✗ step\n +changed +box: .*"x" → 1.* → .*Map \{\}\}$/);
 });
 
 test('too many names are refused', () => {

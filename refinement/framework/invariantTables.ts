@@ -4,9 +4,14 @@
  * Turns invariants that begin with a quantifier into the tables of a `SystemRefinement`. After a step, a statement is
  * evaluated only if it depends on something that the step changed or sent. If the ghost state has no last step, every
  * statement is evaluated for everything.
+ *
+ * A statement that fails after a step held before it. So a refusal without values of its own says what the step
+ * changed in the parts that the statement depends on.
  */
+
+import { tellChanges } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
-import { forAll, type Refusal, type Verdict } from '../../spec/framework/verdict.ts';
+import { forAll, type Refusal, type Verdict, withDetails } from '../../spec/framework/verdict.ts';
 import { type LawList, type Laws, withCheck } from './laws.ts';
 import { type Invariants, SENT, type Statement } from './quantifiers.ts';
 import type { Act, SystemRefinement } from './systemRefinement.ts';
@@ -20,8 +25,16 @@ interface Entry<Predicate, DependsOn = Bits> {
   /** Of its invariant. */
   readonly number: string;
   readonly dependsOn: DependsOn;
+  /** The names of what it depends on. */
+  readonly names: readonly string[];
   readonly holds: Predicate;
 }
+
+/** In place of a step, where the statement is given the states before and after it. */
+const STEP = 'step';
+
+/** How many changes a refusal shows. */
+const SHOWN = 4;
 
 /**
  * The tables of all invariants in some modules. `senderOf` gives the index of the host that sent a packet, and
@@ -54,25 +67,26 @@ export function invariantTables<
       const sender = senderOf(packet, ghost);
       return sender === undefined
         ? undefined
-        : firstBroken(entries, types.get(packet.msg.type) ?? 0, packet, ghost, sender);
+        : firstBroken(entries, types.get(packet.msg.type) ?? 0, undefined, packet, ghost, sender);
     }),
     hostInvariants: table(ofHost, parts, (entries) => (host, { ghost }, index) => {
       const { last } = ghost;
       return last !== undefined && last.host !== index
         ? undefined
-        : firstBroken(entries, changedBy(ghost), host, ghost, index, last?.before);
+        : firstBroken(entries, changedBy(ghost), last, host, ghost, index, last?.before);
     }),
     stepInvariants: table(
       ofStep,
       parts,
-      (entries) => (before, after) => firstBroken(entries, changed(before, after), before, after),
+      (entries) => (before, after) =>
+        firstBroken(entries, changed(before, after), STEP, before, after),
     ),
     systemInvariants: table(
       ofSystem,
       parts,
       (entries) =>
         ({ states, ghost }) =>
-          firstBroken(entries, changedBy(ghost), states, ghost),
+          firstBroken(entries, changedBy(ghost), ghost.last, states, ghost),
     ),
     sampledInvariants: table(
       ofHost,
@@ -80,7 +94,7 @@ export function invariantTables<
       (entries) =>
         ({ states, ghost }) =>
           forAll(states.entries(), ([index, host]) =>
-            firstBroken(entries, EVERYTHING, host, ghost, index, undefined),
+            firstBroken(entries, EVERYTHING, undefined, host, ghost, index, undefined),
           ),
     ),
   } satisfies Partial<SystemRefinement<State, Message, Ghost, unknown>>;
@@ -95,7 +109,7 @@ const entriesOf = <State, Message, Ghost, Form extends keyof Statement<State, Me
     .flatMap((module) => Object.entries(module))
     .flatMap(([number, stated]) => [stated].flat().map((one) => ({ number, ...one })))
     .flatMap(({ number, dependsOn, [form]: holds }) =>
-      holds ? [{ number, dependsOn, holds }] : [],
+      holds ? [{ number, dependsOn, names: dependsOn, holds }] : [],
     );
 
 /** A table that is checked quickly, and in which each invariant can also be evaluated by its number. */
@@ -119,14 +133,26 @@ function table<Predicate, Subject extends readonly unknown[]>(
 function firstBroken<Subject extends readonly unknown[]>(
   entries: readonly Entry<(...subject: Subject) => Verdict>[],
   changes: Bits,
+  act: Act<object, unknown> | typeof STEP | undefined,
   ...subject: Subject
 ): Refusal | undefined {
-  for (const { number, dependsOn, holds } of entries) {
+  for (const { number, dependsOn, names, holds } of entries) {
     const refusal = (dependsOn & changes) === 0 ? undefined : holds(...subject);
-    if (refusal !== undefined) return { failed: number, because: [refusal] };
+    if (refusal === undefined) continue;
+    if (act === undefined || refusal.details) return { failed: number, because: [refusal] };
+    const states = act === STEP ? subject : [act.before, act.step.state];
+    return { failed: number, because: [withChanges(refusal, names, states)] };
   }
   return undefined;
 }
+
+const withChanges = (refusal: Refusal, parts: readonly string[], states: readonly unknown[]) =>
+  withDetails(refusal, () => {
+    const [before, after] = states.map(Object);
+    const changes = parts.flatMap((part) => [...tellChanges(before[part], after[part], part)]);
+    const more = changes.length > SHOWN ? [`and ${changes.length - SHOWN} more`] : [];
+    return [...changes.slice(0, SHOWN), ...more].map((change) => `changed   ${change}`);
+  });
 
 /** A bit for each name; the first has bit 0. */
 function bitsOf(names: readonly string[]): ReadonlyMap<string, Bits> {

@@ -187,7 +187,7 @@ describe('the monitor refuses', () => {
         : REFINEMENT.act(s, step);
     const system = refusalOf(() => monitorOf([A_GRANTS], { act }).observe(...B_ACCEPTS));
     const law = 'the specification allows the step: the new holder is a host';
-    expect([system.boundary, system.clause]).toEqual(['B3', law]);
+    expect([system.boundary, system.others[0]]).toEqual(['B3', law]);
     expect(system.place).toEqual(place);
   });
 });

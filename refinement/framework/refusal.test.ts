@@ -114,7 +114,7 @@ const EXAMPLES: readonly [BoundaryRefusal, string, string][] = [
       { failed: 'every host comes to accept in time' },
     ),
     'LivenessRefusal',
-    `liveness (a fair behaviour to progress) refuses step 99, a, c wait
+    `liveness (a fair behaviour to progress) refuses step 99, the deadline for a, c
   ✗ every host comes to accept in time`,
   ],
   [

@@ -45,6 +45,8 @@ export abstract class BoundaryRefusal extends Error {
   place: Place;
   /** Further lines that help a reader to see why. */
   story: readonly string[] = [];
+  /** Other clauses that fail in the same step, in the order in which they are checked. */
+  others: readonly string[] = [];
   /** What is compared, if that is not the usual at this boundary. */
   declare between?: string;
   readonly refusal: Refusal;
@@ -74,7 +76,9 @@ export abstract class BoundaryRefusal extends Error {
 
   override get message(): string {
     const { host, step, action, about } = this.place;
-    const where = `${this.boundary} (${this.between ?? BOUNDARIES[this.boundary]}) refuses step ${step}, ${host} ${action}`;
+    const isDeadline = this.boundary === 'liveness' && action === 'wait';
+    const what = isDeadline ? `the deadline for ${host}` : `${host} ${action}`;
+    const where = `${this.boundary} (${this.between ?? BOUNDARIES[this.boundary]}) refuses step ${step}, ${what}`;
     const lines = [where, explain(this.refusal, '  ')];
     if (about !== undefined) lines.push(`    about     ${about}`);
     if (this.difference !== undefined) {
@@ -82,7 +86,9 @@ export abstract class BoundaryRefusal extends Error {
       const [expected, actual] = showBoth(this.difference.expected, this.difference.actual);
       lines.push(`    at        ${path}`, `    expected  ${expected}`, `    actual    ${actual}`);
     }
-    return [...lines, ...this.story].join('\n');
+    return [...lines, ...this.story, ...this.others.map((other) => `    also ✗    ${other}`)].join(
+      '\n',
+    );
   }
 }
 

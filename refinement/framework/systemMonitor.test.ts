@@ -11,7 +11,7 @@ import {
   silent,
 } from '../../harness/testing/greeters.ts';
 import { refusalOf } from '../../harness/testing/refusalOf.ts';
-import { clause } from '../../spec/framework/verdict.ts';
+import { clause, mismatch } from '../../spec/framework/verdict.ts';
 
 const HELLO = hello('a', 'b', 1);
 
@@ -125,6 +125,22 @@ describe('the monitor of a system refuses', () => {
     const other = greeters({ spec: ({ packets }) => 2 * packets.length });
     const heard = refusalOf(() => other.hear(hello('mallory', 'b', 1)));
     expect([heard.clause, heard.place.host, heard.place.action]).toEqual([law, 'mallory', 'sends']);
+  });
+
+  test('a step by the invariant of its host, if the specification does not allow it either', () => {
+    const monitor = greeters({
+      spec: ({ packets }) => 2 * packets.length,
+      stepInvariants: { G1: () => clause('few greet', mismatch('greetings', 0, 1, 'at most')) },
+    });
+    expect(
+      refusalOf(() => monitor.take(1, 'greet'))
+        .message.split('\n')
+        .slice(1),
+    ).toEqual([
+      ...['  ✗ G1', '    ✗ few greet'],
+      ...['    at        greetings', '    expected  at most 0', '    actual    1'],
+      '    also ✗    the specification allows the step: there is one greeting more',
+    ]);
   });
 
   test('a packet that contradicts the specification, whoever sent it', () => {

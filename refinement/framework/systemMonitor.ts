@@ -9,14 +9,16 @@
  * A packet is checked when it is first sent. Hosts that took no step are checked only if the state of the
  * specification has changed. All packets of a step are in the ghost state before an invariant is evaluated.
  *
- * The first violation is thrown as a `BoundaryRefusal`. After that the monitor cannot be used any more.
+ * The first violation is thrown as a `BoundaryRefusal`. If a step violates both the specification and an invariant of
+ * its host, that is the invariant, which is nearer to the cause; the others are named. After
+ * that the monitor cannot be used any more.
  */
 import type { Step } from '../../protocol/framework/action.ts';
 import { Persistence } from '../../protocol/framework/persistence.ts';
 import { difference, showBoth } from '../../spec/framework/difference.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { clause, type Refusal, type Verdict } from '../../spec/framework/verdict.ts';
-import { type LawList, lawList } from './laws.ts';
+import { allBroken, type LawList, lawList } from './laws.ts';
 import { PacketKeys } from './packetKeys.ts';
 import { PacketSet } from './packetSet.ts';
 import type { Place } from './refusal.ts';
@@ -41,6 +43,8 @@ const SAMPLE_EVERY = 64;
  * the action declares a change that has not been seen yet, all are.
  */
 const PERSISTENCE_EVERY = 16;
+
+export const ALLOWED = 'the specification allows the step';
 
 const NOTHING: readonly never[] = [];
 
@@ -152,6 +156,28 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
    * begin in the state that the host is in.
    */
   observe(act: Act<State, Message>): void {
+    try {
+      this.#observe(act);
+    } catch (error) {
+      throw error instanceof SystemRefusal ? this.#nearestToCause(error, act) : error;
+    }
+  }
+
+  #nearestToCause(found: SystemRefusal, { host, action, before, step }: Act<State, Message>) {
+    const { stepInvariants, restartInvariants = {}, hostInvariants } = this.#refinement;
+    this.#states[host] = step.state;
+    const all = [
+      ...allBroken(action === RESTART ? restartInvariants : stepInvariants, before, step.state),
+      ...allBroken(hostInvariants, step.state, this.#whole, host),
+    ].map((refusal) => new SystemRefusal(this.#place(), refusal));
+    const first = (found.refusal.failed === ALLOWED && all[0]) || found;
+    const others = new Set([found, ...all].map(({ clause }) => clause));
+    others.delete(first.clause);
+    first.others = [...others];
+    return first;
+  }
+
+  #observe(act: Act<State, Message>): void {
     const { host, action, before, packet, step } = act;
     if (before !== this.#stateOf(host)) {
       throw new RangeError(`${action} does not begin in the state that host ${host} is in`);
@@ -260,8 +286,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     if (spec === this.#spec) return false;
     const refusal = this.#refinement.next(this.#spec, spec);
     if (refusal !== undefined) {
-      const law = 'the specification allows the step';
-      const found = new SystemRefusal(this.#place(), { failed: law, because: [refusal] });
+      const found = new SystemRefusal(this.#place(), { failed: ALLOWED, because: [refusal] });
       found.story = tellChange(this.#spec, spec);
       throw found;
     }

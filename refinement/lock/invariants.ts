@@ -15,7 +15,7 @@
 import type { Host, Message } from '../../protocol/lock/host.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Log } from '../../spec/framework/log.ts';
-import { clause } from '../../spec/framework/verdict.ts';
+import { clause, mismatch } from '../../spec/framework/verdict.ts';
 import type { State } from '../../spec/lock/service.ts';
 import { invariantTables } from '../framework/invariantTables.ts';
 import { type Invariants, quantifiers } from '../framework/quantifiers.ts';
@@ -45,7 +45,8 @@ const lock: Invariants<Host, Message, Ghost> = {
   L2: everyHost(['constants', 'epoch'], ({ constants: { me }, epoch }, { history }) =>
     clause(
       'the epoch of a host is not below the last one that it granted away',
-      epoch >= lastGranted(history, me),
+      epoch >= lastGranted(history, me)
+        || mismatch('the epoch', lastGranted(history, me), epoch, 'at least'),
     ),
   ),
 
@@ -61,7 +62,10 @@ const lock: Invariants<Host, Message, Ghost> = {
 
   /** The holder knows the current epoch. */
   L4: everyHost(['held', 'epoch'], ({ held, epoch }, { history }) =>
-    clause('the holder knows the current epoch', !held || epoch === history.length),
+    clause(
+      'the holder knows the current epoch',
+      !held || epoch === history.length || mismatch('the epoch', history.length, epoch),
+    ),
   ),
 
   /** `locked` comes from the holder of its epoch. */
@@ -105,7 +109,10 @@ const lock: Invariants<Host, Message, Ghost> = {
     const successor = ring[ring.indexOf(me) + 1] ?? ring[0];
     return clause(
       'a host that has held the lock and no longer does has granted it to its successor',
-      held || epoch === 0 || history.at(epoch) === successor,
+      held
+        || epoch === 0
+        || history.at(epoch) === successor
+        || mismatch('the next holder', successor, history.at(epoch)),
     );
   }),
 };

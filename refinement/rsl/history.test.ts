@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { writeOrder } from '../../protocol/rsl/membership.ts';
 import { counter, INCREMENT } from '../../spec/apps/counter.ts';
 import { History } from './history.ts';
 
@@ -24,4 +25,25 @@ test('all states from the first that is not forgotten on are known', () => {
       expect(countBefore(operation)).toBe(BigInt(operation));
     }
   }
+});
+
+test.each([
+  ['admin', 'a removed member does not come back'],
+  ['mallory', 'only administrators give orders'],
+])('a replica that obeys %s and takes a member back is told: %s', (client, failed) => {
+  const changes = { founders: 2, administrators: ['admin'], replicas: 3, window: 1, last: 9 };
+  const history = new History(
+    { application: counter, sessions: 9, replyBytes: 99, changes },
+    new Set(),
+  );
+  const removal = { after: 0, voters: [0], learners: [], file: '' };
+  const back = { ...removal, after: 1, learners: [1] };
+  for (const [seqno, order] of [removal, back].entries()) {
+    const batch = [{ client: seqno === 0 ? 'admin' : client, seqno, request: writeOrder(order) }];
+    history.append({ ballot: { seqno: 1, proposer: 0 }, batch });
+  }
+  const right = history.foldBefore(2);
+  const configurations = [{ ...back, number: 2, from: 2, next: 2 }];
+  expect(history.wrongOrderIn(1, right)).toBeUndefined();
+  expect(history.wrongOrderIn(1, { ...right, configurations })).toEqual({ failed });
 });

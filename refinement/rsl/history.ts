@@ -11,10 +11,12 @@ import type { Configuration } from '../../protocol/rsl/membership.ts';
 import type { Batch, Operation, Vote } from '../../protocol/rsl/messages.ts';
 import { type Application, type AppState, MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { equal } from '../../spec/framework/equal.ts';
 import { Log } from '../../spec/framework/log.ts';
+import { clause, forAll, type Verdict } from '../../spec/framework/verdict.ts';
 import type { Executed, ToldReply } from '../../spec/replication/service.ts';
 import * as service from '../../spec/replication/service.ts';
-import { beginningWith, type Changes, obeyed, orderOf } from './members.ts';
+import { beginningWith, type Changes, mayBeAccepted, obeyed, orderOf } from './members.ts';
 import { highest, LOWEST } from './values.ts';
 
 /** The last `RECENT` states are kept, and one in `SELDOM` of the earlier ones. */
@@ -174,6 +176,29 @@ export class History {
     return fold;
   }
 
+  /** The rule about orders that a replica has broken, if that explains its state after an operation. */
+  wrongOrderIn(operation: Operation, actual: Omit<Fold, 'app'>): Verdict {
+    const { changes } = this.#execution;
+    const before = this.foldBefore(operation)?.configurations?.at(-1);
+    const expected = this.foldBefore(operation + 1);
+    if (changes === undefined || before === undefined || expected === undefined) return undefined;
+    const [members, right] = [actual, expected].map((fold) => fold.configurations?.at(-1));
+    return forAll(this.#batches.at(operation - this.#first) ?? [], (request) => {
+      const order = orderOf(request, { ...changes, administrators: [request.client] });
+      if (order === undefined) return undefined;
+      const isAccepted =
+        members?.number !== right?.number
+        && equal([members?.voters, members?.learners], [order.voters, order.learners]);
+      if (changes.administrators.includes(request.client)) {
+        return isAccepted ? mayBeAccepted(before, operation, order, changes) : undefined;
+      }
+      const { reply } = obeyed([before], operation, order, changes);
+      const has = ({ latest }: typeof actual) => latest.get(request.client)?.reply === reply;
+      const isObeyed = isAccepted || (has(actual) && !has(expected));
+      return clause('only administrators give orders', !isObeyed);
+    });
+  }
+
   /** The index in the log of a reply to a client; nothing if it is not there. */
   positionOf(client: EndPoint, seqno: number, told: service.ToldReply): number | undefined {
     const { executed } = this.#state;
@@ -245,7 +270,7 @@ export interface Fold {
    */
   readonly latest: ReadonlyMap<EndPoint, Latest>;
   /** The latest configurations of members; absent if replicas are fixed. */
-  readonly configurations?: readonly Configuration[];
+  readonly configurations?: readonly Configuration[] | undefined;
 }
 
 /** The state after one more batch, and which of its requests took effect. */

@@ -8,6 +8,7 @@ import type { Members } from '../../protocol/rsl/configuration.ts';
 import type { Configuration } from '../../protocol/rsl/membership.ts';
 import type { Operation, Request } from '../../protocol/rsl/messages.ts';
 import { type Bytes, u64 } from '../../spec/framework/bytes.ts';
+import { clause, forAll, type Verdict } from '../../spec/framework/verdict.ts';
 import { ofBytes } from '../framework/byteStrings.ts';
 import { type Grammar, read } from '../framework/wire.ts';
 
@@ -81,23 +82,34 @@ export function obeyed(
   return { configurations: [latest, { number, from, voters, learners, next, file }], reply };
 }
 
-function answerTo(
+function answerTo(latest: Configuration, operation: Operation, order: Order, changes: Changes) {
+  if (order.after !== latest.number) return 'outdated';
+  if (operation < latest.from) return 'tooSoon';
+  return mayBeAccepted(latest, operation, order, changes) === undefined ? 'accepted' : 'impossible';
+}
+
+export function mayBeAccepted(
   { number, from, next, voters: before, learners: learning }: Configuration,
   operation: Operation,
   { after, voters, learners }: Order,
   { replicas, window, last }: Changes,
-): keyof typeof ANSWERS {
-  if (after !== number) return 'outdated';
-  if (operation < from) return 'tooSoon';
+): Verdict {
+  const [members, named] = [before.concat(learning), voters.concat(learners)];
   const joining = learners.filter((place) => !learning.includes(place));
-  const isSound =
-    voters.length > 0
-    && new Set(voters.concat(learners)).size === voters.length + learners.length
-    && voters.every((place) => before.concat(learning).includes(place))
-    && joining.every((place, index) => place === next + index)
-    && next + joining.length <= replicas
-    && operation + window <= last;
-  return isSound ? 'accepted' : 'impossible';
+  return (
+    clause('an order changes the latest configuration', after === number)
+    ?? clause('members change only after the previous change counts', operation >= from)
+    ?? clause('a configuration has a voter', voters.length > 0)
+    ?? clause('a configuration names no member twice', new Set(named).size === named.length)
+    ?? forAll(named, (place) =>
+      clause('a removed member does not come back', place >= next || members.includes(place)),
+    )
+    ?? forAll(voters, (place) => clause('only a member becomes a voter', members.includes(place)))
+    ?? forAll(joining.entries(), ([index, place]) =>
+      clause('new learners get the next free places', place === next + index && place < replicas),
+    )
+    ?? clause('a change counts from an operation within the limit', operation + window <= last)
+  );
 }
 
 /** Whether these places include a majority of the voters. */

@@ -47,6 +47,46 @@ export function difference(expected: unknown, actual: unknown, path = ''): Diffe
   return { path, expected, actual };
 }
 
+/** Values of at most this many characters are shown whole. */
+const SHORT = 90;
+
+const isShort = (value: unknown): boolean => print(value, SHORT).length <= SHORT;
+
+/**
+ * Lines that say what was expected of something, and what is there. Long values are shown where they first differ.
+ * `bound` is such as `at most`, if the values need not be equal.
+ */
+export function tellDifference(what: string, expected: unknown, actual: unknown, bound?: string) {
+  const first = bound === undefined ? difference(expected, actual) : undefined;
+  const shown = first && !(isShort(expected) && isShort(actual)) ? first : { expected, actual };
+  const [wanted, found] = showBoth(shown.expected, shown.actual);
+  const path = first?.path ? `${shown === first ? ':' : ', first in'} ${first.path}` : '';
+  return [
+    `at        ${what}${path}`,
+    `expected  ${bound ? `${bound} ` : ''}${wanted}`,
+    `actual    ${found}`,
+  ];
+}
+
+/** Each field or entry that differs between two values, as `path: before → after`. */
+export function* tellChanges(before: unknown, after: unknown, path: string): Generator<string> {
+  const first = difference(before, after, path);
+  if (first === undefined) return;
+  const kind = kindOf(before) === kindOf(after) ? kindOf(after) : undefined;
+  const isWhole = isShort([before, after]);
+  if (kind === 'map' || (kind === 'record' && !isWhole)) {
+    const [was, is] = [entriesIn(before), entriesIn(after)];
+    for (const key of new Set([...was.keys(), ...is.keys()])) {
+      const inside = kind === 'map' ? `.get(${show(key)})` : field(String(key));
+      yield* tellChanges(was.get(key), is.get(key), path + inside);
+    }
+  } else if (isWhole) yield `${path}: ${showBoth(before, after).join(' → ')}`;
+  else yield `${first.path}: ${showBoth(first.expected, first.actual).join(' → ')}`;
+}
+
+const entriesIn = (value: unknown): AnyMap =>
+  kindOf(value) === 'map' ? (value as AnyMap) : new Map(Object.entries(value as PlainRecord));
+
 type PlainRecord = Readonly<Record<string, unknown>>;
 type AnyMap = ReadonlyMap<unknown, unknown>;
 type AnySet = ReadonlySet<unknown>;

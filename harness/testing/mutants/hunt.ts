@@ -7,6 +7,7 @@
  */
 import fc from 'fast-check';
 import type { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
+import { ALLOWED } from '../../../refinement/framework/systemMonitor.ts';
 import type { Behaviours } from '../../search/campaign/behaviour.ts';
 import type { CampaignOptions, Shape } from '../../search/campaign/services.ts';
 import { shrinkAll, timeLimit } from '../../search/campaign/shrink.ts';
@@ -97,7 +98,11 @@ function refusalOf(behaviours: Behaviours, { plan }: Shape<unknown>) {
   return { steps, refusal: { boundary: 'determinism' as const, clause }, anyState };
 }
 
-const reasonOf = ({ boundary, clause }: BoundaryRefusal) => ({ boundary, clause });
+/** Mutants name the specification where it refuses them, even if an invariant is shown before it. */
+const reasonOf = ({ boundary, clause, others }: BoundaryRefusal) => ({
+  boundary,
+  clause: others.find((other) => other.startsWith(ALLOWED)) ?? clause,
+});
 
 /** How many events remain when a refused behaviour has been cut down for so many seconds. */
 function lengthOf(

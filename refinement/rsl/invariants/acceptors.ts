@@ -17,7 +17,7 @@
  */
 import type { Acceptor } from '../../../protocol/rsl/acceptor.ts';
 import type { Promise1b } from '../../../protocol/rsl/messages.ts';
-import { clause, forAll, type Verdict } from '../../../spec/framework/verdict.ts';
+import { clause, forAll, mismatch, type Verdict } from '../../../spec/framework/verdict.ts';
 import type { Ghost } from '../ghost.ts';
 import { atMost, below, same, sameBatch, sameVote } from '../values.ts';
 import {
@@ -78,7 +78,8 @@ export const acceptors: RslInvariants = {
     everySender('acceptor', ({ maxBallot }, ghost, me) =>
       clause(
         'an acceptor remembers its highest promise',
-        promisesAbove(ghost, me, maxBallot).length === 0,
+        promisesAbove(ghost, me, maxBallot).length === 0
+          || mismatch('the promised ballot', ghost.promisesOf(me).at(-1)?.msg.ballot, maxBallot),
       ),
     ),
     everyAcceptor(({ replica, operation, vote }, ghost) =>

@@ -21,7 +21,7 @@
  */
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Operation, Vote } from '../../../protocol/rsl/messages.ts';
-import { clause, forAll, type Verdict } from '../../../spec/framework/verdict.ts';
+import { clause, forAll, mismatch, type Verdict } from '../../../spec/framework/verdict.ts';
 import type { Ghost } from '../ghost.ts';
 import { atMost, below, same, sameBatch } from '../values.ts';
 import {
@@ -63,7 +63,8 @@ export const agreement: RslInvariants = {
     forAll(ghost.operation(one.operation).proposals, (other) =>
       clause(
         'a ballot has one value for an operation',
-        implies(same(one.ballot, other.ballot), sameBatch(one.batch, other.batch)),
+        implies(same(one.ballot, other.ballot), sameBatch(one.batch, other.batch))
+          || mismatch('the proposed batch', other.batch, one.batch),
       ),
     ),
   ),
@@ -94,7 +95,8 @@ export const agreement: RslInvariants = {
       forAll(proposals, ({ ballot, batch }) =>
         clause(
           'a later ballot proposes what was chosen',
-          implies(below(value.ballot, ballot), sameBatch(batch, value.batch)),
+          implies(below(value.ballot, ballot), sameBatch(batch, value.batch))
+            || mismatch('the proposed batch', value.batch, batch),
         ),
       ),
     ),

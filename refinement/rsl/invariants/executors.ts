@@ -20,7 +20,13 @@ import type { CachedReply, Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
-import { clause, forAll, type Verdict } from '../../../spec/framework/verdict.ts';
+import {
+  clause,
+  forAll,
+  mismatch,
+  type Verdict,
+  withDetails,
+} from '../../../spec/framework/verdict.ts';
 import { areEqualStates } from '../../replication/sharedStates.ts';
 import type { Ghost } from '../ghost.ts';
 import { supporters } from '../operation.ts';
@@ -49,21 +55,62 @@ function followsFromChosen(
   const expected = history.foldBefore(operationsComplete);
   const reflected = history.reflectedBefore(operationsComplete);
   if (expected === undefined || reflected === undefined) {
-    return { failed: 'every executed operation was chosen' };
+    return clause(
+      'every executed operation was chosen',
+      mismatch('the number of executed operations', history.length, operationsComplete, 'at most'),
+    );
   }
-  return (
-    clause('no executed ballot is above the reflected one', atMost(reflected, maxBallotReflected))
-    ?? clause('the chosen batches lead to the application state', areEqualStates(app, expected.app))
-    ?? clause(
-      'all replicas have the same reply cache after the same operations',
-      setting.parameters.compatible || sameReplies(replyCache, expected.latest),
-    )
-    ?? clause(
-      'all replicas know the same members after the same operations',
+  // Wrong members or a wrong state lead to wrong replies, so replies come last.
+  const wrong =
+    clause(
+      'the chosen batches lead to the members',
       equal(configurations, expected.configurations)
-        || (configurations?.length === 0 && operationsComplete === 0),
+        || (configurations?.length === 0 && operationsComplete === 0)
+        || otherMembers(expected.configurations, configurations, setting.replicas),
     )
+    ?? clause(
+      'the chosen batches lead to the application state',
+      areEqualStates(app, expected.app) || mismatch('the application state', expected.app, app),
+    )
+    ?? clause(
+      'the chosen batches lead to the reply cache',
+      setting.parameters.compatible
+        || sameReplies(replyCache, expected.latest)
+        || otherReplies(expected.latest, replyCache),
+    );
+  if (wrong === undefined) {
+    return clause(
+      'no executed ballot is above the reflected one',
+      atMost(reflected, maxBallotReflected)
+        || mismatch('the reflected ballot', reflected, maxBallotReflected, 'at least'),
+    );
+  }
+  const cause = history.wrongOrderIn(operationsComplete - 1, {
+    configurations,
+    latest: replyCache,
+  });
+  return cause ? withDetails(cause, wrong.details) : wrong;
+}
+
+type Configurations = Progress['configurations'];
+
+/** The latest members by their names; if these are right, all configurations. */
+function otherMembers(expected: Configurations, actual: Configurations, names: readonly string[]) {
+  const named = (places: readonly number[]) => places.map((place) => names[place]);
+  const [wanted, found] = [expected?.at(-1), actual?.at(-1)].map(
+    (latest) => latest && { voters: named(latest.voters), learners: named(latest.learners) },
   );
+  return equal(wanted, found)
+    ? mismatch('the configurations', expected, actual)
+    : mismatch('the members', wanted, found);
+}
+
+function otherReplies(expected: Progress['replyCache'], actual: Progress['replyCache']) {
+  const clients = [...expected.keys(), ...actual.keys()];
+  const client = clients.find((each) => !equal(expected.get(each), actual.get(each)));
+  return client === undefined
+    ? mismatch('the clients, from the one served first', [...expected.keys()], [...actual.keys()])
+    : mismatch(`the last reply to ${client}`, expected.get(client), actual.get(client));
 }
 
 const isSameProgress = (a: Progress, b: Progress): boolean =>
@@ -102,7 +149,13 @@ export const executors: RslInvariants = {
     everySender('executor', (executor, { marks }, me) =>
       clause(
         'no replica is behind the checkpoint that it has sent',
-        marks.of(me).checkpoint <= lastingProgress(executor),
+        marks.of(me).checkpoint <= lastingProgress(executor)
+          || mismatch(
+            'the checkpoint',
+            marks.of(me).checkpoint,
+            lastingProgress(executor),
+            'at least',
+          ),
       ),
     ),
     allReplicas(['acceptor', 'executor'], (replicas) =>
@@ -157,7 +210,13 @@ export const executors: RslInvariants = {
       const cast = supporters(ghost.operation(operation).votes, { ballot, batch });
       return (
         clause('every tally has a voter', voters.size > 0)
-        ?? forAll(voters, (voter) => clause('every counted vote was cast', cast.includes(voter)))
+        ?? forAll(voters, (voter) =>
+          clause(
+            'every counted vote was cast',
+            cast.includes(voter)
+              || mismatch(`the voters for operation ${operation}`, cast, [...voters], 'some of'),
+          ),
+        )
       );
     },
   ),
@@ -165,15 +224,20 @@ export const executors: RslInvariants = {
   /** A decided value was chosen. IronFleet: `DecidedOperationWasChosen`. */
   R24: every('executor', ({ decided, operationsComplete: next }, ghost) => {
     if (decided === undefined) return undefined;
+    const { votes } = ghost.operation(next);
     return clause(
       'a decided value was chosen in its ballot or a lower one',
-      ghost
-        .operation(next)
-        .votes.some(
-          ({ ballot, batch, by }) =>
-            atMost(ballot, decided.ballot)
-            && sameBatch(batch, decided.batch)
-            && ghost.isQuorum(by, next),
+      votes.some(
+        ({ ballot, batch, by }) =>
+          atMost(ballot, decided.ballot)
+          && sameBatch(batch, decided.batch)
+          && ghost.isQuorum(by, next),
+      )
+        || mismatch(
+          `the voters for operation ${next}`,
+          decided,
+          supporters(votes, decided),
+          'a quorum for',
         ),
     );
   }),
