@@ -36,7 +36,7 @@ export const isSameValue = (a: Value | undefined, b: Value | undefined): boolean
   || (a !== undefined
     && b !== undefined
     && a.length === b.length
-    && typeof a !== typeof b
+    && (typeof a !== 'string' || typeof b !== 'string')
     && bytesOf(a).equals(bytesOf(b)));
 
 export const bytesOf = (value: Value): Buffer =>
