@@ -21,8 +21,7 @@ import { type Application, type AppState, MAX_REPLY_BYTES } from '../../spec/app
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import { type Difference, difference, show } from '../../spec/framework/difference.ts';
 import { equal } from '../../spec/framework/equal.ts';
-import { ofBytes, toBytes } from '../framework/byteStrings.ts';
-import { sameBytes } from '../framework/comparison.ts';
+import { endsIn, ofBytes, toBytes } from '../framework/byteStrings.ts';
 import { ApplicationRefusal } from '../framework/refusal.ts';
 
 /** A class of checked services. */
@@ -138,7 +137,7 @@ class Checking<S extends Service> implements CheckedClass<S> {
   }
 
   unchanged(action: string, law: string, before: Uint8Array, now: Uint8Array): void {
-    const changed = difference(before, now, 'byte ');
+    const changed = endsIn(now, 0, before) ? undefined : difference(before, now, 'byte ');
     if (changed !== undefined)
       throw this.refuse(action, law, { difference: changed, about: before });
   }
@@ -184,7 +183,8 @@ class CheckedService<S extends Service> implements Checked<S> {
     const checking = this.#checking;
     checking.open();
     const asked = request.slice();
-    const { state, reply: expected } = checking.application.handle(this.state, toBytes(request));
+    const bytes = toBytes(request);
+    const { state, reply: expected } = checking.application.handle(this.state, bytes);
     const reply = checking.attempt(
       'handleRequest',
       'handleRequest throws no error',
@@ -192,7 +192,7 @@ class CheckedService<S extends Service> implements Checked<S> {
       asked,
     );
     checking.requests++;
-    if (checking.application.reads?.(toBytes(asked)) && !equal(this.state, state)) {
+    if (checking.application.reads?.(bytes) && !equal(this.state, state)) {
       throw checking.refuse('handleRequest', 'a request that only reads changes no state', {
         about: asked,
       });
@@ -274,7 +274,7 @@ class CheckedService<S extends Service> implements Checked<S> {
     actual: Uint8Array,
     about: Uint8Array | undefined,
   ): void {
-    if (sameBytes(actual, expected) === undefined) return;
+    if (toBytes(actual) === expected) return;
     const difference = { path: 'the bytes', expected: ofBytes(expected), actual };
     throw this.#checking.refuse(action, law, { difference, about });
   }

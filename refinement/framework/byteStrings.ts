@@ -8,9 +8,24 @@ import type { Bytes } from '../../spec/framework/bytes.ts';
 /** The number of characters converted at a time, because the number of arguments of a call is limited. */
 const PIECE = 8_192;
 
+/** Node converts long ones ten times as fast. A browser has no `Buffer`. */
+const { Buffer: NODE } = globalThis as { readonly Buffer?: NodeBuffer };
+
+interface NodeBuffer {
+  from(
+    buffer: ArrayBufferLike,
+    offset: number,
+    length: number,
+  ): {
+    toString(encoding: 'latin1'): string;
+    write(text: string, encoding: 'latin1'): number;
+  };
+}
+
 /** The byte string of these bytes. */
 export function toBytes(array: Uint8Array): Bytes {
   if (array.length <= PIECE) return piece(array);
+  if (NODE) return NODE.from(array.buffer, array.byteOffset, array.length).toString('latin1');
   const pieces: string[] = [];
   for (let at = 0; at < array.length; at += PIECE) {
     pieces.push(piece(array.subarray(at, at + PIECE)));
@@ -21,7 +36,8 @@ export function toBytes(array: Uint8Array): Bytes {
 /** The bytes of a byte string. */
 export function ofBytes(bytes: Bytes): Uint8Array {
   const array = new Uint8Array(bytes.length);
-  for (let index = 0; index < bytes.length; index++) array[index] = bytes.charCodeAt(index);
+  if (NODE && bytes.length > PIECE) NODE.from(array.buffer, 0, array.length).write(bytes, 'latin1');
+  else for (let at = 0; at < bytes.length; at++) array[at] = bytes.charCodeAt(at);
   return array;
 }
 
