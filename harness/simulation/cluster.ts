@@ -64,6 +64,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   readonly #io = new SimulatedIo();
   /** Whether the network works. */
   #isHealed = false;
+  #applicationGoals: Readonly<Record<string, boolean>> | undefined;
   readonly #readers: readonly FrameReader[];
   readonly #durable: DurableHosts<Impl & DurableHost> | undefined;
 
@@ -216,7 +217,12 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   }
 
   override sometimes(): Readonly<Record<string, boolean>> {
-    return { ...super.sometimes(), ...this.#durable?.goals, ...this.#callers?.sometimes() };
+    return {
+      ...super.sometimes(),
+      ...this.#durable?.goals,
+      ...this.#callers?.sometimes(),
+      ...this.#applicationGoals,
+    };
   }
 
   override get roles(): ReadonlyMap<EndPoint, string> {
@@ -231,13 +237,16 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     return promised && thenReleases(promised, this.protocol.hosts, this.flows);
   }
 
-  /** Steps from arbitrary states. */
+  /** Steps from arbitrary states, and the application alone. */
   override warmUp(random: Random, tell: ((step: Told<Uint8Array>) => void) | undefined): number {
     const states = this.#service.arbitraryStates?.(random);
-    if (states === undefined) return 0;
-    return checkArbitraryStates(states, (host, action, io, before) => {
-      tell?.({ ...toldOf(states.refinement.protocol.hosts, host, action, io), io, before });
-    });
+    const steps =
+      states
+      && checkArbitraryStates(states, (host, action, io, before) => {
+        tell?.({ ...toldOf(states.refinement.protocol.hosts, host, action, io), io, before });
+      });
+    this.#applicationGoals = this.#service.checkApplication?.(random);
+    return steps ?? 0;
   }
 
   override requests(): number | undefined {

@@ -105,6 +105,8 @@ interface Running<Impl extends Host, State, Message, Ghost, Spec> {
    * a behaviour, or nothing this time; absent where hosts can only be what they have become.
    */
   arbitraryStates?(random: Random): ArbitraryStates<Impl, State, Message> | undefined;
+  /** Checks the application without hosts, before a behaviour (B6). Says which coverage goals that met. */
+  checkApplication?(random: Random): Readonly<Record<string, boolean>>;
   /** Programs that use the service through its client library, for one behaviour. */
   callers?(): Callers<State, Spec>;
   /** The names of strangers, if not those that they have everywhere. */

@@ -114,11 +114,26 @@ export function report(request: CampaignRequest, result: CampaignResult): string
       ? []
       : [
           'Coverage goals, and in how many behaviours they were met:',
-          table(counts(tally.sometimes)),
+          table(counts(folded(tally.sometimes))),
           '',
         ]),
     conclusion(request, result),
   ].join('\n');
+}
+
+/** The many goals of an application that is checked alone share a row. Those that were missed are named at the end. */
+function folded(goals: Tally['sometimes']): Tally['sometimes'] {
+  const rows = new Map<string, readonly number[]>();
+  for (const [goal, count] of Object.entries(goals)) {
+    const row = /^\w+ alone(?=: )/.exec(goal)?.[0] ?? goal;
+    rows.set(row, [...(rows.get(row) ?? []), count]);
+  }
+  return Object.fromEntries(
+    [...rows].map(([row, all]) => [
+      row in goals ? row : `${row}: the rarest of ${all.length} branches and limits`,
+      Math.min(...all),
+    ]),
+  );
 }
 
 /** How far the explorer came before the first behaviour. */

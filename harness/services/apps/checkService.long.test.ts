@@ -42,7 +42,7 @@ describe('the services that run', () => {
     ['comes to its limits where the store does', trials.SMALL_STORE],
     ['is full where the store is', trials.FULL_STORE],
   ])('a store %s', (_, trial) => {
-    expect(found(trial)).toBeUndefined();
+    expect(found(trial, 50)).toBeUndefined();
   });
 });
 

@@ -12,10 +12,16 @@
 import fc from 'fast-check';
 import type { Service, ServiceClass } from '../../../impl/apps/service.ts';
 import { finish } from '../../../impl/apps/snapshots.ts';
-import { type Checked, checkedService } from '../../../refinement/apps/checkedService.ts';
+import {
+  type Checked,
+  type CheckedClass,
+  checkedService,
+} from '../../../refinement/apps/checkedService.ts';
 import { ApplicationRefusal } from '../../../refinement/framework/refusal.ts';
 import type { Application } from '../../../spec/apps/application.ts';
 import { type Arbitrary, ownArbitrary } from '../../search/campaign/arbitrary.ts';
+import { refusalOf } from '../../search/campaign/behaviourRun.ts';
+import { RESTORE_METHODS } from './guidedEvents.ts';
 
 export interface ServiceTrial {
   /** Requests that make sense. */
@@ -33,8 +39,8 @@ export interface ServiceTrial {
 /** What happens to a service. */
 export type ServiceEvent =
   | { readonly type: 'ask'; readonly request: Uint8Array }
-  /** It is put to rest, and another is restored from that and goes on. */
-  | { readonly type: 'restore' }
+  /** Another service is restored from its state by this method, answers the latest reads again, and goes on. */
+  | { readonly type: 'restore'; readonly method?: (typeof RESTORE_METHODS)[number] }
   /** A snapshot of it is begun. */
   | { readonly type: 'snapshot' }
   /** The next piece of one of the snapshots is read; a complete one must be restorable. */
@@ -85,6 +91,30 @@ export function checkService<S extends Service>(
   return { refusal, events: details.counterexample?.[0] ?? [], seed: details.seed };
 }
 
+/** If these events are refused, gives those of them that the refusal needs. */
+export function checkEvents(
+  serviceClass: ServiceClass,
+  application: Application,
+  all: readonly ServiceEvent[],
+  every: number,
+): Omit<ServiceFinding, 'seed'> | undefined {
+  const check = (events: readonly ServiceEvent[]) => {
+    const refusal = refusalOf(() =>
+      runEvents(checkedService(serviceClass, application, { every }), events),
+    );
+    return refusal instanceof ApplicationRefusal ? { refusal, events } : undefined;
+  };
+  let found = check(all);
+  for (const size of [32, 8, 1, 1]) {
+    for (let end = found?.events.length ?? 0; found !== undefined && end > 0; end -= size) {
+      const from = Math.max(0, end - size);
+      const shorter = check(found.events.toSpliced(from, end - from));
+      if (shorter?.refusal.clause === found.refusal.clause) found = shorter;
+    }
+  }
+  return found;
+}
+
 /** Lets these events happen to a service. Throws what is refused. */
 export function runEvents<S extends Service>(
   serviceClass: ReturnType<typeof checkedService<S>>,
@@ -92,6 +122,7 @@ export function runEvents<S extends Service>(
 ): void {
   let service: Checked<S> = serviceClass.initialize();
   const snapshots: Snapshot[] = [];
+  const reads: Uint8Array[] = [];
   const readPiece = (place: number) => {
     const snapshot = snapshots[place];
     if (snapshot === undefined || snapshot.readPiece()) return;
@@ -100,13 +131,13 @@ export function runEvents<S extends Service>(
   };
   for (const event of events) {
     if (event.type === 'ask') {
-      if (service.service.reads !== undefined) service.reads(event.request);
+      if (service.service.reads && service.reads(event.request)) reads.push(event.request);
       service.handleRequest(event.request);
     } else if (event.type === 'snapshot') snapshots.push(new Snapshot(service.snapshot()));
     else if (event.type === 'readPiece') readPiece(event.of % snapshots.length);
     else if (event.type === 'restore') {
-      service = serviceClass.deserialize(service.serialize());
-      service = finish(serviceClass.deserializeInSteps(service.serialize()));
+      service = copyOf(serviceClass, service, event);
+      for (const request of reads.slice(-READ_AGAIN)) service.handleRequest(request);
     } else {
       const changed = change(service.serialize(), event.change);
       // Most of these are no state, and both know it.
@@ -115,6 +146,21 @@ export function runEvents<S extends Service>(
   }
   while (snapshots.length > 0) readPiece(0);
   service.serialize();
+}
+
+/** How many reads a restored service answers again. They show indexes and counts that were not rebuilt. */
+const READ_AGAIN = 3;
+
+function copyOf<S extends Service>(
+  serviceClass: CheckedClass<S>,
+  service: Checked<S>,
+  { method }: ServiceEvent & { readonly type: 'restore' },
+): Checked<S> {
+  if (method === 'deserialize') return serviceClass.deserialize(service.serialize());
+  if (method !== 'restore') return finish(serviceClass.deserializeInSteps(service.serialize()));
+  const snapshot = new Snapshot(service.snapshot());
+  while (snapshot.readPiece());
+  return serviceClass.restore(snapshot.pieces);
 }
 
 /** A snapshot that is being read. */
@@ -164,7 +210,12 @@ function eventsOf(requests: fc.Arbitrary<Uint8Array>): fc.Arbitrary<ServiceEvent
   const asked = fc.oneof({ weight: 4, arbitrary: requests }, { weight: 1, arbitrary: malformed });
   return fc.oneof(
     { weight: 20, arbitrary: asked.map((request) => ({ type: 'ask' as const, request })) },
-    { weight: 1, arbitrary: fc.constant({ type: 'restore' as const }) },
+    {
+      weight: 1,
+      arbitrary: fc
+        .constantFrom(...RESTORE_METHODS)
+        .map((method) => ({ type: 'restore' as const, method })),
+    },
     { weight: 1, arbitrary: fc.constant({ type: 'snapshot' as const }) },
     { weight: 2, arbitrary: fc.nat(3).map((of) => ({ type: 'readPiece' as const, of })) },
     {

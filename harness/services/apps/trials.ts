@@ -13,12 +13,11 @@ import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { Application } from '../../../spec/apps/application.ts';
 import { counter, INCREMENT } from '../../../spec/apps/counter.ts';
 import { ENTRY_BYTES, keyValue, keyValueWithin } from '../../../spec/apps/keyValue.ts';
-import { store, storeWithin } from '../../../spec/apps/store.ts';
-import { encodeManagement, encodeRequest } from '../../../spec/apps/storeMessages.ts';
-import { LONGEST_TTL } from '../../../spec/apps/storeTime.ts';
+import { type Store, store, storeWithin } from '../../../spec/apps/store.ts';
 import { type Bytes, i32, u64 } from '../../../spec/framework/bytes.ts';
 import type { Arbitrary } from '../../search/campaign/arbitrary.ts';
-import { storeMessages } from './storeArbitraries.ts';
+import { Random } from '../../simulation/random.ts';
+import { storeRequests } from './storeRequests.ts';
 
 /** A service that runs, the application that it is meant to be, and what makes sense to ask. */
 export interface Trial {
@@ -59,16 +58,23 @@ export const COUNTER: Trial = {
   requests: fc.constant(ofBytes(INCREMENT)),
 };
 
-/** A counter that has counted so far. */
-export function counterFrom(count: bigint): Trial {
-  const begun = ofBytes(u64(count));
-  const service: ServiceClass = {
-    serviceName: CounterService.serviceName,
-    initialize: () => CounterService.deserialize(begun),
-    deserialize: CounterService.deserialize,
+/** The same service and application, which begin in this serialized state. */
+export function startingFrom(
+  { service, application }: Omit<Trial, 'requests'>,
+  state: Bytes,
+): Omit<Trial, 'requests'> {
+  const initialize = { value: () => service.deserialize(ofBytes(state)) };
+  return {
+    service: Object.create(service, { initialize }),
+    application: { ...application, initial: application.deserialize(state) },
   };
-  return { ...COUNTER, service, application: { ...counter, initial: count } };
 }
+
+/** A counter that has counted so far. */
+export const counterFrom = (count: bigint): Trial => ({
+  ...COUNTER,
+  ...startingFrom(COUNTER, u64(count)),
+});
 
 /** Counters whose numbers end soon. */
 export const FAR_COUNTERS: readonly Trial[] = [32n, 53n, 64n].map((bits) =>
@@ -100,50 +106,21 @@ export const FULL_KEY_VALUE: Trial = {
   requests: KEY_VALUE_REQUESTS,
 };
 
-/** Few keys, in an order that is not that of their characters in UTF-16 or in an alphabet. */
-const KEY: fc.Arbitrary<Bytes> = fc.constantFrom('', 'a', 'aa', 'b', 'B', '\0', '\xff', '\xffa');
-const LONG_NUMBERS = ['9223372036854775807', '-9223372036854775808', '9223372036854775808'];
-const VALUE: fc.Arbitrary<Bytes> = fc.oneof(
-  fc.constantFrom('', '1', '-5', '12', '007', '-0', '\xff\0', ...LONG_NUMBERS),
-  TEXT,
-);
+/** In an order that is not that of their characters in UTF-16 or in an alphabet. */
+export const KEYS: readonly Bytes[] = ['', 'a', 'aa', 'b', 'B', '\0', '\xff', '\xffa', '\xc3\xa9'];
 
-const { request: REQUEST, management: MANAGEMENT } = storeMessages(
-  {
-    key: KEY,
-    value: VALUE,
-    integer: fc.constantFrom(1n, -1n, 0n, 2n ** 63n - 1n, -(2n ** 63n)),
-    natural: fc.constantFrom(0, 1, 1, 1, 2, 2, 3, 5, 9, LONGEST_TTL + 1),
-    count: fc.constantFrom(0, 1, 2, 100, -1),
-    yesOrNo: fc.boolean(),
-  },
-  5,
-);
+export const VALUES: readonly Bytes[] = [
+  ...['', '1', '1', '-5', '12', '007', '-0', 'a', '\xff\0', '\xc3\xa9', '\xef\xbb\xbfa'],
+  ...[2n ** 63n - 1n, -(2n ** 63n), 2n ** 63n].map(String),
+];
 
-/** Few times, so that many ticks continue the store's time. */
-const TICK = fc
-  .tuple(fc.constantFrom(0, 3, 6), fc.nat(3))
-  .map(([from, seen]) => encodeManagement({ type: 'tick', from, to: from + 3, seen }));
-
-const EXPIRING = fc.tuple(KEY, fc.integer({ min: 1, max: 4 })).map(([key, ttl]) =>
-  encodeRequest({
-    ...{ type: 'transaction', conditions: [], otherwise: [] },
-    operations: [
-      { type: 'set', key, value: '1' },
-      { type: 'expire', key, ttl },
-    ],
-  }),
-);
-
-const STORE_REQUESTS = fc
-  .oneof(
-    { weight: 12, arbitrary: REQUEST.map(encodeRequest) },
-    { weight: 2, arbitrary: MANAGEMENT.map(encodeManagement) },
-    { weight: 2, arbitrary: fc.constant(encodeManagement({ type: 'upgrade', version: 2 })) },
-    { weight: 2, arbitrary: EXPIRING },
-    { weight: 4, arbitrary: TICK },
-  )
-  .map(ofBytes);
+const STORE_REQUESTS = fc.noShrink(fc.integer()).map((seed) => {
+  const draw = storeRequests(
+    { keys: KEYS, values: VALUES, lengths: [0, 1, 2, 5] },
+    new Random(seed),
+  );
+  return ofBytes(draw(store.initial as Store));
+});
 
 export const STORE: Trial = {
   service: StoreService,

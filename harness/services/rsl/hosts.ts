@@ -38,6 +38,7 @@ import { LINK_FAULTS } from '../../simulation/faults.ts';
 import { clientInBytes, hostsInBytes, STRANGERS_IN_BYTES } from '../../simulation/names.ts';
 import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
+import { checkAlone } from '../apps/guidedTrials.ts';
 import { administratorsOf } from './administrator.ts';
 import { anyReplicas } from './anyReplica.ts';
 import { rslCallers } from './callers.ts';
@@ -125,6 +126,7 @@ function simulated(
     ...(parameters.durable && { createDurable: createReplica }),
     arbitraryStates: (random) =>
       random.below(ANY_STATES_EVERY) === 0 ? anyReplicas(COUNTER, random) : undefined,
+    checkApplication: (random) => checkAlone(name, random),
     requestsOf: (hosts) =>
       hosts.reduce((sum, { service }) => sum + (service as CheckedClass).requests, 0),
     clients: (random) => [

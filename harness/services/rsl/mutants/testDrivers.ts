@@ -6,32 +6,20 @@ import { checkPieces } from '../../../simulation/pieces.ts';
 import { Random } from '../../../simulation/random.ts';
 import type { SystemMutants } from '../../../testing/mutants/mutant.ts';
 import { messagesAlone, once } from '../../../testing/mutants/testDrivers.ts';
-import { checkService } from '../../apps/checkService.ts';
-import * as trials from '../../apps/trials.ts';
+import { checkAlone } from '../../apps/guidedTrials.ts';
 import { anyReplicas } from '../anyReplica.ts';
 import { rslHostCampaign } from '../campaign.ts';
 import { rslHosts } from '../hosts.ts';
-
-const TRIALS: readonly trials.Trial[] = [
-  trials.COUNTER,
-  ...trials.FAR_COUNTERS,
-  trials.KEY_VALUE,
-  trials.SMALL_KEY_VALUE,
-  trials.FULL_KEY_VALUE,
-  trials.STORE,
-  trials.SMALL_STORE,
-  trials.FULL_STORE,
-];
+import { APPLICATIONS } from '../requests.ts';
 
 /** How many sequences of requests an application is asked at a time. */
-const SEQUENCES = 20;
+const SEQUENCES = 5;
 
 function askApplications(seed: number): number {
-  for (const { service, application, requests } of TRIALS) {
-    const found = checkService(service, application, { requests, seed, runs: SEQUENCES });
-    if (found !== undefined) throw found.refusal;
-  }
-  return TRIALS.length * SEQUENCES;
+  const random = new Random(seed);
+  for (let run = 0; run < SEQUENCES; run++)
+    for (const name of APPLICATIONS) checkAlone(name, random);
+  return APPLICATIONS.length * SEQUENCES;
 }
 
 export const testDrivers: SystemMutants['testDrivers'] = {

@@ -9,11 +9,13 @@ const SPEC = 'spec/apps/keyValue.ts';
 const REPLY = 'the reply is that of the application';
 const AT_REST = 'the state is that of the application';
 const RESTORED = 'the deserialized state is the serialized one';
+/** Some sequences begin in a restored state. */
+const INITIAL = 'the initial state is that of the application';
 const SNAPSHOT = 'a snapshot is the state at the time of the call';
 const RESTORABLE = 'every valid state can be deserialized';
 const NO_STATE = 'deserialize refuses bytes that are not a state';
 
-/** No behaviour counts so far, and clients in behaviours set keys of ASCII. */
+/** Without the replicas of a behaviour, which take most of a campaign's time. */
 const ALONE = 'applications alone';
 
 /** Stores that are often full, and clients who are all remembered, so that B7 is asked. */
@@ -112,7 +114,7 @@ const full: readonly AppMutant[] = [
 
 /** States that are handed out in pieces while requests go on. */
 const snapshots: readonly AppMutant[] = [
-  ...bugsIn(ENTRIES, by(RESTORED, {}, ALONE), {
+  ...bugsIn(ENTRIES, by([RESTORED, INITIAL], {}, ALONE), {
     'restores only what it reads in the first step': [
       'while (at < bytes.length) {\n        at = this.#read',
       'if (at < bytes.length) {\n        at = this.#read',
@@ -209,6 +211,38 @@ export const store: readonly ServiceMutant[] = [
     'store: tells watchers of the writes of a failed transaction': [
       'if (this.#uncommitted !== undefined) this.#uncommitted.push([key, value]);\n    else if',
       'if',
+    ],
+  }),
+  ...bugsIn(STORE, by(REPLY, {}, ALONE), {
+    'store: compares only the first 64 bytes of values': [
+      'isSameValue(present, condition.value)',
+      'present?.length === condition.value.length && isSameValue(present.slice(0, 64), condition.value.slice(0, 64))',
+    ],
+    'store: executes only the first operation of the second branch': [
+      'holds ? operations : otherwise)',
+      'holds ? operations : otherwise.slice(0, 1))',
+    ],
+    'store: says of every failed transaction that its conditions held': [
+      "{ type: 'aborted', holds, index",
+      "{ type: 'aborted', holds: true, index",
+    ],
+    'store: does not list the keys at which a restore paused': [
+      'this.#order.add(key);\n      if (++added % KEYS_AT_ONCE === 0) yield;',
+      'if (++added % KEYS_AT_ONCE === 0) yield;\n      else this.#order.add(key);',
+    ],
+    'store: does not count restored timers that run': [
+      ['  version = 1;', '  version = 1;\n  uncounted = 0;'],
+      ['this.time.size]', 'Math.max(0, this.time.size - this.uncounted)]'],
+      [
+        '        time.set(key, timer.type',
+        "        if (timer.type === 'running') this.uncounted++;\n        time.set(key, timer.type",
+      ],
+    ],
+  }),
+  ...bugsIn(ENTRIES, by(REPLY, {}, ALONE), {
+    'store: takes equal values of a megabyte for different': [
+      "(typeof a !== 'string' || typeof b !== 'string')",
+      'typeof a !== typeof b',
     ],
   }),
   ...bugsIn(TIME, by([REPLY, AT_REST, RESTORED], {}, ALONE), {
