@@ -75,7 +75,8 @@ export class Adversary<Said, P extends Parcel<Said>> {
     if (random.happens(stranger)) this.#haveStrangerSpeak(random.below(count));
     if (this.#world.restart !== undefined && random.happens(restart)) {
       const soon = random.happens(0.5);
-      this.#powers.restart(random.below(count), now + (soon ? 0 : random.below(PAUSE)));
+      const [host, at] = [random.below(count), now + (soon ? 0 : random.below(PAUSE))];
+      if (this.#world.mayRestart(host)) this.#powers.restart(host, at);
     }
   }
 
@@ -86,7 +87,7 @@ export class Adversary<Said, P extends Parcel<Said>> {
   hasSent(host: number, now: number): void {
     const { restartAfterSending = 0 } = this.#plan;
     const random = this.#random;
-    if (this.#world.restart === undefined || !random.happens(restartAfterSending)) return;
+    if (!this.#world.mayRestart(host) || !random.happens(restartAfterSending)) return;
     // A machine that has written nothing forgets nothing.
     if (this.#world.machines?.hasWritten(host) === false) return;
     this.#faults['a host stopped right after it had sent']++;

@@ -114,6 +114,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     _chance?: Random,
   ): readonly Envelope[] | undefined {
     this.listener?.event({ type: 'step', host, parcel, clock, move: undefined });
+    if (parcel !== undefined) this.inFlight?.arrived(parcel);
     const arrived = parcel && { src: parcel.src, bytes: this.#unframe(host, parcel) };
     const preparing = arrived && this.hosts[host]?.prepare?.(arrived);
     while (preparing?.next().done === false);
@@ -131,6 +132,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     clock: number,
     _move?: Move,
   ): readonly Envelope[] | undefined {
+    if (parcel && this.inFlight?.mayArrive(parcel) === false) return undefined;
     return this.step(host, parcel, clock);
   }
 
@@ -259,7 +261,9 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     msg: Uint8Array,
     frame = frameOf(msg),
   ): Envelope {
-    return { src, dst, msg, frame, index: this.countSent(src, dst) };
+    const parcel = { src, dst, msg, frame, index: this.countSent(src, dst) };
+    this.inFlight?.add(parcel);
+    return parcel;
   }
 
   protected observeSent(parcel: Envelope): void {

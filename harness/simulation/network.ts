@@ -5,6 +5,7 @@
  * whether the link that it arrives on is cut at that moment. What a host sends to itself does not
  * cross the network: it may be late, but it is not lost.
  */
+import type { Channels } from '../../protocol/framework/network.ts';
 import type { FaultCounts, FaultPlan } from './faults.ts';
 import type { Random } from './random.ts';
 import type { Parcel } from './world.ts';
@@ -50,16 +51,19 @@ export class Network<P extends Parcel<unknown>> {
     return this.#indexOf.get(dst);
   }
 
-  /** How long each copy of a packet takes that is sent now; no copy arrives if it is lost. */
-  fateOf(packet: P): readonly number[] {
+  /**
+   * How long each copy of a packet takes that is sent now; no copy arrives if it is lost. `channels` is what the network
+   * promises for it.
+   */
+  fateOf(packet: P, channels?: Channels): readonly number[] {
     const { duplication, stranger } = this.#plan;
     if (stranger > 0 && this.heard.length < MAX_HEARD) this.heard.push(packet);
-    if (this.#random.happens(this.#lossOf(packet))) {
+    if (!channels?.isReliable && this.#random.happens(this.#lossOf(packet))) {
       this.#faults['a packet was lost']++;
       return [];
     }
     const copies = [this.latency()];
-    while (this.#random.happens(duplication)) {
+    while (channels === undefined && this.#random.happens(duplication)) {
       this.#faults['a packet was repeated']++;
       copies.push(this.latency());
     }

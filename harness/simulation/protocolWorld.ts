@@ -78,6 +78,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
     clock: number,
     move: Move | undefined,
   ): readonly Parcel<Message>[] | undefined {
+    if (parcel && this.inFlight?.mayArrive(parcel) === false) return undefined;
     this.#begin(host, parcel, clock);
     const picked = move && this.#find(host, parcel, clock, move);
     return picked && this.#take(host, picked, parcel, clock);
@@ -88,6 +89,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
     this.#parcel = parcel;
     this.#clock = clock;
     this.#isTold = false;
+    this.#service.setTime?.(this.time);
   }
 
   override stuck(): Place {
@@ -228,6 +230,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
       const move: Move = action.choices === undefined ? { action: name } : { action: name, choice };
       listener.event({ type: 'step', host, parcel, clock, move });
     }
+    if (parcel !== undefined) this.inFlight?.arrived(parcel);
     const before = monitor.states[host] as State;
     const step = this.#stepOf(host, picked, parcel, clock);
     const now = action.readsClock ? clock : undefined;
@@ -258,7 +261,9 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
   }
 
   protected parcelOf(src: EndPoint, dst: EndPoint, msg: Message): Parcel<Message> {
-    return { src, dst, msg, index: this.countSent(src, dst) };
+    const parcel = { src, dst, msg, index: this.countSent(src, dst) };
+    this.inFlight?.add(parcel);
+    return parcel;
   }
 
   protected observeSent(parcel: Parcel<Message>): void {

@@ -7,6 +7,7 @@
  */
 import type { DurableHost, Storage } from '../../impl/framework/durable.ts';
 import type { Flow, Host } from '../../impl/framework/io.ts';
+import type { Channels } from '../../protocol/framework/network.ts';
 import type { Refinement } from '../../refinement/framework/monitor.ts';
 import type { Boundary } from '../../refinement/framework/refusal.ts';
 import type { Act, SystemRefinement } from '../../refinement/framework/systemRefinement.ts';
@@ -41,6 +42,8 @@ export interface Simulated<State, Message, Ghost, Spec, Sent> {
   watch(): Watcher<State, Message, Ghost>;
   /** How wrong clocks can be, if the specification speaks of time. */
   readonly clocks?: Bounds;
+  /** What the network between hosts promises, if anything. */
+  readonly channels?: Channels;
   /**
    * What is promised once the network works, given where the protocol has the hosts then; absent
    * where nothing is. `clock` has the virtual time.
@@ -55,7 +58,7 @@ export interface Simulated<State, Message, Ghost, Spec, Sent> {
   readonly isSilent?: boolean;
   /** Actions, faults and refusals of actions that this configuration cannot have. */
   readonly never: readonly string[];
-  /** The roles of participants that are neither hosts nor clients, by name. */
+  /** The roles of participants that are no ordinary hosts or clients, by name. */
   readonly roles?: ReadonlyMap<EndPoint, string>;
   /** The specification's state in a few words, for a reader. */
   showSpec(s: Spec): string;
@@ -82,6 +85,8 @@ export interface SimulatedProtocol<State, Message, Ghost, Spec>
    * not allowed before; infinity if time makes no difference.
    */
   nextDeadline(state: State, clock: number): number;
+  /** Is told the world's time before each step, if hosts have wall clocks. */
+  setTime?(time: number): void;
   /** A forged message; its sender has heard these. */
   lie(random: Random, heard: readonly Message[]): Message;
   clients(random: Random): readonly Client<Message>[];

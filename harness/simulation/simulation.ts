@@ -7,7 +7,7 @@
  *
  * A behaviour has two parts: chaos for a number of steps, and then, where the service promises
  * progress, a network that works, in which the promise must be kept within its bound. What is on its
- * way when the chaos ends is lost, but for what is being written to disk, and time begins anew.
+ * way when the chaos ends is lost, unless the network is reliable or it is being written to disk, and time begins anew.
  */
 import TinyQueue from 'tinyqueue';
 import { Adversary } from './adversary.ts';
@@ -16,6 +16,7 @@ import { Clocks, TURN } from './clocks.ts';
 import { Stopped } from './endless.ts';
 import { broken, type Expectation } from './expectation.ts';
 import { type FaultCounts, noFaultsYet } from './faults.ts';
+import type { InFlight } from './inFlight.ts';
 import { drawDiskLatency, drawFault, type MachineFault } from './machine.ts';
 import { HealedNetwork, Network } from './network.ts';
 import { drawFairness, type Fairness, type Plan } from './plan.ts';
@@ -34,6 +35,8 @@ const EVENTS_PER_STEP = 100;
 const PATIENCE = 400_000;
 /** Nobody who makes progress does so many things without letting time pass. */
 const BUSY = 20_000;
+/** A parcel that must arrive and cannot now is offered again within this time. */
+const OFFER_AGAIN = 100;
 
 export class Simulation<Said, P extends Parcel<Said>> {
   readonly faults: FaultCounts = noFaultsYet();
@@ -149,6 +152,7 @@ export class Simulation<Said, P extends Parcel<Said>> {
     // Whoever was stopped goes on now, and waking too early does no harm.
     for (const host of live) this.#wake(host, this.#now);
     this.#world.heal();
+    for (const parcel of this.#world.inFlight?.heal() ?? []) this.#post(parcel);
     // What is promised follows from the hosts' states, so these must have all that there is to do.
     for (const sent of this.#world.receiveRest(live, fairness.clocks)) this.#post(sent);
     for (const host of live) this.#followMachine(host);
@@ -253,19 +257,43 @@ export class Simulation<Said, P extends Parcel<Said>> {
   }
 
   #deliver(event: QueuedEvent<P> & { type: 'deliver' }): void {
-    const { host, parcel, sentAt } = event;
+    const { host } = event;
+    const channels = this.#channelsOf(event.parcel);
+    const parcel = channels?.inPlaceOf(event.parcel) ?? event.parcel;
+    const sentAt = channels?.isInOrder ? this.#now : event.sentAt;
+    const resumes = this.#pausedUntil[host] as number;
     if ((this.#downUntil[host] as number) > this.#now) {
       this.faults['a packet met a host that was down']++;
-      this.#world.listener?.trouble?.({ type: 'packet lost', parcel });
-      return;
-    }
-    const resumes = this.#pausedUntil[host] as number;
-    if (resumes > this.#now) this.#queue.put(resumes, event);
-    else if (this.#healed || this.#network.delivers(parcel, host, sentAt)) {
+      if (!channels?.isReliable) this.#lose(parcel, 'packet lost');
+      else this.#offerAgain(event);
+    } else if (resumes > this.#now) {
+      this.#queue.put(resumes, event);
+    } else if (this.#healed || this.#network.delivers(parcel, host, sentAt)) {
       this.#receive(host, parcel);
+      // The host has deferred it.
+      if (channels?.has(parcel)) this.#offerAgain(event);
+    } else if (channels?.isReliable) {
+      this.#offerAgain(event);
     } else {
-      this.#world.listener?.trouble?.({ type: 'packet cut off', parcel });
+      this.#lose(parcel, 'packet cut off');
     }
+  }
+
+  /** What the network promises for a parcel, if anything. */
+  #channelsOf(parcel: P): InFlight<P> | undefined {
+    const { inFlight } = this.#world;
+    return inFlight?.covers(parcel) ? inFlight : undefined;
+  }
+
+  /** The longer a parcel has waited, the less often it is offered. */
+  #offerAgain(event: QueuedEvent<P> & { type: 'deliver' }): void {
+    const most = Math.min(this.#now - event.sentAt + 1, OFFER_AGAIN);
+    this.#queue.put(this.#now + 1 + this.#random.below(most), event);
+  }
+
+  #lose(parcel: P, type: 'packet lost' | 'packet cut off'): void {
+    this.#world.inFlight?.lose(parcel);
+    this.#world.listener?.trouble?.({ type, parcel });
   }
 
   #receive(host: number, parcel: P): void {
@@ -359,8 +387,10 @@ export class Simulation<Said, P extends Parcel<Said>> {
   }
 
   #post(parcel: P): void {
-    const copies = this.#healed ? [this.#healed.latency()] : this.#network.fateOf(parcel);
-    if (copies.length === 0) this.#world.listener?.trouble?.({ type: 'packet lost', parcel });
+    const copies = this.#healed
+      ? [this.#healed.latency()]
+      : this.#network.fateOf(parcel, this.#channelsOf(parcel));
+    if (copies.length === 0) this.#lose(parcel, 'packet lost');
     for (const latency of copies) this.#arrive(parcel, latency);
   }
 

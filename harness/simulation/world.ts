@@ -24,6 +24,7 @@ import type { Recorded, Recovery } from './durableHosts.ts';
 import type { Expect } from './expectation.ts';
 import type { FaultCounts, HostFault, LinkFault } from './faults.ts';
 import type { Testimony } from './historyRecorder.ts';
+import { InFlight } from './inFlight.ts';
 import type { MachineFault } from './machine.ts';
 import type { Random } from './random.ts';
 import type { Simulated, Watcher } from './service.ts';
@@ -175,6 +176,8 @@ export abstract class World<Said, P extends Parcel<Said> = Parcel<Said>> {
    */
   abstract readonly restart: ((host: number, fault?: MachineFault) => void) | undefined;
   readonly machines: Machines | undefined;
+  /** Absent if the network promises nothing. */
+  readonly inFlight: InFlight<P> | undefined;
   /** The hosts, in the order of the configuration, and after them the programs that use them. */
   names: readonly EndPoint[];
   /** The action of the latest step. */
@@ -201,6 +204,13 @@ export abstract class World<Said, P extends Parcel<Said> = Parcel<Said>> {
     this.#system = system;
     this.#watcher = system.watch();
     this.names = system.refinement.protocol.hosts;
+    this.inFlight = system.channels && new InFlight(this.names, system.channels);
+  }
+
+  /** Whether this host may stop and start again. */
+  mayRestart(host: number): boolean {
+    if (this.restart === undefined) return false;
+    return this.protocol.mayRestart?.(this.names[host] as EndPoint) !== false;
   }
 
   /**

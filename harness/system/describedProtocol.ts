@@ -6,20 +6,15 @@
 import { showCount } from '../../impl/commandLine/counts.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { forEveryChoice } from '../../protocol/framework/choices.ts';
-import {
-  isItsTurn,
-  type Ticks,
-  timesOf,
-  withTicks,
-} from '../../protocol/framework/discreteTime.ts';
+import { type Ticks, timesOf, withTicks } from '../../protocol/framework/discreteTime.ts';
 import { handlerProtocol } from '../../protocol/framework/handlerProtocol.ts';
-import type { HandlerOptions, HostState } from '../../protocol/framework/handlerRunner.ts';
-import type {
-  ClockBounds,
-  Configuration,
-  Names,
-  SettingValue,
-} from '../../protocol/framework/handlers.ts';
+import {
+  type HandlerOptions,
+  type HostState,
+  placeOf,
+} from '../../protocol/framework/handlerRunner.ts';
+import { clockBounds, type SettingValue } from '../../protocol/framework/handlers.ts';
+import { type Channels, channelsOf, tellChannels } from '../../protocol/framework/network.ts';
 import { HostRefusal } from '../../refinement/framework/refusal.ts';
 import {
   type AnySnapshot,
@@ -29,9 +24,13 @@ import {
   viewRefinement,
 } from '../../refinement/framework/viewRefinement.ts';
 import { show } from '../../spec/framework/difference.ts';
+import type { Packet } from '../../spec/framework/environment.ts';
 import type { AnyMessage } from '../../spec/framework/messages.ts';
+import type { DescribedOptions } from '../search/explorer/describedModel.ts';
 import type { SmallSystem } from '../search/explorer/exploration.ts';
 import type { AnyDescription } from './description.ts';
+import { type Beginning, type InitialChoices, InitialStates } from './initialStates.ts';
+import { type AnyConfiguration, configurationOf, programOf } from './roles.ts';
 
 /** How many clients there are by default. */
 const CLIENTS = 2;
@@ -54,32 +53,49 @@ const beforeTheEnd =
   ({ time }: AnySnapshot): boolean =>
     time < length * TICKS;
 
-/** How wrong clocks can be in a configuration; nothing if hosts do not read them. */
-export const clockBounds = (
-  { clocks }: AnyDescription,
-  configuration: Configuration<unknown>,
-): ClockBounds | undefined =>
-  typeof clocks === 'function' ? clocks(configuration as never) : clocks;
+/** What the network promises in a configuration; nothing if it is lossy. */
+export const channelsIn = (
+  { network }: AnyDescription,
+  configuration: AnyConfiguration,
+): Channels | undefined =>
+  channelsOf(typeof network === 'function' ? network(configuration) : network);
+
+export type RefinementOptions = Pick<
+  HandlerOptions,
+  'timed' | 'ignores' | 'rests' | 'timeOf' | 'begins'
+>;
 
 type Question = (now: AnySnapshot, then: AnySnapshot) => boolean;
 
 export class DescribedProtocol {
   protected readonly description: AnyDescription;
-  protected readonly configuration: Configuration<Record<string, never>>;
+  protected readonly configuration: AnyConfiguration;
+  /** What the network promises; nothing if it is lossy. */
+  protected readonly channels: Channels | undefined;
+  /** What hosts choose when they start; by default the first options. */
+  protected readonly beginning: Beginning | undefined;
   /** The clients; the last one joins when the network works again. */
   protected readonly clients: readonly string[];
   /** The senders that hosts listen to besides each other. */
   protected readonly senders: NonNullable<HandlerOptions['senders']>;
 
-  /** Clients of servers may have any name; those that are simulated have the names given here. */
+  /**
+   * Clients of servers may have any name; those that are simulated have the names given here. Throws a RangeError if
+   * the system cannot have these hosts, or cannot begin so.
+   */
   constructor(
     description: AnyDescription,
     hosts: readonly string[],
     settings: Readonly<Record<string, SettingValue>>,
-    { isServed = false } = {},
+    {
+      isServed = false,
+      initial,
+    }: { isServed?: boolean; initial?: InitialChoices | undefined } = {},
   ) {
     this.description = description;
-    this.configuration = { hosts: hosts as Names, settings: settings as never };
+    this.configuration = configurationOf(description, hosts, settings);
+    this.channels = channelsIn(description, this.configuration);
+    this.beginning = initial && new InitialStates(description, this.configuration).of(initial);
     const { clients } = description;
     this.clients = Array.from(
       { length: clients ? (clients.count ?? CLIENTS) + 1 : 0 },
@@ -89,14 +105,19 @@ export class DescribedProtocol {
   }
 
   /** How the hosts of the protocol refine what is required of the system. */
-  refinement(options: Pick<HandlerOptions, 'timed' | 'ignores' | 'rests'>, ticks?: Ticks) {
-    const { name } = this.description;
-    const protocol = handlerProtocol(name, this.description, this.configuration, {
+  refinement(options: RefinementOptions, ticks?: Ticks) {
+    const { name, roles } = this.description;
+    const handlers = handlerProtocol(name, this.description, this.configuration, {
+      begins: this.beginning,
+      consumes: this.channels !== undefined,
+      ...(ticks && { timeOf: (host) => timesOf(host, ticks.length).time }),
       ...options,
       senders: this.senders,
       accepts: this.accepts,
       tooMany: options.ignores ? this.#tooManyToCompare : this.#tooMany,
     });
+    const mayRestart = (me: string): boolean => this.#programOf(me).durable !== undefined;
+    const protocol = roles ? { ...handlers, mayRestart } : handlers;
     return viewRefinement(
       ticks ? withTicks(protocol, ticks) : protocol,
       this.description as Required,
@@ -106,19 +127,14 @@ export class DescribedProtocol {
   }
 
   /** All behaviours of the protocol, where clients make one request each. */
-  small(): SmallSystem<HostState, AnyMessage, Seen, unknown> {
+  small(): SmallSystem<HostState, AnyMessage, Seen, unknown> & DescribedOptions {
     const { clients, eventually, sometimes = {} } = this.description;
     const { hosts } = this.configuration;
     const ticks = this.#ticks();
     const exploreWhile = this.description.exploreWhile ?? (ticks && beforeTheEnd(ticks));
     const questions = Object.entries(eventually ?? {}) as [string, Question][];
     return {
-      refinement: this.refinement({ timed: false, rests: true }, ticks),
-      simulated: {
-        config: { hosts: hosts.length, settings: this.configuration.settings },
-        hasClients: clients !== undefined,
-        ...(ticks && { timesOf: (host) => timesOf(host, ticks.length) }),
-      },
+      ...this.#beginnings(ticks),
       showSpec: (view) => this.showView(view),
       sometimes: Object.fromEntries(
         Object.entries(sometimes).map(([goal, isMet]) => [
@@ -127,9 +143,11 @@ export class DescribedProtocol {
         ]),
       ),
       ...(exploreWhile && {
-        constraint: ({ ghost }) => this.#ask('`exploreWhile`', exploreWhile, ghost.snapshot),
+        constraint: (
+          { ghost }: { readonly ghost: Seen },
+          packets: readonly Packet<AnyMessage>[] = [],
+        ) => this.#ask('`exploreWhile`', exploreWhile, ghost.snapshot, packets),
       }),
-      ...(ticks && { mayStep: isItsTurn }),
       ...(eventually && ticks && { whyNotLiveness: TIME_ENDS }),
       ...(clients && !eventually && { whyNotLiveness: ANSWERS }),
       ...(eventually
@@ -152,10 +170,55 @@ export class DescribedProtocol {
                   (choose) => clients.request({ id: 1, choose }) as AnyMessage,
                   this.#tooMany,
                 );
-            return hosts.flatMap((dst) => requests.map((msg) => ({ src, dst, msg })));
+            return hosts.flatMap((dst) =>
+              requests.filter((msg) => this.#serves(dst, msg)).map((msg) => ({ src, dst, msg })),
+            );
           }),
       }),
     };
+  }
+
+  /** The initial states and the network, for the explorer; and how campaigns have the same. */
+  #beginnings(ticks: Ticks | undefined) {
+    const { channels, configuration, description } = this;
+    const initials = new InitialStates(description, configuration).all();
+    const beginningIn = (begins: Beginning | undefined) =>
+      this.refinement({ timed: false, rests: true, begins }, ticks);
+    const config = { hosts: configuration.hosts.length, settings: configuration.settings };
+    return {
+      refinement: beginningIn(initials[0]?.beginning),
+      configuration,
+      channels,
+      collects: (description.collects ?? []) as readonly string[],
+      hasTicks: ticks !== undefined,
+      initials: initials.map(({ beginning, chosen }) => ({
+        refinement: () => beginningIn(beginning),
+        chosen,
+      })),
+      about: [
+        ...(channels ? [tellChannels(channels)] : []),
+        ...(initials.length > 1 ? [`It has ${showCount(initials.length)} initial states.`] : []),
+      ],
+      simulated: {
+        config,
+        configAt(start: number) {
+          const initial = initials[start]?.chosen ?? {};
+          return Object.keys(initial).length > 0 ? { ...config, initial } : config;
+        },
+        hasClients: description.clients !== undefined,
+        ...(ticks && { timesOf: (host: HostState) => timesOf(host, ticks.length) }),
+      },
+    };
+  }
+
+  #programOf(me: string) {
+    return programOf(this.description, placeOf(this.configuration, me));
+  }
+
+  /** Whether clients need to try a host with this request: not if its role ignores it. */
+  #serves(host: string, { type }: AnyMessage): boolean {
+    const { on, collects } = this.#programOf(host);
+    return !this.description.roles || on?.[type] !== undefined || collects?.includes(type) === true;
   }
 
   /** The answer of a function that is no promise of the system, so that it has no refusal of its own. */

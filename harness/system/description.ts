@@ -1,8 +1,8 @@
 /**
  * # How to describe a system
  *
- * A system is some hosts that run the same program and send messages to each other over a network
- * that may lose, delay, repeat and reorder them. One description says all that is needed to check
+ * A system is some hosts that send messages to each other, by default over a network that may lose, delay, repeat
+ * and reorder them. All hosts run the same program, or each that of its role. One description says all that is needed to check
  * it. `messages`, `initial` and what hosts do (`actions`, `on`) make it run; `spec`, `invariants` or
  * `clients` say what must never go wrong. Everything else is optional and adds what it allows.
  *
@@ -11,14 +11,22 @@
  */
 import type { RunningHost } from '../../impl/framework/runningHost.ts';
 import type {
+  Chooser,
   Configuration,
-  Hosts,
   Place,
+  Program,
+  RoleNames,
   Settings,
-  Start,
+  Shared,
   Values,
 } from '../../protocol/framework/handlers.ts';
-import type { Checks, Snapshot, ViewSpec } from '../../refinement/framework/viewRefinement.ts';
+import type { Network } from '../../protocol/framework/network.ts';
+import type {
+  Checks,
+  HostNow,
+  Snapshot,
+  ViewSpec,
+} from '../../refinement/framework/viewRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { MessageOf, Messages } from '../../spec/framework/messages.ts';
 
@@ -52,12 +60,12 @@ export interface Clients<M, Request extends MessageOf<M>, Register> {
 }
 
 /** Hosts that run. Each of their steps is compared with what the description says. */
-export interface Implementation<M, State, S, Running extends RunningHost> {
+export interface Implementation<M, State, S, Running extends RunningHost, More = unknown> {
   /**
    * After a restart, `kept` has the `durable` fields. At the first start there is none, nor if the host stopped before
-   * it had done anything.
+   * it had done anything. `choose` gives what `initial` has chosen; on servers, the first options.
    */
-  create(place: Place<S>, kept?: Partial<NoInfer<State>>): Running;
+  create(place: Place<S> & Chooser & More, kept?: Partial<NoInfer<State>>): Running;
   /**
    * Where the running host keeps what the description calls its state. After each step the `durable` fields are
    * compared with those on disk. That is much faster for a long list if its items are frozen (`Object.freeze`).
@@ -67,6 +75,73 @@ export interface Implementation<M, State, S, Running extends RunningHost> {
   decode?(bytes: Uint8Array): MessageOf<M> | undefined;
 }
 
+/** What every description has. `Known` is what is known of the roles of hosts, and `Seen` of their states. */
+export interface Common<
+  M extends Messages,
+  State,
+  S extends Settings,
+  View,
+  Request extends MessageOf<M>,
+  Register,
+  Running extends RunningHost,
+  Known = unknown,
+  Seen = unknown,
+> extends Shared<M, S> {
+  readonly name: string;
+  /** What it is, in a few words. */
+  readonly about?: string;
+  /** Settings that keep their first value unless the user gives another. */
+  readonly onlyIfAsked?: readonly (keyof S)[];
+  /** What the network between hosts promises; by default nothing. */
+  readonly network?: Network | ((configuration: Configuration<S>) => Network);
+
+  /** Which of the states that `initial` can choose are initial states of the system; by default all. */
+  initially?(snapshot: Snapshot<NoInfer<State>, S> & Seen): boolean;
+  /** What the world sees of the system, and how that may change. */
+  readonly spec?: ViewSpec<NoInfer<State>, S, View, MessageOf<M>, Seen>;
+  /** What is true at any time. */
+  readonly invariants?: Checks<[snapshot: Snapshot<NoInfer<State>, S> & Seen]>;
+  /**
+   * What is true of every packet from when it is sent on. `induction` needs this, for it begins in
+   * states that no behaviour need lead to.
+   */
+  readonly packetInvariants?: Checks<
+    [packet: Packet<MessageOf<M>>, snapshot: Snapshot<NoInfer<State>, S> & Seen]
+  >;
+  /** Actions that these settings rule out, so that no campaign misses them. */
+  impossible?(configuration: Configuration<S>): readonly string[];
+  /** What should happen in some behaviours, or the checks have not looked at much. */
+  readonly sometimes?: Checks<[snapshot: Snapshot<NoInfer<State>, S> & Seen]>;
+  /** What comes about in time once the network works again; `then` is how things were then. */
+  readonly eventually?: Checks<
+    [now: Snapshot<NoInfer<State>, S> & Seen, then: Snapshot<NoInfer<State>, S> & Seen]
+  >;
+  /** In how many milliseconds; 10,000 by default. */
+  readonly within?: number;
+  /** The explorer does not go on from where this is false: for systems that never end. `packets` may still arrive. */
+  exploreWhile?(
+    snapshot: Snapshot<NoInfer<State>, S> & Seen,
+    packets: readonly Packet<MessageOf<M>>[],
+  ): boolean;
+
+  readonly clients?: Clients<M, Request, Register>;
+  /**
+   * Whether strangers may send messages. Then campaigns forge some, and handlers must look at `from`. By
+   * default only hosts and clients are heard.
+   */
+  readonly strangers?: boolean;
+  readonly implementation?: Implementation<M, State, S, Running, Known>;
+}
+
+type Count = number | readonly [number, ...number[]];
+
+/** Hosts that all run the same program. */
+export interface Alike<M, State, S> extends Program<M, State, S> {
+  /** How many hosts: campaigns try all of these numbers, the first most often; the explorer the first. 3 by default. */
+  readonly hosts?: Count;
+}
+
+/** A system whose hosts all run the same program. */
 export interface SystemDescription<
   M extends Messages,
   State,
@@ -75,57 +150,75 @@ export interface SystemDescription<
   Request extends MessageOf<M>,
   Register,
   Running extends RunningHost,
-> extends Omit<Hosts<M, State, S>, 'initial'> {
-  readonly name: string;
-  /** What it is, in a few words. */
-  readonly about?: string;
-  /** How many hosts: campaigns try all of these numbers, the first most often; the explorer the first. 3 by default. */
-  readonly hosts?: number | readonly [number, ...number[]];
-  /** Values that all hosts know; campaigns and the explorer try all of them. */
-  readonly settings?: S;
-  /** Settings that keep their first value unless the user gives another. */
-  readonly onlyIfAsked?: readonly (keyof S)[];
-
-  readonly messages: M;
-  /** What a host knows when it starts. */
-  initial(start: Start<S>): State;
-
-  /** What the world sees of the system, and how that may change. */
-  readonly spec?: ViewSpec<NoInfer<State>, S, View, MessageOf<M>>;
-  /** What is true at any time. */
-  readonly invariants?: Checks<[snapshot: Snapshot<NoInfer<State>, S>]>;
-  /**
-   * What is true of every packet from when it is sent on. `induction` needs this, for it begins in
-   * states that no behaviour need lead to.
-   */
-  readonly packetInvariants?: Checks<
-    [packet: Packet<MessageOf<M>>, snapshot: Snapshot<NoInfer<State>, S>]
-  >;
-  /** Actions that these settings rule out, so that no campaign misses them. */
-  impossible?(configuration: Configuration<S>): readonly string[];
-  /** What should happen in some behaviours, or the checks have not looked at much. */
-  readonly sometimes?: Checks<[snapshot: Snapshot<NoInfer<State>, S>]>;
-  /** What comes about in time once the network works again; `then` is how things were then. */
-  readonly eventually?: Checks<
-    [now: Snapshot<NoInfer<State>, S>, then: Snapshot<NoInfer<State>, S>]
-  >;
-  /** In how many milliseconds; 10,000 by default. */
-  readonly within?: number;
-  /** The explorer does not go on from where this is false: for systems that never end. */
-  exploreWhile?(snapshot: Snapshot<NoInfer<State>, S>): boolean;
-
-  readonly clients?: Clients<M, Request, Register>;
-  /**
-   * Whether strangers may send messages. Then campaigns forge some, and handlers must look at `from`. By
-   * default only hosts and clients are heard.
-   */
-  readonly strangers?: boolean;
-  readonly implementation?: Implementation<M, State, S, Running>;
+> extends Common<M, State, S, View, Request, Register, Running>,
+    Alike<M, State, S> {
+  /** If it was made of a description with roles: their programs, which its own runs, and how many hosts each has. */
+  readonly roles?: Readonly<Record<string, AnyProgram>>;
+  readonly counts?: Counts;
 }
+
+/** How many hosts each role has. One role may have several numbers. */
+export type Counts = Readonly<Record<string, Count>>;
+
+/** The programs of roles, of any types. */
+export type Programs = Readonly<Record<string, { initial(start: never): unknown }>>;
+
+/** Hosts that each run the program of their role. */
+export interface InRoles<M, H, Roles, S> {
+  /** The only host of a role has its name, such as `database`; several are numbered: `worker1`, `worker2`. */
+  readonly hosts: H;
+  /** The program of each role. `role` gives back what it is given; by it the compiler learns the type of each state. */
+  readonly roles: (
+    role: <State>(
+      program: Program<M, State, S, RoleNames<keyof H>>,
+    ) => Program<M, State, S, RoleNames<keyof H>>,
+  ) => Roles;
+}
+
+type StateOf<Role> = Role extends { initial(start: never): infer State } ? State : never;
+
+/** What checks see besides all hosts: those of each role, with the type of its state. */
+export interface HostsByRole<Roles> {
+  readonly roles: {
+    readonly [Name in keyof Roles]: readonly [
+      HostNow<StateOf<Roles[Name]>>,
+      ...HostNow<StateOf<Roles[Name]>>[],
+    ];
+  };
+}
+
+/** `With` if there are roles, and otherwise `Without`. */
+export type IfRoles<Roles, With, Without> = [Roles] extends [never] ? Without : With;
+
+/** A system with or without roles. The compiler infers the types of checks only if both kinds have the same. */
+export type Description<
+  M extends Messages,
+  State,
+  S extends Settings,
+  View,
+  Request extends MessageOf<M>,
+  Register,
+  Running extends RunningHost,
+  H,
+  Roles,
+> = Common<
+  M,
+  NoInfer<IfRoles<Roles, StateOf<Roles[keyof Roles]>, State>>,
+  S,
+  View,
+  Request,
+  Register,
+  Running,
+  NoInfer<IfRoles<Roles, RoleNames<keyof H>, unknown>>,
+  NoInfer<IfRoles<Roles, HostsByRole<Roles>, unknown>>
+> &
+  (Alike<M, State, S> | InRoles<M, H, Roles, S>);
 
 /** A description whose types matter only to its author. */
 // biome-ignore lint/suspicious/noExplicitAny: descriptions are checked where they are written
 export type AnyDescription = SystemDescription<any, any, any, any, any, any, any>;
+
+export type AnyProgram = Pick<AnyDescription, keyof Program<never, never, never>>;
 
 /** What the compiler takes for a host's state where it does not know it yet. */
 export interface InitialMustComeBeforeActions {

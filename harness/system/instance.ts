@@ -10,15 +10,20 @@ import { decode, encode } from '../../impl/framework/messageBytes.ts';
 import { HostAdapter, type RunningHost } from '../../impl/framework/runningHost.ts';
 import type { Fields } from '../../impl/framework/storedFields.ts';
 import { IGNORE } from '../../protocol/framework/handlerProtocol.ts';
+import { type HostState, placeOf } from '../../protocol/framework/handlerRunner.ts';
 import {
-  type HandlerOptions,
-  type HostState,
-  placeOf,
-} from '../../protocol/framework/handlerRunner.ts';
-import { type ClockBounds, durableFields } from '../../protocol/framework/handlers.ts';
+  type Chooser,
+  type ClockBounds,
+  clockBounds,
+  durableFields,
+} from '../../protocol/framework/handlers.ts';
 import { isWaiting } from '../../refinement/framework/clientCalls.ts';
 import { INVALID, messageReader } from '../../refinement/framework/messageReader.ts';
-import type { AnySnapshot, Seen } from '../../refinement/framework/viewRefinement.ts';
+import {
+  type AnySnapshot,
+  type Seen,
+  snapshotOf,
+} from '../../refinement/framework/viewRefinement.ts';
 import { BEGINNING } from '../../refinement/framework/worldTime.ts';
 import { type Difference, difference } from '../../spec/framework/difference.ts';
 import { equal } from '../../spec/framework/equal.ts';
@@ -26,6 +31,7 @@ import type { AnyMessage } from '../../spec/framework/messages.ts';
 import { refusing } from '../search/campaign/coverage.ts';
 import type { Model } from '../search/induction/model.ts';
 import { LINK_FAULTS } from '../simulation/faults.ts';
+import { ruledOutBy } from '../simulation/inFlight.ts';
 import { noGoalsYet } from '../simulation/machine.ts';
 import type { Random } from '../simulation/random.ts';
 import { runningHosts } from '../simulation/runningHosts.ts';
@@ -36,7 +42,7 @@ import type {
   Watcher,
 } from '../simulation/service.ts';
 import { AskingClient } from './askingClient.ts';
-import { clockBounds, DescribedProtocol, DRIFT } from './describedProtocol.ts';
+import { DescribedProtocol, DRIFT, type RefinementOptions } from './describedProtocol.ts';
 import { forgedMessage } from './forgedMessage.ts';
 import { Goals } from './goals.ts';
 import { outsideCalls } from './outsideCalls.ts';
@@ -77,7 +83,13 @@ export class Instance extends DescribedProtocol {
   protocol(): SimulatedProtocol<HostState, AnyMessage, Seen, unknown> {
     const { strangers } = this.description;
     const faults = strangers ? STRANGER_FAULTS.slice(2) : STRANGER_FAULTS;
-    return this.#simulated(this.followed({ timed: true }), faults);
+    let time = 0;
+    return {
+      ...this.#simulated(this.followed({ timed: true, timeOf: () => time }), faults),
+      setTime(now) {
+        time = now;
+      },
+    };
   }
 
   /** The hosts that run, each step compared with the description. */
@@ -91,38 +103,17 @@ export class Instance extends DescribedProtocol {
     impossibleFaults: readonly string[],
   ): SimulatedSystem<HostAdapter<RunningHost>, HostState, AnyMessage, Seen, unknown> {
     const clocks = clockBounds(this.description, this.configuration);
-    const { actions = {}, durable, implementation, messages, name, on = {} } = this.description;
-    const { strangers } = this.description;
+    const { actions = {}, durable, messages, name, on = {} } = this.description;
+    const { strangers, collects = [] } = this.description;
+    const { channels } = this;
     const waits = Object.values(actions).flatMap((action) =>
       typeof action === 'object' ? [action.after] : [],
     );
     const readsClock = clocks !== undefined && Object.keys(actions).length > 0;
-    const receivers = new Map(Object.keys(messages).map((type) => [type, [type]]));
-    const { protocol, readAsImpl } = followed;
-    const senders = this.senders;
-    const known = senders === true ? undefined : new Set([...protocol.hosts, ...senders]);
-    const nameOf = (src: string, bytes: Uint8Array): string | undefined => {
-      const { type } = readAsImpl(bytes);
-      const isAccepted = this.accepts?.includes(type) ?? true;
-      const isHeard = isAccepted ? known?.has(src) !== false : protocol.hosts.includes(src);
-      return type in on && isHeard ? type : undefined;
-    };
-    const createHost = (me: string, storage?: Storage) => {
-      if (implementation === undefined) throw new TypeError(`${name} has no implementation`);
-      const place = placeOf(this.configuration, me);
-      const program = {
-        create: (kept: unknown) => implementation.create(place, kept as never),
-        state: (host: RunningHost) => implementation.state(host),
-        durable: this.durable,
-        actions: new Set(protocol.actions.map((action) => action.name)),
-        nameOf,
-      };
-      const host = new HostAdapter(me, program, storage);
-      // Servers replace this: there, hosts may do what they want.
-      host.watch = outsideCalls;
-      return host;
-    };
+    const receivers = new Map(Object.keys(messages).map((type) => [type, [type, IGNORE]]));
+    const createHost = this.#hostMaker(followed);
     const expect = this.#expect();
+    const roles = this.configuration.roles && Object.entries(this.configuration.roles);
     return {
       name,
       refinement: {
@@ -132,6 +123,10 @@ export class Instance extends DescribedProtocol {
       isMessage: (value): value is AnyMessage => receivers.has(String(Object(value).type)),
       receivers: ({ type }) => receivers.get(type) ?? [],
       ...(clocks && { clocks: boundsOf(clocks) }),
+      ...(channels && { channels }),
+      ...(roles && {
+        roles: new Map(roles.flatMap(([role, names]) => names.map((me) => [me, role]))),
+      }),
       nextDeadline({ since, timers }, clock) {
         let next = readsClock ? clock + TRY_AGAIN : Number.POSITIVE_INFINITY;
         for (const wait of waits) if (since + wait > clock) next = Math.min(next, since + wait);
@@ -151,9 +146,40 @@ export class Instance extends DescribedProtocol {
       watch: () => this.#watch(followed.begin()),
       ...(expect && { expect }),
       boundaries: expect ? ['liveness'] : [],
-      isSilent: Object.keys(on).length === 0 && !strangers,
+      isSilent: Object.keys(on).length + collects.length === 0 && !strangers,
       never: this.#never(impossibleFaults),
       showSpec: (view) => this.showView(view, MOST_OF_VIEW),
+    };
+  }
+
+  /** Makes hosts that run. */
+  #hostMaker(followed: ReturnType<Instance['followed']>) {
+    const { implementation, name, on = {}, collects = [] } = this.description;
+    const isHandled = (type: string): boolean => type in on || collects.includes(type);
+    const { protocol, readAsImpl } = followed;
+    const senders = this.senders;
+    const known = senders === true ? undefined : new Set([...protocol.hosts, ...senders]);
+    const nameOf = (src: string, bytes: Uint8Array): string | undefined => {
+      const { type } = readAsImpl(bytes);
+      const isAccepted = this.accepts?.includes(type) ?? true;
+      const isHeard = isAccepted ? known?.has(src) !== false : protocol.hosts.includes(src);
+      return isHandled(type) && isHeard ? type : undefined;
+    };
+    return (me: string, storage?: Storage) => {
+      if (implementation === undefined) throw new TypeError(`${name} has no implementation`);
+      const place = placeOf(this.configuration, me);
+      const program = {
+        create: (kept: unknown) =>
+          implementation.create({ ...place, ...this.#chooser(me) }, kept as never),
+        state: (host: RunningHost) => implementation.state(host),
+        durable: this.durableAt(me),
+        actions: new Set(protocol.actions.map((action) => action.name)),
+        nameOf,
+      };
+      const host = new HostAdapter(me, program, storage);
+      // Servers replace this: there, hosts may do what they want.
+      host.watch = outsideCalls;
+      return host;
     };
   }
 
@@ -176,7 +202,7 @@ export class Instance extends DescribedProtocol {
   }
 
   /** How hosts that run are followed, but for where their states are kept. */
-  followed(options: Pick<HandlerOptions, 'timed' | 'ignores'> = { timed: false, ignores: true }) {
+  followed(options: RefinementOptions = { timed: false, ignores: true }) {
     const { implementation, messages } = this.description;
     return {
       ...this.refinement(options),
@@ -191,14 +217,21 @@ export class Instance extends DescribedProtocol {
     };
   }
 
-  /** The fields that survive a crash. */
-  get durable(): readonly string[] {
-    return durableFields(this.description, this.configuration);
+  /** The fields of a host that survive a crash. */
+  durableAt(me: string): readonly string[] {
+    return durableFields(this.description, placeOf(this.configuration, me));
+  }
+
+  /** Gives a running host the options that `initial` has chosen. */
+  #chooser(me: string): Chooser {
+    const picks = [...(this.beginning?.[me] ?? [])];
+    return { choose: (options) => options[picks.shift() ?? 0] as never };
   }
 
   /** What cannot happen in this configuration. */
   #never(faults: readonly string[]): readonly string[] {
-    const { actions = {}, on = {}, timers = {}, impossible } = this.description;
+    const { actions = {}, on = {}, timers = {}, collects = [], impossible } = this.description;
+    const { channels } = this;
     const clocks = clockBounds(this.description, this.configuration);
     return [
       ...faults,
@@ -207,7 +240,8 @@ export class Instance extends DescribedProtocol {
       ...(impossible?.(this.configuration) ?? []),
       ...(clocks && !clocks.jump ? CLOCK_FAULTS : []),
       // Handlers have no guards: that one does nothing now and then says nothing.
-      ...[actions, on, timers].flatMap(Object.keys).map(refusing),
+      ...[...[actions, on, timers].flatMap(Object.keys), ...collects.map(String)].map(refusing),
+      ...(channels ? [IGNORE, refusing(IGNORE), ...ruledOutBy(channels)] : []),
       ...(this.configuration.hosts.length === 1 ? ['a packet was lost', ...LINK_FAULTS] : []),
     ];
   }
@@ -221,7 +255,7 @@ export class Instance extends DescribedProtocol {
 
   #snapshot(states: readonly HostState[], time = 0): AnySnapshot {
     const hosts = states.map(({ me, state }) => ({ name: me, state }));
-    return { hosts, settings: this.configuration.settings, time } as unknown as AnySnapshot;
+    return snapshotOf(this.configuration, hosts, time);
   }
 
   #watch(first: Seen): Watcher<HostState, AnyMessage, Seen> {

@@ -7,34 +7,121 @@
 import { closest } from '../../impl/commandLine/spelling.ts';
 import { notPlainIn } from '../../impl/framework/json.ts';
 import { placeOf, tellThrown } from '../../protocol/framework/handlerRunner.ts';
-import {
-  type ClockBounds,
-  type Configuration,
-  durableFields,
-  type Names,
-} from '../../protocol/framework/handlers.ts';
+import { type ClockBounds, clockBounds, durableFields } from '../../protocol/framework/handlers.ts';
+import { channelsOf, NETWORK_WORDS } from '../../protocol/framework/network.ts';
 import { show } from '../../spec/framework/difference.ts';
 import { fieldKind, namedFields, PLAIN_KINDS } from '../../spec/framework/fieldKind.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
 import type { Field, Messages } from '../../spec/framework/messages.ts';
-import { namesOf } from '../simulation/names.ts';
-import { type AnyDescription, valuesOf } from './description.ts';
+import { type AnyDescription, type AnyProgram, type Counts, valuesOf } from './description.ts';
+import {
+  type AnyConfiguration,
+  configurationOf,
+  hostNames,
+  programOf,
+  rolesIn,
+  sizesOf,
+  withRoles,
+} from './roles.ts';
 
-/** Throws a TypeError that says what is wrong in a description, if something is. */
-export function requireWhole(system: AnyDescription): void {
-  const slip =
+/** The description with one program for all hosts. Throws a TypeError that says what is wrong in it, if something is. */
+export function requireWhole(description: AnyDescription): AnyDescription {
+  const require = (slip: Slip): void => {
+    if (slip !== undefined) throw new TypeError(`${description.name ?? 'a system'}: ${slip}`);
+  };
+  const roles = rolesIn(description) as AnyDescription['roles'];
+  const given: unknown = description.hosts;
+  const counts = kindOf(given) === 'record' ? (given as Counts) : undefined;
+  require(slipInRoles(description, roles, counts));
+  const system = roles && counts ? withRoles(description, roles, counts) : description;
+  require(
     slipInParts(system)
-    ?? slipInsideParts(system)
-    ?? slipInMessages(system.messages)
-    ?? slipInNames(system)
-    ?? slipAtStart(system);
-  if (slip !== undefined) throw new TypeError(`${system.name ?? 'a system'}: ${slip}`);
+      ?? slipInsideParts(system)
+      ?? slipInMessages(system.messages)
+      ?? slipInNames(system)
+      ?? (roles && slipInHostNames(system))
+      ?? slipAtStart(system),
+  );
+  return system;
+}
+
+/** The parts that each role has for itself. */
+const OF_ROLES = ['initial', 'actions', 'timers', 'on', 'collects', 'durable'] as const;
+
+function slipInRoles(
+  system: AnyDescription,
+  roles: AnyDescription['roles'],
+  counts: Counts | undefined,
+): Slip {
+  if (roles === undefined) {
+    return (
+      counts && '`hosts` names roles, and `roles` is missing: it says what the hosts of each do'
+    );
+  }
+  if (kindOf(roles) !== 'record' || Object.keys(roles).length === 0) {
+    return `\`roles\` gives the program of each role, such as (role) => ({ worker: role({ initial, on }) }), and not ${show(roles, 40)}`;
+  }
+  if (counts === undefined) {
+    const example = Object.keys(roles).map((role) => `${role}: 1`);
+    return `\`hosts\` says how many hosts each role has, such as { ${example.join(', ')} }`;
+  }
+  const shared = OF_ROLES.find((part) => system[part] !== undefined);
+  if (shared !== undefined)
+    return `hosts have roles, so \`${shared}\` belongs into each of \`roles\``;
+  if (Object.values(counts).filter(Array.isArray).length > 1) {
+    return 'in `hosts`, only one role can have several numbers';
+  }
+  const names = Object.keys(roles);
+  return (
+    slipInKeys('hosts', counts, names, [])
+    ?? slipInKeys('roles', roles, Object.keys(counts), [])
+    ?? firstOf(Object.values(counts), (hosts) => slipInNumbers({ hosts }))
+    ?? firstOf(names, (role) => slipInRole(role, roles))
+  );
+}
+
+function slipInRole(role: string, roles: Readonly<Record<string, AnyProgram>>): Slip {
+  const program = roles[role] as AnyProgram;
+  const at = `roles.${role}`;
+  const afterIn = ({ actions }: AnyProgram, name: string): unknown => Object(actions?.[name]).after;
+  return (
+    slipIn(at, program, 'record')
+    ?? slipInKeys(at, program, ['initial'], OF_ROLES)
+    ?? firstOf(Object.entries(program), ([part, value]) =>
+      OF_ROLES.some((each) => each === part)
+        ? slipIn(`${at}.${part}`, value, PARTS[part as keyof AnyProgram])
+        : `\`${at}\` has no \`${part}\`; a role has ${OF_ROLES.join(', ')}`,
+    )
+    ?? slipInActions(program, `${at}.`)
+    ?? firstOf(Object.keys(program.actions ?? {}), (name) =>
+      Object.values(roles).some(
+        (other) => other?.actions?.[name] && afterIn(other, name) !== afterIn(program, name),
+      )
+        ? `two roles have an action \`${name}\`, with a different \`after\`; give one another name`
+        : undefined,
+    )
+  );
+}
+
+/** Reports tell hosts and clients apart by their names. */
+function slipInHostNames(system: AnyDescription): Slip {
+  const names = hostNames(system, Math.max(...sizesOf(system)));
+  const odd = names.find((name) => !/^[A-Za-z][\w-]*$/.test(name));
+  if (odd !== undefined) return `the name of a role is one word, and not "${odd}"`;
+  const taken = names.find(
+    (name, at) => names.indexOf(name) < at || (system.clients && /^client\d+$/.test(name)),
+  );
+  return taken && `two hosts or clients would be called ${taken}; give a role another name`;
+}
+
+function firstOf<Item>(items: readonly Item[], slipOf: (item: Item) => Slip): Slip {
+  return items.reduce<Slip>((slip, item) => slip ?? slipOf(item), undefined);
 }
 
 /** What a part must be. `others` are checked where they are used, or may be of several kinds. */
-type Form = 'function' | 'functions' | 'record' | 'other';
+type Form = 'function' | 'functions' | 'record' | 'list' | 'other';
 
-const PARTS: Readonly<Record<keyof AnyDescription, Form>> = {
+const PARTS: Readonly<Record<Exclude<keyof AnyDescription, 'counts'>, Form>> = {
   name: 'other',
   about: 'other',
   hosts: 'other',
@@ -42,10 +129,14 @@ const PARTS: Readonly<Record<keyof AnyDescription, Form>> = {
   onlyIfAsked: 'other',
   messages: 'record',
   clocks: 'other',
+  network: 'other',
+  roles: 'other',
   initial: 'function',
+  initially: 'function',
   timers: 'functions',
   actions: 'functions',
   on: 'functions',
+  collects: 'list',
   durable: 'other',
   spec: 'record',
   invariants: 'functions',
@@ -106,7 +197,7 @@ const INSIDE: Readonly<Record<string, readonly [must: readonly string[], may: re
       ['count', 'sends'],
     ],
     implementation: [['create', 'state'], ['decode']],
-    clocks: [[], ['drift', 'skew', 'jump', 'tick']],
+    clocks: [[], ['drift', 'skew', 'jump', 'tick', 'wall']],
   };
 
 /** Misspelled or missing names inside of a part, and in actions that wait. */
@@ -120,10 +211,13 @@ function slipInsideParts(system: AnyDescription): string | undefined {
   const machine =
     system.clients
     && slipInKeys('clients.machine', Object(system.clients.machine), ['handle'], ['initial']);
-  if (machine !== undefined) return machine;
-  for (const [name, action] of Object.entries(system.actions ?? {})) {
+  return machine ?? slipInActions(system, '');
+}
+
+function slipInActions({ actions = {} }: AnyProgram, prefix: string): Slip {
+  for (const [name, action] of Object.entries(actions)) {
     if (typeof action !== 'object') continue;
-    const slip = slipInKeys(`actions.${name}`, action as object, ['after', 'do'], []);
+    const slip = slipInKeys(`${prefix}actions.${name}`, action as object, ['after', 'do'], []);
     if (slip !== undefined) return slip;
   }
   return undefined;
@@ -147,6 +241,9 @@ function slipInKeys(
 
 function slipIn(name: string, part: unknown, form: Form): string | undefined {
   if (form === 'other') return undefined;
+  if (form === 'list') {
+    return Array.isArray(part) ? undefined : `\`${name}\` is a list, and not ${show(part, 40)}`;
+  }
   if (form === 'function') {
     return typeof part === 'function'
       ? undefined
@@ -173,7 +270,16 @@ function slipInNames(system: AnyDescription): string | undefined {
     const question = meant === undefined ? '' : `; did you mean \`${meant}\`?`;
     return `\`on.${unknown}\` is for a message that \`messages\` does not list${question}`;
   }
-  const taken = new Set(['ignore', ...Object.keys(on)]);
+  const collects = (system.collects ?? []).map(String);
+  const slip = firstOf(collects, (type) => {
+    if (!types.includes(type))
+      return `\`collects\` has \`${type}\`, which \`messages\` does not list`;
+    return type in on
+      ? `\`${type}\` is collected, so \`on\` can have no handler for it`
+      : undefined;
+  });
+  if (slip !== undefined) return slip;
+  const taken = new Set(['ignore', ...Object.keys(on), ...collects]);
   for (const [part, names] of Object.entries({ actions, timers })) {
     for (const name of Object.keys(names)) {
       if (taken.has(name))
@@ -187,7 +293,7 @@ function slipInNames(system: AnyDescription): string | undefined {
 /** What `clocks` and `impossible` give, if they are functions. */
 function slipInFunctions(
   { clocks, impossible }: AnyDescription,
-  configuration: Configuration<never>,
+  configuration: AnyConfiguration,
 ): string | undefined {
   try {
     if (typeof clocks === 'function') {
@@ -207,24 +313,45 @@ function slipInFunctions(
   }
 }
 
+/** What the network is, and what hosts that run cannot have. */
+function slipInSurroundings(system: AnyDescription, configuration: AnyConfiguration): Slip {
+  const { network: given = 'lossy', implementation, durable } = system;
+  const network = typeof given === 'function' ? given(configuration) : given;
+  const words = Array.isArray(network) && [...network].sort().join();
+  if (words !== 'in order,reliable' && !NETWORK_WORDS.some((word) => word === network)) {
+    return `\`network\` is 'lossy', 'reliable', 'in order' or ['reliable', 'in order'], and not ${show(network, 40)}`;
+  }
+  if (implementation === undefined) return undefined;
+  if (durable !== undefined && channelsOf(network)?.isReliable) {
+    return "hosts that run lose messages when they crash, so with `implementation` and `durable` the `network` cannot be reliable; 'in order' allows for that";
+  }
+  return clockBounds(system, configuration)?.wall === undefined
+    ? undefined
+    : 'hosts that run have no wall clock, so a description with `clocks.wall` cannot have an `implementation`';
+}
+
 /** What no host has at the start: fields that are kept after a crash, and timers. */
 function slipAtStart(system: AnyDescription): string | undefined {
-  const { hosts = 3, initial } = system;
-  const names = namesOf(Math.min(...[hosts].flat())) as Names;
+  const { initial } = system;
+  const names = hostNames(system, Math.min(...sizesOf(system)));
   const settings = Object.fromEntries(
     Object.entries(valuesOf(system)).map(([name, [first]]) => [name, first]),
   );
-  const configuration = { hosts: names, settings: settings as never };
-  const slip = slipInFunctions(system, configuration);
+  const configuration = configurationOf(system, names, settings);
+  const slip = slipInFunctions(system, configuration) ?? slipInSurroundings(system, configuration);
   if (slip !== undefined) return slip;
-  let kept: readonly string[];
+  const places = names.map((me) => placeOf(configuration, me));
+  let kept: readonly (readonly string[])[];
   let states: readonly Readonly<Record<string, unknown>>[];
-  const known = Object.keys(system.timers ?? {});
-  const timers = new Set<string>();
-  const set = (timer: string): undefined => void timers.add(timer);
+  let unheard: string | undefined;
   try {
-    kept = durableFields(system, configuration);
-    states = names.map((me) => initial({ ...placeOf(configuration, me), set, cancel: set }));
+    kept = places.map((place) => durableFields(system, place));
+    states = places.map((place) => {
+      const set = (timer: string): undefined => {
+        if (programOf(system, place).timers?.[timer] === undefined) unheard ??= timer;
+      };
+      return initial({ ...place, set, cancel: set, choose: ([first]) => first as never });
+    });
   } catch {
     return undefined; // A campaign tells what `initial` throws, and where.
   }
@@ -237,11 +364,19 @@ function slipAtStart(system: AnyDescription): string | undefined {
       return `\`initial\` gives a host \`${field}\`, which is no plain data: numbers, strings, records, lists, sets, maps and bytes`;
     }
   }
-  const fields = states.flatMap(Object.keys);
-  const unheard = [...timers].find((timer) => !known.includes(timer));
   if (unheard !== undefined) {
     return `\`initial\` sets the timer \`${unheard}\`, which \`timers\` does not handle`;
   }
+  // Without roles, hosts may differ in their fields, and all have the same `durable`.
+  return firstOf([...kept.entries()], ([host, fields]) =>
+    slipInDurable(
+      fields,
+      (system.roles ? states.slice(host, host + 1) : states).flatMap(Object.keys),
+    ),
+  );
+}
+
+function slipInDurable(kept: readonly string[], fields: readonly string[]): Slip {
   if (!Array.isArray(kept)) return `\`durable\` is a list of fields, and not ${show(kept, 40)}`;
   const unknown = kept.find((field) => !fields.includes(field));
   if (unknown === undefined) return undefined;
@@ -339,7 +474,7 @@ export function slipInNumbers(
   if (counts.length === 0 || counts.some((each) => each !== undefined && !Number.isInteger(each))) {
     return `\`hosts\` is how many there are, such as 3 or [3, 5], and not ${show(hosts, 40)}`;
   }
-  const { drift, skew, jump, tick } = typeof clocks === 'object' ? clocks : {};
+  const { drift, skew, jump, tick, wall } = typeof clocks === 'object' ? clocks : {};
   if (drift !== undefined && !(drift >= 0 && drift < 1)) {
     return `\`clocks.drift\` is a share, such as 0.01 for one per cent, and not ${show(drift)}`;
   }
@@ -356,6 +491,7 @@ export function slipInNumbers(
     ['within', within, 1, MAX_TIME],
     ['clocks.skew', skew, 0, MAX_TIME],
     ['clocks.jump', jump, 0, MAX_TIME],
+    ['clocks.wall', wall, 0, MAX_TIME],
     ['clocks.tick', tick, 1, MAX_TIME],
     ...waits,
   ];

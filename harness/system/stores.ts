@@ -7,20 +7,23 @@
 import { NO_STORAGE } from '../../impl/framework/durable.ts';
 import { FREE_FLOW } from '../../impl/framework/io.ts';
 import type { HostAdapter, RunningHost } from '../../impl/framework/runningHost.ts';
-import { checkOne } from '../../refinement/framework/viewRefinement.ts';
+import { checkOne, snapshotOf } from '../../refinement/framework/viewRefinement.ts';
 import { show } from '../../spec/framework/difference.ts';
 import type { StoredHost, StoredService } from '../commands/data/storedService.ts';
 import type { AnyDescription } from './description.ts';
+import { configurationOf } from './roles.ts';
 import { served } from './serving.ts';
 
 export const storesOf = (system: AnyDescription): StoredService => ({
   describe(store) {
     const { state } = storedHost(system, store);
     return Object.fromEntries(
-      served(system, store.hosts, store.parameters).durable.map((name) => {
-        const value = state[name];
-        return [name, typeof value === 'number' ? value : show(value)];
-      }),
+      served(system, store.hosts, store.parameters)
+        .durableAt(store.endPoint)
+        .map((name) => {
+          const value = state[name];
+          return [name, typeof value === 'number' ? value : show(value)];
+        }),
     );
   },
   compare(stores) {
@@ -29,10 +32,10 @@ export const storesOf = (system: AnyDescription): StoredService => ({
     const states = new Map(
       stores.map((store) => [store.endPoint, storedHost(system, store).state]),
     );
-    const now = hosts.map((name) => ({ name, state: states.get(name) }));
-    const snapshot = { hosts: now, settings, time: 0 };
+    const now = hosts.map((name) => ({ name, state: states.get(name) ?? {} }));
+    const snapshot = snapshotOf(configurationOf(system, hosts, settings), now, 0);
     return Object.entries(system.invariants ?? {}).flatMap(([sentence, holds]) =>
-      checkOne(sentence, holds, snapshot as never) ? [`this does not hold: ${sentence}`] : [],
+      checkOne(sentence, holds, snapshot) ? [`this does not hold: ${sentence}`] : [],
     );
   },
 });

@@ -37,6 +37,8 @@ export interface Step<State, Message> {
   readonly sends: readonly Packet<Message>[];
   /** The values that were chosen, for a reader, where the choice only says which ones of several. */
   readonly chose?: readonly unknown[];
+  /** The collected messages without which the step is not possible, if there are any. */
+  readonly used?: readonly unknown[];
 }
 
 /** An action that the host takes on its own, at any time that its guard allows. */
@@ -91,6 +93,8 @@ export interface Protocol<State, Message> {
    * start again. The actions that change what it keeps declare `persists`.
    */
   readonly restart?: (state: State) => State;
+  /** Whether this host may restart; by default all may. */
+  readonly mayRestart?: (me: EndPoint) => boolean;
   /** A short text for a message. Different messages may have the same. */
   describe(msg: Message): string;
 }

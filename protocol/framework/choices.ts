@@ -14,6 +14,7 @@ export const combinationsOf = (options: readonly number[]): number =>
 export function forEveryChoice<Result>(
   make: (choose: <Option>(options: readonly Option[]) => Option) => Result,
   tooMany: (combinations: number) => never,
+  most = MOST_EXPLORED,
 ): readonly Result[] {
   const results: Result[] = [];
   for (let chosen: Choices | undefined = NO_CHOICE; chosen !== undefined; ) {
@@ -26,7 +27,8 @@ export function forEveryChoice<Result>(
       return options[pick] as Option;
     };
     results.push(make(choose));
-    if (combinationsOf(counts) > MOST_EXPLORED) tooMany(combinationsOf(counts));
+    const combinations = Math.max(combinationsOf(counts), results.length);
+    if (combinations > most) tooMany(combinations);
     chosen = nextChoices(picks, counts);
   }
   return results;

@@ -30,11 +30,14 @@ export interface Ticks {
   readonly drift: number;
 }
 
-/** Whether a host may step now: time passes for all hosts at once, which here is one after the other. */
-export function isItsTurn(hosts: readonly HostState[], host: number, action: string): boolean {
-  const ticks = hosts.map((state) => (state as TimedState).ticks);
-  const least = Math.min(...ticks);
-  return action === TICK ? host === ticks.indexOf(least) : Math.max(...ticks) === least;
+/**
+ * The place of the host for which time passes next, and whether that must happen before any other step. Time passes for
+ * all hosts at once, which here is one after the other.
+ */
+export function nextTick(hosts: readonly HostState[]): { place: number; isUrgent: boolean } {
+  const first = (hosts[0] as TimedState).ticks;
+  const behind = hosts.findIndex((host) => (host as TimedState).ticks < first);
+  return { place: Math.max(0, behind), isUrgent: behind >= 0 };
 }
 
 /** The world's time and the host's clock reading, in milliseconds, if a tick is so long. */
@@ -64,12 +67,8 @@ export function withTicks<Message>(
       }),
       guard: (host: HostState, input: PacketInput<Message>) =>
         guard(host, { ...input, now: clockOf(host) }),
-      step: (host: HostState, input: PacketInput<Message>) => {
-        const { ticks, startedAt, rate } = timed(host);
-        const taken = step(host, { ...input, now: clockOf(host) });
-        if (taken.state === host) return taken;
-        return { state: { ...taken.state, ticks, startedAt, rate }, sends: taken.sends };
-      },
+      step: (host: HostState, input: PacketInput<Message>) =>
+        step(host, { ...input, now: clockOf(host) }),
     } as Action<HostState, Message>;
   };
   const { restart } = protocol;

@@ -31,17 +31,19 @@ import {
   NO_CHOICE,
   nextChoices,
   type Outcome,
+  placeOf,
   Runner,
   tellThrown,
   without,
 } from './handlerRunner.ts';
-import { type Configuration, durableFields, type Hosts } from './handlers.ts';
+import { type Configuration, clockBounds, durableFields, type Hosts } from './handlers.ts';
+import { withCollected } from './quorum.ts';
 
 /** Hosts of any types. */
 // biome-ignore lint/suspicious/noExplicitAny: handlers are checked where they are written
 export type AnyHosts = Hosts<any, any, any>;
 
-/** The action with which a running host receives a message without a handler. */
+/** The action with which a host receives a message without a handler. */
 export const IGNORE = 'ignore';
 
 export function handlerProtocol(
@@ -52,20 +54,26 @@ export function handlerProtocol(
 ): Protocol<HostState, AnyMessage> {
   const { hosts } = configuration;
   const { actions = {}, on = {}, timers = {}, initial, durable, clocks } = description;
+  const collects = (description.collects ?? []) as readonly string[];
   const runner = new Runner(description.messages, configuration, {
     ...options,
     clocks: clocks !== undefined,
+    wall: clockBounds(description, configuration)?.wall,
+    collects,
     waits: Object.values(actions).some((does) => typeof does !== 'function'),
     timers: Object.keys(timers),
   });
-  const begin = (me: string): HostState => {
+  const begin = (me: string, began = NO_CHOICE): HostState => {
     try {
-      return runner.start(me, initial as never);
+      const host = runner.start(me, initial as never, began);
+      return durable && began.length > 0 ? { ...host, began } : host;
     } catch (thrown) {
       return { me, state: {}, since: 0, timers: {}, error: `\`initial\`: ${tellThrown(thrown)}` };
     }
   };
-  const kept = durableFields(description, configuration);
+  const kept = new Map(
+    hosts.map((me) => [me, durableFields(description, placeOf(configuration, me))]),
+  );
   return {
     name,
     hosts,
@@ -81,15 +89,18 @@ export function handlerProtocol(
       ...Object.entries(on).map(([type, handler]) =>
         packetAction(runner, type, handler as Handler),
       ),
-      ...(options.ignores ? [ignore(runner, Object.keys(on))] : []),
+      ...collects.map((type) => collect(runner, type)),
+      ...(options.ignores || options.consumes
+        ? [ignore(runner, [...Object.keys(on), ...collects])]
+        : []),
     ],
-    init: begin,
+    init: (me) => begin(me, options.begins?.[me]),
     ...(durable && {
-      restart: ({ me, state }: HostState) => {
-        const fresh = begin(me);
+      restart: ({ me, state, began, collected }: HostState) => {
+        const fresh = begin(me, began);
         const lasting = { ...fresh.state };
-        for (const field of kept) lasting[field] = state[field];
-        return { ...fresh, state: Object.freeze(lasting) };
+        for (const field of kept.get(me) ?? []) lasting[field] = state[field];
+        return { ...fresh, state: Object.freeze(lasting), ...(collected && { collected }) };
       },
     }),
     describe,
@@ -169,6 +180,19 @@ function packetAction(
   };
 }
 
+/** Keeps a message, for `quorum`. */
+const collect = (runner: Runner, type: string): PacketAction<HostState, AnyMessage> => ({
+  name: type,
+  takes: 'packet',
+  readsClock: runner.readsClock,
+  guard: (_, { packet: { src, msg } }) =>
+    msg.type === type && runner.hears(src, type) ? undefined : OTHER_MESSAGE,
+  step(host, { packet: { src: from, msg: message } }) {
+    const collected = withCollected(host.collected, { from, message });
+    return unchanged(collected === host.collected ? host : { ...host, collected });
+  },
+});
+
 /** Receives a message without a handler. */
 const ignore = (
   runner: Runner,
@@ -176,7 +200,7 @@ const ignore = (
 ): PacketAction<HostState, AnyMessage> => ({
   name: IGNORE,
   takes: 'packet',
-  readsClock: true,
+  readsClock: runner.readsClock,
   guard: (_, { packet: { src, msg } }) =>
     handled.includes(msg.type) && runner.hears(src, msg.type) ? OTHER_MESSAGE : undefined,
   step: unchanged,
@@ -186,6 +210,9 @@ const NOT_YET: Verdict = { failed: 'nothing has changed for long enough' };
 const NOT_SET: Verdict = { failed: 'the timer is set' };
 const STILL_RUNS: Verdict = { failed: 'the timer has run for as long as it was set to' };
 const NOTHING_TO_DO: Verdict = { failed: 'there is something to do' };
+const BLOCKED: Verdict = {
+  failed: 'the handler finds its quorums, and does not defer the message',
+};
 const OTHER_MESSAGE: Verdict = { failed: 'the message is for this handler' };
 const BROKEN: Verdict = { failed: 'no handler has failed' };
 
@@ -206,6 +233,8 @@ class HandledAction {
   #now = 0;
   #choice: unknown;
   #outcome: Outcome | undefined;
+  /** The runs of all possible choices, for the same host, packet and clock reading. */
+  #outcomes: readonly Outcome[] = NOTHING;
 
   constructor(runner: Runner, handler: Handler, waits: boolean, timer?: string) {
     this.#runner = runner;
@@ -226,14 +255,17 @@ class HandledAction {
     if (timed && combinations > MOST_TRIED) return this.#drawn(host, packet, now);
     if (combinations > MOST_EXPLORED) tooMany?.(combinations);
     const all: Choices[] = [];
+    const outcomes: Outcome[] = [];
     let rest: Choices | undefined;
     for (let chosen: Choices | undefined = NO_CHOICE; chosen !== undefined; ) {
       const outcome = this.#run(host, packet, now, chosen);
-      const whole: Choices = outcome.options.map((_, index) => chosen?.[index] ?? 0);
-      if (this.#isPossible(outcome)) all.push(whole);
-      else rest ??= whole;
-      chosen = nextChoices(whole, outcome.options);
+      if (this.#isPossible(outcome)) {
+        all.push(outcome.picks);
+        outcomes.push(outcome);
+      } else if (!outcome.isBlocked) rest ??= outcome.picks;
+      chosen = nextChoices(outcome.picks, outcome.options);
     }
+    this.#outcomes = outcomes;
     return rest && all.length > 0 && this.#runner.options.rests ? [...all, rest] : all;
   }
 
@@ -245,13 +277,14 @@ class HandledAction {
     const { lo } = fingerprint([host.state, host.timers, packet?.src, packet?.msg]);
     for (let draw = 0; draw < MOST_TRIED; draw++) {
       let chosen: Choices = NO_CHOICE;
-      let { options } = this.#run(host, packet, now, chosen);
+      let { options, picks } = this.#run(host, packet, now, chosen);
       // What was chosen may decide what else is to be chosen.
       while (chosen.length < options.length) {
         const last = (options[chosen.length] as number) - 1;
         const name = `${lo} ${draw} ${chosen.length}`;
-        chosen = [...chosen, drawnFrom([0, last], host.me, name, now)];
-        ({ options } = this.#run(host, packet, now, chosen));
+        const pick = last === 0 ? picks[chosen.length] : drawnFrom([0, last], host.me, name, now);
+        chosen = [...chosen, pick as number];
+        ({ options, picks } = this.#run(host, packet, now, chosen));
       }
       if (this.#isPossible(this.#run(host, packet, now, chosen))) return [chosen];
     }
@@ -261,6 +294,7 @@ class HandledAction {
   guard(host: HostState, packet: Received, now: number, choice: unknown): Verdict {
     if (host.error !== undefined) return BROKEN;
     const outcome = this.#run(host, packet, now, choice);
+    if (outcome.isBlocked) return BLOCKED;
     const mayRest = this.#runner.options.rests === true && outcome.options.length > 0;
     return mayRest || this.#isPossible(outcome) ? undefined : NOTHING_TO_DO;
   }
@@ -271,20 +305,21 @@ class HandledAction {
     now: number,
     choice: unknown,
   ): Step<HostState, AnyMessage> {
-    const { state, timers, sends, chose, error } = this.#run(host, packet, now, choice);
-    const { me } = host;
-    const does = chose.length === 0 ? { sends } : { sends, chose };
-    if (error !== undefined)
-      return { state: { me, state, since: host.since, timers, error }, ...does };
+    const { state, timers, sends, chose, used, error } = this.#run(host, packet, now, choice);
+    const does =
+      chose.length === 0 ? { sends } : { sends, chose, ...(used.length > 0 && { used }) };
+    if (error !== undefined) return { state: { ...host, state, timers, error }, ...does };
     const changes = state !== host.state;
     const { timed, waits } = this.#runner.options;
     const since = timed && waits && (changes || this.#waits) ? now : host.since;
     const isSame = !changes && since === host.since && timers === host.timers;
-    return { state: isSame ? host : { me, state, since, timers }, ...does };
+    return { state: isSame ? host : { ...host, state, since, timers }, ...does };
   }
 
   /** Whether the handler has done something. A failure counts, so that it is found. */
-  #isPossible({ state, timers, setsOthers, sends, error }: Outcome): boolean {
+  #isPossible({ state, timers, setsOthers, sends, error, isBlocked }: Outcome): boolean {
+    if (isBlocked) return false;
+    const { ignores, consumes } = this.#runner.options;
     return (
       state !== this.#host?.state
       || sends.length > 0
@@ -292,20 +327,19 @@ class HandledAction {
       || setsOthers
       || this.#timer !== undefined
       || (this.#packet !== undefined
-        && (this.#runner.options.ignores === true || timers !== this.#host?.timers))
+        && (ignores === true || consumes === true || timers !== this.#host?.timers))
     );
   }
 
   #run(host: HostState, packet: Received, now: number, choice: unknown): Outcome {
-    const known = this.#outcome;
-    if (
-      known !== undefined
-      && this.#host === host
+    const isSame =
+      this.#host === host
       && this.#packet === packet
-      && this.#choice === choice
-      && (this.#now === now || !this.#runner.usesClock)
-    ) {
-      return known;
+      && (this.#now === now || !this.#runner.usesClock);
+    if (!isSame) this.#outcomes = NOTHING;
+    else if (this.#choice === choice && this.#outcome !== undefined) return this.#outcome;
+    if (this.#outcomes.length <= MOST_TRIED) {
+      for (const known of this.#outcomes) if (known.picks === choice) return known;
     }
     this.#host = host;
     this.#packet = packet;

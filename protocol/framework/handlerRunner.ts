@@ -16,7 +16,8 @@ import {
   leastOf,
   type TimerRange,
 } from '../../spec/framework/timerRange.ts';
-import type { Configuration, Place, Timers } from './handlers.ts';
+import type { Collected, Configuration, Place, Timers } from './handlers.ts';
+import { chooseQuorum } from './quorum.ts';
 
 /** A timer that is set. */
 interface RunningTimer {
@@ -40,6 +41,10 @@ export interface HostState {
   readonly since: number;
   /** The timers that are set. */
   readonly timers: RunningTimers;
+  /** The messages that the host has collected, if any. A restart keeps them. */
+  readonly collected?: ReadonlySet<Collected<AnyMessage>>;
+  /** What `initial` has chosen, if the host may restart: then it chooses the same. */
+  readonly began?: Choices;
   /** What went wrong in the last handler. */
   readonly error?: string;
 }
@@ -52,10 +57,20 @@ export interface HandlerOptions {
   readonly timed: boolean;
   /** Whether handlers may read the clock. */
   readonly clocks?: boolean;
+  /** How far a wall clock may be off, if hosts have one. */
+  readonly wall?: number | undefined;
+  /** The world's time, for the readings of wall clocks that are possible now. */
+  readonly timeOf?: (host: HostState) => number;
+  /** What `initial` chooses, by host; by default the first options. */
+  readonly begins?: Readonly<Record<string, Choices>> | undefined;
+  /** Whether a message leaves the network when it arrives. Then it is a step to receive one and do nothing. */
+  readonly consumes?: boolean;
   /** Whether any action waits until the state has not changed for some time. */
   readonly waits?: boolean;
   /** The names of all timers. */
   readonly timers?: readonly string[];
+  /** The types of the messages that hosts collect. */
+  readonly collects?: readonly string[];
   /** The clients that may send messages: none by default, and anyone for `true`. */
   readonly senders?: readonly string[] | true;
   /** The types of messages that hosts accept from clients; by default all. */
@@ -69,6 +84,10 @@ export interface HandlerOptions {
 }
 
 export type Handler = (turn: object) => unknown;
+/**
+ * The indices of the options that a handler chooses. Where it reads its wall clock, the world's time stands among them,
+ * as the only option of a choice. So a step follows from its choices alone.
+ */
 export type Choices = readonly number[];
 
 /** No choice was made. */
@@ -81,17 +100,24 @@ export interface Outcome {
   /** Whether other timers are set than before. */
   readonly setsOthers: boolean;
   readonly sends: readonly Packet<AnyMessage>[];
-  /** The number of options of each choice, and the option that was chosen. */
+  /** The number of options of each choice, and the index of the one that was chosen. */
   readonly options: readonly number[];
+  readonly picks: Choices;
+  /** What was chosen, for a reader. */
   readonly chose: readonly unknown[];
+  /** The collected messages of its quorums. */
+  readonly used: readonly Collected<AnyMessage>[];
+  /** Whether the handler has deferred its message or found no quorum. Then the step is not possible. */
+  readonly isBlocked: boolean;
   readonly error: string | undefined;
 }
 
 /** What a host knows from the start. */
-export function placeOf<S>({ hosts, settings }: Configuration<S>, me: string): Place<S> {
+export function placeOf<S>(configuration: Configuration<S>, me: string): Place<S> {
+  const { hosts } = configuration;
   const others = hosts.filter((name) => name !== me);
   const next = hosts[(hosts.indexOf(me) + 1) % hosts.length] as string;
-  return { me, hosts, others, next, settings };
+  return { me, others, next, ...configuration };
 }
 
 /** The next combination of choices, given the number of options of each; nothing after the last. */
@@ -111,9 +137,17 @@ export function without(timers: RunningTimers, timer: string): RunningTimers {
 
 /** The argument of a handler: one object for each host, which is used again. */
 interface MutableTurn extends Timers {
+  choose(options: readonly unknown[]): unknown;
   state: unknown;
   message: AnyMessage | undefined;
   from: string | undefined;
+}
+
+/** The choices of a handler so far. */
+interface Picked {
+  readonly options: number[];
+  readonly picks: number[];
+  readonly chose: unknown[];
 }
 
 /** Runs handlers, one at a time. */
@@ -137,7 +171,11 @@ export class Runner {
   /** Most handlers send one packet or none, and choose nothing. */
   #sends: Packet<AnyMessage>[] | undefined;
   #chosen: Choices = NO_CHOICE;
-  #picked: { readonly options: number[]; readonly chose: unknown[] } | undefined;
+  #picked: Picked | undefined;
+  #host: HostState | undefined;
+  #wallClock: number | undefined;
+  #used: readonly Collected<AnyMessage>[] = NOTHING;
+  #isBlocked = false;
 
   constructor(messages: Messages, configuration: Configuration<unknown>, options: HandlerOptions) {
     const { senders = [] } = options;
@@ -175,8 +213,8 @@ export class Runner {
    * The state in which a host starts. A host's clock reads 0 when it starts. Throws what `initial`
    * throws.
    */
-  start(me: string, initial: (start: object) => object): HostState {
-    this.#begin(me, {}, NO_TIMERS, 0, NO_CHOICE);
+  start(me: string, initial: (start: object) => object, chosen: Choices): HostState {
+    this.#begin(me, {}, NO_TIMERS, 0, chosen);
     this.#isStarting = true;
     try {
       const state = { ...initial(this.#startOf(me)) };
@@ -190,13 +228,15 @@ export class Runner {
   /** `timers` are those that are set when the handler begins. */
   run(
     handler: Handler,
-    { me, state }: HostState,
+    host: HostState,
     timers: RunningTimers,
     packet: Packet<AnyMessage> | undefined,
     now: number,
     chosen: Choices,
   ): Outcome {
+    const { me, state } = host;
     const turn = this.#turnOf(me);
+    this.#host = host;
     turn.state = state;
     turn.message = packet?.msg;
     turn.from = packet?.src;
@@ -214,7 +254,10 @@ export class Runner {
       setsOthers: this.#setsOthers,
       sends: this.#sends ?? NOTHING,
       options: this.#picked?.options ?? NOTHING,
+      picks: this.#picked?.picks ?? NOTHING,
       chose: this.#picked?.chose ?? NOTHING,
+      used: this.#used,
+      isBlocked: this.#isBlocked,
       error,
     };
   }
@@ -233,6 +276,9 @@ export class Runner {
     this.#now = now;
     this.#sends = undefined;
     this.#picked = undefined;
+    this.#wallClock = undefined;
+    this.#used = NOTHING;
+    this.#isBlocked = false;
     this.#chosen = chosen;
     this.#isRunning = true;
   }
@@ -240,8 +286,8 @@ export class Runner {
   #startOf(me: string): object {
     let start = this.#starts.get(me);
     if (start === undefined) {
-      const { set, cancel } = this.#turnOf(me);
-      start = Object.freeze({ ...placeOf(this.#configuration, me), set, cancel });
+      const { set, cancel, choose } = this.#turnOf(me);
+      start = Object.freeze({ ...placeOf(this.#configuration, me), set, cancel, choose });
       this.#starts.set(me, start);
     }
     return start;
@@ -251,6 +297,7 @@ export class Runner {
     const known = this.#turns.get(me);
     if (known !== undefined) return known;
     const readClock = (): number => this.#readClock();
+    const readWallClock = (): number => this.#readWallClock();
     const turn = {
       ...placeOf(this.#configuration, me),
       state: undefined,
@@ -261,8 +308,13 @@ export class Runner {
       choose: (options: readonly unknown[]): unknown => this.#choose(options),
       set: (timer: string, after: TimerRange): undefined => this.#set(timer, after),
       cancel: (timer: string): undefined => this.#cancel(timer),
+      quorum: (size: number, like: AnyMessage) => this.#quorum(size, like),
+      defer: (): undefined => this.#defer(),
       get now(): number {
         return readClock();
+      },
+      get wallClock(): number {
+        return readWallClock();
       },
     };
     this.#turns.set(me, turn);
@@ -353,14 +405,64 @@ export class Runner {
     );
   }
 
+  /** All readings in one step are the same. */
+  #readWallClock(): number {
+    this.#requireRunning('wallClock');
+    const { wall, timeOf } = this.options;
+    if (wall === undefined) {
+      throw new HandlerError(
+        'it reads `wallClock`, and the description does not say how far that can be off; add `clocks: { wall: 50 }`',
+      );
+    }
+    if (this.#wallClock === undefined) {
+      const time = this.#pick(1, timeOf?.(this.#host as HostState));
+      const readings = wall === 0 ? [time] : [time, Math.max(0, time - wall), time + wall];
+      this.#wallClock = this.#choose(readings) as number;
+    }
+    return this.#wallClock;
+  }
+
   #choose(options: readonly unknown[]): unknown {
     this.#requireRunning('choose');
     if (options.length === 0) throw new HandlerError('it chooses from no options');
-    this.#picked ??= { options: [], chose: [] };
-    const pick = this.#chosen[this.#picked.options.length] ?? 0;
-    this.#picked.options.push(options.length);
-    this.#picked.chose.push(options[pick]);
-    return options[pick];
+    // A schedule that was shrunk may name an option that is gone.
+    const option = options[Math.min(this.#pick(options.length), options.length - 1)];
+    this.#picked?.chose.push(option);
+    return option;
+  }
+
+  /** The next choice, among this number of options. */
+  #pick(options: number, first = 0): number {
+    this.#picked ??= { options: [], picks: [], chose: [] };
+    const pick = this.#chosen[this.#picked.options.length] ?? first;
+    this.#picked.options.push(options);
+    this.#picked.picks.push(pick);
+    return pick;
+  }
+
+  #quorum(size: number, like: AnyMessage): readonly Collected<AnyMessage>[] {
+    this.#requireRunning('quorum');
+    if (!(Number.isInteger(size) && size > 0)) {
+      throw new HandlerError(`it asks for a quorum of ${size}; give a whole number, 1 or more`);
+    }
+    if (!this.options.collects?.includes(like?.type)) {
+      const type = String(like?.type);
+      throw new HandlerError(
+        `it asks for a quorum of \`${type}\`, which hosts do not collect; add \`collects: ['${type}']\``,
+      );
+    }
+    const found = this.#isBlocked
+      ? NOTHING
+      : chooseQuorum(this.#host?.collected ?? NOTHING, size, like, (count) => this.#pick(count));
+    if (found.length === 0) this.#isBlocked = true;
+    else this.#picked?.chose.push(found.map(({ from }) => from));
+    this.#used = [...this.#used, ...found];
+    return found;
+  }
+
+  #defer(): undefined {
+    this.#requireRunning('defer');
+    this.#isBlocked = true;
   }
 
   #requireRunning(what: string): void {

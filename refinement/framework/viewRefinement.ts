@@ -13,7 +13,7 @@ import {
   type HostState,
   tellThrown,
 } from '../../protocol/framework/handlerRunner.ts';
-import type { Chosen, Configuration } from '../../protocol/framework/handlers.ts';
+import type { Chosen, Configuration, RoleNames } from '../../protocol/framework/handlers.ts';
 import { show } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
@@ -44,12 +44,12 @@ export type Checks<Args extends readonly unknown[]> = Readonly<
 export type Relation<Args extends readonly unknown[]> = Checks<Args> | ((...args: Args) => Verdict);
 
 /** The specification of a system: a state machine without hosts and without a network. */
-export interface ViewSpec<State, S, View, Message = AnyMessage> {
+export interface ViewSpec<State, S, View, Message = AnyMessage, More = unknown> {
   /**
    * Computes the view. `before` is the last view, for anything that must be remembered; it is
    * absent at the beginning.
    */
-  view(snapshot: Snapshot<State, S>, before: View | undefined): View;
+  view(snapshot: Snapshot<State, S> & More, before: View | undefined): View;
   /** How it may begin. */
   readonly initial?: Relation<[view: NoInfer<View>, configuration: Configuration<S>]>;
   /** How it may change. Steps in which the view stays the same are always allowed. */
@@ -94,6 +94,23 @@ export interface Seen {
 }
 export type AnySnapshot = Snapshot<HostState['state'], unknown>;
 
+/** The system in which hosts have these states. If they have roles, it also has the hosts of each. */
+export function snapshotOf(
+  { settings, roles }: Configuration<unknown> & Partial<RoleNames>,
+  hosts: readonly HostNow<HostState['state']>[],
+  time: number,
+): AnySnapshot {
+  if (roles === undefined) return { hosts, settings, time } as unknown as AnySnapshot;
+  const byRole: Record<string, typeof hosts> = {};
+  let first = 0;
+  for (const role in roles) {
+    const { length } = roles[role] as readonly string[];
+    byRole[role] = hosts.slice(first, first + length);
+    first += length;
+  }
+  return { hosts, settings, time, roles: byRole } as unknown as AnySnapshot;
+}
+
 /** The names of the invariants that every described system has. */
 const HANDLERS = 'each handler does its work';
 const VIEW = '`spec.view` says what the world sees';
@@ -106,14 +123,13 @@ export function viewRefinement(
   configuration: Configuration<unknown>,
   tick?: number,
 ): SystemRefinement<HostState, AnyMessage, Seen, unknown> {
-  const { settings } = configuration;
   const see = (
     hosts: readonly HostNow<HostState['state']>[],
     before: unknown,
     calls: ClientCalls | undefined,
     world: WorldTime,
   ): Seen => {
-    const snapshot = { hosts, settings, time: world.time } as unknown as AnySnapshot;
+    const snapshot = snapshotOf(configuration, hosts, world.time);
     try {
       const view = spec && viewOf(spec, snapshot, before);
       return { snapshot, view: equal(view, before) ? before : view, calls, world };

@@ -52,8 +52,10 @@ export function recordOfBehaviour<State, Label>(
   found: Found<State, Label>,
 ): BehaviourRecord {
   const record = new ModelRecorder(model, found.initial).record(system, found);
-  const { protocol, refinement } = model.hosts ?? {};
-  return protocol ? withDependencies(record, protocol, refinement) : record;
+  const { hosts } = model;
+  if (hosts === undefined) return record;
+  const refinement = hosts.refinementFrom?.(found.initial) ?? hosts.refinement;
+  return withDependencies(record, hosts.protocol, refinement);
 }
 
 /** In a behaviour that goes on for ever, a packet that never arrives is lost. */

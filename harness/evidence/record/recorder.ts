@@ -238,16 +238,18 @@ export class Recorder<Said, P extends Parcel<Said>> implements Listener<Said, P>
     }
   }
 
-  /** The network works from now on, and what was on its way is lost. */
+  /** The network works from now on, and what was on its way is lost, unless the network is reliable. */
   heals({ silent }: Fairness): void {
     // Otherwise the behaviour ends here.
     if (this.#world.expect() === undefined) return;
     const { count, steps } = this.#builder;
     for (const { fault } of this.#open) fault.until = count;
     this.#open = [];
+    const { inFlight } = this.#world;
     for (const packet of steps.flatMap(({ sent }) => sent)) {
       const arrives = packet.receivedBy.length > 0 || !this.#world.names.includes(packet.to);
-      if (!arrives) packet.fate ??= 'lost';
+      const isKept = inFlight?.isReliable && inFlight.covers({ src: packet.from, dst: packet.to });
+      if (!arrives && !isKept) packet.fate ??= 'lost';
     }
     this.#healedAt = this.#time ?? 0;
     this.#builder.healed = count;

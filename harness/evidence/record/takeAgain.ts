@@ -13,7 +13,10 @@ import { nameOf } from './story.ts';
 
 /** A protocol whose types are not known. */
 export interface AnyProtocol
-  extends Pick<Protocol<unknown, unknown>, 'name' | 'hosts' | 'actions' | 'init' | 'describe'> {
+  extends Pick<
+    Protocol<unknown, unknown>,
+    'name' | 'hosts' | 'actions' | 'init' | 'describe' | 'mayRestart'
+  > {
   restart?(state: unknown): unknown;
 }
 

@@ -373,7 +373,8 @@ function unusualIn(config: unknown, usual: unknown): unknown {
   return Object.fromEntries(
     Object.entries(Object(config)).flatMap(([name, value]): [string, unknown][] => {
       if (equal(value, known[name])) return [];
-      return [[name, typeof value === 'object' ? unusualIn(value, known[name]) : value]];
+      const isRecord = typeof value === 'object' && !Array.isArray(value);
+      return [[name, isRecord ? unusualIn(value, known[name]) : value]];
     }),
   );
 }

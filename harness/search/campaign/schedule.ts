@@ -190,7 +190,7 @@ class Follower<Said, P extends Parcel<Said>> {
 
   #restart(host: number, fault: MachineFault | undefined): void {
     const { machines, restart } = this.#world;
-    if (host < 0) return;
+    if (host < 0 || !this.#world.mayRestart(host)) return;
     // In a simpler configuration fewer disks may be lost.
     if (!this.#asWritten && fault?.kind === 'lost' && machines && machines.losable <= 0) return;
     restart?.(host, fault);

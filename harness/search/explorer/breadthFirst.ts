@@ -295,15 +295,19 @@ class Search<State, Label> {
   }
 
   #behaviour({ state, step }: Finding<State, Label>): Behaviour<State, Label> {
-    const behaviour = follow(this.#model, this.#table.waysTo(state));
+    const behaviour = follow(this.#model, this.#table.waysTo(state), this.#table.pathTo(state));
     return step === undefined ? behaviour : { ...behaviour, steps: [...behaviour.steps, step] };
   }
 }
 
-/** The behaviour that goes the given ways: which initial state, and then which step each time. */
+/**
+ * The behaviour that goes the given ways: which initial state, and then which step each time. With `isOnPath` it is the
+ * first step that leads to the right state, so the order of steps may differ when a model is asked again.
+ */
 export function follow<State, Label>(
   model: Model<State, Label>,
   [start = 0, ...ways]: readonly number[],
+  isOnPath?: (steps: number, hi: number, lo: number) => boolean,
 ): Behaviour<State, Label> {
   const initials = [...model.initial()];
   if (start >= initials.length)
@@ -315,7 +319,9 @@ export function follow<State, Label>(
     let index = 0;
     let taken: Moment<State, Label> | undefined;
     model.successors(state, (label, next) => {
-      if (index++ === way) taken = { action: actionOf(model, label), label, state: next };
+      const { hi, lo } = model.fingerprint?.(next) ?? fingerprint(next);
+      if (isOnPath?.(steps.length + 1, hi, lo) ?? index++ === way)
+        taken ??= { action: actionOf(model, label), label, state: next };
     });
     if (taken === undefined) {
       throw new Error(`${model.name} has not the same successors when asked again`);

@@ -50,6 +50,8 @@ export interface ExploredInstance<State = unknown, Label = unknown> {
 export interface SimulatedInstance<State> {
   /** The configuration in a campaign. */
   readonly config: unknown;
+  /** The same for behaviours from the initial state with this number, where there are several. */
+  configAt?(start: number): unknown;
   readonly hasClients: boolean;
   /** The world's time and what a host's clock reads, where time is a part of hosts' states. */
   readonly timesOf?: ((host: State) => Times) | undefined;
@@ -93,9 +95,11 @@ export interface LivenessQuestion<State, Label> {
 export interface SmallSystem<State, Message, Ghost, Spec>
   extends Pick<
     InstanceOptions<State, Message, Ghost, Spec>,
-    'clients' | 'constraint' | 'mayStep' | 'showSpec' | 'sometimes'
+    'clients' | 'constraint' | 'showSpec' | 'sometimes'
   > {
   readonly refinement: SystemRefinement<State, Message, Ghost, Spec>;
+  /** What a reader must know of it, in lines. */
+  readonly about?: readonly string[];
   /** How campaigns have the same hosts, if they have them. */
   readonly simulated?: SimulatedInstance<State>;
   /** What happens again and again, as a question about two states: the later one, and any before. */

@@ -45,7 +45,7 @@ export function firstStates(
 ): FirstFound {
   const [instance] = exploration.instances({ ...settings, ...(hosts !== undefined && { hosts }) });
   if (instance?.simulated === undefined) return { explored: [] };
-  const { hasClients, config, timesOf } = instance.simulated;
+  const { hasClients, config, configAt, timesOf } = instance.simulated;
   const explored: FirstStates[] = [];
   const searches = hasClients ? [{ clients: false }, { clients: true }] : [{}];
   const share = {
@@ -64,8 +64,9 @@ export function firstStates(
       counterexample === undefined && bounds.every(({ bound }) => bound === 'constraint');
     explored.push({ instance: instance.name, ...search, states: distinctStates, depth, complete });
     if (counterexample === undefined) continue;
+    const start = [...model.initial()].indexOf(counterexample.behaviour.initial);
     const path = pathOf(model, counterexample.behaviour, timesOf);
-    const failure = failureOf(protocol, config, path, limits.signal);
+    const failure = failureOf(protocol, configAt?.(start) ?? config, path, limits.signal);
     if (failure !== undefined) return { explored, failure };
   }
   return { explored };
@@ -78,10 +79,19 @@ function pathOf(
 ): readonly PathStep[] {
   const states = [initial, ...steps.map(({ state }) => state)];
   return steps.flatMap(({ label }, index) => {
-    const step = hosts?.stepOf(label);
+    const step = hosts?.stepOf(label, states[index]);
     if (step === undefined) return [];
-    const host = hosts?.statesOf(states[index])[step.host];
-    return { ...step, times: host === undefined ? undefined : timesOf?.(host) };
+    const arrivals = (step.arrived ?? []).map((packet) => ({
+      ...step,
+      host: hosts?.protocol.hosts.indexOf(packet.dst) ?? -1,
+      action: String(Object(packet.msg).type),
+      packet,
+      choice: undefined,
+    }));
+    return [step, ...arrivals].map((each) => {
+      const host = hosts?.statesOf(states[index])[each.host];
+      return { ...each, times: host === undefined ? undefined : timesOf?.(host) };
+    });
   });
 }
 

@@ -87,7 +87,7 @@ export const OUTSIDE = -1;
 export const CLIENT_SENDS = 'client sends';
 
 /** The step with which a host receives a packet and does nothing. */
-const IGNORES = 'ignores';
+export const IGNORES = 'ignores';
 
 /** An action that does not read the clock is told anything. */
 const NO_READING = [0];

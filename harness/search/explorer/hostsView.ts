@@ -19,17 +19,21 @@ export interface ViewedStep {
   /** What was chosen, for an action that leaves something open. */
   readonly choice: unknown;
   readonly sends: readonly Packet<unknown>[];
+  /** Those of them that arrive in the same step, because their hosts collect them. */
+  readonly arrived?: readonly Packet<unknown>[];
 }
 
 export interface HostsView<State, Label> {
   readonly protocol: Protocol<unknown, unknown>;
   readonly refinement: AnyRefinement;
+  /** The same for behaviours from this initial state, where there are several. */
+  refinementFrom?(initial: State): AnyRefinement;
   /** The hosts' states. */
   statesOf(state: State): readonly unknown[];
   /** The specification's state; nothing where it was not kept. */
   specOf(state: State): unknown;
-  /** Equal packets are the same object. Nothing where no host moves. */
-  stepOf(label: Label): ViewedStep | undefined;
+  /** Equal packets are the same object. Nothing where no host moves. What was chosen may depend on `from`. */
+  stepOf(label: Label, from?: State): ViewedStep | undefined;
 }
 
 export const hostsOf = <State, Message, Ghost, Spec>(

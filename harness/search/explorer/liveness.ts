@@ -180,7 +180,7 @@ class Reachable<State, Label> {
     if (part === undefined) return undefined;
     const { start, cycle } = lasso(part, this.#property);
     return {
-      stem: follow(this.#model, this.#table.waysTo(start)),
+      stem: follow(this.#model, this.#table.waysTo(start), this.#table.pathTo(start)),
       cycle: cycle.map(({ to, label }) => ({
         action: actionOf(this.#model, label),
         label,

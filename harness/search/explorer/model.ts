@@ -19,7 +19,7 @@ export type Visit<State, Label> = (label: Label, next: State, times?: number) =>
  * A state machine. `Label` names a step; by default it is a string, and the action's name.
  *
  * All functions must be pure: the explorer finds its way back to a state by asking the same questions again, and expects
- * the same successors in the same order.
+ * the same successors.
  */
 export interface Model<State, Label = string> {
   readonly name: string;
@@ -113,8 +113,9 @@ export const actionOf = <State, Label>(model: Model<State, Label>, label: Label)
 // parts, which the packing remembers; so it is kept as long as the states are that it has packed.
 
 export interface Packing<State> {
-  /** How many numbers a state takes. */
+  /** How many numbers each state takes, and how many more this one takes. */
   readonly length: number;
+  more?(state: State): number;
   pack(state: State, into: Int32Array, at: number): void;
-  unpack(from: Int32Array, at: number): State;
+  unpack(from: Int32Array, at: number, length: number): State;
 }

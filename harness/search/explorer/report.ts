@@ -81,13 +81,19 @@ export function extent<State, Label>({
   complete,
   bounds,
   counterexample,
+  distinctStates,
 }: Exploration<State, Label>): string {
   if (complete) return 'This is all of it: nothing was cut.';
   if (counterexample) return 'The search stopped at the first refusal.';
   const cuts = bounds.map(
     ({ bound, unexpanded }) => `${BOUND[bound]} left ${showCount(unexpanded)} states unexpanded`,
   );
-  return `This is not all of it: ${cuts.join(', ')}.`;
+  const [{ bound, unexpanded } = {}, other] = bounds;
+  const within =
+    bound === 'constraint' && other === undefined
+      ? ` The other ${showCount(distinctStates - (unexpanded ?? 0))} are within it; TLC counts only those.`
+      : '';
+  return `This is not all of it: ${cuts.join(', ')}.${within}`;
 }
 
 /** How many instances are named that were not begun. */

@@ -62,7 +62,7 @@ class PathFollower<Said, P extends Parcel<Said>> {
       world.restart?.(host);
       return world.restart !== undefined;
     }
-    const parcel = packet && this.#sent.findLast((sent) => this.#carries(sent, packet));
+    const parcel = packet && this.#parcelOf(packet);
     if (packet !== undefined && parcel === undefined) return false;
     const clock = times?.clock ?? this.#clockFor(host, { action, packet, choice });
     world.time = Math.max(world.time, times?.time ?? 0);
@@ -71,6 +71,13 @@ class PathFollower<Said, P extends Parcel<Said>> {
     const sent = world.again(host, parcel, clock, move);
     this.#sent.push(...(sent ?? []));
     return sent !== undefined;
+  }
+
+  /** Of equal parcels the latest; but the first that may still arrive, where each does so once. */
+  #parcelOf(packet: NonNullable<ViewedStep['packet']>): P | undefined {
+    const { inFlight } = this.#world;
+    const equals = this.#sent.filter((sent) => this.#carries(sent, packet));
+    return inFlight?.covers(packet) ? equals.find((sent) => inFlight.has(sent)) : equals.at(-1);
   }
 
   #carries({ src, dst, msg }: P, packet: NonNullable<ViewedStep['packet']>): boolean {

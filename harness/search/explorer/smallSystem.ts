@@ -7,7 +7,7 @@
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { SettingValue } from '../../../protocol/framework/handlers.ts';
-import type { Whole } from '../../../refinement/framework/systemRefinement.ts';
+import type { SystemRefinement, Whole } from '../../../refinement/framework/systemRefinement.ts';
 import type { Fingerprint } from '../../../spec/framework/fingerprint.ts';
 import { namesOf } from '../../simulation/names.ts';
 import type { DescribedSettings, Settings } from '../campaign/settings.ts';
@@ -18,14 +18,16 @@ import type {
   SmallSystem,
   SystemExploration,
 } from './exploration.ts';
+import type { Fairness } from './fairness.ts';
+import type { HostsView } from './hostsView.ts';
 import type { LivenessProperty } from './liveness.ts';
-import type { Model } from './model.ts';
+import { actionOf, type Model } from './model.ts';
+import { showLabel, showState } from './report.ts';
 import { SystemModel } from './systemModel.ts';
-import { type SystemState, wholeOf } from './systemState.ts';
-import type { Transition } from './transition.ts';
+import type { InstanceOptions } from './systemOptions.ts';
 import { type Variant, variantOf } from './variant.ts';
 
-export interface SmallSystemDescription<State, Message, Ghost, Spec> {
+export interface SmallSystemDescription<State, Message, Ghost, Spec, More = unknown> {
   readonly name: string;
   /** How many hosts there may be; the first is the default. */
   readonly hosts: readonly number[];
@@ -34,7 +36,25 @@ export interface SmallSystemDescription<State, Message, Ghost, Spec> {
   /** All values of those that are explored, the default first. */
   readonly values?: Readonly<Record<string, readonly SettingValue[]>>;
   /** The system of these hosts. */
-  small(hosts: readonly string[], settings: Settings): SmallSystem<State, Message, Ghost, Spec>;
+  small(
+    hosts: readonly string[],
+    settings: Settings,
+  ): SmallSystem<State, Message, Ghost, Spec> & More;
+  /** The names of a number of hosts; by default a, b, c and so on. */
+  namesOf?(hosts: number): readonly string[];
+  /** Makes its model; by default a {@link SystemModel}. */
+  modelOf?(
+    refinement: SystemRefinement<State, Message, Ghost, Spec>,
+    options: InstanceOptions<State, Message, Ghost, Spec> & NoInfer<More>,
+  ): HostsModel<unknown, unknown, Whole<State, Ghost>>;
+}
+
+/** A model of hosts, of whose states questions of liveness can be asked. */
+export interface HostsModel<S, Label, Seen> extends Model<S, Label> {
+  readonly fairness: Fairness<Label>;
+  readonly hosts: HostsView<S, Label>;
+  fingerprint(state: S): Fingerprint;
+  wholeOf(state: S): Seen;
 }
 
 /** How many combinations of settings are explored, at most. */
@@ -43,8 +63,8 @@ const MAX_INSTANCES = 100;
 /** The check of liveness keeps every state, and more of them than this are too many. */
 const MAX_LIVENESS_STATES = 100_000;
 
-export const explorationOf = <State, Message, Ghost, Spec>(
-  described: SmallSystemDescription<State, Message, Ghost, Spec>,
+export const explorationOf = <State, Message, Ghost, Spec, More>(
+  described: SmallSystemDescription<State, Message, Ghost, Spec, More>,
 ): SystemExploration => ({
   settings: {
     ...described.settings,
@@ -57,14 +77,12 @@ export const explorationOf = <State, Message, Ghost, Spec>(
     if (typeof hosts !== 'number' || !described.hosts.includes(hosts)) {
       throw new UsageError(`${described.name} has ${described.hosts.join(' or ')} hosts`);
     }
-    const names = namesOf(hosts);
+    const names = (described.namesOf ?? namesOf)(hosts);
     const about = `${described.name}, ${plural(hosts, 'host')}`;
     return combinations(openIn(described, given), MAX_INSTANCES).map((chosen) => {
       const settings = { ...given, ...chosen };
-      return smallInstance(nameWith(about, chosen), described.small(names, settings), {
-        hosts,
-        ...settings,
-      });
+      const system = described.small(names, settings);
+      return smallInstance(nameWith(about, chosen), described, system, { hosts, ...settings });
     });
   },
 });
@@ -75,40 +93,42 @@ const openIn = (
   given: Settings,
 ) => Object.entries(values).filter(([name]) => given[name] === undefined);
 
-function smallInstance<State, Message, Ghost, Spec>(
+function smallInstance<State, Message, Ghost, Spec, More>(
   name: string,
-  system: SmallSystem<State, Message, Ghost, Spec>,
+  { modelOf }: SmallSystemDescription<State, Message, Ghost, Spec, More>,
+  system: SmallSystem<State, Message, Ghost, Spec> & More,
   instance: Settings,
 ): ExploredInstance {
-  const { refinement, eventually, whyNotLiveness, simulated, clients, ...options } = system;
+  const { refinement, eventually, whyNotLiveness, simulated, clients, about = [] } = system;
   const whole = wholeInstance(
     name,
     instance,
-    (separate, variant) =>
-      new SystemModel(variantOf(refinement, variant), {
+    (separate, variant): HostsModel<unknown, unknown, Whole<State, Ghost>> => {
+      const options = {
+        ...system,
         name,
         separate,
         checksOrder: variant?.checksOrder ?? true,
         clients: variant?.clients === false ? undefined : clients,
-        ...options,
-      }),
+      };
+      const checked = variantOf(refinement, variant);
+      return modelOf?.(checked, options) ?? (new SystemModel(checked, options) as never);
+    },
     eventually && ((model) => happensAgain(model, eventually)),
   );
   // Nothing is asked of it but about states of this system.
-  return { ...whole, whyNotLiveness, simulated: simulated as ExploredInstance['simulated'] };
+  return { ...whole, about, whyNotLiveness, simulated: simulated as ExploredInstance['simulated'] };
 }
 
 /**
  * An instance in which all happens that hosts do. `ask` is given a model in which steps that change
  * nothing are separate, and says what should happen in the end.
  */
-export const wholeInstance = <State, Message, Ghost, Spec>(
+export const wholeInstance = <M extends Model<unknown, unknown>>(
   name: string,
   instance: object,
-  modelOf: (separate: boolean, variant?: Variant) => SystemModel<State, Message, Ghost, Spec>,
-  ask?: (
-    model: SystemModel<State, Message, Ghost, Spec>,
-  ) => ReturnType<LivenessQuestion<unknown, unknown>['ask']>,
+  modelOf: (separate: boolean, variant?: Variant) => M,
+  ask?: (model: M) => ReturnType<LivenessQuestion<unknown, unknown>['ask']>,
 ): ExploredInstance => ({
   name,
   about: [],
@@ -127,35 +147,34 @@ export const wholeInstance = <State, Message, Ghost, Spec>(
 // The model remembers a state that it was in, any one, once. From then on it must not go on for ever without an
 // answer. So it may have as many states as there are pairs; but most answers come soon.
 
-type Question<State, Ghost> = (now: Whole<State, Ghost>, then: Whole<State, Ghost>) => boolean;
-
 /** A state of the system, and what is waited for since which state, if anything is. */
-interface Waiting<State, Message, Ghost> {
-  readonly now: SystemState<State, Message, Ghost>;
-  readonly since: SystemState<State, Message, Ghost> | undefined;
+interface Waiting<State> {
+  readonly now: State;
+  readonly since: State | undefined;
   readonly question: number;
 }
 
-/** A step of the system, or the sentence that is waited for from now on. */
-type Label<State, Message, Ghost> = Transition<State, Message, Ghost> | string;
-
-/** The model of a system whose idle steps are separate, and what must be true of it. */
-export function happensAgain<State, Message, Ghost, Spec>(
-  system: SystemModel<State, Message, Ghost, Spec>,
-  questions: Readonly<Record<string, Question<State, Ghost>>>,
+/**
+ * The model of a system whose idle steps are separate, and what must be true of it. Its steps are those of the system,
+ * and the sentences that are waited for from then on.
+ */
+export function happensAgain<State, Label, Seen>(
+  system: HostsModel<State, Label, Seen>,
+  questions: Readonly<Record<string, (now: Seen, then: Seen) => boolean>>,
 ): readonly [
-  Model<Waiting<State, Message, Ghost>, Label<State, Message, Ghost>>,
-  LivenessProperty<Waiting<State, Message, Ghost>, Label<State, Message, Ghost>>,
+  Model<Waiting<State>, Label | string>,
+  LivenessProperty<Waiting<State>, Label | string>,
 ] {
-  type S = Waiting<State, Message, Ghost>;
+  type S = Waiting<State>;
   const asked = Object.entries(questions);
   const { fairness } = system;
   const ends = ({ now }: S): boolean => system.constraint?.(now) === false;
   const isAnswered = ({ now, since, question }: S): boolean =>
-    since !== undefined && asked[question]?.[1](wholeOf(now), wholeOf(since)) === true;
-  const model: Model<S, Label<State, Message, Ghost>> = {
+    since !== undefined
+    && asked[question]?.[1](system.wholeOf(now), system.wholeOf(since)) === true;
+  const model: Model<S, Label | string> = {
     name: system.name,
-    initial: () => system.initial().map((now) => ({ now, since: undefined, question: -1 })),
+    initial: () => [...system.initial()].map((now) => ({ now, since: undefined, question: -1 })),
     successors(s, visit) {
       if (ends(s) || isAnswered(s)) return;
       system.successors(s.now, (label, now) => {
@@ -166,17 +185,22 @@ export function happensAgain<State, Message, Ghost, Spec>(
         visit(sentence, { now: s.now, since: s.now, question });
       }
     },
-    fingerprint: ({ now, since, question }) => (since ? printOf(now, since, question) : now),
-    actionOf: (label) => (typeof label === 'string' ? label : system.actionOf(label)),
+    fingerprint: ({ now, since, question }) =>
+      since === undefined
+        ? system.fingerprint(now)
+        : printOf(system.fingerprint(now), system.fingerprint(since), question),
+    actionOf: (label) => (typeof label === 'string' ? label : actionOf(system, label)),
     hosts: {
       ...system.hosts,
+      refinementFrom: ({ now }) => system.hosts.refinementFrom?.(now) ?? system.hosts.refinement,
       statesOf: ({ now }) => system.hosts.statesOf(now),
       specOf: ({ now }) => system.hosts.specOf(now),
       stepOf: (label) => (typeof label === 'string' ? undefined : system.hosts.stepOf(label)),
     },
-    showState: ({ now }) => system.showState(now),
+    showState: ({ now }, label) =>
+      showState(system, now, typeof label === 'string' ? undefined : label),
     showLabel: (label) =>
-      typeof label === 'string' ? `(from now on, never: ${label})` : system.showLabel(label),
+      typeof label === 'string' ? `(from now on, never: ${label})` : showLabel(system, label),
   };
   return [
     model,

@@ -64,6 +64,13 @@ export class StateTable {
     return ways.reverse();
   }
 
+  /** Tells whether a fingerprint is that of the state after a number of those steps. */
+  pathTo(state: number): (steps: number, hi: number, lo: number) => boolean {
+    const states: number[] = [];
+    for (let at = state; at >= 0; at = this.#parents[at] as number) states.push(at);
+    return (steps, hi, lo) => this.#isAt(states.at(-1 - steps) as number, hi, lo);
+  }
+
   #isAt(state: number, hi: number, lo: number): boolean {
     return this.#prints[2 * state + 1] === (lo | 0) && this.#prints[2 * state] === (hi | 0);
   }

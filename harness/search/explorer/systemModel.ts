@@ -32,7 +32,7 @@ import type { HostPart } from './hostParts.ts';
 import { CLIENT_SENDS, HostSteps, type Move, OUTSIDE } from './hostSteps.ts';
 import { type HostsView, hostsOf } from './hostsView.ts';
 import type { Model, Packing, Visit } from './model.ts';
-import { type PacketSet, PacketSets } from './packetSets.ts';
+import { type PacketPart, type PacketSet, PacketSets } from './packetSets.ts';
 import { compareRenamed, expand, isInSample, rename, withoutLaws } from './renamed.ts';
 import { NO_SYMMETRY, type Symmetry } from './symmetry.ts';
 import { SystemChecks } from './systemChecks.ts';
@@ -136,9 +136,8 @@ export class SystemModel<State, Message, Ghost, Spec>
   /** In an order that is the same whenever a state is asked again. */
   successors(
     s: SystemState<State, Message, Ghost>,
-    visitAny: Visit<SystemState<State, Message, Ghost>, Transition<State, Message, Ghost>>,
+    visit: Visit<SystemState<State, Message, Ghost>, Transition<State, Message, Ghost>>,
   ): void {
-    const visit = this.#allowed(s, visitAny);
     const alone: Transition<State, Message, Ghost>[] = [];
     const times: number[] = [];
     for (const host of s.hosts) {
@@ -167,20 +166,6 @@ export class SystemModel<State, Message, Ghost, Spec>
     if (this.#sets.kept * UNITS_A_SET > this.#maxRemembered) this.#forget();
     // What is no part of a state is remembered only until its steps have been looked at.
     if (this.#ghost === 'behaviour' && s !== this.#start) s.ghost = undefined;
-  }
-
-  /** Leaves out the steps that hosts may not take in this state. */
-  #allowed(
-    s: SystemState<State, Message, Ghost>,
-    visit: Visit<SystemState<State, Message, Ghost>, Transition<State, Message, Ghost>>,
-  ): typeof visit {
-    const { mayStep } = this.#options;
-    if (mayStep === undefined) return visit;
-    const states = s.states();
-    return (transition, next, times) => {
-      const { before, action } = transition.move;
-      if (mayStep(states, before.place, action)) visit(transition, next, times);
-    };
   }
 
   #visitLoud(
@@ -278,6 +263,10 @@ export class SystemModel<State, Message, Ghost, Spec>
 
   showLabel({ move }: Transition<State, Message, Ghost>): string {
     return showMove(this.#refinement.protocol, move);
+  }
+
+  wholeOf(s: SystemState<State, Message, Ghost>): Whole<State, Ghost> {
+    return wholeOf(s);
   }
 
   get unmet(): readonly string[] {
@@ -385,10 +374,23 @@ export class SystemModel<State, Message, Ghost, Spec>
 
 // What the moves of hosts are, for a reader and for questions of fairness.
 
+/** What both need of a move. */
+interface AnyMove<Message> {
+  readonly action: string;
+  readonly before: { readonly place: number };
+  readonly packet: Pick<PacketPart<Message>, 'id' | 'value'> | undefined;
+  readonly sends: readonly Pick<PacketPart<Message>, 'id' | 'destination'>[];
+}
+
 /** Such as `b promise ← a: 1a(1.0) → a: 1b(1.0)`; what goes to every host goes to `all`. */
-export function showMove<State, Message, Ghost>(
-  { hosts, describe }: Pick<Protocol<State, Message>, 'hosts' | 'describe'>,
-  { packet, step, before, action }: Move<State, Message, Ghost>,
+export function showMove<Message>(
+  { hosts, describe }: Pick<Protocol<unknown, Message>, 'hosts' | 'describe'>,
+  {
+    packet,
+    step,
+    before,
+    action,
+  }: AnyMove<Message> & { readonly step: { readonly sends: readonly Packet<Message>[] } },
 ): string {
   const taken = packet ? [`← ${packet.value.src}: ${describe(packet.value.msg)}`] : [];
   const to = new Map<string, string[]>();
@@ -409,9 +411,9 @@ export function showMove<State, Message, Ghost>(
  * sent so, too: the network repeats a packet, but not for ever. Clients are an exception, for the explorer lets them ask
  * once where they would ask until they are answered.
  */
-export const fairnessOfHosts = <State, Message, Ghost>(
+export const fairnessOfHosts = (
   hosts: readonly string[],
-): Fairness<Transition<State, Message, Ghost>> => ({
+): Fairness<{ readonly move: AnyMove<unknown> }> => ({
   weakFairness: ({ move: { packet, action, before } }) =>
     packet === undefined && action !== RESTART && before.place !== OUTSIDE
       ? `${before.place} ${action}`

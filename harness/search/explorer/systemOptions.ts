@@ -32,10 +32,6 @@ export interface InstanceOptions<State, Message, Ghost, Spec>
   readonly clients?: ((whole: Whole<State, Ghost>) => Iterable<Packet<Message>>) | undefined;
   /** States for which this is false are checked, but not gone on from. */
   readonly constraint?: ((whole: Whole<State, Ghost>) => boolean) | undefined;
-  /** Whether a host may step now, if that depends on the others, too; its place is -1 for a client. */
-  readonly mayStep?:
-    | ((states: readonly State[], place: number, action: string) => boolean)
-    | undefined;
   /** Coverage goals: what should be so in some states. */
   readonly sometimes?:
     | Readonly<Record<string, (whole: Whole<State, Ghost>) => boolean>>

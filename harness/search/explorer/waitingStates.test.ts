@@ -44,7 +44,7 @@ describe('waiting states', () => {
 
   test('are lost where a disk is full, and that is known', () => {
     const waiting = new WaitingStates(packing, 0, () => openSync('/dev/full', 'r+'));
-    push(waiting, 1_025);
+    push(waiting, 1_023);
     expect(waiting.isCut).toBe(false);
     push(waiting, 1_025);
     expect(waiting.isCut).toBe(true);

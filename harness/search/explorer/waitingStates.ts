@@ -18,32 +18,31 @@ export interface StateList<State> {
   close?(): void;
 }
 
-const BYTES = Int32Array.BYTES_PER_ELEMENT;
-
-/** How many states are written to the file, or read from it, at once. */
+/** How many states are kept together, and written to the file or read from it at once. */
 const BLOCK = 1024;
+
+/** Some states. Their numbers begin with where each of them begins, and where the last one ends. */
+type Block = Int32Array | { readonly position: number; readonly length: number };
 
 export class WaitingStates<State> implements StateList<State> {
   readonly #packing: Packing<State>;
-  /** How many are in memory, at most. */
-  readonly #held: number;
   readonly #openFile: () => number;
-  #memory: Int32Array;
+  /** The full blocks: in memory while there is room, and then where they are in the file. */
+  readonly #blocks: Block[] = [];
+  #last = new Int32Array(2 * BLOCK);
+  #room: number;
   #length = 0;
   #file: number | undefined;
-  /** Some of those in the file, the place of their block among the others, and whether it is to be written. */
-  readonly #block: Int32Array;
-  #blockAt = 0;
-  #isNew = false;
+  #written = 0;
+  /** The block that was read from the file last. */
+  #read: { readonly block: Block; readonly numbers: Int32Array } | undefined;
   isCut = false;
 
   constructor(packing: Packing<State>, maxBytes: number, openFile = openNameless) {
-    const { length: width } = packing;
     this.#packing = packing;
-    this.#held = Math.max(1, Math.floor(maxBytes / (width * BYTES)));
+    this.#room = maxBytes;
     this.#openFile = openFile;
-    this.#memory = new Int32Array(Math.min(this.#held, BLOCK) * width);
-    this.#block = new Int32Array(BLOCK * width);
+    this.#last[0] = BLOCK + 1;
   }
 
   get length(): number {
@@ -51,29 +50,24 @@ export class WaitingStates<State> implements StateList<State> {
   }
 
   push(state: State): void {
-    const { length: width } = this.#packing;
-    const index = this.#length++;
-    if (index < this.#held) {
-      if ((index + 1) * width > this.#memory.length) this.#growMemory();
-      this.#packing.pack(state, this.#memory, index * width);
-      return;
+    const index = this.#length++ % BLOCK;
+    const from = this.#last[index] as number;
+    const end = from + this.#packing.length + (this.#packing.more?.(state) ?? 0);
+    if (end > this.#last.length) {
+      const larger = new Int32Array(2 * end);
+      larger.set(this.#last);
+      this.#last = larger;
     }
-    const inFile = index - this.#held;
-    if (inFile % BLOCK === 0) this.#leaveFor(inFile / BLOCK);
-    this.#packing.pack(state, this.#block, (inFile % BLOCK) * width);
-    this.#isNew = true;
+    this.#packing.pack(state, this.#last, from);
+    this.#last[index + 1] = end;
+    if (index === BLOCK - 1) this.#blocks.push(this.#keep(this.#last.slice(0, end)));
   }
 
   at(index: number): State {
-    const { length: width } = this.#packing;
-    if (index < this.#held) return this.#packing.unpack(this.#memory, index * width);
-    const inFile = index - this.#held;
-    const block = Math.floor(inFile / BLOCK);
-    if (block !== this.#blockAt) {
-      this.#leaveFor(block);
-      this.#transfer(readSync);
-    }
-    return this.#packing.unpack(this.#block, (inFile % BLOCK) * width);
+    const block = this.#blocks[Math.floor(index / BLOCK)] ?? this.#last;
+    const numbers = 'position' in block ? this.#numbersOf(block) : block;
+    const from = numbers[index % BLOCK] as number;
+    return this.#packing.unpack(numbers, from, (numbers[(index % BLOCK) + 1] as number) - from);
   }
 
   close(): void {
@@ -81,35 +75,40 @@ export class WaitingStates<State> implements StateList<State> {
     this.#file = undefined;
   }
 
-  #growMemory(): void {
-    const { length: width } = this.#packing;
-    const larger = new Int32Array(Math.min(2 * this.#memory.length, this.#held * width));
-    larger.set(this.#memory);
-    this.#memory = larger;
-  }
-
   /** Where a disk is full, the states are lost and that is noted. */
-  #leaveFor(block: number): void {
+  #keep(numbers: Int32Array): Block {
+    this.#room -= numbers.byteLength;
+    if (this.#room >= 0) return numbers;
+    const position = this.#written;
+    this.#written += numbers.byteLength;
     try {
-      if (this.#isNew) this.#transfer(writeSync);
+      this.#transfer(writeSync, numbers, position);
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code !== 'ENOSPC' && code !== 'EDQUOT') throw error;
       this.isCut = true;
     }
-    this.#isNew = false;
-    this.#blockAt = block;
+    return { position, length: numbers.length };
   }
 
-  /** Reads or writes the block, whole. */
+  #numbersOf(block: Exclude<Block, Int32Array>): Int32Array {
+    if (this.#read?.block !== block) {
+      this.#read = { block, numbers: new Int32Array(block.length) };
+      this.#transfer(readSync, this.#read.numbers, block.position);
+    }
+    return this.#read.numbers;
+  }
+
+  /** Reads or writes a block, whole. */
   #transfer(
     some: (file: number, bytes: Uint8Array, from: number, length: number, at: number) => number,
+    numbers: Int32Array,
+    position: number,
   ): void {
     this.#file ??= this.#openFile();
-    const bytes = new Uint8Array(this.#block.buffer);
-    const start = this.#blockAt * bytes.length;
+    const bytes = new Uint8Array(numbers.buffer);
     for (let done = 0; done < bytes.length; ) {
-      const moved = some(this.#file, bytes, done, bytes.length - done, start + done);
+      const moved = some(this.#file, bytes, done, bytes.length - done, position + done);
       if (moved === 0) throw new Error('the file of waiting states ends too early');
       done += moved;
     }

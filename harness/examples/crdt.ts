@@ -1,0 +1,102 @@
+/**
+ * An observed-remove set (Shapiro, Preguiça, Baquero and Zawirski, 2011): a shopping cart whose replicas accept changes
+ * without asking each other. It is a conflict-free replicated data type, a CRDT.
+ *
+ * Each addition has a tag of its own. A removal names the tags that its replica has seen, so a concurrent addition wins.
+ * Replicas send each other their whole state and merge by union, which gives the same in any order and any number of
+ * times. So the network may do anything: the replicas *converge* once it delivers.
+ *
+ *     npx ironfleet explore harness/examples/crdt.ts
+ *     npx ironfleet explore harness/examples/crdt.ts --wrong no-tombstones
+ */
+import { defineSystem } from 'ironfleet/harness';
+
+const ITEMS = ['milk'];
+
+/** How many changes each replica makes. */
+const CHANGES = 2;
+
+interface Cart {
+  /** The item of each addition, by its tag. */
+  readonly added: ReadonlyMap<string, string>;
+  /** The tombstones: tags of the additions that were removed. */
+  readonly removed: ReadonlySet<string>;
+}
+
+/** The tags of the additions that count; only those of an item, if one is given. */
+const tagsIn = ({ added, removed }: Cart, item?: string) =>
+  [...added.keys()].filter(
+    (tag) => !removed.has(tag) && (item ?? added.get(tag)) === added.get(tag),
+  );
+
+const itemsIn = (cart: Cart) => ITEMS.filter((item) => tagsIn(cart, item).length > 0);
+
+export default defineSystem({
+  name: 'crdt',
+  about: 'replicas of a shopping cart converge',
+  hosts: [2, 3, 5],
+
+  settings: {
+    wrong: {
+      none: 'the right rules',
+      'no-tombstones': 'a removal deletes the additions, and leaves no trace',
+      'first-wins': 'a merge takes no addition of an item that the replica has seen before',
+      'send-once': 'a replica sends its state only when it has made a change',
+    },
+  },
+  onlyIfAsked: ['wrong'],
+
+  messages: { merge: { added: { map: ['string', 'string'] }, removed: { set: 'string' } } },
+
+  initial({ set }) {
+    set('change', [0, 100]);
+    const cart: Cart = { added: new Map(), removed: new Set() };
+    // `tookOut` has the tags that this replica has removed itself. It is there only for the invariant.
+    return { cart, changes: 0, tookOut: new Set<string>() };
+  },
+
+  timers: {
+    // Adds an item that is not in the cart, or removes one that is.
+    change({ state, settings: { wrong }, me, others, choose, set, send, update }) {
+      const { cart, changes } = state;
+      if (changes + 1 < CHANGES) set('change', [0, 100]);
+      const item = choose(ITEMS);
+      const [added, removed] = [new Map(cart.added), new Set(cart.removed)];
+      const seen = tagsIn(cart, item);
+      if (seen.length === 0) added.set(`${me}${changes + 1}`, item);
+      for (const tag of seen) {
+        if (wrong === 'no-tombstones') added.delete(tag);
+        else removed.add(tag);
+      }
+      const tookOut = new Set([...state.tookOut, ...seen]);
+      update({ cart: { added, removed }, changes: changes + 1, tookOut });
+      send(others, { type: 'merge', added, removed });
+    },
+  },
+  actions: {
+    gossip: {
+      after: 200,
+      do({ state: { cart }, settings: { wrong }, others, send }) {
+        if (wrong !== 'send-once') send(others, { type: 'merge', ...cart });
+      },
+    },
+  },
+  on: {
+    merge({ state: { cart }, settings: { wrong }, message, update }) {
+      const known = wrong === 'first-wins' ? [...cart.added.values()] : [];
+      const news = [...message.added].filter(([, item]) => !known.includes(item));
+      const added = new Map([...cart.added, ...news]);
+      update({ cart: { added, removed: new Set([...cart.removed, ...message.removed]) } });
+    },
+  },
+
+  invariants: {
+    'an item that a replica has removed does not come back by itself': ({ hosts }) =>
+      hosts.every(({ state }) => tagsIn(state.cart).every((tag) => !state.tookOut.has(tag))),
+  },
+  impossible: ({ settings: { wrong } }) => (wrong === 'send-once' ? ['gossip'] : []),
+  eventually: {
+    'all replicas have the same items': ({ hosts }) =>
+      new Set(hosts.map(({ state }) => itemsIn(state.cart).join())).size === 1,
+  },
+});

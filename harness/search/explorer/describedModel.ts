@@ -1,0 +1,404 @@
+/**
+ * # A described system, as a model
+ *
+ * A state is the states of the hosts, the packets that may still arrive, and what the checker remembers. A lossy
+ * network keeps every packet that was ever sent. In the others a packet leaves when it arrives; if they are not
+ * reliable, it is a step to lose one.
+ */
+import { nextTick, TICK } from '../../../protocol/framework/discreteTime.ts';
+import { IGNORE } from '../../../protocol/framework/handlerProtocol.ts';
+import type { HostState } from '../../../protocol/framework/handlerRunner.ts';
+import type { Configuration } from '../../../protocol/framework/handlers.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
+import type { Seen } from '../../../refinement/framework/viewRefinement.ts';
+import { show } from '../../../spec/framework/difference.ts';
+import type { Packet } from '../../../spec/framework/environment.ts';
+import type { Fingerprint } from '../../../spec/framework/fingerprint.ts';
+import type { AnyMessage } from '../../../spec/framework/messages.ts';
+import type { Verdict } from '../../../spec/framework/verdict.ts';
+import { changes } from '../../simulation/stateChange.ts';
+import { Numbered } from '../../system/numbered.ts';
+import {
+  DescribedChecks,
+  type DescribedRefinement,
+  type DescribedWhole,
+  type Memory,
+} from './describedChecks.ts';
+import {
+  DescribedMoves,
+  doTheSame,
+  type KnownPacket,
+  type Local,
+  type Move,
+  type MovesOptions,
+} from './describedMoves.ts';
+import type { SmallSystem } from './exploration.ts';
+import type { Fairness } from './fairness.ts';
+import { CLIENT_SENDS, IGNORES, OUTSIDE } from './hostSteps.ts';
+import type { HostsView } from './hostsView.ts';
+import type { Packing, Visit } from './model.ts';
+import { mix } from './prints.ts';
+import type { HostsModel } from './smallSystem.ts';
+import { B3, lawNumbers, under } from './systemLaws.ts';
+import { fairnessOfHosts, showMove } from './systemModel.ts';
+
+/** What the explorer needs of a described system, besides what it needs of any. */
+export interface DescribedOptions extends Pick<MovesOptions, 'channels' | 'collects'> {
+  readonly configuration: Configuration<unknown>;
+  /** Whether time passes. */
+  readonly hasTicks: boolean;
+  /** For each initial state: the same system, which begins there, and what its hosts have chosen. */
+  readonly initials: readonly {
+    refinement(): DescribedRefinement;
+    readonly chosen: Readonly<Record<string, readonly unknown[]>>;
+  }[];
+  readonly constraint?: (whole: DescribedWhole, packets?: readonly Packet<AnyMessage>[]) => boolean;
+}
+
+type Options = DescribedOptions &
+  MovesOptions &
+  Pick<SmallSystem<HostState, AnyMessage, Seen, unknown>, 'clients' | 'showSpec' | 'sometimes'> & {
+    readonly name?: string;
+  };
+
+/** The step with which the network loses a packet. */
+const LOSES = 'network loses';
+
+/** The packets that may still arrive, sorted by their channels. */
+class InFlight implements Fingerprint {
+  readonly all: readonly KnownPacket[];
+  readonly hi: number;
+  readonly lo: number;
+
+  constructor(all: readonly KnownPacket[]) {
+    let [hi, lo, behind] = [0, 0, 0];
+    for (let at = 0; at < all.length; at++) {
+      const packet = all[at] as KnownPacket;
+      behind = isFirst(all, at) ? 0 : behind + 1;
+      hi = (hi + (behind === 0 ? packet.hi : mix((packet.hi + behind) | 0))) | 0;
+      lo = (lo + (behind === 0 ? packet.lo : mix((packet.lo + behind) | 0))) | 0;
+    }
+    this.all = all;
+    this.hi = hi;
+    this.lo = lo;
+  }
+}
+
+const isFirst = (all: readonly KnownPacket[], at: number): boolean =>
+  at === 0 || (all[at - 1] as KnownPacket).channel !== (all[at] as KnownPacket).channel;
+
+export class DescribedState implements Fingerprint {
+  readonly hosts: readonly Local[];
+  readonly inFlight: InFlight;
+  readonly memory: Memory;
+  readonly hi: number;
+  readonly lo: number;
+
+  constructor(hosts: readonly Local[], inFlight: InFlight, memory: Memory) {
+    let hi = (inFlight.hi + memory.hi) | 0;
+    let lo = (inFlight.lo + memory.lo) | 0;
+    for (const host of hosts) {
+      hi = (hi + host.hi) | 0;
+      lo = (lo + host.lo) | 0;
+    }
+    this.hosts = hosts;
+    this.inFlight = inFlight;
+    this.memory = memory;
+    this.hi = hi;
+    this.lo = lo;
+  }
+}
+
+/** No packet leaves the network. */
+const KEEPS = -1;
+
+export class DescribedModel implements HostsModel<DescribedState, Move, DescribedWhole> {
+  readonly name: string;
+  readonly actions: readonly string[];
+  readonly checks: readonly string[];
+  readonly constraint?: (s: DescribedState) => boolean;
+  readonly hosts: HostsView<DescribedState, Move>;
+  readonly #refinement: DescribedRefinement;
+  readonly #options: Options;
+  readonly #moves: DescribedMoves;
+  readonly #checks: DescribedChecks;
+  readonly #losses: Move[] = [];
+  readonly #initials = new Map<DescribedState, Options['initials'][number]>();
+  #expanded = 0;
+  /** What is wrong with the step that is being visited. */
+  #refusal: Verdict;
+
+  constructor(refinement: DescribedRefinement, options: Options) {
+    const { protocol } = refinement;
+    const { clients, configuration, constraint } = options;
+    this.name = options.name ?? protocol.name;
+    this.#refinement = refinement;
+    this.#options = options;
+    this.#moves = new DescribedMoves(protocol, options);
+    const { prints } = this.#moves;
+    this.#checks = new DescribedChecks(refinement, configuration, prints, options.sometimes ?? {});
+    this.actions = [
+      ...protocol.actions
+        .map(({ name }) => name)
+        .filter((name) => name !== IGNORE && !this.#moves.atOnce.includes(name)),
+      ...(protocol.restart ? [RESTART] : []),
+      ...(clients ? [CLIENT_SENDS] : []),
+    ];
+    this.checks = ['B3', 'B4', ...lawNumbers(refinement)];
+    if (constraint !== undefined) {
+      this.constraint = (s) =>
+        constraint(
+          this.wholeOf(s),
+          s.inFlight.all.map(({ value }) => value),
+        );
+    }
+    this.hosts = this.#view();
+  }
+
+  initial(): Iterable<DescribedState> {
+    if (this.#initials.size > 0) return this.#initials.keys();
+    const { initials } = this.#options;
+    for (const initial of initials) {
+      // Only the given refinement has the mistake, if the system is explored with one.
+      const { protocol, begin } = initials.length === 1 ? this.#refinement : initial.refinement();
+      const hosts = protocol.hosts.map((me, place) => this.#moves.local(place, protocol.init(me)));
+      const memory = this.#checks.memoryOf(begin());
+      this.#initials.set(new DescribedState(hosts, new InFlight([]), memory), initial);
+    }
+    return this.#initials.keys();
+  }
+
+  fingerprint(s: DescribedState): Fingerprint {
+    return s;
+  }
+
+  /** What depends on the order of elements is refused with the steps of hosts. */
+  isSame(): true {
+    return true;
+  }
+
+  actionOf({ action }: Move): string {
+    return action;
+  }
+
+  wholeOf(s: DescribedState): DescribedWhole {
+    return this.#checks.wholeOf(s);
+  }
+
+  successors(s: DescribedState, visit: Visit<DescribedState, Move>): void {
+    const moves = this.#moves;
+    moves.forgetIfFull();
+    this.#expanded++;
+    for (const packet of s.inFlight.all) packet.foundIn = this.#expanded;
+    const tick = this.#options.hasTicks ? nextTick(this.wholeOf(s).states) : undefined;
+    const { all } = s.inFlight;
+    let at = 0;
+    for (const host of s.hosts) {
+      if (tick?.isUrgent && host.place !== tick.place) continue;
+      for (const move of this.#enabled(moves.of(host))) {
+        const isDue = move.action === TICK ? host.place === tick?.place : !tick?.isUrgent;
+        if (isDue || tick === undefined) visit(move, this.#after(s, move, KEEPS));
+      }
+      if (tick?.isUrgent) return;
+      for (; at < all.length && (all[at] as KnownPacket).destination <= host.place; at++) {
+        this.#deliver(s, at, visit);
+      }
+    }
+    for (const move of this.#requestsIn(s)) {
+      if (move.sends[0]?.foundIn !== this.#expanded) visit(move, this.#after(s, move, KEEPS));
+    }
+  }
+
+  /** The steps in which the packet at this place arrives, or is lost. */
+  #deliver(s: DescribedState, at: number, visit: Visit<DescribedState, Move>): void {
+    const { all } = s.inFlight;
+    const packet = all[at] as KnownPacket;
+    if (packet.destination === OUTSIDE || packet.isCollected) return;
+    if (isFirst(all, at)) {
+      const host = s.hosts[packet.destination] as Local;
+      for (const move of this.#enabled(this.#moves.on(host, packet))) {
+        visit(move, this.#after(s, move, packet.stays || move.action === IGNORES ? KEEPS : at));
+      }
+    }
+    if (packet.stays || this.#options.channels?.isReliable) return;
+    const loss = this.#losses[packet.id] ?? this.#moves.outside(LOSES, packet, []);
+    this.#losses[packet.id] = loss;
+    visit(loss, this.#after(s, loss, at));
+  }
+
+  /** The moves whose packets were sent in the state that is being expanded. Of those that do the same, the first. */
+  #enabled(moves: readonly Move[]): readonly Move[] {
+    if (this.#moves.atOnce.length === 0) return moves;
+    const enabled: Move[] = [];
+    for (const move of moves) {
+      if (!hasAll(move.needs, this.#expanded)) continue;
+      const last = enabled.at(-1);
+      if (last === undefined || !doTheSame(last, move) || move.refusal) enabled.push(move);
+    }
+    return enabled;
+  }
+
+  /** What clients may send depends only on what the checker remembers of their calls. */
+  #requestsIn(s: DescribedState): readonly Move[] {
+    const moves = this.#moves;
+    s.memory.requests ??= [...(this.#options.clients?.(this.wholeOf(s)) ?? [])].map((packet) =>
+      moves.outside(CLIENT_SENDS, undefined, [moves.packet(packet)]),
+    );
+    return s.memory.requests;
+  }
+
+  /** The state after a move, which takes the packet at this place out of the network. */
+  #after(s: DescribedState, move: Move, taken: number): DescribedState {
+    const { before, after, sends } = move;
+    const checks = this.#checks;
+    const memory = checks.after(s, move);
+    const hosts = after === before ? s.hosts : replaced(s.hosts, after);
+    let packets = taken === KEEPS ? undefined : s.inFlight.all.toSpliced(taken, 1);
+    for (const packet of sends) {
+      if (packet.stays && (packet.foundIn === this.#expanded || packets?.includes(packet)))
+        continue;
+      packets ??= s.inFlight.all.slice();
+      add(packets, packet);
+    }
+    this.#refusal = checks.refusal ?? move.refusal;
+    if (hosts === s.hosts && packets === undefined && memory === s.memory) return s;
+    const next = new DescribedState(hosts, packets ? new InFlight(packets) : s.inFlight, memory);
+    if (checks.looksAtPackets && sends.length > 0) {
+      // A packet that can arrive again and again is checked when it is first sent.
+      const fresh = sends.filter((packet) => !packet.stays || packet.foundIn !== this.#expanded);
+      if (fresh.length > 0) this.#refusal ??= checks.checkPackets(next, fresh);
+    }
+    return next;
+  }
+
+  /** To be asked while the step is visited, as the explorer does. */
+  checkStep(): Verdict {
+    return this.#refusal;
+  }
+
+  checkState(s: DescribedState): Verdict {
+    if (this.#initials.size > 0 && s.inFlight.all.length === 0 && this.#initials.has(s)) {
+      const { init, spec } = this.#refinement;
+      const refusal = under(B3, init(spec(this.wholeOf(s).ghost)));
+      if (refusal !== undefined) return refusal;
+    }
+    return this.#checks.checkState(s);
+  }
+
+  get unmet(): readonly string[] {
+    return this.#checks.goals.open;
+  }
+
+  /** The view, if there is one; otherwise what the step has changed. Where hosts choose how they begin, that too. */
+  showState(s: DescribedState, move?: Move): string {
+    const { showSpec = show } = this.#options;
+    const view = showSpec(this.#refinement.spec(this.wholeOf(s).ghost));
+    const chosen = Object.entries(this.#initials.get(s)?.chosen ?? {}).map(
+      ([host, options]) => `${host} chooses ${options.join(', ')}`,
+    );
+    const changed = changes(move?.before.value?.state, move?.after.value?.state).map(
+      ({ path, to }) => `${path.slice(1)} ${show(to, MOST_SHOWN)}`,
+    );
+    return [...chosen, ...(view === '' ? changed : [view])].join('; ');
+  }
+
+  showLabel(move: Move): string {
+    const { protocol } = this.#refinement;
+    const { action, packet, sends } = move;
+    if (action === LOSES && packet !== undefined) {
+      const { src, dst, msg } = packet.value;
+      return `the connection from ${src} to ${dst} breaks, and loses ${protocol.describe(msg)}`;
+    }
+    return showMove(protocol, { ...move, step: { sends: sends.map(({ value }) => value) } });
+  }
+
+  /** Besides, a reliable network delivers each packet. */
+  get fairness(): Fairness<Move> {
+    const { weakFairness, asksFor, grants } = fairnessOfHosts(this.#refinement.protocol.hosts);
+    const isReliable = this.#options.channels?.isReliable;
+    const counted = (move: Move) => ({
+      ...move,
+      packet:
+        move.action === LOSES || (isReliable && !move.packet?.stays) ? undefined : move.packet,
+      sends: isReliable ? move.sends.filter(({ stays }) => stays) : move.sends,
+    });
+    return {
+      weakFairness: (move) =>
+        isReliable && move.packet?.stays === false
+          ? `channel ${move.packet.channel}`
+          : weakFairness?.({ move }),
+      asksFor: (move) => asksFor?.({ move: counted(move) }) ?? [],
+      grants: (move) => grants?.({ move: counted(move) }) ?? [],
+    };
+  }
+
+  packing(): Packing<DescribedState> {
+    const parts = new Numbered<Local | Memory>();
+    const { packets } = this.#moves;
+    const count = this.#refinement.protocol.hosts.length;
+    return {
+      length: count + 1,
+      more: ({ inFlight }) => inFlight.all.length,
+      pack({ hosts, inFlight, memory }, into, from) {
+        let at = from;
+        for (const host of hosts) into[at++] = parts.numberOf(host);
+        into[at++] = parts.numberOf(memory);
+        for (const { id } of inFlight.all) into[at++] = id;
+      },
+      unpack(words, from, length) {
+        const [hosts, all] = [[] as Local[], [] as KnownPacket[]];
+        let at = from;
+        while (at < from + count) hosts.push(parts.at(words[at++] as number) as Local);
+        const memory = parts.at(words[at++] as number) as Memory;
+        while (at < from + length) all.push(packets[words[at++] as number] as KnownPacket);
+        return new DescribedState(hosts, new InFlight(all), memory);
+      },
+    };
+  }
+
+  #view(): HostsView<DescribedState, Move> {
+    const refinement = this.#refinement;
+    const { hosts } = refinement.protocol;
+    return {
+      // A record does not know the types.
+      protocol: refinement.protocol as never,
+      refinement: refinement as never,
+      refinementFrom: (s) => ({ ...refinement, begin: () => this.wholeOf(s).ghost }) as never,
+      statesOf: (s) => s.hosts.map((host) => this.#moves.withCollected(host, s.inFlight.all)),
+      specOf: (s) => refinement.spec(this.wholeOf(s).ghost),
+      stepOf: (move, from) => {
+        const { action, before, packet } = move;
+        const choice = from ? this.#moves.choiceOf(move, from.inFlight.all) : move.choice;
+        if (action === LOSES) return undefined;
+        const sends = move.sends.map(({ value }) => value);
+        const arrived = move.sends.filter(({ isCollected }) => isCollected);
+        const who = hosts[before.place] ?? sends[0]?.src ?? '';
+        const step = { who, host: before.place, action, packet: packet?.value, choice, sends };
+        return { ...step, now: undefined, arrived: arrived.map(({ value }) => value) };
+      },
+    };
+  }
+}
+
+/** How many characters of a changed field are shown. */
+const MOST_SHOWN = 100;
+
+function hasAll(packets: readonly KnownPacket[], state: number): boolean {
+  for (const { foundIn } of packets) if (foundIn !== state) return false;
+  return true;
+}
+
+function replaced(hosts: readonly Local[], host: Local): readonly Local[] {
+  const next = hosts.slice();
+  next[host.place] = host;
+  return next;
+}
+
+/** Puts a packet behind all others of its channel. */
+function add(packets: KnownPacket[], packet: KnownPacket): void {
+  let at = packets.length;
+  for (; at > 0 && (packets[at - 1] as KnownPacket).channel > packet.channel; at--) {
+    packets[at] = packets[at - 1] as KnownPacket;
+  }
+  packets[at] = packet;
+}
