@@ -140,28 +140,33 @@ function storeTrial(random: Random): GuidedTrial {
     overview: OVERVIEW,
   };
   const kind = random.fraction();
-  if (kind < 0.07) return { ...usual, ...longestValues(random) };
+  if (kind < 0.07) {
+    // The store keeps values from `LONG_BYTES` on in another form. They are slow, so there are few requests.
+    const types = ['get', 'length', 'append', 'range', 'changes'];
+    const draw = storeRequests({ keys: ['a'], values: VALUES, lengths: [], types }, random);
+    const [value = ''] = textsOf(VALUES, LONG_BYTES, random);
+    return { ...usual, first: [UPGRADE, ...comparing('a', value, random)], draw, length: 6 };
+  }
   const isLong = kind > 0.7;
   const vocabulary = vocabularyOf(isLong, random);
   const trial = { ...usual, length: vocabulary.length, draw: storeRequests(vocabulary, random) };
   if (kind < 0.1) return { ...trial, ...startingFrom(usual, CROWDED.join('')), length: 15 };
-  return isLong ? trial : { ...trial, ...withSmallLimits(STORES, random) };
+  if (!isLong) return { ...trial, ...withSmallLimits(STORES, random) };
+  const [[key = ''], [value = '']] = [vocabulary.keys, vocabulary.values];
+  return { ...trial, first: [...usual.first, ...comparing(key, value, random)] };
 }
 
-/** The store keeps values from `LONG_BYTES` on in another form. They are slow, so there are few requests. */
-function longestValues(random: Random): Pick<Guide, 'first' | 'draw' | 'length'> {
-  const [key, [stem = '']] = ['a', textsOf(VALUES, LONG_BYTES, random)];
-  const at = random.pick([LONG_BYTES, random.below(LONG_BYTES)]);
+/** Requests that set and compare two values, which differ in one byte. */
+function comparing(key: Bytes, stem: Bytes, random: Random): readonly Bytes[] {
+  const at = random.pick([stem.length, random.below(stem.length)]);
   const [one, other] = [0, 1].map((digit) => stem.slice(0, at) + digit + stem.slice(at));
-  const compare = (value = ''): tables.StoreRequest => ({
-    ...{ type: 'transaction', operations: [], otherwise: [] },
-    conditions: [{ type: 'is', key, value }],
-  });
-  const set = (value = ''): tables.StoreRequest => ({ type: 'set', key, value });
-  const first = [set(one), compare(other), set(other), compare(other)];
-  const types = ['get', 'length', 'append', 'range', 'changes'];
-  const draw = storeRequests({ keys: [key], values: VALUES, lengths: [], types }, random);
-  return { first: [UPGRADE, ...first.map((each) => tables.encodeRequest(each))], draw, length: 6 };
+  const set = (value = '') => tables.encodeRequest({ type: 'set', key, value });
+  const compare = (value = '') =>
+    tables.encodeRequest({
+      ...{ type: 'transaction', operations: [], otherwise: [] },
+      conditions: [{ type: 'is', key, value }],
+    });
+  return [set(one), compare(other), set(other), compare(other)];
 }
 
 const KEY_VALUE_REPLIES: readonly keyValueMessages.KeyValueReply['type'][] = [
