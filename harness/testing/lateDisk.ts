@@ -35,6 +35,7 @@ export function wanderOnLateDisks(seed: number): number {
     });
     const steps = run.wander();
     run.restart('after a power cut');
+    run.requireProgress();
     return steps;
   } finally {
     for (const disk of disks) disk.end();

@@ -21,6 +21,7 @@ export const CLAUSES = {
   lost: 'all that the host was based on is recovered',
   changed: 'records are recovered as they were written, in their order',
   refused: 'an undamaged store can be opened',
+  stalled: 'the store goes on when a flush ends',
 };
 
 /** Records of this length are written in parts. */
@@ -123,6 +124,22 @@ export class StoreRun {
     const isPrefix = records.every((record, index) => record === this.#written[index]);
     if (!isPrefix) throw this.#refusal(CLAUSES.changed);
     if (records.length < this.known - mayForget) throw this.#refusal(CLAUSES.lost);
+  }
+
+  /**
+   * Saves a whole state and writes a batch, in a store that has just started. Throws a {@link RecoveryRefusal} unless both
+   * are done when the last flush has ended. A store that does nothing loses nothing, so it would pass all other checks.
+   */
+  requireProgress(): void {
+    let isSaved = false;
+    this.store.save(this.#ledger.pieces(), () => {
+      isSaved = true;
+    });
+    this.#queue.push({ src: 'client', bytes: Buffer.from(`${++this.#count}`) });
+    this.#endTurn();
+    this.store.work(Number.POSITIVE_INFINITY);
+    while (this.#completions.length > 0) this.#completions.shift()?.();
+    if (!isSaved || this.#queue.ready === 0) throw this.#refusal(CLAUSES.stalled);
   }
 
   /** The end of a turn in which nothing came. */

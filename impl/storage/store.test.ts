@@ -25,8 +25,8 @@ describe('a store', () => {
     }
   });
 
-  test('is based on nothing that a flush of the system has not brought to disk yet', () => {
-    for (const seed of SEEDS) expect(wanderOnLateDisks(seed)).toBeGreaterThanOrEqual(0);
+  test('goes on when a flush of the system ends, and not before', () => {
+    for (const seed of SEEDS) expect(() => wanderOnLateDisks(seed)).not.toThrow();
   });
 
   test.each(DAMAGE_NAMES)('is refused or repaired with a file %s', (damage) => {

@@ -41,7 +41,7 @@ const RECOVERY = 'impl/storage/recovery.ts';
 const STATE = 'impl/storage/store.ts';
 const STORE = 'impl/storage/store.ts';
 
-const { lost, changed, refused } = CLAUSES;
+const { lost, changed, refused, stalled } = CLAUSES;
 
 const MUTANTS: readonly ServiceMutant[] = [
   ...bugsIn(ENTRIES, by(changed), {
@@ -113,6 +113,16 @@ const MUTANTS: readonly ServiceMutant[] = [
       'file.flush((error) => this.#unlessNotSupported(error));\n        done(undefined);',
     ],
     'the real disk does not flush names at once': ['          file.flushNow();\n', ''],
+  }),
+  ...bugsIn(NODE_DISK, by(stalled), {
+    'the real disk takes a flush for done in the next turn': [
+      "      done(error ? explained('flush', this.#path, error) : undefined);\n    });",
+      '    });\n    setImmediate(done, undefined);',
+    ],
+    'the real disk takes names for flushed in the next turn': [
+      'file.flush((error) => done(this.#unlessNotSupported(error)));',
+      'file.flush(() => {});\n        setImmediate(done, undefined);',
+    ],
   }),
   ...bugsIn(STATE, by(refused), {
     'a whole state takes effect before it is flushed': [
