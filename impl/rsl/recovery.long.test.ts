@@ -3,10 +3,12 @@ import { expect, test } from 'vitest';
 import { MemoryStorage } from '../../harness/testing/memoryStorage.ts';
 import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
+import { FIRST_VIEW } from './ballot.ts';
 import { writeOrder } from './configuration.ts';
 import type { Message } from './messages.ts';
 import { COMPATIBLE, DEFAULT } from './parameters.ts';
 import { Replica, type ReplicaOptions } from './replica.ts';
+import { isSupply } from './stateTransfer.ts';
 
 const PARAMETERS = { ...DEFAULT, maxLogLength: 8 };
 
@@ -138,6 +140,31 @@ test('a replica that was handed a state starts again with it', () => {
   expect(before.checkpoint).toBeGreaterThan(30);
   cluster.restart(2);
   expect(remembered(cluster.hosts[2])).toEqual(before);
+});
+
+test.each([
+  [1, 0],
+  [0, 1],
+])('a replica that was handed two states during one flush starts again: %i, %i', (...order) => {
+  const { cluster, ask, storage } = durableReplicas();
+  const supplies: Uint8Array[] = [];
+  cluster.isLost = ({ dst, bytes }) => {
+    if (isSupply(bytes)) supplies.push(bytes);
+    return dst === 'c0';
+  };
+  for (const _ of order) {
+    ask(20);
+    cluster.send('c0', 'a0', { type: 'appStateRequest', ballot: FIRST_VIEW, operation: 1 });
+    cluster.pass(1);
+  }
+  const records = order.map((at) => supplies[at] as Uint8Array);
+  cluster.isLost = () => false;
+  for (const bytes of records) cluster.send('a0', 'c0', bytes);
+  cluster.pass(1);
+  // Both were on disk before the replica received the first.
+  const checkpoint = storage(2).records.at(-1) as Uint8Array;
+  storage(2).records.splice(0, Infinity, ...records, checkpoint);
+  expect(cluster.restart(2).executor.operationsComplete).toBe(40);
 });
 
 test('a replica that has fallen behind keeps no more than a few windows of its votes', () => {

@@ -30,8 +30,11 @@ export function isRemembered(r: Recovering, bytes: Uint8Array): boolean {
 export class Recovery {
   readonly #r: Recovering;
   readonly #journal: Journal;
-  /** The latest state that another replica has supplied, if no checkpoint is of it yet. */
-  #supply: (Message & { readonly type: 'appStateSupply' }) | undefined;
+  /**
+   * The states that others have supplied and no checkpoint has reached, the furthest first. The latest need not be
+   * the furthest: a state is written down when it arrives, and is ignored if one before it was further.
+   */
+  #supplies: readonly (Message & { readonly type: 'appStateSupply' })[] = [];
 
   constructor(r: Recovering, journal: Journal) {
     this.#r = r;
@@ -54,9 +57,13 @@ export class Recovery {
         voteFor(r, msg);
         break;
       case 'appStateSupply':
-        this.#supply = msg;
+        this.#supplies = [...this.#beyond(msg.operation), msg];
         break;
     }
+  }
+
+  #beyond(operation: number) {
+    return this.#supplies.filter((each) => each.operation > operation);
   }
 
   #redoOwn(record: OwnRecord): void {
@@ -76,10 +83,9 @@ export class Recovery {
 
   #redoCheckpoint({ operation, ballot, otherBatches }: OwnRecord & { type: 'checkpoint' }): void {
     const { executor } = this.#r;
-    if (this.#supply !== undefined && this.#supply.operation <= operation) {
-      adoptState(this.#r, this.#supply);
-      this.#supply = undefined;
-    }
+    const supply = this.#supplies.find((each) => each.operation <= operation);
+    if (supply !== undefined) adoptState(this.#r, supply);
+    this.#supplies = this.#beyond(operation);
     const others = new Map(otherBatches.map((other) => [other.operation, other.batch]));
     while (executor.operationsComplete < operation) {
       const next = executor.operationsComplete;
