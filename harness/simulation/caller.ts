@@ -14,6 +14,7 @@ import type { Timers } from '../../impl/framework/timers.ts';
 import type { Settlement } from '../../impl/rsl/client/call.ts';
 import type { SubmitOptions } from '../../impl/rsl/client/client.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { type Asking, ConnectionRules } from './connectionRules.ts';
 import { Connections, type GreetingOf } from './connections.ts';
 import type { Random } from './random.ts';
 import type { ReportedCalls } from './reportedCalls.ts';
@@ -37,6 +38,10 @@ export interface Program<Client extends LibraryClient> {
   reads?(request: Uint8Array): boolean;
   /** What hosts tell the client about themselves, if the client library wants to know. */
   readonly greetingOf?: GreetingOf;
+  /** Reads a message that the client library has sent. */
+  askingIn(message: Uint8Array): Asking;
+  /** Whether any host may be sent any request. */
+  readonly asksAnyHost: boolean;
   /** The last request, once the network works and all others have ended. */
   readonly last: Uint8Array;
 }
@@ -73,6 +78,9 @@ export class Caller<Client extends LibraryClient = LibraryClient> {
   readonly client: Client;
   /** Whether a request was sent again over a new connection. */
   hasResent = false;
+  /** Whether requests have waited without any connection until one was made. */
+  hasWaited = false;
+  readonly rules: ConnectionRules;
   readonly #program: Program<Client>;
   readonly #calls: ReportedCalls;
   readonly #timers = new VirtualTimers();
@@ -101,6 +109,7 @@ export class Caller<Client extends LibraryClient = LibraryClient> {
     this.#program = program;
     this.#calls = calls;
     this.connections = new Connections(hosts, founders, program.greetingOf);
+    this.rules = new ConnectionRules(this.connections, program.askingIn);
     this.client = program.connect(this.connections.network, this.#timers);
   }
 
@@ -227,6 +236,7 @@ export class Caller<Client extends LibraryClient = LibraryClient> {
         const { resent } = this.client.counters;
         if (host >= 0) {
           this.connections.disconnect(host);
+          if (this.#waitsFor(host)) [this.rules.awaited, this.hasWaited] = [host, true];
           this.connections.connect(host);
         }
         this.hasResent ||= this.client.counters.resent > resent;
@@ -246,6 +256,13 @@ export class Caller<Client extends LibraryClient = LibraryClient> {
       default:
         return false;
     }
+  }
+
+  /** Whether requests wait that this host may be sent, and no other can. */
+  #waitsFor(host: number): boolean {
+    const { connections } = this;
+    const isCutOff = this.#open.size > 0 && connections.open.length === 0;
+    return isCutOff && this.#program.asksAnyHost && connections.isMember(host);
   }
 
   #call(request: Uint8Array, timeout: number): boolean {

@@ -8,7 +8,7 @@
  * repeats and reorders parcels. So when a parcel arrives, all earlier messages of its connection arrive
  * with it, in order; and lost parcels are sent again, as TCP does.
  *
- * Each step is checked for what a client library promises: see {@link ReportedCalls}.
+ * Each step is checked for what a client library promises: see {@link ReportedCalls} and `connectionRules.ts`.
  */
 import type { Host } from '../../impl/framework/io.ts';
 import { HistoryRefusal } from '../../refinement/framework/refusal.ts';
@@ -149,7 +149,7 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
     const message = inFlight === undefined ? parcel : firstUpTo(parcel, inFlight);
     this.left = false;
     if (parcel !== undefined && message === undefined) return undefined;
-    const sent = super.step(place, message, clock);
+    const sent = this.deliver(place, message, clock);
     if (parcel !== undefined && inFlight !== undefined && !this.left) {
       connections?.arrivedAtHost(place);
       this.left = firstUpTo(parcel, inFlight) !== undefined && !this.isHeld(place, parcel.src);
@@ -233,6 +233,8 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
     const former = sent.find(({ host }) => !connections.isMember(host));
     if (former !== undefined)
       throw this.#refusal(place, ONLY_MEMBERS, `${this.names[former.host]}`);
+    const broken = caller.rules.check(sent);
+    if (broken !== undefined) throw this.#refusal(place, broken.rule, `${this.names[broken.host]}`);
     // These packets follow from the step, so they are no events of their own.
     const { listener } = this;
     this.listener = undefined;

@@ -12,9 +12,9 @@ import { type DurableHost, NO_STORAGE, type Storage } from '../../impl/framework
 import type { Host, Received } from '../../impl/framework/io.ts';
 import { UnreadableError } from '../../impl/framework/json.ts';
 import { FrameReader } from '../../impl/network/frame.ts';
-import type { ObservedIo } from '../../refinement/framework/hostStep.ts';
+import type { ObservedIo, ObservedStep } from '../../refinement/framework/hostStep.ts';
 import { Monitor, type Seen } from '../../refinement/framework/monitor.ts';
-import type { Boundary } from '../../refinement/framework/refusal.ts';
+import { type Boundary, HostRefusal } from '../../refinement/framework/refusal.ts';
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { checkArbitraryStates } from './arbitraryStates.ts';
@@ -22,10 +22,11 @@ import type { Callers } from './callers.ts';
 import { DurableHosts, type HostWatch, type Recovery } from './durableHosts.ts';
 import type { Expect } from './expectation.ts';
 import type { HistoryRecorder, Testimony } from './historyRecorder.ts';
+import type { RecoveryCheck } from './hostStorage.ts';
 import type { Random } from './random.ts';
 import type { SimulatedService } from './service.ts';
 import { SimulatedFlow, thenReleases } from './simulatedFlow.ts';
-import { frameOf, SimulatedIo, takeStep } from './simulatedIo.ts';
+import { frameOf, SimulatedIo, type StepPlace, takeStep } from './simulatedIo.ts';
 import { HUGE, malformedBytes, STRANGERS } from './strangers.ts';
 import { type Lie, type Machines, type Move, type Parcel, type Told, World } from './world.ts';
 
@@ -61,6 +62,8 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   /** Programs that use the hosts. */
   readonly #callers: Callers<State> | undefined;
   readonly #recorder: HistoryRecorder | undefined;
+  /** Whole states that were sent to durable hosts and have not arrived, the oldest first. */
+  readonly #lateStates = new Set<Envelope>();
   readonly #io = new SimulatedIo();
   /** Whether the network works. */
   #isHealed = false;
@@ -107,12 +110,30 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     return this.#recorder?.testimony;
   }
 
+  /**
+   * When a whole state arrives at a durable host, the oldest one that has not arrived follows at once. By chance alone,
+   * one flush would hardly ever have two.
+   */
   step(
     host: number,
     parcel: Envelope | undefined,
     clock: number,
     _chance?: Random,
   ): readonly Envelope[] | undefined {
+    const isState = parcel !== undefined && this.#lateStates.has(parcel);
+    const sent = this.deliver(host, parcel, clock);
+    if (!isState || this.machines?.gone.has(host)) return sent;
+    const late = [...this.#lateStates].find(({ dst }) => dst === parcel.dst);
+    const more = late && this.deliver(host, late, clock);
+    return more === undefined ? sent : [...(sent ?? []), ...more];
+  }
+
+  protected deliver(
+    host: number,
+    parcel: Envelope | undefined,
+    clock: number,
+  ): readonly Envelope[] | undefined {
+    if (parcel !== undefined && this.#lateStates.size > 0) this.#lateStates.delete(parcel);
     this.listener?.event({ type: 'step', host, parcel, clock, move: undefined });
     if (parcel !== undefined) this.inFlight?.arrived(parcel);
     const arrived = parcel && { src: parcel.src, bytes: this.#unframe(host, parcel) };
@@ -133,7 +154,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     _move?: Move,
   ): readonly Envelope[] | undefined {
     if (parcel && this.inFlight?.mayArrive(parcel) === false) return undefined;
-    return this.step(host, parcel, clock);
+    return this.deliver(host, parcel, clock);
   }
 
   /** Lets a host take a step and checks it; tells whether it received the packet. */
@@ -153,8 +174,19 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     });
     if (flow.hasHeld) flow.check({ ...place, action }, clock, this.protocol.hosts, io.done);
     this.#checkFrames(host, io);
-    this.passed(this.monitor.observe({ host, action, io: io.done, time: this.time }, impl));
+    this.#checkStep({ host, action, io: io.done, time: this.time }, impl, place);
     return !io.waiting;
+  }
+
+  #checkStep(
+    observed: ObservedStep,
+    impl: Impl,
+    { host, step, isToStop = false }: StepPlace,
+  ): void {
+    const act = this.monitor.observe(observed, impl);
+    const refusal = this.#service.stepRules?.(act, isToStop);
+    if (refusal !== undefined) throw new HostRefusal({ host, step, action: act.action }, refusal);
+    this.passed(act);
   }
 
   /** A host that has stopped starts again; it must be what the protocol's restart makes of it (B5). */
@@ -171,11 +203,11 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.monitor.observeUnwritten(host, impl);
   }
 
-  observeSave(host: number): (pieces: readonly Uint8Array[]) => void {
+  observeSave(host: number): RecoveryCheck {
     const check = this.monitor.observeSave(host);
-    return (pieces) => {
+    return (recover) => {
       const recovered = this.#createDurable(host, new SimulatedFlow(), NO_STORAGE);
-      recovered.restore(pieces);
+      recover(recovered);
       recovered.restarted();
       check(recovered);
     };
@@ -317,6 +349,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
       const { dst, bytes } = operation;
       const parcel = this.parcelOf(src, dst, bytes, frames[sent.length]);
       if (this.#recorder && !this.protocol.hosts.includes(dst)) this.#recorder.answered(parcel);
+      if (this.#durable && this.#service.isWholeState?.(bytes)) this.#lateStates.add(parcel);
       sent.push(parcel);
     }
     this.listener?.sent?.(sent);

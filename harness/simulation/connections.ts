@@ -37,7 +37,7 @@ interface Connection {
 export type GreetingOf = (host: number, times: number) => Greeting | undefined;
 
 /** A message that the client has sent in the present step. */
-interface Sent {
+export interface Sent {
   readonly host: number;
   readonly message: Uint8Array;
 }

@@ -13,6 +13,7 @@ import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Refusal } from '../../spec/framework/verdict.ts';
 import type { Envelope } from './cluster.ts';
+import type { RecoveryCheck } from './hostStorage.ts';
 import {
   DISK_LOST,
   type Leftover,
@@ -36,10 +37,10 @@ export interface HostWatch<Impl> {
   /** Checks that a step that could not be written down has changed nothing. */
   observeUnwritten(host: number, impl: Impl): void;
   /**
-   * A host saves its whole state as it is after its latest step. Gives the check of the pieces, for when
-   * they are on disk.
+   * A host saves its whole state as it is after its latest step. Gives the check of the records that the
+   * state replaces, and of its pieces when they are on disk.
    */
-  observeSave(host: number): (pieces: readonly Uint8Array[]) => void;
+  observeSave(host: number): RecoveryCheck;
   /** Checks what has recovered. */
   observeRestart(host: number, impl: Impl, recovery: Recovery): void;
   readonly seen: { readonly steps: number };
@@ -174,7 +175,8 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
       machine.work();
     }
     const saved = machine.takeSaved();
-    if (saved !== undefined) this.#start(host, () => saved.check?.(saved.pieces));
+    if (saved !== undefined)
+      this.#start(host, () => saved.check?.((fresh) => fresh.restore(saved.pieces)));
     this.#recoverIfStopped(host, machine);
   }
 
@@ -199,7 +201,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     try {
       const isReceived = this.#watch.observe(host, machine.host, received, this.#clock(host));
       if (!isReceived && received !== undefined) machine.putBack(received);
-      if (machine.saving !== undefined) machine.saving.check ??= this.#watch.observeSave(host);
+      this.#observeSave(host, machine);
       return machine.stopped === undefined ? this.#watch.takeSent(host) : undefined;
     } catch (error) {
       if (machine.stopped === undefined || error instanceof RecoveryRefusal) throw error;
@@ -207,6 +209,19 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
       this.#recover(host, machine, { received });
       return undefined;
     }
+  }
+
+  /**
+   * A restart reads few of all records, because whole states soon replace them. So a new host recovers from them
+   * before that.
+   */
+  #observeSave(host: number, machine: Machine<Impl>): void {
+    const { saving } = machine;
+    if (saving === undefined || saving.check !== undefined) return;
+    const check = this.#watch.observeSave(host);
+    saving.check = check;
+    if (machine.stopped === undefined)
+      this.#start(host, () => check((fresh) => machine.readInto(fresh)));
   }
 
   #clock(host: number): number {

@@ -4,16 +4,24 @@
  * The store of its machine, until that stops; and what the simulation must know of its records and of the
  * whole states that it saves.
  */
-import type { RecordParts, StatePiece, Storage } from '../../impl/framework/durable.ts';
+import type {
+  DurableHost,
+  RecordParts,
+  StatePiece,
+  Storage,
+} from '../../impl/framework/durable.ts';
 import type { Store } from '../../impl/storage/store.ts';
 import type { Recorded } from './durableHosts.ts';
+
+/** Makes a new host, lets `recover` fill it, and compares it with what a restart must keep. */
+export type RecoveryCheck = (recover: (host: DurableHost) => void) => void;
 
 /** A whole state on its way to the disk. */
 export interface Saving {
   /** What has been written of it. */
   readonly pieces: Uint8Array[];
-  /** To be given the pieces once all are on disk. */
-  check?: (pieces: readonly Uint8Array[]) => void;
+  /** For the pieces, once all are on disk. */
+  check?: RecoveryCheck;
 }
 
 /** The same pieces. Each is copied to `written` when it is asked for. */

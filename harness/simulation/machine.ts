@@ -9,7 +9,9 @@
 import { z } from 'zod';
 import type { DurableHost, Storage } from '../../impl/framework/durable.ts';
 import type { Received } from '../../impl/framework/io.ts';
+import { type Manifest, readManifest } from '../../impl/storage/manifest.ts';
 import { PeerStores } from '../../impl/storage/peerStores.ts';
+import { recoverHost } from '../../impl/storage/recovery.ts';
 import { Store } from '../../impl/storage/store.ts';
 import { WriteAhead } from '../../impl/storage/writeAhead.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -272,6 +274,11 @@ export class Machine<Impl extends DurableHost> {
     const { saved } = this.#storage;
     this.#storage.saved = undefined;
     return saved;
+  }
+
+  /** Gives another host what this one would recover if it were killed now. The disk stays as it is. */
+  readInto(host: DurableHost): void {
+    recoverHost(this.#disk, readManifest(this.#disk) as Manifest, host);
   }
 
   /** Something goes wrong, now or soon. */

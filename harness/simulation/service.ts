@@ -13,6 +13,7 @@ import type { Boundary } from '../../refinement/framework/refusal.ts';
 import type { Act, SystemRefinement } from '../../refinement/framework/systemRefinement.ts';
 import type { Grammar } from '../../refinement/framework/wire.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
+import type { Verdict } from '../../spec/framework/verdict.ts';
 import type { ArbitraryStates } from './arbitraryStates.ts';
 import type { Callers } from './callers.ts';
 import type { Client } from './client.ts';
@@ -105,6 +106,8 @@ interface Running<Impl extends Host, State, Message, Ghost, Spec> {
    * that a service needs to be durable; absent where hosts forget all when they stop.
    */
   createDurable?(me: EndPoint, flow: Flow, storage: Storage): Impl & DurableHost;
+  /** Whether these bytes are a whole state of another host, whose record replaces those before it. */
+  isWholeState?(bytes: Uint8Array): boolean;
   /**
    * Hosts in arbitrary states, reachable or not, each with something to do, to be checked along with
    * a behaviour, or nothing this time; absent where hosts can only be what they have become.
@@ -112,6 +115,8 @@ interface Running<Impl extends Host, State, Message, Ghost, Spec> {
   arbitraryStates?(random: Random): ArbitraryStates<Impl, State, Message> | undefined;
   /** Checks the application without hosts, before a behaviour (B6). Says which coverage goals that met. */
   checkApplication?(random: Random): Readonly<Record<string, boolean>>;
+  /** What a step must keep besides the protocol (B1). `isToStop` says whether the host was told that it will stop. */
+  stepRules?(act: Act<State, Message>, isToStop: boolean): Verdict;
   /** Programs that use the service through its client library, for one behaviour. */
   callers?(): Callers<State, Spec>;
   /** The names of strangers, if not those that they have everywhere. */

@@ -161,7 +161,7 @@ export function takeStep(
 }
 
 /** Where a step is taken, and what the clock of the host reads. */
-interface StepPlace extends Omit<Place, 'action'> {
+export interface StepPlace extends Omit<Place, 'action'> {
   readonly clock: number;
   /** Whether the host is told that it will stop. */
   readonly isToStop?: boolean;

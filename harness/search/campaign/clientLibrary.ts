@@ -12,6 +12,8 @@ export const librarySettings = z.strictObject({
   inFlight: z.int().min(1),
   /** After how long without an answer it asks again, in milliseconds. */
   retry: z.number().min(1),
+  /** Whether replicas may come back as an earlier release, as hosts of the hash table always may. */
+  downgrades: z.boolean().optional(),
 });
 
 export type LibrarySettings = z.infer<typeof librarySettings>;
@@ -26,6 +28,7 @@ export function withClientLibrary<Config>({ config, plan }: Shape<Config>): Shap
   const clientLibrary: LibrarySettings = {
     inFlight: random.pick([1, 2, 4, 128]),
     retry: random.pick([50, 200, 1_000]),
+    downgrades: random.happens(0.5),
   };
   return { config: { ...config, clientLibrary }, plan };
 }

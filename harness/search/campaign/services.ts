@@ -106,3 +106,7 @@ export const anyService = <Config, Told extends Settings = Settings>(
   },
   behaviours: (config) => service.behaviours(service.config.parse(config)),
 });
+
+/** Whether the options leave the whole configuration to the campaign. */
+export const fixesNothing = ({ hosts, compatible, settings = {} }: CampaignOptions): boolean =>
+  hosts === undefined && !compatible && Object.values(settings).every((each) => each === undefined);

@@ -4,6 +4,7 @@
  * Through the client library that users have.
  */
 import { RslClient } from '../../../impl/rsl/client/client.ts';
+import { CASE, parse, READ } from '../../../impl/rsl/messages.ts';
 import { configurationInForce } from '../../../protocol/rsl/membership.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
@@ -15,6 +16,7 @@ import type { State } from '../../../spec/replication/service.ts';
 import type { LibrarySettings } from '../../search/campaign/clientLibrary.ts';
 import { Caller, type Program } from '../../simulation/caller.ts';
 import { type Callers, expectEnds, seenOf } from '../../simulation/callers.ts';
+import type { Asking } from '../../simulation/connectionRules.ts';
 import type { Members } from '../../simulation/connections.ts';
 import { clientInBytes } from '../../simulation/names.ts';
 import type { Random } from '../../simulation/random.ts';
@@ -28,6 +30,9 @@ import { ASKED, KEYS, LIST } from './requests.ts';
  * slow before, and longer still after none of them has answered.
  */
 const MOST_RETRIES = 32;
+
+/** With `downgrades`, replicas come back as an earlier release for one in so many connections. */
+const EARLIER = 3;
 
 /** What the callers ask in the end, in turn, so that earlier effects show. */
 const LAST: Readonly<Record<RslConfig['application'], readonly Bytes[]>> = {
@@ -50,6 +55,11 @@ export function rslCallers(
       connect: (network, timers) => RslClient.over(network, timers, library),
       request: (random, count) => ofBytes(requestBy(name, count, config, random)),
       reads: (request) => ASKED[application].application.reads?.(toBytes(request)) === true,
+      askingIn,
+      asksAnyHost: true,
+      greetingOf: (host, times) => ({
+        takesReads: !(library.downgrades && times > 1 && (host + place + times) % EARLIER === 0),
+      }),
       last: last[place % last.length] as Uint8Array,
     };
     return new Caller(name, replicas, program, reported, founders);
@@ -73,6 +83,9 @@ export function rslCallers(
           ({ connections }) => connections.hasOtherMembers,
         ),
       }),
+      'a client library waited with requests until a server was back': all.some(
+        ({ hasWaited }) => hasWaited,
+      ),
       ...(replicas.length > 1 && {
         'a client library followed a new leader': all.some(
           ({ client }) => client.counters.leaderChanges > 0,
@@ -80,6 +93,12 @@ export function rslCallers(
       }),
     }),
   };
+}
+
+function askingIn(message: Uint8Array): Asking {
+  const msg = parse(message, false);
+  if (msg?.type !== 'request') return { numbers: [] };
+  return { numbers: [msg.seqno], needs: message[CASE] === READ ? 'takesReads' : undefined };
 }
 
 /** Servers tell clients of members once they are in force. */

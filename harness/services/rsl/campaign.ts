@@ -20,12 +20,18 @@ import {
   withLaterOnes,
 } from '../../search/campaign/parameters.ts';
 import { DEFAULT_STEPS, longPlans } from '../../search/campaign/plans.ts';
-import type { CampaignOptions, CampaignService, Shape } from '../../search/campaign/services.ts';
+import {
+  type CampaignOptions,
+  type CampaignService,
+  fixesNothing,
+  type Shape,
+} from '../../search/campaign/services.ts';
 import {
   type DescribedSettings,
   type SettingsOf,
   settingsFor,
 } from '../../search/campaign/settings.ts';
+import { NO_FAULTS } from '../../simulation/faults.ts';
 import {
   MAX_CLIENTS,
   MAX_REPLICAS,
@@ -254,6 +260,29 @@ export const rslProtocolCampaign: CampaignService<RslConfig, RslSettings> = {
   behaviours: (config) => protocolBehavioursOf(rslProtocol(config)),
 };
 
+/** One in this many behaviours of running replicas has many state transfers. */
+const LAGGING_EVERY = 2 * COMBINED_EVERY;
+
+/**
+ * A steady leader, many lost packets and restarts, and replicas that soon ask for a state. The records of their disks
+ * then replace one another.
+ */
+const withLagging =
+  (options: CampaignOptions<RslSettings>) =>
+  ({ config, plan }: Shape<RslConfig>): Shape<RslConfig> => {
+    if (!fixesNothing(options) || (plan.seed >>> 0) % LAGGING_EVERY !== 2) return { config, plan };
+    const parameters = {
+      ...{ ...DEFAULT, durable: true, maxLogLength: 16, maxBatchSize: 1 },
+      ...{ retryPeriod: 1, heartbeatPeriod: 100, baselineViewTimeout: 1_000 },
+    };
+    const { partition, straggling } = plan.faults;
+    const faults = { ...NO_FAULTS, partition, straggling, loss: 0.4, latency: 5, restart: 0.1 };
+    return {
+      config: { replicas: 3, clients: 4, application: config.application, parameters },
+      plan: { ...plan, faults, steps: options.steps ?? DEFAULT_STEPS },
+    };
+  };
+
 /** Running replicas, in the same configurations; durable ones on machines that lose power. */
 export const rslHostCampaign: CampaignService<RslConfig, RslSettings> = {
   ...rslProtocolCampaign,
@@ -263,6 +292,7 @@ export const rslHostCampaign: CampaignService<RslConfig, RslSettings> = {
   shapes: (options) =>
     rslProtocolCampaign
       .shapes(options)
+      .map(withLagging(options))
       .map((shape) => (executesOnce(shape.config) ? withClientLibrary(shape) : shape)),
   config: rslHostConfig,
   behaviours: (config) => behavioursOf(rslHosts(config)),

@@ -135,12 +135,19 @@ function ofLeaders({ parameters, replicas, application }: RslConfig): RslGoals {
     ) && {
       proposeBatch: (step) => isAtOnce(step) && step.before.proposer.proposed.size > 0,
     },
+    'a request was queued while its client had another in flight': !compatible && {
+      receiveRequest: ({ step: { state } }) =>
+        state.proposer.requestQueue.some(({ client }) => isInFlight(state, client)),
+    },
     ...(!compatible && replicas > 1 && ofChosen()),
     'a heartbeat was sent before its time because there was news': !compatible && {
       sendHeartbeat: ({ before, now = Number.POSITIVE_INFINITY }) => now < before.nextHeartbeat,
     },
     'a leader handed over while it had proposals in flight': !compatible && {
       handOver: ({ before }) => before.proposer.proposed.size > 0,
+    },
+    'a leader handed over while requests were queued': !compatible && {
+      handOver: ({ before }) => before.proposer.requestQueue.length > 0,
     },
     'a view ended early because its leader seemed to have crashed': !compatible && {
       changeView: ({ before }) =>
@@ -217,6 +224,17 @@ const instanceOf = (msg: Message): string =>
 
 const votersOf = ({ learner }: Replica, msg: Message): number =>
   (msg.type === '2b' && learner.tallies.get(msg.operation)?.voters.size) || 0;
+
+/** Only replicas that run have records. */
+export const ofRecords = ({ parameters, replicas }: RslConfig): RslGoals => ({
+  'a replica ignored a state that was beyond its checkpoint': parameters.durable
+    && replicas > 1 && {
+      ignore: ({ before: { executor, constants }, packet }) =>
+        packet?.msg.type === 'appStateSupply'
+        && constants.replicas.includes(packet.src)
+        && packet.msg.operation > (executor.checkpoint?.operationsComplete ?? 0),
+    },
+});
 
 const READS: RslGoals = {
   'one round served several reads': {
@@ -313,6 +331,10 @@ function isWindowFull({ step: { state } }: Step): boolean {
   const end = acceptor.logTruncationPoint + constants.parameters.maxLogLength;
   return proposer.phase === 2 && proposer.requestQueue.length > 0 && proposer.nextOperation >= end;
 }
+
+/** Whether a leader has proposed a request of this client, and not yet executed it. */
+export const isInFlight = ({ proposer }: Replica, client: string): boolean =>
+  [...proposer.proposed.values()].some((batch) => batch.some((each) => each.client === client));
 
 /** Whether a promise tells of a vote for an operation after the next. */
 export const isBeforeVoted = ({ proposer: { received1bs, nextOperation } }: Replica): boolean =>

@@ -7,6 +7,7 @@ import type { Storage } from '../../../impl/framework/durable.ts';
 import { FREE_FLOW } from '../../../impl/framework/io.ts';
 import { NO_BUDGET } from '../../../impl/rsl/parameters.ts';
 import { Replica } from '../../../impl/rsl/replica.ts';
+import { isSupply } from '../../../impl/rsl/stateTransfer.ts';
 import { receivePassed, receiveRequest } from '../../../protocol/rsl/clients.ts';
 import { hearChosen, learnAccepted } from '../../../protocol/rsl/learner.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
@@ -46,7 +47,8 @@ import { RslHistoryRecorder } from './calls.ts';
 import { clausesFor, isNeverRead } from './clauses.ts';
 import { type RslConfig, replicasOf } from './configuration.ts';
 import { forgedMessage } from './forgedMessages.ts';
-import { goalsOf } from './goals.ts';
+import { goalsOf, ofRecords } from './goals.ts';
+import { leaderRules } from './leaderRules.ts';
 import { expectReply, RUNNING } from './liveness.ts';
 import { type ApplicationName, ASKED, clientsOf, isEachFull } from './requests.ts';
 
@@ -124,6 +126,8 @@ function simulated(
     nextDeadline,
     createHost: createReplica,
     ...(parameters.durable && { createDurable: createReplica }),
+    isWholeState: isSupply,
+    stepRules: leaderRules,
     arbitraryStates: (random) =>
       random.below(ANY_STATES_EVERY) === 0 ? anyReplicas(COUNTER, random) : undefined,
     checkApplication: (random) => checkAlone(name, random),
@@ -141,7 +145,7 @@ function simulated(
     encode: wireOf(application, false).write,
     lie: (random) => forgedMessage({ replicas, application, ...scenery }, random),
     atLimits: { every: FORGED_EVERY, grammar: wireOf(application, false).grammar },
-    watch: () => watchFor(goalsOf(config)),
+    watch: () => watchFor({ ...goalsOf(config), ...(runs && ofRecords(config)) }),
     boundaries: [
       'B6',
       ...(executesOnce(config) ? (['B7'] as const) : []),

@@ -5,12 +5,14 @@
  */
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { getRequest, setRequest } from '../../../impl/sht/client/messages.ts';
+import { parse } from '../../../impl/sht/messages.ts';
 import type { Host } from '../../../protocol/sht/host.ts';
 import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { Key, Request, State, Value } from '../../../spec/sht/service.ts';
 import type { LibrarySettings } from '../../search/campaign/clientLibrary.ts';
 import { Caller, type Program } from '../../simulation/caller.ts';
 import { type Callers, expectEnds, seenOf } from '../../simulation/callers.ts';
+import type { Asking } from '../../simulation/connectionRules.ts';
 import { ReportedCalls } from '../../simulation/reportedCalls.ts';
 import { isNeverFull, isRoomy, type Names, type ShtConfig } from './configuration.ts';
 import { keysOf, TEDIOUS, valueBy } from './keys.ts';
@@ -39,6 +41,8 @@ export function shtCallers(
         if (random.happens(READS)) return getRequest(key);
         return setTo(key, valueBy(name, count, parameters.maxValueBytes, random));
       },
+      askingIn,
+      asksAnyHost: hosts.length === 1,
       last: getRequest(keys[place % keys.length] as bigint),
       // Of each host the client is told now and then that an earlier release runs there.
       greetingOf: (host, times) => ({
@@ -86,6 +90,12 @@ export function shtCallers(
       }),
     }),
   };
+}
+
+function askingIn(message: Uint8Array): Asking {
+  const msg = parse(message, false);
+  if (msg?.type !== 'ask') return { numbers: msg?.type === 'single' ? [msg.seqno] : [] };
+  return { numbers: msg.requests.map((_, place) => msg.seqno + place), needs: 'takesAsks' };
 }
 
 /** A request as the client library is given it. */

@@ -17,7 +17,12 @@ import {
   withLaterOnes,
 } from '../../search/campaign/parameters.ts';
 import { DEFAULT_STEPS, longPlans } from '../../search/campaign/plans.ts';
-import type { CampaignOptions, CampaignService, Shape } from '../../search/campaign/services.ts';
+import {
+  type CampaignOptions,
+  type CampaignService,
+  fixesNothing,
+  type Shape,
+} from '../../search/campaign/services.ts';
 import {
   type DescribedSettings,
   type SettingsOf,
@@ -191,12 +196,33 @@ const withForgetting =
     return { config: { ...config, parameters }, plan };
   };
 
+/** One in this many behaviours has answers in parts. Their steps are slow, so there are few. */
+const LONG_VALUES_EVERY = 32;
+const LONG_VALUES_STEPS = 20;
+
+/** Decides by the seed, and only where no option says otherwise. */
+const withLongValues =
+  (options: CampaignOptions<ShtSettings>) =>
+  ({ config, plan }: Shape<ShtConfig>): Shape<ShtConfig> => {
+    if (!fixesNothing(options) || (plan.seed >>> 0) % LONG_VALUES_EVERY !== 1)
+      return { config, plan };
+    const few = { hosts: 1, clients: 1, keys: 2 };
+    return {
+      config: { ...few, administrators: true, parameters: DEFAULT, longValues: true },
+      plan: { ...plan, steps: Math.min(plan.steps, LONG_VALUES_STEPS) },
+    };
+  };
+
 /** Running hosts, in the same configurations; some clients use the client library. */
 export const shtHostCampaign: CampaignService<ShtConfig, ShtSettings> = {
   ...shtProtocolCampaign,
   level: 'impl',
   shapes: (options) =>
-    shtProtocolCampaign.shapes(options).map(withClientLibrary).map(withForgetting(options)),
+    shtProtocolCampaign
+      .shapes(options)
+      .map(withClientLibrary)
+      .map(withForgetting(options))
+      .map(withLongValues(options)),
   config: shtHostConfig,
   behaviours: (config) => behavioursOf(shtHosts(config)),
 };

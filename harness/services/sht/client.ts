@@ -33,6 +33,8 @@ export interface Habits {
   hear?(src: EndPoint, content: Content): void;
   /** Whether it may forget a host: hosts must tell numbers then, which the original's do not. */
   readonly mayForget: boolean;
+  /** Whether it puts several requests into one message; otherwise chance decides. */
+  readonly asksTogether?: boolean;
   /** How many requests are in flight, at most: one of these. */
   readonly maxInFlight: readonly number[];
   /** The longest wait for an answer, in milliseconds: one of these. */
@@ -105,7 +107,7 @@ export class ShtClient implements Client<Message> {
     this.#pause = random.pick([0, 0, 30]);
     this.#acknowledges = random.pick([1, 1, 1, 1, 0.3, 0.02]);
     this.#forgets = habits.mayForget && random.happens(0.25) ? FORGETS : 0;
-    this.#asksTogether = habits.mayForget && random.happens(ASKS_TOGETHER);
+    this.#asksTogether = habits.asksTogether ?? (habits.mayForget && random.happens(ASKS_TOGETHER));
     this.#owners = random.happens(0.7) ? new Map() : undefined;
     this.#turnsLeft = random.pick([10, 40, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]);
     this.wakeAt = random.below(50);

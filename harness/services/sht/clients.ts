@@ -12,7 +12,7 @@ import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Random } from '../../simulation/random.ts';
 import { type Habits, ShtClient, type Wish } from './client.ts';
 import type { Names, ShtConfig } from './configuration.ts';
-import { keysOf, rangeIn, valueBy } from './keys.ts';
+import { hugeValueBy, keysOf, rangeIn, valueBy } from './keys.ts';
 
 /** How often all act at the same times, and how many milliseconds lie between those. */
 const TOGETHER = 0.3;
@@ -55,6 +55,20 @@ export class Uses implements Habits {
     const value = valueBy(this.#name, ++this.#count, this.#maxValueBytes, random);
     return { content: { type: 'set', key, value } };
   }
+}
+
+/** Sets each key to a huge value, and then reads many keys at once. */
+function hugeReads(name: EndPoint, { keys }: ShtConfig): Habits {
+  const all = keysOf(keys);
+  let count = 0;
+  return {
+    ...{ mayForget: true, asksTogether: true, maxInFlight: [5, 7], timeouts: [100, 1_000] },
+    wish(random) {
+      const key = all[count++];
+      if (key === undefined) return { content: { type: 'get', key: random.pick(all) } };
+      return { content: { type: 'set', key, value: hugeValueBy(name, count, random) } };
+    },
+  };
 }
 
 const statusRequest = (keys: readonly Key[], random: Random): Content => ({
@@ -189,8 +203,10 @@ export function clientsOf(config: ShtConfig, names: Names, random: Random): read
   const interval = random.happens(TOGETHER) ? random.pick(INTERVALS) : 1;
   const all = Array.from({ length: config.clients }, (_, place) => {
     const name = client(place + 1);
-    return new ShtClient(name, hosts, new Uses(name, config, random), random, interval);
+    const habits = config.longValues ? hugeReads(name, config) : new Uses(name, config, random);
+    return new ShtClient(name, hosts, habits, random, interval);
   });
+  if (config.longValues) return all;
   all.push(
     new ShtClient(administrator, hosts, new Orders(names, config, random), random, interval),
   );

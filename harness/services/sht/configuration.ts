@@ -40,7 +40,11 @@ export const shtConfig = z.strictObject({
 });
 
 /** Hosts that run may have clients that use the client library; otherwise they are simulated. */
-export const shtHostConfig = shtConfig.extend({ clientLibrary: librarySettings.optional() });
+export const shtHostConfig = shtConfig.extend({
+  clientLibrary: librarySettings.optional(),
+  /** Whether values are so long that the answers to one ask do not fit into one message. */
+  longValues: z.boolean().optional(),
+});
 
 export type ShtConfig = Readonly<z.infer<typeof shtHostConfig>>;
 

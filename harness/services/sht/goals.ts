@@ -162,6 +162,9 @@ function ofAsks(config: ShtConfig): ShtGoals {
     'an ask that came again was answered again, and nothing was done again': areServed && {
       serve: (act) => isRepeated(act) && act.step.sends.length > 0 && servedIn(act).length === 0,
     },
+    'the answers to an ask were sent in several parts': config.longValues === true && {
+      serve: ({ step }) => step.sends.filter(({ msg }) => msg.type === 'answer').length > 1,
+    },
     'an ask had old requests, and new ones': areServed && {
       serve: (act) => isRepeated(act) && servedIn(act).length > 0,
     },

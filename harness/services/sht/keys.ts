@@ -77,6 +77,12 @@ export const LONG_BYTES = 16 * 1024;
 /** How often a key is set to nothing, which deletes it. */
 const DELETES = 0.12;
 
+/** An answer has room for 256 KiB of values: two of the first length, just two of the second, and not one of the third. */
+const HUGE_BYTES = [100 * 1024, 128 * 1024, 256 * 1024 + 1] as const;
+
+export const hugeValueBy = (name: string, count: number, random: Random): Value =>
+  `${count}${name}`.padEnd(random.pick(HUGE_BYTES), '.');
+
 /** What a key may be set to: mostly something that no other client sets any key to. */
 export function valueBy(
   name: string,

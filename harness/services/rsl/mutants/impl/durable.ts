@@ -47,6 +47,16 @@ export const durable: readonly ServiceMutant[] = [
       '> Number.MAX_VALUE;',
     ],
   }),
+  ...bugsIn(RECOVERY, by([RECOVERS, CAN_RECOVER]), {
+    'recovers from the latest state that it was handed, though it had ignored that': [
+      '[...this.#beyond(msg.operation), msg]',
+      '[msg]',
+    ],
+    'recovers from the first state that it was handed, though a later one has replaced it': [
+      'this.#supplies = [...this.#beyond(msg.operation), msg];',
+      'if (this.#supplies.length === 0) this.#supplies = [msg];',
+    ],
+  }),
   ...bugsIn(JOURNAL, FORGETS, {
     'takes it that it has voted for all that was executed': [
       '=> !isSameBatch(',

@@ -4,6 +4,7 @@
  * The service is right, and only callers see what is wrong.
  */
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
+import { AS_GREETED, AT_ONCE, IN_ORDER } from '../../../../simulation/connectionRules.ts';
 import {
   ENDS,
   NEVER,
@@ -14,6 +15,7 @@ import {
 import { bugsIn, by, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 
 const CALL = 'impl/rsl/client/call.ts';
+const CLIENT = 'impl/rsl/client/client.ts';
 const ERRORS = 'impl/client/errors.ts';
 const REQUESTS = 'impl/rsl/client/requests.ts';
 const SESSION = 'impl/rsl/client/session.ts';
@@ -79,16 +81,24 @@ export const library: readonly ServiceMutant[] = [
       'link.member ||= members.includes(server);',
     ],
   }),
-  ...bugsIn(
-    SESSION,
-    { ...by(ENDS, SMALL), refusedBy: 'liveness' },
-    {
-      'client library: does not use a connection again that was full when it broke': [
-        'connected: true, wanted: false, full: false',
-        'connected: true, wanted: false',
-      ],
-    },
-  ),
+  ...bugsIn(SESSION, by([AT_ONCE, ENDS], SMALL), {
+    'client library: does not use a connection again that was full when it broke': [
+      'connected: true, wanted: false, full: false',
+      'connected: true, wanted: false',
+    ],
+  }),
+  ...bugsIn(SESSION, by([IN_ORDER, AT_ONCE], SMALL), {
+    'client library: goes on where it was when a server is back': [
+      'link.next = this.#requests.oldest;\n      link.wanted',
+      'link.next = Math.max(link.next, this.#requests.oldest);\n      link.wanted',
+    ],
+  }),
+  ...bugsIn(CLIENT, by(AS_GREETED, { hosts: 1, settings: { application: 'kv' } }), {
+    'client library: sends reads to a server that came back as an earlier release': [
+      'this.#session.takesReads =\n',
+      'this.#session.takesReads ||=\n',
+    ],
+  }),
   ...bugsIn(CALL, by(COUNTS, SMALL), {
     'client library: says never sent of a request that was sent and timed out': [
       'const asked = this.request?.asked ?? [];',

@@ -5,12 +5,14 @@
  */
 import { BEGINS, SENDS, STATE, unless } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, by, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import { HANDS_OVER, ONE_IN_FLIGHT } from '../../leaderRules.ts';
 import { READING } from '../../mistakes/reads.ts';
 import {
   ACCEPTOR,
   BALLOT,
   ELECTION,
   HEARTBEAT,
+  IN_FLIGHT,
   PROPOSER,
   READS,
   RETRY,
@@ -73,6 +75,18 @@ export const steps: readonly ServiceMutant[] = [
     'enters anew the view that it is in': [
       'const isLater = isBelow(this.view, view);',
       'const isLater = !isBelow(view, this.view);',
+    ],
+  }),
+  ...bugsIn(ELECTION, by(HANDS_OVER, { compatible: false }), {
+    'does not hand over while requests are queued': [
+      "if (next.proposer === index) return 'idle';",
+      "if (next.proposer === index || r.proposer.requestQueue.length > 0) return 'idle';",
+    ],
+  }),
+  ...bugsIn(IN_FLIGHT, by(ONE_IN_FLIGHT), {
+    'remembers only the clients of its latest operation as in flight': [
+      '    if (operation < complete) return;\n',
+      '    if (operation < complete) return;\n    this.#operations.clear();\n',
     ],
   }),
   ...bugsIn(HEARTBEAT, by(SENDS), {

@@ -32,7 +32,7 @@ const ONE_COUNT = 'no two increments come to the same count';
 const UNSEEN: readonly Patch[] = [
   patch(
     'harness/simulation/cluster.ts',
-    '    this.passed(this.monitor.observe({ host, action, io: io.done, time: this.time }, impl));\n',
+    '    this.#checkStep({ host, action, io: io.done, time: this.time }, impl, place);\n',
     '    this.monitor.seen.steps++;\n    this.listener?.passed();\n',
   ),
   patch(

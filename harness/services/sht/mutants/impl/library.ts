@@ -4,6 +4,7 @@
  * The service is right, and only those who use the library see what is wrong.
  */
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
+import { AS_GREETED, AT_ONCE } from '../../../../simulation/connectionRules.ts';
 import { ENDS, NEVER, ONCE, ONE_RESULT } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, by, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { RESTLESS } from '../../mistakes/terms.ts';
@@ -97,10 +98,16 @@ export const library: readonly ServiceMutant[] = [
       '',
     ],
   }),
-  ...bugsIn(CONVERSATION, STALLS, {
+  ...bugsIn(CONVERSATION, by([AT_ONCE, ENDS], BUSY), {
     'client library: does not use a connection again that was full when it broke': [
       '    this.#isFull = false;\n    this.#backoff.heard();',
       '    this.#backoff.heard();',
+    ],
+  }),
+  ...bugsIn(CONVERSATION, by(AS_GREETED), {
+    'client library: sends asks to a host that came back as an earlier release': [
+      '    this.#chooseKind();\n    this.#kind.onConnected',
+      '    if (!this.#isOwn) this.#chooseKind();\n    this.#kind.onConnected',
     ],
   }),
   ...bugsIn(KINDS, STALLS, {

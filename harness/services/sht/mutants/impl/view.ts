@@ -26,7 +26,7 @@ const WAS_ASKED = 'every reply answers a request';
 const UNSEEN: readonly Patch[] = [
   patch(
     'harness/simulation/cluster.ts',
-    '    this.passed(this.monitor.observe({ host, action, io: io.done, time: this.time }, impl));\n',
+    '    this.#checkStep({ host, action, io: io.done, time: this.time }, impl, place);\n',
     '    this.monitor.seen.steps++;\n    this.listener?.passed();\n',
   ),
   patch(

@@ -1,0 +1,33 @@
+/**
+ * # What running leaders promise beyond the protocol
+ *
+ * The protocol is safe without these rules, so it allows steps that break them. Clients lose replies or time.
+ */
+import { handOver } from '../../../protocol/rsl/election.ts';
+import type { Message } from '../../../protocol/rsl/messages.ts';
+import type { Replica } from '../../../protocol/rsl/replica.ts';
+import type { Act } from '../../../refinement/framework/systemRefinement.ts';
+import { clause, type Verdict } from '../../../spec/framework/verdict.ts';
+import { isBeforeVoted, isInFlight } from './goals.ts';
+
+export const HANDS_OVER = 'a leader that is told to stop hands over';
+export const ONE_IN_FLIGHT = 'a leader has one operation of a client in flight at a time';
+
+export function leaderRules(
+  { action, before, step }: Act<Replica, Message>,
+  isToStop: boolean,
+): Verdict {
+  if (isToStop && !before.constants.parameters.compatible) {
+    const mayHandOver = handOver.guard(before, { now: 0, choice: undefined }) === undefined;
+    return clause(HANDS_OVER, action === handOver.name || !mayHandOver);
+  }
+  // If the first operation were lost with its leader, the second would settle requests that were never executed.
+  // Only a gap before a voted operation is filled at once.
+  if (action !== 'proposeBatch' || isBeforeVoted(before)) return undefined;
+  const { requestQueue } = before.proposer;
+  const batch = requestQueue.slice(
+    0,
+    requestQueue.length - step.state.proposer.requestQueue.length,
+  );
+  return clause(ONE_IN_FLIGHT, !batch.some(({ client }) => isInFlight(before, client)));
+}
