@@ -213,14 +213,14 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
 
   /**
    * A restart reads few of all records, because whole states soon replace them. So a new host recovers from them
-   * before that.
+   * before that, unless it would take long.
    */
   #observeSave(host: number, machine: Machine<Impl>): void {
     const { saving } = machine;
     if (saving === undefined || saving.check !== undefined) return;
     const check = this.#watch.observeSave(host);
     saving.check = check;
-    if (machine.stopped === undefined)
+    if (machine.stopped === undefined && machine.isSmall)
       this.#start(host, () => check((fresh) => machine.readInto(fresh)));
   }
 

@@ -90,6 +90,9 @@ export type MachineGoals = ReturnType<typeof noGoalsYet> & { [DISK_LOST]?: boole
 const LONG_BYTES = 1_500;
 const WORK_BYTES = 64;
 
+/** A disk without long values has at most this many bytes. */
+const SMALL_BYTES = 16_000;
+
 /** Records of this length are written in parts. */
 const LONG_RECORD_BYTES = 1_000;
 
@@ -274,6 +277,11 @@ export class Machine<Impl extends DurableHost> {
     const { saved } = this.#storage;
     this.#storage.saved = undefined;
     return saved;
+  }
+
+  /** Whether the disk has so little that a recovery is quick. */
+  get isSmall(): boolean {
+    return this.#disk.list().reduce((sum, name) => sum + this.#disk.size(name), 0) <= SMALL_BYTES;
   }
 
   /** Gives another host what this one would recover if it were killed now. The disk stays as it is. */

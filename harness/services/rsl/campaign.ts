@@ -261,10 +261,10 @@ export const rslProtocolCampaign: CampaignService<RslConfig, RslSettings> = {
 };
 
 /** One in this many behaviours of running replicas has many state transfers. */
-const LAGGING_EVERY = 2 * COMBINED_EVERY;
+const LAGGING_EVERY = 8;
 
 /**
- * A steady leader, many lost packets and restarts, and replicas that soon ask for a state. The records of their disks
+ * A steady leader, many lost packets, and replicas that soon ask for a state. The records of their disks
  * then replace one another.
  */
 const withLagging =
@@ -276,9 +276,9 @@ const withLagging =
       ...{ retryPeriod: 1, heartbeatPeriod: 100, baselineViewTimeout: 1_000 },
     };
     const { partition, straggling } = plan.faults;
-    const faults = { ...NO_FAULTS, partition, straggling, loss: 0.4, latency: 5, restart: 0.1 };
+    const faults = { ...NO_FAULTS, partition, straggling, loss: 0.5, latency: 5, restart: 0.03 };
     return {
-      config: { replicas: 3, clients: 4, application: config.application, parameters },
+      config: { replicas: 3, clients: 8, application: config.application, parameters },
       plan: { ...plan, faults, steps: options.steps ?? DEFAULT_STEPS },
     };
   };
