@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../commands/local/ports.ts';
-import { filesIn } from './sources.ts';
+import { filesIn, read } from './sources.ts';
 
 const PROGRAM = 'dist/harness/docs/main.js';
 
@@ -47,6 +47,10 @@ async function open(path: string, options: BrowserContextOptions = {}): Promise<
 
 const PHONE = { viewport: { width: 360, height: 740 } };
 
+function replaceBody(html: string): void {
+  document.body.innerHTML = html;
+}
+
 test('on a phone no page is wider than the screen', async () => {
   const files = filesIn('dist/docs/site', '.html').map((path) =>
     path.replace('dist/docs/site/', ''),
@@ -56,7 +60,11 @@ test('on a phone no page is wider than the screen', async () => {
   const plain = await open('', { ...PHONE, javaScriptEnabled: false });
   const scripted = await open('', PHONE);
   const visit = async (page: Page, path: string): Promise<void> => {
-    await page.goto(address + path);
+    const [, body = ''] = read(`dist/docs/site/${path}`).split(/(?=<body>)/);
+    expect(body, path).not.toBe('');
+    // All pages have the same styles. Another body takes a seventh of the time of a visit, but waits for no image.
+    if (page === scripted || body.includes('<img')) await page.goto(address + path);
+    else await page.evaluate(replaceBody, body);
     const width = await page.evaluate(() => document.documentElement.scrollWidth);
     if (width > PHONE.viewport.width) wide.push(`${path}: ${width}`);
   };

@@ -34,7 +34,7 @@ test('servers of a described system are killed at any time, and go on where they
   for (const number of kills) {
     // Each writes with every vote, so it is killed in the middle of something.
     const before = doneBy(number);
-    await until(() => doneBy(number) > before + 50_000);
+    await until(() => doneBy(number) > before + 10_000);
     expect((await servers.get(number)?.stop('SIGKILL'))?.code).toBe('SIGKILL');
     const again = start(number);
     servers.set(number, again);

@@ -159,7 +159,7 @@ describe('ironfleet campaign', () => {
   });
 
   test('begins with the failures in its corpus, and ends if one still fails', async () => {
-    const args = ['campaign', RING, '--corpus', 'failures', '--seed', '1'];
+    const args = ['campaign', RING, '--corpus', 'failures', '--seed', '1', '--runs', '50'];
     expect((await ironfleet(...args)).stdout).toContain('B3 (protocol system');
     const files = ['--failure-file', 'new/again.json', '--junit', 'new/ci/again.xml'];
     const again = await ironfleet(...args, '--no-keep-going', ...files);

@@ -52,19 +52,19 @@ test('a wrong step is refused and shown, and the servers serve on', async () => 
   const [first = '', second = '', third = ''] = service.traceFiles;
   const monitor = ironfleet('monitor', '--report', folder, first, second, forged);
   const chain = new SealChain();
-  // It follows a copy, in which the 500th step says that many more operations are complete.
+  // It follows a copy, in which the 100th step says that many more operations are complete.
   for (let passed = 0; !monitor.hasEnded; await pause(50)) {
     const whole = readFileSync(third, 'utf8').split('\n').slice(passed, -1);
     const copied = whole.map((line, index) => {
       const { seal: _, ...content } = JSON.parse(line);
-      if (passed + index === 500) Object.assign(content.changes, { complete: 1_000_000 });
+      if (passed + index === 100) Object.assign(content.changes, { complete: 1_000_000 });
       return `${chain.seal(JSON.stringify(content).slice(0, -1))}\n`;
     });
     appendFileSync(forged, copied.join(''));
     passed += whole.length;
   }
   const { code, stdout } = await monitor.ended;
-  expect([code, stdout]).toEqual([1, expect.stringContaining(`REFUSED: ${forged}, line 501`)]);
+  expect([code, stdout]).toEqual([1, expect.stringContaining(`REFUSED: ${forged}, line 101`)]);
   expect(stdout).toMatch(/at +\.complete/);
   expect(readdirSync(folder)).not.toEqual([]);
   expect(servers.map(({ hasEnded }) => hasEnded)).toEqual([false, false, false]);

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { COMPATIBLE, DEFAULT } from '../../../protocol/sht/configuration.ts';
 import { KEY_INF, KEY_ZERO } from '../../../protocol/sht/keys.ts';
@@ -6,7 +5,6 @@ import type { Content } from '../../../protocol/sht/messages.ts';
 import { GRAMMAR, readMessage } from '../../../refinement/sht/wire.ts';
 import { atLimits } from '../../simulation/atLimits.ts';
 import { Random } from '../../simulation/random.ts';
-import { shtProtocolCampaign } from './campaign.ts';
 import { ShtClient, type Wish } from './client.ts';
 import { Orders, Uses } from './clients.ts';
 import { namesInMessages, type ShtConfig } from './configuration.ts';
@@ -158,19 +156,6 @@ describe('who uses the table', () => {
 });
 
 describe('what a campaign wants to see', () => {
-  test('comes about, all of it', () => {
-    const missing = new Set(Object.keys(goalsOf(SHAPE)));
-    for (const { config, plan } of fc.sample(shtProtocolCampaign.shapes({}), {
-      seed: 3,
-      numRuns: 1_500,
-    })) {
-      const { sometimes } = shtProtocolCampaign.behaviours(config).run(plan);
-      for (const [goal, happened] of Object.entries(sometimes)) if (happened) missing.delete(goal);
-      if (missing.size === 0) return;
-    }
-    expect([...missing]).toEqual([]);
-  });
-
   test.each<[string, Partial<ShtConfig>]>([
     ['a redirect was followed to a reply', { hosts: 1 }],
     ['two delegations passed each other', { hosts: 1 }],

@@ -8,7 +8,8 @@
 import fc from 'fast-check';
 import type { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
 import { ALLOWED } from '../../../refinement/framework/systemMonitor.ts';
-import type { Behaviours } from '../../search/campaign/behaviour.ts';
+import type { Behaviours, Keep } from '../../search/campaign/behaviour.ts';
+import { unlessStopped } from '../../search/campaign/search.ts';
 import type { CampaignOptions, Shape } from '../../search/campaign/services.ts';
 import { shrinkAll, timeLimit } from '../../search/campaign/shrink.ts';
 import type { Refused, TestDriver } from './mutant.ts';
@@ -54,11 +55,14 @@ const seconds = (): number => performance.now() / 1_000;
 export function hunt(service: TestDriver, request: HuntRequest): KillResult {
   const { limit, runs = Number.POSITIVE_INFINITY } = request;
   const began = seconds();
+  // A single behaviour can take many times as long as the limit.
+  const signal = timeLimit(limit);
   let steps = 0;
   let ran = 0;
   for (const [behaviour, shape] of shapesFor(service, request)) {
     if (seconds() - began >= limit || ran++ >= runs) break;
-    const found = refusalOf(service.behaviours(shape.config), shape);
+    const found = unlessStopped(() => refusalOf(service.behaviours(shape.config), shape, signal));
+    if (found === undefined) break;
     steps += found.steps;
     const { refusal, anyState } = found;
     if (refusal === undefined) continue;
@@ -86,9 +90,9 @@ function* shapesFor(
 }
 
 /** What a behaviour of this shape is refused for, if it is. */
-function refusalOf(behaviours: Behaviours, { plan }: Shape<unknown>) {
+function refusalOf(behaviours: Behaviours, { plan }: Shape<unknown>, signal: Keep['signal']) {
   const twice = (plan.seed >>> 0) % REPEAT === 0;
-  const { refusal, seen, digest, anyState } = behaviours.run(plan, { digest: twice });
+  const { refusal, seen, digest, anyState } = behaviours.run(plan, { digest: twice, signal });
   const { steps } = seen;
   if (refusal !== undefined) return { steps, refusal: reasonOf(refusal), anyState };
   if (!twice || behaviours.run(plan, { digest: true }).digest === digest) {
