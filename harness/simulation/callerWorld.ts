@@ -230,7 +230,7 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
       step: { sends },
     });
     this.#checkCalls(place);
-    const former = sent.find(({ host }) => !connections.isMember(host));
+    const former = sent.find(({ isToMember }) => !isToMember);
     if (former !== undefined)
       throw this.#refusal(place, ONLY_MEMBERS, `${this.names[former.host]}`);
     const broken = caller.rules.check(sent);

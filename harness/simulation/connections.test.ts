@@ -48,6 +48,15 @@ describe('simulated connections', () => {
     expect(connections.toClient(0)).toEqual([]);
   });
 
+  test('know whether a host was a member when it was sent something', () => {
+    const { connections } = scene();
+    connections.connect(0);
+    connections.send(0, Uint8Array.of(1));
+    connections.changeMembers({ number: 1, hosts: [1] });
+    connections.send(0, Uint8Array.of(2));
+    expect(connections.takeSent().map(({ isToMember }) => isToMember)).toEqual([true, false]);
+  });
+
   test('say when they are full, and when there is room again', () => {
     const { told, connections } = scene();
     connections.connect(0);

@@ -40,6 +40,8 @@ export type GreetingOf = (host: number, times: number) => Greeting | undefined;
 export interface Sent {
   readonly host: number;
   readonly message: Uint8Array;
+  /** As the client knew when it sent. That may be before its step, when a host's restart broke a connection. */
+  readonly isToMember: boolean;
 }
 
 const isDrained = ({ isFull, toHost }: Connection): boolean => isFull && toHost.length === 0;
@@ -87,7 +89,7 @@ export class Connections implements ClientNetwork {
   send(host: number, message: Uint8Array): boolean {
     const connection = this.#at(host);
     if (!connection.isOpen) return true;
-    this.#sent.push({ host, message });
+    this.#sent.push({ host, message, isToMember: this.isMember(host) });
     const sent = this.#sent.filter((each) => each.host === host).length;
     connection.isFull = connection.toHost.length + sent >= ROOM;
     return !connection.isFull;
