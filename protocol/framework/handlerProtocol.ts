@@ -305,15 +305,25 @@ class HandledAction {
     now: number,
     choice: unknown,
   ): Step<HostState, AnyMessage> {
-    const { state, timers, sends, chose, used, error } = this.#run(host, packet, now, choice);
-    const does =
-      chose.length === 0 ? { sends } : { sends, chose, ...(used.length > 0 && { used }) };
-    if (error !== undefined) return { state: { ...host, state, timers, error }, ...does };
+    const outcome = this.#run(host, packet, now, choice);
+    const { sends, chose, used } = outcome;
+    const state = this.#after(host, outcome, now);
+    if (chose.length === 0) return { state, sends };
+    return used.length === 0 ? { state, sends, chose } : { state, sends, chose, used };
+  }
+
+  #after(host: HostState, { state, timers, error }: Outcome, now: number): HostState {
+    if (error !== undefined) return { ...host, state, timers, error };
     const changes = state !== host.state;
     const { timed, waits } = this.#runner.options;
     const since = timed && waits && (changes || this.#waits) ? now : host.since;
-    const isSame = !changes && since === host.since && timers === host.timers;
-    return { state: isSame ? host : { ...host, state, since, timers }, ...does };
+    if (!changes && since === host.since && timers === host.timers) return host;
+    // A copy whose fields are then set is made several times as fast as one with fields after the spread.
+    const next = { ...host };
+    next.state = state;
+    next.since = since;
+    next.timers = timers;
+    return next;
   }
 
   /** Whether the handler has done something. A failure counts, so that it is found. */

@@ -28,7 +28,7 @@ interface RunningTimer {
 export type RunningTimers = Readonly<Record<string, RunningTimer>>;
 
 const NOTHING: readonly never[] = [];
-const NO_TIMERS: RunningTimers = Object.freeze({});
+const NO_TIMERS: RunningTimers = {};
 
 /** A host's state, and what its actions also need. */
 export interface HostState {
@@ -131,8 +131,13 @@ const ANY_TIME: RunningTimer = Object.freeze({ at: 0, runs: 0 });
 
 /** The other timers. */
 export function without(timers: RunningTimers, timer: string): RunningTimers {
-  const { [timer]: _, ...others } = timers;
-  return Object.keys(others).length === 0 ? NO_TIMERS : Object.freeze(others);
+  let others: Record<string, RunningTimer> | undefined;
+  for (const name in timers) {
+    if (name === timer) continue;
+    others ??= {};
+    others[name] = timers[name] as RunningTimer;
+  }
+  return others ?? NO_TIMERS;
 }
 
 /** The argument of a handler: one object for each host, which is used again. */
@@ -325,12 +330,13 @@ export class Runner {
     this.#requireRunning('update');
     const state = this.#state;
     let next: Record<string, unknown> | undefined;
-    for (const field of Object.keys(change)) {
+    for (const field in change) {
       const value = change[field];
+      if (Object.is(value, state[field]) && value !== undefined) continue;
       if (!Object.hasOwn(state, field)) {
         throw new HandlerError(`it updates \`${field}\`, which \`initial\` does not give a host`);
       }
-      if (Object.is(value, state[field]) || equal(value, state[field])) continue;
+      if (equal(value, state[field])) continue;
       next ??= { ...state };
       // The other fields are frozen already.
       next[field] = deepFreeze(value);
@@ -368,7 +374,9 @@ export class Runner {
       );
     }
     this.#setsOthers ||= !Object.hasOwn(this.#timers, timer);
-    this.#timers = Object.freeze({ ...this.#timers, [timer]: this.#running(timer, after) });
+    const timers = { ...this.#timers };
+    timers[timer] = this.#running(timer, after);
+    this.#timers = timers;
   }
 
   #running(timer: string, after: TimerRange): RunningTimer {

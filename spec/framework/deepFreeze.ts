@@ -10,7 +10,10 @@ export function deepFreeze<T>(value: T): T {
   if (Array.isArray(value)) {
     Object.freeze(value);
     // Much faster than a loop over its keys.
-    for (let index = 0; index < value.length; index++) deepFreeze(value[index]);
+    for (let index = 0; index < value.length; index++) {
+      const item: unknown = value[index];
+      if (typeof item === 'object') deepFreeze(item);
+    }
     return value;
   }
   if (value instanceof Uint8Array) return value;
@@ -24,7 +27,10 @@ export function deepFreeze<T>(value: T): T {
     });
   }
   Object.freeze(value);
-  for (const key in value) deepFreeze(value[key]);
+  for (const key in value) {
+    const field = value[key];
+    if (typeof field === 'object') deepFreeze(field);
+  }
   return value;
 }
 
