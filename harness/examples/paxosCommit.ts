@@ -112,10 +112,18 @@ export default defineSystem({
     }),
   }),
 
-  invariants: {
-    'a manager commits only if all have prepared, and none aborts': ({ roles: { manager } }) =>
-      manager.every(({ state }) => state.phase !== 'committed')
-      || manager.every(({ state }) => state.phase === 'prepared' || state.phase === 'committed'),
+  spec: {
+    view: ({ roles }) => roles.manager.map(({ state }) => state.phase),
+    next: {
+      'a manager that has committed or aborted stays so': (before, after) =>
+        before.every(
+          (phase, at) => phase === 'working' || phase === 'prepared' || after[at] === phase,
+        ),
+      'a manager commits only if all have prepared, and none aborts': (_, after) =>
+        !after.includes('committed')
+        || after.every((phase) => phase === 'prepared' || phase === 'committed'),
+    },
+    show: (phases) => phases.join(', '),
   },
   sometimes: {
     'the transaction commits': ({ roles: { manager } }) =>

@@ -38,7 +38,8 @@ const HEARTBEAT = 100;
 /** How many entries a message has at most. */
 export const MOST = 10;
 
-const termAt = (log: readonly Entry[], length: number) => (length > 0 ? (log[length - 1]?.term ?? 0) : 0);
+const termAt = (log: readonly Entry[], length: number) =>
+  length > 0 ? (log[length - 1]?.term ?? 0) : 0;
 
 const position = (log: readonly Entry[], at: number) =>
   log.slice(0, at + 1).filter(({ client }) => client !== undefined).length;

@@ -184,6 +184,9 @@ export class DescribedProtocol {
     const initials = new InitialStates(description, configuration).all();
     const beginningIn = (begins: Beginning | undefined) =>
       this.refinement({ timed: false, rests: true, begins }, ticks);
+    const fixed = (description.onlyIfAsked ?? [])
+      .map(String)
+      .map((name) => `${name} ${configuration.settings[name]}`);
     const config = { hosts: configuration.hosts.length, settings: configuration.settings };
     return {
       refinement: beginningIn(initials[0]?.beginning),
@@ -196,7 +199,13 @@ export class DescribedProtocol {
         chosen,
       })),
       about: [
+        ...(fixed.length > 0
+          ? [`Other values of these settings are explored only if asked for: ${fixed.join(', ')}.`]
+          : []),
         ...(channels ? [tellChannels(channels)] : []),
+        ...(ticks
+          ? [`Time passes in ticks of ${ticks.length} ms, and all hosts start at once.`]
+          : []),
         ...(initials.length > 1 ? [`It has ${showCount(initials.length)} initial states.`] : []),
       ],
       simulated: {

@@ -80,7 +80,7 @@ export class InitialStates {
       if (this.#isAllowed(starts)) return chooses ? byHost(starts, 'chose') : undefined;
       if (!chooses) throw this.#none('none');
     }
-    throw this.#none(`none of ${showCount(MOST_INITIAL)} drawn`);
+    throw this.#none(`none of ${showCount(MOST_INITIAL)} random ones`);
   }
 
   /** The one in which hosts choose this, or else their first options. Throws a RangeError if that is none. */
@@ -129,7 +129,7 @@ export class InitialStates {
   #none(which: string): UsageError {
     const { hosts } = this.#configuration;
     return new UsageError(
-      `${this.#system.name} has no initial state with ${hosts.length} hosts: \`initially\` gives true for ${which} of the `
+      `${this.#system.name} cannot begin with ${hosts.length} hosts: \`initially\` gives true for ${which} of the `
         + 'states that `initial` can choose',
     );
   }

@@ -22,7 +22,7 @@ const LONGEST_MESSAGE = 1024 * 1024;
  * arguments or the files will not do, or the server cannot listen or record. `watch` is told of all calls of the host.
  */
 export async function runServer(
-  { serviceType, acceptsClients, settings, isDurable, createHost }: Serving,
+  { serviceType, acceptsClients, settings, isDurable, needsReliable, createHost }: Serving,
   args: readonly string[],
   surroundings: Surroundings,
   watch?: CallWatch,
@@ -56,6 +56,7 @@ export async function runServer(
       sharedOptions: chosen,
       beforeReady(print) {
         if (isDurable && common.data === undefined) FORGETS.forEach(print);
+        if (needsReliable?.(hosts, chosen)) print(UNRELIABLE);
         const forgotten = host?.forgotten;
         if (forgotten === undefined) return;
         throw new UsageError(
@@ -77,6 +78,9 @@ const FORGETS = [
   'WARNING - Without data=DIR this server forgets its `durable` fields when it stops. Do not start it again',
   'while others go on: it might break what it has promised to them.',
 ];
+
+const UNRELIABLE =
+  'WARNING - The description relies on a reliable network. Servers lose messages when a connection breaks.';
 
 const oneOf = (values: readonly SettingValue[]): ValueKind<SettingValue> => ({
   mustBe: `must be one of ${values.join(', ')}`,

@@ -351,6 +351,7 @@ export class Runner {
     const msg = deepFreeze(this.#normalize?.(message) ?? message);
     const src = this.#me;
     if (typeof to === 'string') this.#sendOne({ src, dst: this.#known(to, msg), msg });
+    else if (to?.[Symbol.iterator] === undefined) this.#known(String(to), msg);
     else for (const dst of to) this.#sendOne({ src, dst: this.#known(dst, msg), msg });
   }
 

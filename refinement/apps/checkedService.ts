@@ -97,7 +97,7 @@ class Checking<S extends Service> implements CheckedClass<S> {
 
   #restored(bytes: Uint8Array, restore: () => S): CheckedService<S> {
     this.open();
-    const given = bytes.slice();
+    const given = new Uint8Array(bytes);
     const state = this.application.deserialize(toBytes(bytes));
     let service: S;
     try {
@@ -182,7 +182,7 @@ class CheckedService<S extends Service> implements Checked<S> {
   handleRequest(request: Uint8Array): Uint8Array {
     const checking = this.#checking;
     checking.open();
-    const asked = request.slice();
+    const asked = new Uint8Array(request);
     const bytes = toBytes(request);
     const { state, reply: expected } = checking.application.handle(this.state, bytes);
     const reply = checking.attempt(
@@ -213,7 +213,7 @@ class CheckedService<S extends Service> implements Checked<S> {
     if (this.#sinceCompared >= checking.every) {
       this.compareStates('handleRequest', STATE_LAW, asked);
     }
-    this.#given = [reply, reply.slice()];
+    this.#given = [reply, new Uint8Array(reply)];
     return reply;
   }
 
@@ -247,7 +247,7 @@ class CheckedService<S extends Service> implements Checked<S> {
         checking.open();
         const result = take(() => pieces.next());
         if (result.done) checking.checkSnapshot(expected, concat(read));
-        else read.push(result.value.slice());
+        else read.push(new Uint8Array(result.value));
         return result;
       },
       return: () => pieces.return?.() ?? { done: true, value: undefined },
@@ -263,7 +263,7 @@ class CheckedService<S extends Service> implements Checked<S> {
     this.#checkGiven(action);
     this.#compare(action, law, checking.application.serialize(this.state), bytes, about);
     this.#sinceCompared = 0;
-    this.#given = [bytes, bytes.slice()];
+    this.#given = [bytes, new Uint8Array(bytes)];
     return bytes;
   }
 

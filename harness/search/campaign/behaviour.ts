@@ -7,6 +7,7 @@
  */
 import type { Host } from '../../../impl/framework/io.ts';
 import type { Protocol } from '../../../protocol/framework/action.ts';
+import type { Channels } from '../../../protocol/framework/network.ts';
 import type { Seen } from '../../../refinement/framework/monitor.ts';
 import { type Boundary, BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
 import type { AnyRefinement } from '../../evidence/record/causes.ts';
@@ -108,6 +109,8 @@ export interface Behaviours {
   readonly hosts?: readonly string[];
   /** What the hosts follow. */
   readonly protocol?: AnyProtocol;
+  /** What the network promises, if anything. */
+  readonly channels?: Channels | undefined;
   /** How that refines the specification. */
   readonly refinement?: AnyRefinement;
   /** The same with a changed protocol. Hosts that run do as before: only what they should do changes. */
@@ -198,7 +201,7 @@ export const protocolBehavioursOf = <State, Message, Ghost, Spec>(
 
 type Simulated<State, Message, Ghost, Spec> = Pick<
   SimulatedProtocol<State, Message, Ghost, Spec>,
-  'name' | 'refinement' | 'never' | 'showSpec'
+  'name' | 'refinement' | 'never' | 'showSpec' | 'channels'
 >;
 
 /**
@@ -228,6 +231,7 @@ function behavioursOn<State, Message, Ghost, Spec, Said, P extends Parcel<Said>>
   };
   return {
     hosts: protocol.hosts,
+    channels: system.channels,
     protocol,
     // Its types matter only to itself.
     refinement: refinement as unknown as AnyRefinement,

@@ -137,11 +137,21 @@ function folded(goals: Tally['sometimes']): Tally['sometimes'] {
 }
 
 /** How far the explorer came before the first behaviour. */
-function tellExplored({ instance, clients, states, depth, complete }: FirstStates): string {
+function tellExplored({
+  instance,
+  clients,
+  states,
+  depth,
+  isBounded,
+  isRefused,
+  complete,
+}: FirstStates): string {
   const what = clients === false ? `${instance} without clients` : instance;
   const all = complete ? 'all ' : '';
   const far = complete ? '' : `: every behaviour of up to ${plural(depth, 'step')}`;
-  return `Explored first: ${all}${showCount(states)} states of ${what}${far}.`;
+  const within = isBounded ? ' within `exploreWhile`' : '';
+  const end = isRefused ? ', up to a refusal, which `ironfleet explore` shows' : `${within}${far}`;
+  return `Explored first: ${all}${showCount(states)} states of ${what}${end}.`;
 }
 
 type Row = readonly [string, string, string?];

@@ -250,6 +250,8 @@ class Cutter {
    */
   configure(behaviours: Behaviours, plan?: Plan): boolean {
     const before = this.#behaviours;
+    // A behaviour of another network would not be one of the system that was checked.
+    if (!equal(behaviours.channels, before.channels)) return false;
     this.#behaviours = behaviours;
     if (this.#try(this.#events.all) || (plan !== undefined && this.#search(plan))) return true;
     this.#behaviours = before;

@@ -68,6 +68,7 @@ export class DescribedChecks {
   readonly #prints: Prints;
   readonly #hostLaws;
   readonly #packetLaws;
+  readonly #hasPacketLaws: boolean;
   readonly #systemLaws;
   readonly #memories = new ByPrint<Memory>();
   readonly #next = new Answers<Memory>();
@@ -89,8 +90,8 @@ export class DescribedChecks {
     this.#packetLaws = lawList(refinement.packetInvariants);
     this.#systemLaws = lawList(refinement.systemInvariants);
     this.goals = new Goals(sometimes);
-    this.looksAtPackets =
-      refinement.correspondsAgain === true || Object.keys(refinement.packetInvariants).length > 0;
+    this.#hasPacketLaws = Object.keys(refinement.packetInvariants).length > 0;
+    this.looksAtPackets = refinement.correspondsAgain === true || this.#hasPacketLaws;
   }
 
   memoryOf({ view, calls, world, error, callsError }: Seen): Memory {
@@ -174,6 +175,13 @@ export class DescribedChecks {
         under(B4, this.#refinement.correspondence(value, whole.ghost))
         ?? brokenLaw(this.#packetLaws, value, whole),
     );
+  }
+
+  /** Whether the invariants of packets still hold of those that may arrive. */
+  checkInFlight(s: Checked, packets: readonly KnownPacket[]): Verdict {
+    if (!this.#hasPacketLaws) return undefined;
+    const whole = this.#see(s);
+    return forAll(packets, ({ value }) => brokenLaw(this.#packetLaws, value, whole));
   }
 
   checkState(s: Checked): Verdict {

@@ -282,7 +282,7 @@ export class DescribedModel implements HostsModel<DescribedState, Move, Describe
       const refusal = under(B3, init(spec(this.wholeOf(s).ghost)));
       if (refusal !== undefined) return refusal;
     }
-    return this.#checks.checkState(s);
+    return this.#checks.checkState(s) ?? this.#checks.checkInFlight(s, s.inFlight.all);
   }
 
   get unmet(): readonly string[] {
@@ -312,7 +312,7 @@ export class DescribedModel implements HostsModel<DescribedState, Move, Describe
     return showMove(protocol, { ...move, step: { sends: sends.map(({ value }) => value) } });
   }
 
-  /** Besides, a reliable network delivers each packet. */
+  /** Besides, a reliable network delivers each packet, and hosts do not restart for ever: that is never granted. */
   get fairness(): Fairness<Move> {
     const { weakFairness, asksFor, grants } = fairnessOfHosts(this.#refinement.protocol.hosts);
     const isReliable = this.#options.channels?.isReliable;
@@ -327,7 +327,8 @@ export class DescribedModel implements HostsModel<DescribedState, Move, Describe
         isReliable && move.packet?.stays === false
           ? `channel ${move.packet.channel}`
           : weakFairness?.({ move }),
-      asksFor: (move) => asksFor?.({ move: counted(move) }) ?? [],
+      asksFor: (move) =>
+        move.action === RESTART ? [RESTART] : (asksFor?.({ move: counted(move) }) ?? []),
       grants: (move) => grants?.({ move: counted(move) }) ?? [],
     };
   }

@@ -26,6 +26,10 @@ export interface FirstStates {
   readonly depth: number;
   /** Whether those are all that there are. */
   readonly complete: boolean;
+  /** Whether `exploreWhile` has left some unexpanded. */
+  readonly isBounded?: true;
+  /** Whether the search ended at a refusal. */
+  readonly isRefused?: true;
 }
 
 export interface FirstFound {
@@ -62,7 +66,15 @@ export function firstStates(
     // Where `exploreWhile` ends the search, its author wants no more.
     const complete =
       counterexample === undefined && bounds.every(({ bound }) => bound === 'constraint');
-    explored.push({ instance: instance.name, ...search, states: distinctStates, depth, complete });
+    explored.push({
+      instance: instance.name,
+      ...search,
+      states: distinctStates,
+      depth,
+      complete,
+      ...(bounds.some(({ bound }) => bound === 'constraint') && { isBounded: true }),
+      ...(counterexample && { isRefused: true }),
+    });
     if (counterexample === undefined) continue;
     const start = [...model.initial()].indexOf(counterexample.behaviour.initial);
     const path = pathOf(model, counterexample.behaviour, timesOf);

@@ -10,6 +10,7 @@
  */
 import { execFile } from 'node:child_process';
 import { availableParallelism } from 'node:os';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { Settings } from '../../search/campaign/settings.ts';
@@ -122,4 +123,36 @@ export async function benchExplorer(): Promise<readonly Row[]> {
       `${beside('on one core', rates.all, rates.one)}, target ${FASTER} on 2 cores`,
     ),
   ];
+}
+
+const DESCRIBED_TARGET = 50_000;
+/** Raft and the lease have more states than can be explored. */
+const DESCRIBED_STATES = 1_500_000;
+
+/** Systems that are described in one file, beside the lock's model, in turn. */
+export async function benchDescribedExplorer(): Promise<readonly Row[]> {
+  const measurements: Record<string, () => number> = {
+    lock: () => statesPerSecond(lockModel(LARGE)),
+  };
+  for (const name of ['paxosCommit', 'mutex', 'lease', 'raft']) {
+    const system = await loadSystem(
+      fileURLToPath(new URL(`../../examples/${name}.js`, import.meta.url)),
+    );
+    const [instance] = (await system.exploration?.())?.instances({}) ?? [];
+    if (instance === undefined) throw new Error(`${name} has no instance`);
+    measurements[name] = () => {
+      const before = processorTime();
+      const found = explore(instance.model(), { maxStates: DESCRIBED_STATES, maxMemory: 2 ** 30 });
+      if (found.counterexample !== undefined) throw new Error(`${name} was refused`);
+      return found.distinctStates / (processorTime() - before);
+    };
+  }
+  const { lock, ...others } = await alternate(measurements, 3);
+  return Object.entries(others).map(([name, found]) =>
+    row(
+      `explore ${name}, described in one file: distinct states per second and core`,
+      show(found),
+      `${beside('the built-in lock', found, lock as Figure)}; target ${showCount(DESCRIBED_TARGET)}`,
+    ),
+  );
 }

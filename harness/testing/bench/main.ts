@@ -15,7 +15,7 @@ import { benchCampaigns, benchDescribed } from './campaigns.ts';
 import { benchCores } from './cores.ts';
 import { benchEarlier } from './earlier.ts';
 import { benchExpiry } from './expiry.ts';
-import { benchExplorer } from './explorers.ts';
+import { benchDescribedExplorer, benchExplorer } from './explorers.ts';
 import type { Bench, Row, Table } from './figures.ts';
 import { benchLeaderLoss } from './leaderLoss.ts';
 import { benchLockServers } from './lockServers.ts';
@@ -39,7 +39,7 @@ import { benchWatching } from './watching.ts';
 const BENCHES: Readonly<Record<string, readonly Bench[]>> = {
   campaign: [benchCampaigns],
   cores: [benchCores],
-  described: [benchDescribed],
+  described: [benchDescribed, benchDescribedExplorer],
   earlier: [benchEarlier],
   expiry: [benchExpiry],
   explorer: [benchExplorer],

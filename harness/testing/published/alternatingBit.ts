@@ -7,7 +7,6 @@ import { defineSystem } from 'ironfleet/harness';
 const BITS = [0, 1];
 const VALUES = ['x', 'y'] as const;
 
-// biome-ignore lint/style/noDefaultExport: commands load the default export.
 export default defineSystem({
   name: 'alternating bit',
   hosts: { sender: 1, receiver: 1 },

@@ -4,7 +4,6 @@
  */
 import { defineSystem } from 'ironfleet/harness';
 
-// biome-ignore lint/style/noDefaultExport: commands load the default export.
 export default defineSystem({
   name: 'echo',
   hosts: 3,

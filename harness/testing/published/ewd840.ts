@@ -6,7 +6,6 @@ import { defineSystem } from 'ironfleet/harness';
 
 const NODES = [0, 1, 2];
 
-// biome-ignore lint/style/noDefaultExport: commands load the default export.
 export default defineSystem({
   name: 'ewd840',
   hosts: 1,

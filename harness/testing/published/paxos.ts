@@ -6,7 +6,6 @@ import { defineSystem } from 'ironfleet/harness';
 
 const BALLOTS = [0, 1];
 
-// biome-ignore lint/style/noDefaultExport: commands load the default export.
 export default defineSystem({
   name: 'paxos',
   hosts: { leader: 1, acceptor: 3 },

@@ -6,7 +6,6 @@ import { defineSystem } from 'ironfleet/harness';
 
 type Phase = 'working' | 'prepared' | 'committed' | 'aborted';
 
-// biome-ignore lint/style/noDefaultExport: commands load the default export.
 export default defineSystem({
   name: 'two-phase commit',
   hosts: { coordinator: 1, manager: 3 },
