@@ -11,6 +11,7 @@
  */
 import { defineSystem } from 'ironfleet/harness';
 
+/** Items do not affect each other, so one shows all. */
 const ITEMS = ['milk'];
 
 /** How many changes each replica makes. */

@@ -16,7 +16,7 @@ export function legend(text: string, roles: ReadonlyMap<string, string>): string
   const words = new Set(text.match(/[\w-]+/g));
   const kinds = new Map<string, string[]>();
   for (const [name, role] of roles) {
-    if (!words.has(name)) continue;
+    if (!words.has(name) || name === role) continue;
     const others = kinds.get(role);
     if (others === undefined) kinds.set(role, [name]);
     else others.push(name);

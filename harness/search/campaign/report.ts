@@ -150,7 +150,9 @@ function tellExplored({
   const all = complete ? 'all ' : '';
   const far = complete ? '' : `: every behaviour of up to ${plural(depth, 'step')}`;
   const within = isBounded ? ' within `exploreWhile`' : '';
-  const end = isRefused ? ', up to a refusal, which `ironfleet explore` shows' : `${within}${far}`;
+  const end = isRefused
+    ? ', up to a refusal that only `ironfleet explore` shows'
+    : `${within}${far}`;
   return `Explored first: ${all}${showCount(states)} states of ${what}${end}.`;
 }
 

@@ -128,10 +128,11 @@ export function lineWith(text: string, service: string): string | undefined {
 function handlerOf(action: string, sources: readonly Source[]): SourceLine | undefined {
   const line = (before: string, after: string) =>
     new RegExp(`${before}\\s*${escaped(action)}${after}`);
-  const folders = /^protocol|^harness.examples/;
+  const folders = /^protocol.(?!framework)|^harness.examples/;
   return (
     find(sources, line('^', '\\('), folders)
     ?? find(sources, line('^', ': \\{'), folders)
+    ?? find(sources, line('^', ': \\(\\{'), EXAMPLES)
     ?? find(sources, line('(?:actions|on): \\{', '(?:\\(|: )'), EXAMPLES)
   );
 }

@@ -28,7 +28,7 @@ export interface FirstStates {
   readonly complete: boolean;
   /** Whether `exploreWhile` has left some unexpanded. */
   readonly isBounded?: true;
-  /** Whether the search ended at a refusal. */
+  /** Whether the search ended at a refusal that the simulator does not repeat, for example as an action must wait there. */
   readonly isRefused?: true;
 }
 
@@ -66,20 +66,18 @@ export function firstStates(
     // Where `exploreWhile` ends the search, its author wants no more.
     const complete =
       counterexample === undefined && bounds.every(({ bound }) => bound === 'constraint');
-    explored.push({
-      instance: instance.name,
-      ...search,
-      states: distinctStates,
-      depth,
-      complete,
-      ...(bounds.some(({ bound }) => bound === 'constraint') && { isBounded: true }),
-      ...(counterexample && { isRefused: true }),
-    });
-    if (counterexample === undefined) continue;
+    const isBounded = bounds.some(({ bound }) => bound === 'constraint');
+    const far = { states: distinctStates, depth, complete, ...(isBounded && { isBounded }) };
+    const found = { instance: instance.name, ...search, ...far };
+    if (counterexample === undefined) {
+      explored.push(found);
+      continue;
+    }
     const start = [...model.initial()].indexOf(counterexample.behaviour.initial);
     const path = pathOf(model, counterexample.behaviour, timesOf);
     const failure = failureOf(protocol, configAt?.(start) ?? config, path, limits.signal);
-    if (failure !== undefined) return { explored, failure };
+    if (failure !== undefined) return { explored: [...explored, found], failure };
+    explored.push({ ...found, isRefused: true });
   }
   return { explored };
 }

@@ -25,6 +25,9 @@ const healed = (live: readonly number[], clocks: readonly number[] = [0, 0, 0, 0
 const withEpoch = (states: readonly Replica[], epochLength: number): readonly Replica[] =>
   states.map((r) => ({ ...r, election: { ...r.election, epochLength } }));
 
+const replies = (...replicas: string[]) =>
+  replicas.map((replica) => `the reply of ${replica} to client1#1000000`);
+
 describe('the bound for a reply', () => {
   const states = statesOf(3);
   const bound = replyBound(states, healed([0, 1, 2]));
@@ -98,7 +101,7 @@ describe('what is expected', () => {
   test('is first a reply to a client that reaches one replica, where requests are passed on', () => {
     const [first] = expected(statesOf(3), [0, 2]);
     expect(first?.client?.act(0).map(({ dst }) => dst)).toEqual(['c']);
-    expect(first?.waitsFor()).toEqual(['c']);
+    expect(first?.waitsFor()).toEqual(replies('c'));
     const reply = { type: 'reply', seqno: 1_000_000, reply: '' } as const;
     first?.client?.hear({ src: 'c', dst: 'client1', msg: reply }, 1);
     expect(first?.waitsFor()).toEqual([]);
@@ -114,7 +117,7 @@ describe('what is expected', () => {
       expectation.client?.hear({ src: 'c', dst: 'client1', msg: { ...reply, seqno: 1 } }, 1);
       expect(expectation.waitsFor().length).toBeGreaterThan(0);
       expectation.client?.hear({ src: 'c', dst: 'client1', msg: reply }, 1);
-      expect(expectation.waitsFor()).toEqual(parameters.compatible ? [] : ['a']);
+      expect(expectation.waitsFor()).toEqual(parameters.compatible ? [] : replies('a'));
       expectation.client?.hear({ src: 'a', dst: 'client1', msg: reply }, 1);
       expect(expectation.waitsFor()).toEqual([]);
     }
@@ -189,11 +192,11 @@ describe('where members may change', () => {
   test('a member has a request answered, unless it is removed or the others are too few', () => {
     const states = [...led([0, 1, 2], [3])];
     const { waitsFor } = expectReply('counter', 'client1', states).begin(healed([0, 2, 3, 4]));
-    expect(waitsFor()).toEqual(['d']);
+    expect(waitsFor()).toEqual(replies('d'));
     states.splice(0, 5, ...led([0, 1, 2]));
     expect(waitsFor()).toEqual([]);
     states.splice(0, 5, ...led([0, 2, 3]));
-    expect(waitsFor()).toEqual(['d']);
+    expect(waitsFor()).toEqual(replies('d'));
     states.splice(0, 5, ...led([1, 3]));
     expect(waitsFor()).toEqual([]);
   });
@@ -205,8 +208,8 @@ describe('where members may change', () => {
         .begin(healed(live))
         .after?.(healed(live))
         .waitsFor();
-    expect(waitingWith([1, 3, 4])).toEqual(['d', 'e']);
-    expect(waitingWith([0, 1, 3, 4])).toEqual(['b', 'd', 'e']);
+    expect(waitingWith([1, 3, 4])).toEqual(replies('d', 'e'));
+    expect(waitingWith([0, 1, 3, 4])).toEqual(replies('b', 'd', 'e'));
   });
 
   test('no replica can go on if the next members are silent', () => {
@@ -217,7 +220,7 @@ describe('where members may change', () => {
     });
     const waitingWith = (live: readonly number[]) =>
       expectReply('counter', 'client1', states).begin(healed(live)).waitsFor();
-    expect(waitingWith([0, 1, 2, 3])).toEqual(['d']);
+    expect(waitingWith([0, 1, 2, 3])).toEqual(replies('d'));
     expect(waitingWith([0, 1, 2])).toEqual([]);
     expect(waitingWith([1, 3])).toEqual([]);
   });

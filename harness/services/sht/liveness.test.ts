@@ -104,9 +104,13 @@ describe('what is expected', () => {
     const waits = (...states: readonly Host[]) => begin(crowded, states).waitsFor();
     expect(waits(first, second, third)).toEqual([]);
     expect(waits(sending(first, 'client1', 2), second, third)).toEqual([]);
-    expect(waits(sending(first, 'b', 2), { ...second, orders }, third)).toEqual(['2 from a to b']);
-    expect(waits(first, { ...second, orders }, third)).toEqual(["b's order for c"]);
-    expect(waits(first, second, { ...third, received })).toEqual(['what c has accepted']);
+    expect(waits(sending(first, 'b', 2), { ...second, orders }, third)).toEqual([
+      "b's acknowledgement of 2 messages from a",
+    ]);
+    expect(waits(first, { ...second, orders }, third)).toEqual(["b's delegation of keys to c"]);
+    expect(waits(first, second, { ...third, received })).toEqual([
+      "c's handling of the message that it has accepted",
+    ]);
   });
 
   test('is of hosts that forget clients also that a newcomer is served, under the right numbers', () => {
