@@ -40,13 +40,14 @@ beforeAll(async () => {
   home = join(directory, 'home');
   packed = install(tarball, home);
   const [store = '', server = '', client = ''] = shownIn('impl', 3);
-  const [ring = '', vitest = '', fastCheck = ''] = shownIn('harness', 3);
+  const [ring = '', vitest = '', fastCheck = '', leases = ''] = shownIn('harness', 4);
   complaints = await compile({
     'store.ts': store,
     'poll.ts': server,
     'vote.ts': client,
     'entries.ts': OTHER_ENTRIES,
     'ring.ts': ring,
+    'leases.ts': leases,
     'twoPhase.ts': readFileSync(join(ROOT, 'harness', 'examples', 'twoPhase.ts'), 'utf8'),
     'register.ts': readFileSync(join(ROOT, 'harness', 'examples', 'register.ts'), 'utf8'),
   });
