@@ -130,7 +130,8 @@ function handlerOf(action: string, sources: readonly Source[]): SourceLine | und
     new RegExp(`${before}\\s*${escaped(action)}${after}`);
   const folders = /^protocol.(?!framework)|^harness.examples/;
   return (
-    find(sources, line('^', '\\('), folders)
+    // A line that ends a statement calls a function of the same name, such as `update`.
+    find(sources, line('^', '\\((?!.*;$)'), folders)
     ?? find(sources, line('^', ': \\{'), folders)
     ?? find(sources, line('^', ': \\(\\{'), EXAMPLES)
     ?? find(sources, line('(?:actions|on): \\{', '(?:\\(|: )'), EXAMPLES)
