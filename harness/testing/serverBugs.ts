@@ -84,9 +84,9 @@ export const STORE_BUGS = {
   },
   'a watcher skips what came while it reconnected': {
     file: WATCH,
-    find: 'const reply = await requests.ask(request,',
+    find: 'const reply = (await this.#read(request,',
     replace: `request.since = (await requests.expect('status', { type: 'status' }, FOR_EVER)).revision;
-    const reply = await requests.ask(request,`,
+    const reply = (await this.#read(request,`,
   },
   'a watcher gets a change twice': {
     file: WATCH,

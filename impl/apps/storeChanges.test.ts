@@ -26,3 +26,26 @@ test('a prefix does not reach from the key into the value', () => {
   changes.note('a', 'b');
   expect(changes.read('ab', 0)).toEqual({ type: 'changed', revision: 1, changes: [] });
 });
+
+test('forgotten changes are skipped only while their keys are known to lack the prefix', () => {
+  const changes = new StoreChanges(LIMITS);
+  for (const key of ['a', 'b', 'c', 'd']) changes.note(key, undefined);
+  expect(['a', 'b', 'c', ''].map((prefix) => changes.skipForgotten(prefix, 0))).toEqual([
+    0, 0, 2, 0,
+  ]);
+  expect(changes.skipForgotten('a', 1)).toBe(2);
+  expect(changes.forgottenEvents(1)).toMatchObject([
+    { type: 'deleted', revision: 2, key: Buffer.from('b') },
+  ]);
+  changes.note('e', '');
+  expect([changes.skipForgotten('z', 0), changes.skipForgotten('z', 1)]).toEqual([0, 3]);
+  expect(changes.forgottenEvents(0)).toEqual([]);
+});
+
+test('a truncated key counts for every prefix that it may have had', () => {
+  const changes = new StoreChanges({ ...LIMITS, changesBytes: 1000 });
+  changes.note('k'.repeat(2000), '');
+  const prefixes = ['k'.repeat(1000), `${'k'.repeat(200)}x`];
+  expect(prefixes.map((prefix) => changes.skipForgotten(prefix, 0))).toEqual([0, 1]);
+  expect(changes.forgottenEvents(0)).toMatchObject([{ type: 'set', isTruncated: true }]);
+});

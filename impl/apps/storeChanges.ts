@@ -5,14 +5,20 @@
  * enough for the garbage collector to move them, which makes every write a quarter more expensive. Each change is
  *
  *     its type (1 byte), the length of its key (4), the key, the value if it has one
+ *
+ * One request can write more than the budget. So the keys of forgotten changes are kept for longer, within a second budget.
+ * They are not part of the replicated state, and no request reads them. Only the server does, for its watchers.
  */
 import type { ChangeLimits } from '../../spec/apps/storeChanges.ts';
 import type { Change } from '../../spec/apps/storeMessages.ts';
-import { type ByteString, ENTRY_BYTES, type Value } from './entries.ts';
+import { type ByteString, bytesOf, ENTRY_BYTES, type Value } from './entries.ts';
 import type { SentReply } from './storeMessages.ts';
 
 const TYPES = ['set', 'setLong', 'deleted', 'expired'] as const;
 const HEAD = 5;
+
+/** The key of a forgotten change is truncated to this length. */
+const MAX_FORGOTTEN_KEY_BYTES = 256;
 
 export class StoreChanges {
   /** That of the latest change. */
@@ -24,9 +30,13 @@ export class StoreChanges {
   #first = 0;
   /** How much of the budget is used. */
   #bytes = 0;
+  readonly #keepsForgottenKeys: boolean;
+  /** The latest forgotten changes, without values. */
+  #forgottenKeys: StoreChanges | undefined;
 
-  constructor(limits: ChangeLimits) {
+  constructor(limits: ChangeLimits, keepsForgottenKeys = true) {
     this.#limits = limits;
+    this.#keepsForgottenKeys = keepsForgottenKeys;
   }
 
   /** The revision of the latest change that is no longer kept. */
@@ -62,7 +72,47 @@ export class StoreChanges {
     this.#starts.push(start + length);
     this.revision = change.revision;
     this.#bytes += this.#bytesOf(this.#end - 1);
-    while (this.#bytes > this.#limits.changesBytes) this.#bytes -= this.#bytesOf(this.#first++);
+    while (this.#bytes > this.#limits.changesBytes) this.#forgetOldest();
+  }
+
+  #forgetOldest(): void {
+    if (this.#keepsForgottenKeys) {
+      const [buffer, start, { forgotten }] = [this.#buffer, this.#start(this.#first), this];
+      const keys = this.#forgottenKeysAfter(forgotten) ?? new StoreChanges(this.#limits, false);
+      const type = typeIn(buffer, start);
+      const key = keyIn(buffer, start, MAX_FORGOTTEN_KEY_BYTES);
+      keys.keep({ type: type === 'set' ? 'setLong' : type, revision: forgotten + 1, key });
+      this.#forgottenKeys = keys;
+    }
+    this.#bytes -= this.#bytesOf(this.#first++);
+  }
+
+  /** Returns the keys of the forgotten changes if none after `since` is missing. */
+  #forgottenKeysAfter(since: number): StoreChanges | undefined {
+    const keys = this.#forgottenKeys;
+    return keys?.revision === this.forgotten && keys.forgotten <= since ? keys : undefined;
+  }
+
+  /** Advances `since` past all forgotten changes, if it is known that none of them has a key with the prefix. */
+  skipForgotten(prefix: ByteString, since: number): number {
+    const keys = since < this.forgotten ? this.#forgottenKeysAfter(since) : undefined;
+    if (keys === undefined) return since;
+    const truncated = prefix.slice(0, MAX_FORGOTTEN_KEY_BYTES);
+    for (let at = keys.#indexAfter(since); at < keys.#end; at++)
+      if (hasPrefix(keys.#buffer, keys.#start(at), truncated)) return since;
+    return this.forgotten;
+  }
+
+  /** The next forgotten changes after a revision, as many as a reply may have. Empty if their keys are not known. */
+  forgottenEvents(since: number) {
+    const reply = this.#forgottenKeysAfter(since)?.read('', since);
+    if (reply?.type !== 'changed') return [];
+    return reply.changes.map(({ type, revision, key }) => ({
+      type: type === 'setLong' ? ('set' as const) : type,
+      revision,
+      key: bytesOf(key),
+      isTruncated: key.length === MAX_FORGOTTEN_KEY_BYTES,
+    }));
   }
 
   /** Moves the kept changes to the front of the buffer, or of a larger one if little would be free. */
@@ -139,8 +189,12 @@ export class StoreChanges {
   }
 }
 
-const keyIn = (buffer: Buffer, start: number): ByteString =>
-  buffer.toString('latin1', start + HEAD, start + HEAD + buffer.readUInt32BE(start + 1));
+const typeIn = (buffer: Buffer, start: number) => TYPES[buffer.readUInt8(start)] as Change['type'];
+
+function keyIn(buffer: Buffer, start: number, maxBytes = buffer.length): ByteString {
+  const length = Math.min(buffer.readUInt32BE(start + 1), maxBytes);
+  return buffer.toString('latin1', start + HEAD, start + HEAD + length);
+}
 
 function hasPrefix(buffer: Buffer, start: number, prefix: ByteString): boolean {
   for (let at = 0; at < prefix.length; at++)
@@ -149,7 +203,7 @@ function hasPrefix(buffer: Buffer, start: number, prefix: ByteString): boolean {
 }
 
 function changeIn(buffer: Buffer, start: number, end: number, revision: number): Change {
-  const [type, key] = [TYPES[buffer.readUInt8(start)] as Change['type'], keyIn(buffer, start)];
+  const [type, key] = [typeIn(buffer, start), keyIn(buffer, start)];
   if (type !== 'set') return { type, revision, key };
   return { type, revision, key, value: buffer.toString('latin1', start + HEAD + key.length, end) };
 }

@@ -30,7 +30,15 @@ export interface KeyEvent {
   readonly type: 'set' | 'deleted' | 'expired';
   readonly revision: number;
   readonly key: Buffer;
+  /** Whether `key` may be only the beginning of the key. */
+  readonly isTruncated?: boolean;
 }
+
+/**
+ * Returns the next changes after a revision that this server's replica has forgotten: none if it does not know their keys,
+ * and undefined if it has not yet forgotten any.
+ */
+export type ForgottenEvents = (since: number) => readonly KeyEvent[] | undefined;
 
 /** What only a service of type `IronRSLStore` has. */
 export interface StoreFeatures {

@@ -10,6 +10,7 @@
  * A subscriber gets every change after its subscription's reply, in order, or it is disconnected.
  */
 import type { ClientState } from './connectionCommands.ts';
+import { prefixOf } from './glob.ts';
 import type { KeyEvent, StoreFeatures } from './keyspace.ts';
 import type { Reply } from './replies.ts';
 import { WORD_COST } from './requestReader.ts';
@@ -43,7 +44,8 @@ export class Notifications {
     try {
       for await (const change of this.#store.watch(since, signal)) {
         if (signal.aborted) return;
-        this.#publish(change);
+        if (change.isTruncated) this.#dropAffected(change);
+        else this.#publish(change);
       }
     } catch {
       if (signal.aborted) return;
@@ -76,6 +78,23 @@ export class Notifications {
       }
       if (messages.length === 0) continue;
       subscriber.notify(key, messages, messages.length * (key.length + 2 * WORD_COST));
+    }
+  }
+
+  /** Only the beginning of the key is known, so the change cannot be published. */
+  #dropAffected({ type, revision, key }: KeyEvent): void {
+    const keyspace = `__keyspace@0__:${key.toString('latin1')}`;
+    const keyevent = `__keyevent@0__:${EVENTS[type]}`;
+    for (const subscriber of this.#subscribers) {
+      const { channels, patterns } = subscriber.session.subscriptions;
+      const isAffected = [...channels.values(), ...patterns.values()].some(
+        ({ since, name, matches }) => {
+          const start = Buffer.from(matches ? prefixOf(name) : name).toString('latin1');
+          const mayMatch = [keyspace, keyevent].some((channel) => channel.startsWith(start));
+          return revision > since && (mayMatch || start.startsWith(keyspace));
+        },
+      );
+      if (isAffected) this.#drop(subscriber);
     }
   }
 

@@ -4,6 +4,7 @@
  * What it asks itself goes straight to its inbox; what it asks the others, the leader for instance, goes over
  * connections like those of any client.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { InnerLink } from '../client/innerLink.ts';
 import type { ClientNetwork, NetworkListener } from '../client/network.ts';
 import { ServerLinks } from '../client/serverLinks.ts';
@@ -15,9 +16,10 @@ import { transientIdentity } from '../identity/transientIdentity.ts';
 import type { Transport } from '../network/transport.ts';
 import { RslClient } from '../rsl/client/client.ts';
 import { StoreClient } from '../rsl/client/storeClient.ts';
+import { ChangesForgottenError } from '../rsl/client/storeWatch.ts';
 import { ShtClient } from '../sht/client/client.ts';
 import { StoreUsers } from '../store/users.ts';
-import type { KeyspaceOwner, StoreFeatures } from './keyspace.ts';
+import type { ForgottenEvents, KeyEvent, KeyspaceOwner, StoreFeatures } from './keyspace.ts';
 import { NumberedKeys } from './numberedKeys.ts';
 import type { RespSettings } from './options.ts';
 import { RespServer } from './respServer.ts';
@@ -32,15 +34,21 @@ const IN_FLIGHT = 1024;
 /** How many transactions of Redis clients are in flight at once. */
 const SINGLES = 2;
 
+/** How long subscribers wait for this server's replica to catch up with the leader, and how often they check; in milliseconds. */
+const CATCH_UP_MS = 10_000;
+const CHECK_MS = 50;
+
 type OpenKeyspace = (
   connect: () => Promise<MakeNetwork>,
   transport: Transport,
+  forgottenEvents: ForgottenEvents | undefined,
 ) => Promise<KeyspaceOwner>;
 
 const KEYSPACES: Readonly<Record<string, OpenKeyspace>> = {
-  async IronRSLStore(connect, { service }) {
+  async IronRSLStore(connect, { service }, forgottenEvents) {
     const clients = await storeClients(connect);
-    return new StoreKeys(clients, featuresOf(clients.reader, service.clients !== undefined));
+    const hasUsers = service.clients !== undefined;
+    return new StoreKeys(clients, featuresOf(clients.reader, hasUsers, forgottenEvents));
   },
   IronRSLKV: async (connect) => new TextKeys(await storeClients(connect)),
   async IronSHT(connect, { service }) {
@@ -58,7 +66,11 @@ async function storeClients(connect: () => Promise<MakeNetwork>): Promise<StoreC
   return { reader, writer, singles: others };
 }
 
-function featuresOf(client: RslClient, hasUsers: boolean): StoreFeatures {
+function featuresOf(
+  client: RslClient,
+  hasUsers: boolean,
+  forgottenEvents: ForgottenEvents | undefined,
+): StoreFeatures {
   const [store, users] = [new StoreClient(client), new StoreUsers(client)];
   /** All commands that wait for the upgrade share one inquiry. */
   let pending: Promise<void> | undefined;
@@ -75,11 +87,40 @@ function featuresOf(client: RslClient, hasUsers: boolean): StoreFeatures {
       return isReady;
     },
     ready,
-    watch: (since, signal) => store.watch({ since, signal }),
+    watch: (since, signal) => keyEvents(store, forgottenEvents, since, signal),
     login: hasUsers
       ? (name, password) => ready().then(() => users.login(name, password))
       : undefined,
   };
+}
+
+/** Notifications need no values, so they continue over forgotten changes whose keys are known. */
+async function* keyEvents(
+  store: StoreClient,
+  forgottenEvents: ForgottenEvents | undefined,
+  revision: number,
+  signal: AbortSignal,
+): AsyncGenerator<KeyEvent, void> {
+  for (let since = revision; ; ) {
+    try {
+      for await (const change of store.watch({ since, signal })) {
+        since = change.revision;
+        yield change;
+      }
+      return;
+    } catch (error) {
+      if (!(error instanceof ChangesForgottenError) || forgottenEvents === undefined) throw error;
+      let events = forgottenEvents(since);
+      for (let waited = 0; events === undefined && waited < CATCH_UP_MS; waited += CHECK_MS) {
+        await sleep(CHECK_MS, undefined, { signal, ref: false });
+        events = forgottenEvents(since);
+      }
+      const last = events?.at(-1);
+      if (last === undefined) throw error;
+      yield* events ?? [];
+      since = last.revision;
+    }
+  }
 }
 
 /** Serves Redis clients of the server with this transport. Throws as {@link RespServer.open} does. */
@@ -88,10 +129,16 @@ export const serveRedisClients = async (
   transport: Transport,
   me: PrivateIdentity,
   warn: (line: string) => void,
-): Promise<RespServer> => RespServer.open(settings, await openKeyspace(transport, me), warn);
+  forgottenEvents?: ForgottenEvents,
+): Promise<RespServer> =>
+  RespServer.open(settings, await openKeyspace(transport, me, forgottenEvents), warn);
 
 /** Throws a {@link UsageError} if Redis clients cannot use such a service. */
-async function openKeyspace(transport: Transport, server: PrivateIdentity): Promise<KeyspaceOwner> {
+async function openKeyspace(
+  transport: Transport,
+  server: PrivateIdentity,
+  forgottenEvents: ForgottenEvents | undefined,
+): Promise<KeyspaceOwner> {
   const { service } = transport;
   const open = KEYSPACES[service.serviceType];
   if (open === undefined) {
@@ -100,21 +147,25 @@ async function openKeyspace(transport: Transport, server: PrivateIdentity): Prom
         + `${Object.keys(KEYSPACES).join(', ')}`,
     );
   }
-  return open(async () => {
-    const me = await transientIdentity(service);
-    const proof = service.clients && (await proofOf(server, me.endPoint, service));
-    return (listener) =>
-      new ServerLinks(
-        service,
-        me,
-        systemTimers,
-        listener,
-        undefined,
-        ({ endPoint }, index) =>
-          endPoint === server.endPoint
-            ? new InnerLink(transport, me.endPoint, index, systemTimers, listener)
-            : undefined,
-        { proof },
-      );
-  }, transport);
+  return open(
+    async () => {
+      const me = await transientIdentity(service);
+      const proof = service.clients && (await proofOf(server, me.endPoint, service));
+      return (listener) =>
+        new ServerLinks(
+          service,
+          me,
+          systemTimers,
+          listener,
+          undefined,
+          ({ endPoint }, index) =>
+            endPoint === server.endPoint
+              ? new InnerLink(transport, me.endPoint, index, systemTimers, listener)
+              : undefined,
+          { proof },
+        );
+    },
+    transport,
+    forgottenEvents,
+  );
 }

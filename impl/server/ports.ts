@@ -62,7 +62,10 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     if (resp !== undefined) {
       // Servers without Redis clients need not load what serves them.
       const { serveRedisClients } = await import('../resp/ownClient.ts');
-      redis = await whenPossible(() => serveRedisClients(resp, transport, me, tell), wait);
+      redis = await whenPossible(
+        () => serveRedisClients(resp, transport, me, tell, extension?.forgottenEvents),
+        wait,
+      );
       monitor?.metrics.addRedisClients(redis);
     }
     await whenPossible(listen, wait);

@@ -58,6 +58,10 @@ function extensionOf(transport: Transport): Extension {
       timekeeper.check();
       watchers.check();
     },
+    forgottenEvents(since) {
+      const changes = store()?.changes;
+      return changes && since < changes.forgotten ? changes.forgottenEvents(since) : undefined;
+    },
     close() {
       replica = undefined;
       for (const part of [requests, upgrade, timekeeper, watchers]) part.close();

@@ -6,9 +6,21 @@
  *
  *     mark (8 bytes), the client's number for the poll (4), a request or a reply of the store
  */
+import type { Text } from '../apps/messages.ts';
+import type { UserRequest } from '../apps/storeMessages.ts';
 
 /** How long a server keeps a poll for which there is no change, in milliseconds. */
 export const POLL_MS = 2_000;
+
+/**
+ * The request of a poll that waits for a change of one key, and needs only the right to read that key. Its reply `holds`,
+ * and has the store's revision, if there was none. Servers of earlier releases do not keep such polls.
+ */
+export const keyPoll = (key: Text, since: number): UserRequest => ({
+  type: 'batch',
+  watched: [{ type: 'unchanged', key, since }],
+  requests: [{ type: 'status' }],
+});
 
 const MARK = Buffer.from('Watching');
 const HEAD = MARK.length + 4;

@@ -1,7 +1,10 @@
+import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ironfleet } from '../../harness/testing/commandLine.ts';
+import { vacantPorts } from '../../harness/testing/serverProcess.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
 import { testCredentials } from '../../harness/testing/testKeys.ts';
 import { TestService } from '../../harness/testing/testService.ts';
@@ -30,12 +33,14 @@ const shown = ({ value: { type, key, value } }) => `${type} ${key} ${value}`;
 describe('a store without users', () => {
   let service: TestService;
   let store: StoreClient;
+  let redisPort: number;
   beforeAll(async () => {
     service = await TestService.create('IronRSLStore', join(directory, 'open'), {
       count: 1,
       useSsl: false,
     });
-    await service.startAll([`data=${join(directory, 'data')}`]);
+    [redisPort] = await vacantPorts(1);
+    await service.startAll([`data=${join(directory, 'data')}`, `resp=127.0.0.1:${redisPort}`]);
     store = await connect(service);
     await store.ready();
   });
@@ -70,6 +75,38 @@ describe('a store without users', () => {
     await store.set('quiet', 'now');
     await expect(slow.next()).rejects.toThrow(ChangesForgottenError);
     expect(shown(await quiet)).toBe('set quiet now');
+  });
+
+  test('does not end the watchers of other keys with one large transaction', async () => {
+    const long = 'long prefix'.repeat(200);
+    const waiting = ['config/', long].map((prefix) => store.watch({ prefix }).next());
+    const [paused, affected] = [
+      store.watch({ prefix: 'config/' }),
+      store.watch({ prefix: 'bulk/0' }),
+    ];
+    const subscribers = ['config/*', 'bulk/0', `${'k'.repeat(200)}*`].map((pattern) => {
+      const redis = new Redis({ host: '127.0.0.1', port: redisPort, retryStrategy: null });
+      clients.push({ close: () => redis.disconnect() });
+      const [message, end] = [once(redis, 'pmessage'), once(redis, 'end')];
+      return { message, end, subscribed: redis.psubscribe(`__keyspace@0__:${pattern}`) };
+    });
+    await Promise.all(subscribers.map(({ subscribed }) => subscribed));
+    const keys = ['k'.repeat(300), ...Array.from({ length: 90 }, (_, index) => `bulk/${index}`)];
+    const value = Buffer.alloc(200_000);
+    await store.transaction({ operations: keys.map((key) => ({ type: 'set', key, value })) });
+    await Promise.all([store.set('config/mode', 'on'), store.set(long, 'on')]);
+    expect((await Promise.all([...waiting, paused.next()])).map(shown)).toEqual([
+      'set config/mode on',
+      `set ${long} on`,
+      'set config/mode on',
+    ]);
+    await expect(affected.next()).rejects.toThrow(ChangesForgottenError);
+    const [config, bulk, truncated] = subscribers;
+    expect([(await config.message)[1], (await bulk.message)[1]]).toEqual([
+      '__keyspace@0__:config/mode',
+      '__keyspace@0__:bulk/0',
+    ]);
+    await truncated.end;
   });
 
   test('gives a lock to one holder after the other, with rising tokens', async () => {
@@ -171,6 +208,18 @@ describe('a store with users', () => {
       2,
       true,
     ]);
+  });
+
+  test('lets a user wait for a lock whose name begins keys that it may not read', async () => {
+    const ann = await connect(service, service.userFile('ann'));
+    await users.grant('ann', 'jobs-private/', 'none');
+    const first = await ann.lock('jobs', { ttl: 60_000 });
+    const [second, third] = [1, 2].map(() => ann.lock('jobs', { ttl: 60_000 }));
+    await expect(ann.lock('jobs', { signal: AbortSignal.timeout(300) })).rejects.toThrow(/abort/i);
+    await first.release();
+    expect((await Promise.race([second, third])).token).toBeGreaterThan(first.token);
+    await users.grant('ann', 'jobs', 'none');
+    await expect(Promise.all([second, third])).rejects.toMatchObject({ failure: 'denied' });
   });
 
   test('knows a user by its password, once it has one', async () => {

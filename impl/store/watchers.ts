@@ -3,14 +3,16 @@
  *
  * A server keeps a poll until its store has a change for it, or its time is over. The answer is the store's reply to that
  * read. A watcher polls again when its reader has taken the changes, so nothing piles up for one that does not read.
+ *
+ * A poll skips forgotten changes of other keys, which an ordinary read cannot do: replicas would answer it differently.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { ByteString } from '../apps/entries.ts';
 import type { Store } from '../apps/store.ts';
-import { decodeRequest, encodeReply, encodeRequest } from '../apps/storeMessages.ts';
+import { decodeReply, decodeRequest, encodeReply, encodeRequest } from '../apps/storeMessages.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { Transport } from '../network/transport.ts';
-import { POLL_MS, pollFrame } from './polls.ts';
+import { keyPoll, POLL_MS, pollFrame } from './polls.ts';
 
 const LIMITS = {
   /** How many polls are kept, of one client and of all. */
@@ -18,12 +20,16 @@ const LIMITS = {
   ofAll: 100_000,
   /** How long a poll may be, in bytes. */
   bytes: 1_024,
+  /** The budget of the polls beyond these limits that are queued to skip forgotten changes, in bytes. */
+  excessBytes: 16 * 1024 * 1024,
   /** For how long polls are answered before the replica has its turn, in milliseconds. */
   turnMs: 2,
 };
 
 /** A client that gets it reads the changes by ordinary requests. */
 const NOT_KEPT = encodeReply({ type: 'full' });
+/** What a queued poll counts for besides its bytes. */
+const POLL_OVERHEAD = 200;
 const NO_CHANGES = encodeReply({ type: 'changed', revision: 0, changes: [] });
 
 interface Poll {
@@ -32,6 +38,10 @@ interface Poll {
   /** The key of the user whose rights count. */
   readonly user: ByteString | undefined;
   readonly prefix: ByteString;
+  /** Whether it is a {@link keyPoll}; then `prefix` is the key. */
+  readonly isForKey: boolean;
+  /** What it takes of `LIMITS.excessBytes`. Unless that is 0, the poll is answered without waiting. */
+  readonly excessBytes: number;
   /** It moves on over revisions that have no change with the prefix. */
   since: number;
   readonly until: number;
@@ -49,6 +59,7 @@ export class Watchers {
   readonly #due = new Fifo<Poll>();
   readonly #counts = new Map<EndPoint, number>();
   #count = 0;
+  #excessBytes = 0;
   #turn: NodeJS.Immediate | undefined;
   #sweep: NodeJS.Timeout | undefined;
 
@@ -59,24 +70,21 @@ export class Watchers {
 
   /** `user` is the key of the client's user. A client without one may name any. */
   add(client: EndPoint, id: number, message: Uint8Array, user: ByteString | undefined): void {
-    const request = message.length > LIMITS.bytes ? undefined : decodeRequest(message);
-    const read = request?.type === 'as' && user === undefined ? request.request : request;
     const count = this.#counts.get(client) ?? 0;
-    if (read?.type !== 'changes' || count >= LIMITS.ofClient || this.#count >= LIMITS.ofAll) {
+    const mayWait =
+      message.length <= LIMITS.bytes && count < LIMITS.ofClient && this.#count < LIMITS.ofAll;
+    const excessBytes = mayWait ? 0 : message.length + POLL_OVERHEAD;
+    const hasRoom = this.#excessBytes + excessBytes <= LIMITS.excessBytes;
+    const watched = hasRoom ? watchedIn(message, user) : undefined;
+    const forgotten = this.#store()?.changes.forgotten ?? 0;
+    if (watched === undefined || (!mayWait && watched.since >= forgotten)) {
       this.#network.send(client, pollFrame(id, NOT_KEPT));
     } else {
       this.#counts.set(client, count + 1);
       this.#count++;
-      const { prefix, since } = read;
-      const whose = user ?? (request?.type === 'as' ? request.user : undefined);
-      this.#due.push({
-        client,
-        id,
-        user: whose,
-        prefix,
-        since,
-        until: performance.now() + POLL_MS,
-      });
+      this.#excessBytes += excessBytes;
+      const until = mayWait ? performance.now() + POLL_MS : 0;
+      this.#due.push({ client, id, ...watched, excessBytes, until });
     }
     this.#answerSoon();
   }
@@ -151,13 +159,16 @@ export class Watchers {
     const began = performance.now();
     const replies = new Map<string, Uint8Array>();
     for (let poll = this.#due.shift(); poll !== undefined; poll = this.#due.shift()) {
-      const { client, id, until } = poll;
+      const { client, id, until, prefix, since } = poll;
+      poll.since = this.#store()?.changes.skipForgotten(prefix, since) ?? since;
       // A client that does not read its answers gets no more.
       const reply = this.#network.hasRoomFor(client) ? this.#replyTo(poll, replies) : undefined;
-      if (reply?.length === NO_CHANGES.length && began < until) this.#keep(poll);
+      // A client is told of a skip at once, because the next server that it asks may not know the forgotten keys.
+      const mayWait = began < until && poll.since === since;
+      if (mayWait && reply !== undefined && isUnchanged(poll, reply)) this.#keep(poll);
       else {
         if (reply !== undefined) this.#network.send(client, pollFrame(id, reply));
-        this.#forget(client);
+        this.#forget(poll);
       }
       if (performance.now() - began >= LIMITS.turnMs) break;
     }
@@ -166,11 +177,14 @@ export class Watchers {
   }
 
   /** `replies` are those that the store has given in its present state. */
-  #replyTo({ user, prefix, since }: Poll, replies: Map<string, Uint8Array>): Uint8Array {
-    const name = `${since} ${user?.length} ${user}${prefix}`;
+  #replyTo({ user, prefix, isForKey, since }: Poll, replies: Map<string, Uint8Array>): Uint8Array {
+    const name = `${isForKey} ${since} ${user?.length} ${user}${prefix}`;
     let reply = replies.get(name);
     if (reply === undefined) {
-      const request = { type: 'changes', prefix: Buffer.from(prefix, 'latin1'), since } as const;
+      const key = Buffer.from(prefix, 'latin1');
+      const request = isForKey
+        ? keyPoll(key, since)
+        : ({ type: 'changes', prefix: key, since } as const);
       const bytes = encodeRequest(user === undefined ? request : { type: 'as', user, request });
       reply = this.#store()?.handleRequest(bytes) ?? NOT_KEPT;
       replies.set(name, reply);
@@ -178,10 +192,33 @@ export class Watchers {
     return reply;
   }
 
-  #forget(client: EndPoint): void {
+  #forget({ client, excessBytes }: Poll): void {
     const count = (this.#counts.get(client) ?? 1) - 1;
     if (count > 0) this.#counts.set(client, count);
     else this.#counts.delete(client);
     this.#count--;
+    this.#excessBytes -= excessBytes;
   }
+}
+
+/** What a poll waits for; undefined if the message is no poll. */
+function watchedIn(
+  message: Uint8Array,
+  clientUser: ByteString | undefined,
+): Pick<Poll, 'user' | 'prefix' | 'isForKey' | 'since'> | undefined {
+  const request = decodeRequest(message);
+  const [user, read] =
+    request?.type === 'as' && clientUser === undefined
+      ? [request.user, request.request]
+      : [clientUser, request];
+  if (read?.type === 'changes')
+    return { user, prefix: read.prefix, isForKey: false, since: read.since };
+  const [watched] = read?.type === 'batch' ? read.watched : [];
+  return watched && { user, prefix: watched.key, isForKey: true, since: watched.since };
+}
+
+function isUnchanged({ isForKey }: Poll, bytes: Uint8Array): boolean {
+  if (!isForKey) return bytes.length === NO_CHANGES.length;
+  const reply = decodeReply(bytes);
+  return reply?.type === 'batched' && reply.holds;
 }

@@ -6,9 +6,9 @@
  * the leader.
  */
 import type { Text } from '../../apps/messages.ts';
-import type { Change, StoreReply } from '../../apps/storeMessages.ts';
+import type { Change, StoreReply, UserRequest } from '../../apps/storeMessages.ts';
 import { ReplyUnavailableError } from '../../client/errors.ts';
-import { POLL_MS } from '../../store/polls.ts';
+import { keyPoll, POLL_MS } from '../../store/polls.ts';
 import { errorOf, type StoreRequests } from './storeRequests.ts';
 
 export interface WatchOptions {
@@ -42,6 +42,9 @@ export class ChangesForgottenError extends Error {
 /** A watcher whose polls fail reads this often, in milliseconds. */
 const AGAIN_MS = 100;
 
+/** How often a watcher polls without an answer before it believes an ordinary read that says `forgotten`. */
+const MAX_UNANSWERED_POLLS = 3;
+
 const FOR_EVER = { timeout: Number.POSITIVE_INFINITY };
 
 export class Watches {
@@ -55,13 +58,43 @@ export class Watches {
 
   watch(options: WatchOptions): AsyncGenerator<StoreChange, void> {
     // The revision is asked for now, and not when the first change is.
-    const status = this.#requests.expect(
-      'status',
-      { type: 'status' },
-      { ...FOR_EVER, signal: options.signal },
-    );
+    const status = this.#status(options.signal);
     status.catch(() => {});
     return this.#changes(options, status);
+  }
+
+  /** Waits until a key, which had a value at a revision, may have changed. It needs no right but to read that key. */
+  async untilChanged(key: Text, revision: number, signal: AbortSignal | undefined): Promise<void> {
+    const [requests, read] = [this.#requests, { type: 'length', key } as const];
+    for (let since = revision; ; ) {
+      const polled = await requests.poll(keyPoll(key, since), signal);
+      if (polled?.type === 'batched') {
+        const [status] = polled.replies;
+        if (!polled.holds || status?.type !== 'status') return;
+        since = Math.max(since, status.revision);
+      } else if (polled !== undefined) await requests.sleep(AGAIN_MS, signal);
+      // The server that was polled may be cut off from the others.
+      const reply = await this.#read(read, signal);
+      if (reply?.type === 'notFound') return;
+      if (reply !== undefined && reply.type !== 'number') throw errorOf(read, reply);
+    }
+  }
+
+  async #status(signal: AbortSignal | undefined): Promise<{ readonly revision: number }> {
+    const request = { type: 'status' } as const;
+    for (;;) {
+      const reply = await this.#read(request, signal);
+      if (reply?.type === 'status') return reply;
+      if (reply !== undefined) throw errorOf(request, reply);
+    }
+  }
+
+  /** An ordinary request. Returns undefined if its reply is lost. */
+  #read(request: UserRequest, signal: AbortSignal | undefined): Promise<StoreReply | undefined> {
+    return this.#requests.ask(request, { ...FOR_EVER, signal }).catch((error) => {
+      if (error instanceof ReplyUnavailableError) return undefined;
+      throw error;
+    });
   }
 
   async *#changes(
@@ -98,12 +131,15 @@ export class Watches {
       if (polled.changes.length === 0) this.#checkLeader();
       return polled;
     }
-    const reply = await requests.ask(request, { ...FOR_EVER, signal }).catch((error) => {
-      if (error instanceof ReplyUnavailableError)
-        return { type: 'changed', revision: since, changes: [] } as const;
-      throw error;
-    });
+    const unchanged = { type: 'changed', revision: since, changes: [] } as const;
+    const reply = (await this.#read(request, signal)) ?? unchanged;
     if (reply.type === 'forgotten') {
+      // Only a poll skips the forgotten changes of other keys. The read has found the leader for it.
+      for (let count = 0; count < MAX_UNANSWERED_POLLS; count++) {
+        const again = await requests.poll(request, signal);
+        if (again?.type === 'changed') return again;
+        if (again !== undefined) break;
+      }
       throw new ChangesForgottenError(
         since,
         `it keeps only those after revision ${reply.revision}`,
