@@ -50,6 +50,7 @@ export interface SmallConfig {
 
 /** Who asks. */
 export const CLIENTS: readonly [EndPoint, EndPoint] = ['x', 'y'];
+export const STRANGER: EndPoint = 'mallory';
 
 const SMALL = {
   maxLogLength: 2,
@@ -156,7 +157,7 @@ export function rslModel(
     refinement,
     ghostOf: (sent) => ghostOf(sent, { application, replicas, parameters, members }),
     times: TIMES,
-    others: [...CLIENTS, 'mallory'],
+    others: [...CLIENTS, STRANGER],
     request: (_, random) => (random.happens(ASKING) ? request(random) : undefined),
     start(random) {
       const asked = Array.from({ length: 6 }, () => request(random));

@@ -1,0 +1,77 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { transformSync } from 'esbuild';
+import { beforeAll, expect, test } from 'vitest';
+import { testFolder } from '../testing/testFolder.ts';
+import { pathModules } from './pathModules.ts';
+
+const SOURCES = {
+  'a/queue': `export const enqueue = 'enqueue', next = 'next';
+    export interface Job {}
+    export { type Limits } from '../b/limits.ts';
+    export default 'queue';`,
+  'a/facade': `export * from './queue.ts'; export const put = 'own';`,
+  'b/limits': `export const { MAX } = { MAX: 7 }; export type Limits = number;
+    export class Limiter {}`,
+};
+
+const root = testFolder();
+
+function write(name: string, text: string): void {
+  mkdirSync(dirname(join(root, name)), { recursive: true });
+  writeFileSync(join(root, name), text);
+}
+
+beforeAll(() => {
+  write('package.json', '{ "type": "module" }');
+  for (const [module, text] of Object.entries(SOURCES)) {
+    write(`${module}.ts`, text);
+    write(`dist/${module}.js`, transformSync(text.replaceAll('.ts', '.js'), { loader: 'ts' }).code);
+  }
+});
+
+const PATHS = { 'old/queue': 'a/queue', facade: 'a/facade' };
+const NAMES = {
+  'a/queue': { put: 'enqueue', enqueue: 'next', Task: 'Job', MOST: 'b/limits#MAX' },
+};
+
+test('a path exports renamed and moved values, and the default export', () => {
+  for (const [name, text] of pathModules(root, PATHS, NAMES)) write(`dist/exports/${name}`, text);
+  const program = `import * as queue from './dist/exports/old/queue.js';
+    import * as facade from './dist/exports/facade.js';
+    console.log(JSON.stringify({ queue, facade }));`;
+  const output = execFileSync(process.execPath, ['--input-type=module', '--eval', program], {
+    cwd: root,
+    encoding: 'utf8',
+  });
+  expect(JSON.parse(output)).toEqual({
+    queue: { default: 'queue', put: 'enqueue', enqueue: 'next', next: 'next', MOST: 7 },
+    facade: { put: 'own', enqueue: 'next', next: 'next', MOST: 7 },
+  });
+});
+
+test('types stand in the declaration only', () => {
+  const names = { 'a/queue': { Task: 'Job', Bounds: 'Limits', Pacer: 'b/limits#Limiter' } };
+  const files = pathModules(root, PATHS, names);
+  const all = "export * from '../a/facade.js';\n";
+  const value = "export { Limiter as Pacer } from '../b/limits.js';\n";
+  const types = ['Job as Task', 'Limits as Bounds'].map(
+    (names) => `export type { ${names} } from '../a/queue.js';\n`,
+  );
+  expect(files.get('facade.js')).toBe(all + value);
+  expect(files.get('facade.d.ts')).toBe(all + types.join('') + value);
+});
+
+test('every wrong row is reported', () => {
+  const paths = { ...PATHS, lost: 'a/lost' };
+  const names = { 'a/queue': { put: 'push', MOST: 'c/none#MAX' }, 'b/limits': { MOST: 'MAX' } };
+  expect(() => pathModules(root, paths, names)).toThrow(
+    [
+      'names.json, a/queue, put: a/queue.ts does not export push',
+      'names.json, a/queue, MOST: c/none.ts does not export MAX',
+      'paths.json, lost: there is no a/lost.ts',
+      'names.json: no path in paths.json leads to b/limits.ts',
+    ].join('\n'),
+  );
+});
