@@ -4,7 +4,7 @@
  * Nothing is learnt about what never happened. So a campaign counts: how often each action was
  * taken, and how often it was looked at and not allowed, and by which clause of its guard; how often
  * each kind of fault happened; in how many behaviours each coverage goal was met. What cannot happen in
- * a configuration is not counted there, and so not missed where no configuration has it.
+ * a behaviour is not counted there, and so not missed if it can happen in none.
  */
 import type { FaultCounts } from '../../simulation/faults.ts';
 import type { Tally } from './batch.ts';
@@ -89,13 +89,12 @@ const RESTARTED: keyof FaultCounts = 'a host was started again';
  * What a campaign has checked nothing of, so that it proves nothing; nothing if there is none. If no
  * host was started again there was nothing to check at B5: that is a coverage goal that was missed.
  */
-export function vacuityOf({
-  specSteps,
-  checked,
-  faults,
-}: Pick<Tally, 'specSteps' | 'checked' | 'faults'>): string | undefined {
+export function vacuityOf(
+  { specSteps, checked, faults }: Pick<Tally, 'specSteps' | 'checked' | 'faults'>,
+  specifiesOnlyPackets = false,
+): string | undefined {
   // Programs need not have a specification.
-  if (specSteps === 0 && checked['runtime'] === undefined)
+  if (specSteps === 0 && checked['runtime'] === undefined && !specifiesOnlyPackets)
     return 'the specification never took a step';
   const idle = Object.keys(checked).filter(
     (boundary) =>
