@@ -14,33 +14,10 @@
  * little else.
  */
 import { RECORD_MARK } from '../../spec/apps/storeMessages.ts';
-import { LONG_BYTES } from '../framework/allocate.ts';
+import { bufferOf, endOfField, LENGTH, type Value, valueIn, writeField } from './fields.ts';
 import type { Service, ServiceClass } from './service.ts';
 import { SnapshotMap } from './snapshotMap.ts';
 import { finish, StateTooLargeError } from './snapshots.ts';
-
-/** A character for each byte. */
-export type ByteString = string;
-
-/** A long value may also be the bytes themselves. */
-export type Value = ByteString | Buffer;
-
-/** The value that a request has in these bytes. */
-export function valueIn(bytes: Buffer): Value {
-  const isMost = bytes.length >= LONG_BYTES && bytes.buffer.byteLength <= 2 * bytes.length;
-  return isMost ? bytes : bytes.toString('latin1');
-}
-
-export const isSameValue = (a: Value | undefined, b: Value | undefined): boolean =>
-  a === b
-  || (a !== undefined
-    && b !== undefined
-    && a.length === b.length
-    && (typeof a !== 'string' || typeof b !== 'string')
-    && bytesOf(a).equals(bytesOf(b)));
-
-export const bytesOf = (value: Value): Buffer =>
-  typeof value === 'string' ? Buffer.from(value, 'latin1') : value;
 
 /**
  * What an entry takes of the budget besides the bytes of its key and its value. The platform needs
@@ -50,9 +27,6 @@ export const ENTRY_BYTES = 100;
 
 /** How long the pieces of a snapshot are, unless one entry is longer; in bytes. */
 export const PIECE_BYTES = 64 * 1024;
-
-/** What a field has before its bytes. */
-export const LENGTH = 4;
 
 export interface EntryOptions {
   /** How keys become bytes. */
@@ -291,29 +265,3 @@ export const servicesOf = <S extends Restorable<S>>(
 
 const noState = (at: number, problem: string): RangeError =>
   new RangeError(`this is no state of a store: the entry at byte ${at} ${problem}`);
-
-export const bufferOf = (bytes: Uint8Array): Buffer =>
-  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-
-/** Where the field ends that begins at `at`; nothing if it has no length, or a wrong one. */
-export function endOfField(bytes: Buffer, at: number): number | undefined {
-  if (bytes.length < at + LENGTH) return undefined;
-  const length = bytes.readInt32BE(at);
-  const end = at + LENGTH + length;
-  return length >= 0 && end <= bytes.length ? end : undefined;
-}
-
-/** Writes a text or bytes as a field at `at`, where there is room for it, and returns where it ends. */
-export function writeField(
-  text: string | Uint8Array,
-  encoding: 'utf8' | 'latin1',
-  bytes: Buffer,
-  at: number,
-): number {
-  const start = at + LENGTH;
-  let size = text.length;
-  if (typeof text === 'string') size = bytes.write(text, start, encoding);
-  else bytes.set(text, start);
-  bytes.writeInt32BE(size, at);
-  return start + size;
-}

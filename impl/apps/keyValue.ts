@@ -13,18 +13,16 @@ import { isUtf8 } from 'node:buffer';
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { Limits } from '../../spec/apps/keyValue.ts';
 import { allocateRoomy } from '../framework/allocate.ts';
+import { Entries, PIECE_BYTES, servicesOf } from './entries.ts';
 import {
   bufferOf,
   bytesOf,
-  Entries,
   endOfField,
   LENGTH,
-  PIECE_BYTES,
-  servicesOf,
   type Value,
   valueIn,
   writeField,
-} from './entries.ts';
+} from './fields.ts';
 import type { Service, ServiceClass } from './service.ts';
 import { finish } from './snapshots.ts';
 

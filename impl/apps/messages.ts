@@ -7,7 +7,7 @@
  */
 import { requireBytes } from '../client/caller.ts';
 import { allocateRoomy } from '../framework/allocate.ts';
-import { type ByteString, bufferOf, writeField } from './entries.ts';
+import { type ByteString, bufferOf, writeField } from './fields.ts';
 
 /** How what a sender gives is written, and how the receiver reads it. */
 export interface Codec<Given, Read> {

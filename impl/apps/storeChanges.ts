@@ -11,7 +11,8 @@
  */
 import type { ChangeLimits } from '../../spec/apps/storeChanges.ts';
 import type { Change } from '../../spec/apps/storeMessages.ts';
-import { type ByteString, bytesOf, ENTRY_BYTES, type Value } from './entries.ts';
+import { ENTRY_BYTES } from './entries.ts';
+import { type ByteString, bytesOf, type Value } from './fields.ts';
 import type { SentReply } from './storeMessages.ts';
 
 const TYPES = ['set', 'setLong', 'deleted', 'expired'] as const;

@@ -6,7 +6,7 @@
  */
 import type { StoreRecord, Tick } from '../../spec/apps/storeMessages.ts';
 import { LAST_TIME, type Timer } from '../../spec/apps/storeTime.ts';
-import type { ByteString } from './entries.ts';
+import type { ByteString } from './fields.ts';
 import { OrderedKeys } from './orderedKeys.ts';
 import { SnapshotMap } from './snapshotMap.ts';
 

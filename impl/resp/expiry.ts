@@ -4,7 +4,7 @@
  * The store knows only how long a key has left. A point in time is converted by this server's wall clock, when the
  * command is executed.
  */
-import { LONGEST_TTL } from '../../spec/apps/storeTime.ts';
+import { LONGEST_TTL } from '../../spec/apps/storeMessages.ts';
 import type { Condition, Operation } from '../apps/storeMessages.ts';
 import { numberIn, one, provided, type Question } from './questions.ts';
 import { Failure, MOST_TOLD, NO_INTEGER } from './replies.ts';

@@ -13,9 +13,9 @@ import {
   type Management,
   type ManagementReply,
   type Right,
+  USER_LIMITS,
   type User,
 } from '../../spec/apps/storeMessages.ts';
-import { USER_LIMITS } from '../../spec/apps/storeUsers.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Text } from '../apps/messages.ts';
 import { RequestRefusedError } from '../client/errors.ts';

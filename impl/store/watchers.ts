@@ -7,7 +7,7 @@
  * A poll skips forgotten changes of other keys, which an ordinary read cannot do: replicas would answer it differently.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { ByteString } from '../apps/entries.ts';
+import type { ByteString } from '../apps/fields.ts';
 import type { Store } from '../apps/store.ts';
 import { decodeReply, decodeRequest, encodeReply, encodeRequest } from '../apps/storeMessages.ts';
 import { Fifo } from '../framework/fifo.ts';

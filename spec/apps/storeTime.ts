@@ -19,10 +19,7 @@
  */
 import { withEntry } from '../framework/arrivalMap.ts';
 import type { Bytes } from '../framework/bytes.ts';
-import type { Tick } from './storeMessages.ts';
-
-/** The longest time to live: a hundred years, in milliseconds. The shortest is 1. */
-export const LONGEST_TTL = 100 * 365.25 * 24 * 3_600_000;
+import { LONGEST_TTL, type Tick } from './storeMessages.ts';
 
 /** The store's time ends early enough for every deadline to be a natural number. */
 export const LAST_TIME = Number.MAX_SAFE_INTEGER - LONGEST_TTL;

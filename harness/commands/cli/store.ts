@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { milliseconds, seconds } from '../../../impl/commandLine/quantity.ts';
-import { LONGEST_TTL } from '../../../spec/apps/storeTime.ts';
+import { LONGEST_TTL } from '../../../spec/apps/storeMessages.ts';
 import { optionValue, wholeNumber } from './keyValueArguments.ts';
 import type { Expected, Request, Target } from './storeCommand.ts';
 

@@ -73,7 +73,7 @@ const LEADER: Role = {
 };
 
 const usesOf = (client: string, path: string, lines: readonly string[]): readonly string[] => [
-  `import { ${client} } from 'ironfleet';`,
+  `import { ${client} } from 'ironfleet/client';`,
   `const client = await ${client}.connect(${/['\\]/.test(path) ? JSON.stringify(path) : `'${path}'`});`,
   ...lines,
   'client.close(); // Without it the program does not end.',

@@ -7,7 +7,8 @@
 import type { Store } from '../../../spec/apps/store.ts';
 import { forgottenOf } from '../../../spec/apps/storeChanges.ts';
 import * as tables from '../../../spec/apps/storeMessages.ts';
-import { LONGEST_TTL, timeLeft } from '../../../spec/apps/storeTime.ts';
+import { LONGEST_TTL } from '../../../spec/apps/storeMessages.ts';
+import { timeLeft } from '../../../spec/apps/storeTime.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { Random } from '../../simulation/random.ts';
 import { nearMiss } from './guidedEvents.ts';

@@ -4,6 +4,7 @@ import { bugsIn, by, patch, type ServiceMutant } from '../../../../testing/mutan
 const COUNTER = 'impl/apps/counter.ts';
 const KEY_VALUE = 'impl/apps/keyValue.ts';
 const ENTRIES = 'impl/apps/entries.ts';
+const FIELDS = 'impl/apps/fields.ts';
 const SPEC = 'spec/apps/keyValue.ts';
 
 const REPLY = 'the reply is that of the application';
@@ -239,7 +240,7 @@ export const store: readonly ServiceMutant[] = [
       ],
     ],
   }),
-  ...bugsIn(ENTRIES, by(REPLY, {}, ALONE), {
+  ...bugsIn(FIELDS, by(REPLY, {}, ALONE), {
     'store: takes equal values of a megabyte for different': [
       "(typeof a !== 'string' || typeof b !== 'string')",
       'typeof a !== typeof b',

@@ -1,0 +1,73 @@
+/**
+ * # The clients
+ *
+ * For a program that only uses a service:
+ *
+ *     import { StoreClient } from 'ironfleet/client';
+ *
+ * It loads no server and no tool that writes key files or service files, as `RslAdministrator` does. `ironfleet` has
+ * those as well, and exports the same classes as this module.
+ */
+export {
+  ClientClosedError,
+  ClientRefusedError,
+  type Fate,
+  FateUnknownError,
+  ReplyUnavailableError,
+  RequestAbortedError,
+  RequestError,
+  RequestRefusedError,
+  RequestTimeoutError,
+  RequestTooLongError,
+  ServersOutdatedError,
+  ServiceUnreachableError,
+  UnexpectedReplyError,
+} from './client/errors.ts';
+export { UsageError } from './commandLine/usageError.ts';
+export {
+  type PrivateIdentity,
+  readCredentials,
+  readPrivateIdentity,
+  readServiceIdentity,
+  type ServerIdentity,
+  type ServiceIdentity,
+} from './identity/identity.ts';
+export {
+  type ConnectOptions,
+  RslClient,
+  type RslClientCounters,
+  type RslClientOptions,
+  type SubmitOptions,
+} from './rsl/client/client.ts';
+export { CounterClient } from './rsl/client/counterClient.ts';
+export { KvClient } from './rsl/client/keyValueClient.ts';
+export { OperationFailedError, StoreClient } from './rsl/client/storeClient.ts';
+export {
+  ChangesForgottenError,
+  type StoreChange,
+  type WatchOptions,
+} from './rsl/client/storeWatch.ts';
+export {
+  type AdministratorOptions,
+  type ArrangeOptions,
+  ShtAdministrator,
+} from './sht/client/administrator.ts';
+export {
+  ShtClient,
+  type ShtClientCounters,
+  type ShtClientOptions,
+  type ShtConnectOptions,
+} from './sht/client/client.ts';
+export {
+  AnswerLostError,
+  CutOffError,
+  OrderRefusedError,
+  QueueFullError,
+  RefusedError,
+  SilentHostError,
+  StuckError,
+  UnansweredError,
+  UnknownOwnerError,
+} from './sht/client/errors.ts';
+export { LockLostError, type LockOptions, type StoreLock } from './store/lock.ts';
+export { type StoreUser, StoreUsers } from './store/users.ts';
