@@ -12,6 +12,7 @@ import {
   Worker,
 } from 'node:worker_threads';
 import { Stopped } from '../simulation/endless.ts';
+import { type Heartbeat, Watchdog } from '../simulation/watchdog.ts';
 import {
   ANSWERS,
   type Answer,
@@ -19,6 +20,7 @@ import {
   MACHINE,
   type Order,
   type Step,
+  THREAD,
   type WorldOrder,
 } from './world/messages.ts';
 
@@ -33,10 +35,7 @@ export interface Answered extends Answer {
 
 const LOOK_MS = 50;
 
-/**
- * A step hangs when it has taken this long, both by the clock and in processor time: a database needs some seconds for
- * its first start, and a busy machine much longer.
- */
+/** A step hangs when it has taken this much processor time: a database needs some seconds for its first start. */
 const HANGS_MS = 20_000;
 /** A step that takes no processor time, as in a thread that has run out of memory, is given up after this time. */
 const LOST_MS = 300_000;
@@ -51,10 +50,10 @@ const FLAGS = [
 ];
 
 /** A thread that can be waited for. It does not keep the process alive. */
-class Thread {
+class Thread implements Heartbeat {
   readonly worker: Worker;
   readonly port: MessagePort;
-  readonly shared = new Int32Array(new SharedArrayBuffer(12));
+  readonly shared = new Int32Array(new SharedArrayBuffer(16));
 
   constructor(module: string, data: object = {}) {
     const { port1, port2 } = new MessageChannel();
@@ -65,6 +64,14 @@ class Thread {
     this.worker.on('error', () => {}).unref();
     this.port = port1;
   }
+
+  get thread(): number {
+    return Atomics.load(this.shared, THREAD);
+  }
+
+  get beats(): number {
+    return Atomics.load(this.shared, EVENTS);
+  }
 }
 
 let thread: Thread | undefined;
@@ -73,9 +80,6 @@ function endThread(): void {
   void thread?.worker.terminate();
   thread = undefined;
 }
-
-const processorTime = (): number =>
-  Object.values(process.cpuUsage()).reduce((a, b) => a + b) / 1_000;
 
 /** Begins a behaviour. */
 export function* begin(order: WorldOrder, signal: Stop): Waiting<void> {
@@ -90,7 +94,7 @@ export function* ask(order: Order, world: WorldOrder, signal: Stop): Waiting<Ans
   const { port, shared, worker } = thread;
   const answers = Atomics.load(shared, ANSWERS);
   const steps: Step[] = [];
-  let [events, since, used] = [-1, 0, 0];
+  const watchdog = new Watchdog(thread);
   port.postMessage(order);
   for (;;) {
     const isAnswered = Atomics.load(shared, ANSWERS) !== answers;
@@ -113,10 +117,8 @@ export function* ask(order: Order, world: WorldOrder, signal: Stop): Waiting<Ans
       endThread();
       throw new Stopped();
     }
-    if (events !== shared[EVENTS])
-      [events, since, used] = [shared[EVENTS] ?? 0, performance.now(), processorTime()];
-    const waited = performance.now() - since;
-    if (Math.min(waited, processorTime() - used) > HANGS_MS || waited > LOST_MS) {
+    const { computedMs, blockedMs } = watchdog.poll();
+    if (computedMs > HANGS_MS || blockedMs > LOST_MS) {
       const step = hangingStep(
         worker.threadId,
         world,

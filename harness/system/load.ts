@@ -11,6 +11,7 @@ import { getEnvironmentData, setEnvironmentData, Worker } from 'node:worker_thre
 import { closest } from '../../impl/commandLine/spelling.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { SystemExploration } from '../search/explorer/exploration.ts';
+import { isAnotherThreadRunnable, processMs } from '../simulation/processorTime.ts';
 import { builtInSystems, isModule, isProgram, NAMED_SYSTEMS } from './registry.ts';
 import type { System } from './system.ts';
 
@@ -86,16 +87,18 @@ async function loadInThread(path: string): Promise<void> {
     stderr: true,
   });
   const problem = await new Promise<string | undefined>((end) => {
-    let start = computed();
-    let [active, since] = [start, performance.now()];
+    let start = processMs();
+    let [active, idleMs] = [start, 0];
     let isFound = false;
     let outcome: string | undefined =
       `${path} ended before it was loaded, by process.exit or an await that never ends; ${EXPECTED}`;
     const timer = setInterval(() => {
-      const [now, used] = [performance.now(), computed()];
-      if (used - active > SOME_MS) [active, since] = [used, now];
+      const used = processMs();
+      // Intervals are counted, not measured: the process may have been stopped, or have waited for a processor.
+      if (used - active > SOME_MS) [active, idleMs] = [used, 0];
+      else if (!isAnotherThreadRunnable()) idleMs += LOOK_MS;
       const isLong = used - start > COMPUTES_MS;
-      if (!isLong && now - since < (isFound ? END_MS : WAITS_MS)) return;
+      if (!isLong && idleMs < (isFound ? END_MS : WAITS_MS)) return;
       clearInterval(timer);
       if (isFound) {
         end(outcome ?? `${path} keeps something running, such as a timer or a server; ${EXPECTED}`);
@@ -108,7 +111,7 @@ async function loadInThread(path: string): Promise<void> {
     }, LOOK_MS);
     thread.on('message', (found: string | undefined) => {
       [outcome, isFound] = [found, true];
-      [start, since] = [computed(), performance.now()];
+      [start, idleMs] = [processMs(), 0];
     });
     thread.on('error', ({ message }) => {
       outcome = `${path} could not be loaded: ${message}`;
@@ -120,12 +123,6 @@ async function loadInThread(path: string): Promise<void> {
   });
   await thread.terminate();
   if (problem !== undefined) throw new UsageError(problem);
-}
-
-/** The processor time of this process, in milliseconds: nothing else computes meanwhile. */
-function computed(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1_000;
 }
 
 const EXPECTED = 'it must export a system and do nothing else';

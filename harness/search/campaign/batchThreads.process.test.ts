@@ -35,14 +35,14 @@ beforeAll(() => {
   writeFileSync(module, COUNTING);
 });
 
-async function run(interrupt: { readonly aborted: boolean }, hangs: typeof HANGS) {
+async function run(interrupt: { readonly aborted: boolean }, hangs: typeof HANGS, system = module) {
   const { BatchThreads } = (await import(
     new URL('search/campaign/batchThreads.js', DIST).href
   )) as typeof import('./batchThreads.ts');
   const [search, shrinking] = [new StopFlag(), new StopFlag()];
   const threads = new BatchThreads(1, { search, shrinking, interrupt }, hangs);
   try {
-    return await threads.run({ system: module, level: 'protocol', options: {}, seed: 1, runs: 5 });
+    return await threads.run({ system, level: 'protocol', options: {}, seed: 1, runs: 5 });
   } finally {
     await threads.close();
   }
@@ -57,4 +57,17 @@ test('a step that never ends is refused', async () => {
 test('a thread that hangs is not waited for after an interrupt', async () => {
   const { tally } = await run({ aborted: true }, { ...HANGS, batch: 60_000 });
   expect(tally.behaviours).toBe(0);
+});
+
+test('a loop in `initial` is reported', async () => {
+  const system = join(folder, 'initial.mjs');
+  writeFileSync(
+    system,
+    COUNTING.replace(
+      '() => ({ count: 0 })',
+      '({ choose }) => { if (choose([false, true])) for (;;); return { count: 0 }; }',
+    ),
+  );
+  const hangs = { ...HANGS, batch: 200, carefulBatch: 200 };
+  await expect(run({ aborted: false }, hangs, system)).rejects.toThrow('such as `initial`');
 });

@@ -1,6 +1,7 @@
 /** # Batches on the cores of this machine, a thread each */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { PATIENCE_AGAIN_MS, PATIENCE_MS } from '../../simulation/endless.ts';
+import { Watchdog } from '../../simulation/watchdog.ts';
 import { type BatchResult, emptyTally } from './batch.ts';
 import type { BatchOrder, BatchProgress, BatchRunner, BatchStop } from './batchRunner.ts';
 import { LiveCounts } from './liveCounts.ts';
@@ -8,7 +9,7 @@ import { StopFlag } from './stopFlag.ts';
 import { ThreadPool } from './threadPool.ts';
 import type { Order } from './worker.ts';
 
-/** For how long nothing may happen, in milliseconds, before something is done about it. */
+/** For how many milliseconds a thread may compute or be blocked without progress; see {@link Watchdog}. */
 export const HANGS = {
   /**
    * A batch looks at its signals thousands of times in a second. One that has not done so for so long
@@ -17,14 +18,13 @@ export const HANGS = {
   batch: 10_000,
   /** The same when the campaign is to end: it waits no longer for a batch that hangs. */
   batchAtEnd: 2_000,
-  /** The same where steps that hang are refused: what hangs then is no step. */
+  /** The same where steps that hang are refused, as those of programs always are: what hangs then is no step. */
   carefulBatch: 60_000,
-  /** How long a step may take where they are; machines may be busy. */
+  /** How long a step may take where they are. */
   step: 2 * PATIENCE_MS,
 };
 
 const LOOK_MS = 250;
-const PAUSE_MS = 2_000;
 
 export class BatchThreads implements BatchRunner {
   readonly atOnce: number;
@@ -61,28 +61,33 @@ export class BatchThreads implements BatchRunner {
     this.#running.add(counts);
     try {
       const given = { ...order, ...this.#flags, patience: this.#patience, live: counts.shared };
-      const result = await this.#attempt(given, counts, false);
+      const { interrupt } = this.#stop;
+      const ofPrograms = order.level === 'program';
+      let result = await this.#attempt(given, counts, ofPrograms);
+      if (result === undefined && !ofPrograms && !interrupt?.aborted)
+        result = await this.#findEndlessStep(given, counts);
       if (result !== undefined) return result;
-      const { search, interrupt } = this.#stop;
-      if (interrupt?.aborted) return { tally: emptyTally(), failure: undefined };
-      // Where the time is over, up to the behaviour that hung and no further.
-      const runs = search.aborted ? counts.behaviours + 1 : order.runs;
-      const stop = new StopFlag().shared;
-      counts.clear();
-      const careful = { ...given, runs, stop, patience: this.#hangs.step };
-      const found = await this.#attempt(careful, counts, true);
-      this.#patience = Math.min(PATIENCE_AGAIN_MS, this.#hangs.step);
-      if (found !== undefined) return found;
       if (interrupt?.aborted) return { tally: emptyTally(), failure: undefined };
       throw new UsageError(
         `${order.system}: behaviour ${counts.behaviours + 1} from batch seed ${order.seed} never ends; look `
-          + 'for a loop that never ends in what is done before the first step, such as `initial`',
+          + `for a loop that never ends in ${ofPrograms ? 'the functions of the description' : 'what is done before the first step, such as `initial`'}`,
       );
     } finally {
       this.#running.delete(counts);
       counts.clear();
       this.#unused.push(counts);
     }
+  }
+
+  /** Runs a batch that hung again, with a timeout for each step. */
+  async #findEndlessStep(order: Order, counts: LiveCounts): Promise<BatchResult | undefined> {
+    // Where the time is over, up to the behaviour that hung and no further.
+    const runs = this.#stop.search.aborted ? counts.behaviours + 1 : order.runs;
+    counts.clear();
+    const careful = { ...order, runs, stop: new StopFlag().shared, patience: this.#hangs.step };
+    const found = await this.#attempt(careful, counts, true);
+    this.#patience = Math.min(PATIENCE_AGAIN_MS, this.#hangs.step);
+    return found;
   }
 
   /** Gives nothing if the batch hangs, and ends its thread. */
@@ -92,21 +97,15 @@ export class BatchThreads implements BatchRunner {
     isCareful: boolean,
   ): Promise<BatchResult | undefined> {
     const end = new AbortController();
-    let [looks, since] = [counts.looks, performance.now()];
-    let before = since;
+    const watchdog = new Watchdog(counts);
     const timer = setInterval(() => {
-      const now = performance.now();
-      // Where this thread had no time, as after a process was stopped, the other had none either.
-      const hadTime = now - before < PAUSE_MS;
-      before = now;
-      if (counts.looks !== looks || !hadTime) [looks, since] = [counts.looks, now];
       const { search, interrupt } = this.#stop;
       const { batch, batchAtEnd, carefulBatch } = this.#hangs;
       const isOver = interrupt?.aborted || (search.aborted && !isCareful);
       const limit = isOver ? batchAtEnd : isCareful ? carefulBatch : batch;
       // To start a thread and load the system may take long, but it ends.
-      const isLoading = looks === 0 && !interrupt?.aborted;
-      if (!isLoading && now - since > limit) end.abort();
+      const isLoading = counts.looks === 0 && !interrupt?.aborted;
+      if (!isLoading && watchdog.stalledMs() > limit) end.abort();
     }, LOOK_MS);
     try {
       return await this.#pool.run(order, { signal: end.signal });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { within } from '../../simulation/endless.ts';
+import { Attempts, Endless, Late, within, withinProcessorTime } from '../../simulation/endless.ts';
 import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt } from '../../system/system.ts';
 import { runBatch } from './batch.ts';
@@ -10,6 +10,8 @@ const PATIENCE = 500;
 const forEver = (): never => {
   for (;;);
 };
+
+const block = (): string => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 
 describe('code that may never return', () => {
   test('gives what it gives, and throws what it throws', () => {
@@ -22,6 +24,19 @@ describe('code that may never return', () => {
 
   test('is ended when its time is over', () => {
     expect(() => within(10, forEver)).toThrow('it had not returned after 10 ms');
+  });
+
+  test('is endless if it computes for too long, or is blocked for good', () => {
+    expect(() => withinProcessorTime(20, forEver)).toThrow(Endless);
+    expect(() => withinProcessorTime(20, block)).toThrow(Endless);
+  });
+
+  test('gets another attempt if it had no processor, as in a process that was stopped', () => {
+    const attempts = new Attempts(200);
+    for (const steps of [7, 3]) {
+      const attempt = () => attempts.run(block, () => ({ steps, at: 0 }));
+      expect(attempt).toThrow(expect.objectContaining({ constructor: Late }));
+    }
   });
 });
 

@@ -4,13 +4,16 @@
  * A batch tells what it saw when it is over. Until then, another thread can look at these numbers
  * in shared memory.
  */
-const [BEHAVIOURS, STEPS, EVENTS, LOOKS] = [0, 1, 2, 3];
+import { currentThread } from '../../simulation/processorTime.ts';
+import type { Heartbeat } from '../../simulation/watchdog.ts';
 
-export class LiveCounts {
+const [BEHAVIOURS, STEPS, EVENTS, LOOKS, THREAD] = [0, 1, 2, 3, 4];
+
+export class LiveCounts implements Heartbeat {
   /** What can be handed to another thread, where it makes the same counts. */
   readonly shared: Int32Array;
 
-  constructor(shared: Int32Array = new Int32Array(new SharedArrayBuffer(16))) {
+  constructor(shared: Int32Array = new Int32Array(new SharedArrayBuffer(20))) {
     this.shared = shared;
   }
 
@@ -32,9 +35,18 @@ export class LiveCounts {
     return Atomics.load(this.shared, LOOKS);
   }
 
-  /** The same signal, which counts how often it is looked at. */
+  get beats(): number {
+    return this.looks;
+  }
+
+  get thread(): number {
+    return Atomics.load(this.shared, THREAD);
+  }
+
+  /** The same signal, which counts how often the calling thread checks it. */
   counting(signal: Pick<AbortSignal, 'aborted'>): Pick<AbortSignal, 'aborted'> {
     const { shared } = this;
+    Atomics.store(shared, THREAD, currentThread());
     return {
       get aborted() {
         Atomics.add(shared, LOOKS, 1);

@@ -2,19 +2,23 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
+import { Watchdog } from '../../simulation/watchdog.ts';
 
 /** How long a program may take to be loaded, in seconds. */
 const PATIENCE = 30;
+const POLL_MS = 500;
 
 export class MutantThread {
   #thread: Worker | undefined;
+  /** Where the thread stores its id. */
+  readonly #id = new Int32Array(new SharedArrayBuffer(4));
 
   /**
    * What the program `main` gives for an order, which should take at most `limit` seconds. Where it breaks down or goes
    * on for ever, this throws, and the next order has a new thread.
    */
   async live<End>(main: URL, order: object, limit: number): Promise<End> {
-    this.#thread ??= new Worker(new URL('worker.js', import.meta.url));
+    this.#thread ??= new Worker(new URL('worker.js', import.meta.url), { workerData: this.#id });
     this.#thread.postMessage({ main: main.href, order });
     const patience = new AbortController();
     const { signal } = patience;
@@ -25,7 +29,7 @@ export class MutantThread {
             end as End,
       ),
       once(this.#thread, 'exit', { signal }).then(() => failing('it ends without a word')),
-      sleep((PATIENCE + 2 * limit) * 1_000, failing('it does not end'), { signal }),
+      this.#hasUsed(PATIENCE + 2 * limit, signal).then(() => failing('it does not end')),
     ];
     try {
       return (await Promise.race(outcomes))();
@@ -35,6 +39,16 @@ export class MutantThread {
     } finally {
       patience.abort();
       await Promise.allSettled(outcomes);
+    }
+  }
+
+  /** Resolves when the thread has computed or been blocked for this long. */
+  async #hasUsed(seconds: number, signal: AbortSignal): Promise<void> {
+    const heartbeat = { thread: 0, beats: 0 };
+    const watchdog = new Watchdog(heartbeat);
+    while (watchdog.stalledMs() < seconds * 1_000) {
+      await sleep(POLL_MS, undefined, { signal });
+      heartbeat.thread = Atomics.load(this.#id, 0);
     }
   }
 
