@@ -3,6 +3,7 @@
 #   npx ironfleet create-certs outputdir=certs name=MyKV type=IronRSLStore \
 #     addr1=kv1 port1=4011 addr2=kv2 port2=4011 addr3=kv3 port3=4011
 #   chmod a+r certs/*.private.txt    # The servers run as another user. Protect the folder instead.
+#   chcon -t container_file_t certs/*.txt    # Only where SELinux is enforced: Compose does not label secrets.
 #   docker compose up
 #
 # Other containers of this network are clients: they need the service file, and find the servers by their names.

@@ -6,6 +6,8 @@
 #
 # The job asks the server over a socket in its data folder, so it runs on the same node and mounts the same volume.
 # ReadWriteOnce allows that; ReadWriteOncePod does not, nor do sandboxes that give each pod its own kernel.
+# On nodes that enforce SELinux, kv-0 must already run with the level that the job has: apply kubernetes.yaml first, and
+# wait for `kubectl rollout status statefulset/kv`. Otherwise the job relabels the volume, and kv-0 is denied its own data.
 # While kv-0 is down, jobs fail. To back up another server as well:
 #
 #   sed s/kv-0/kv-1/g kubernetes-backup.yaml | kubectl apply -f -
@@ -47,6 +49,8 @@ spec:
             fsGroup: 1000
             # Leaves the permissions of the running server's files as they are.
             fsGroupChangePolicy: OnRootMismatch
+            # The same as in kubernetes.yaml.
+            seLinuxOptions: { level: "s0:c401,c411" }
             seccompProfile: { type: RuntimeDefault }
           affinity:
             podAffinity:

@@ -52,6 +52,9 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         fsGroup: 1000
+        # The job of kubernetes-backup.yaml shares a volume, so it needs the same level. Nodes without SELinux ignore it.
+        # Where the cluster gives all pods of a namespace one level, as OpenShift does, remove it from both files.
+        seLinuxOptions: { level: "s0:c401,c411" }
         seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
