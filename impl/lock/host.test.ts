@@ -84,7 +84,7 @@ describe('a lock host with a storage', () => {
 
   test('refuses a record that is none', () => {
     const host = new LockHost('a', RING, DEFAULT_OPTIONS, () => {}, new MemoryStorage());
-    expect(() => host.redo(new Uint8Array(3))).toThrow('none of a lock');
+    expect(() => host.redo(new Uint8Array(3))).toThrow('cannot be parsed as one of a lock');
   });
 });
 

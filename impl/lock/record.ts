@@ -1,6 +1,5 @@
 /** # What a lock host writes down: whether it holds the lock, and its latest epoch. */
 
-import { UsageError } from '../commandLine/usageError.ts';
 import { type Codec, marshal, parse, taggedUnion, u64 } from '../framework/marshal.ts';
 
 interface LockRecord {
@@ -16,9 +15,10 @@ const record: Codec<{ readonly type: 'free' | 'held'; readonly epoch: number }> 
 export const writeRecord = ({ held, epoch }: LockRecord): Uint8Array =>
   marshal(record, { type: held ? 'held' : 'free', epoch });
 
-/** Throws a UsageError where the bytes are no record. */
+/** Throws a RangeError where the bytes are no record. */
 export function readRecord(bytes: Uint8Array): LockRecord {
   const found = parse(record, bytes);
-  if (found === undefined) throw new UsageError('The store has a record that is none of a lock');
+  if (found === undefined)
+    throw new RangeError(`a record of ${bytes.length} bytes cannot be parsed as one of a lock`);
   return { held: found.type === 'held', epoch: found.epoch };
 }

@@ -50,7 +50,7 @@ export function receive(r: Receiving, io: Io): string {
     if (places.has(src) && isSupply(bytes)) r.retry.isStateOnItsWay = false;
     return 'ignore';
   }
-  const msg = parse(bytes, r.constants.parameters.compatible, (asked) => knownBatch(r, asked));
+  const msg = messageIn(r, bytes);
   if (msg === undefined) {
     r.counters.malformed++;
     r.retry.isStateOnItsWay = false; // It may have been this.
@@ -59,6 +59,10 @@ export function receive(r: Receiving, io: Io): string {
   if (msg.type === 'request') return hearRead(r, src, msg) ?? hearRequest(r, io, src, msg);
   return from === undefined ? 'ignore' : hearReplica(r, io, packet, from, msg);
 }
+
+/** Parses a packet. A batch that the replica knows is compared instead of read. */
+export const messageIn = (r: Receiving, bytes: Uint8Array): Message | undefined =>
+  parse(bytes, r.constants.parameters.compatible, (asked) => knownBatch(r, asked));
 
 /** Whether these bytes, if they are a message, are a 1a or a 2a. */
 export const isForAcceptor = (bytes: Uint8Array): boolean =>

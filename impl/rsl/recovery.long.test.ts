@@ -5,7 +5,7 @@ import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { FIRST_VIEW } from './ballot.ts';
 import { writeOrder } from './configuration.ts';
-import type { Message } from './messages.ts';
+import { type Message, marshal } from './messages.ts';
 import { COMPATIBLE, DEFAULT } from './parameters.ts';
 import { Replica, type ReplicaOptions } from './replica.ts';
 import { isSupply } from './stateTransfer.ts';
@@ -255,3 +255,34 @@ test.each([Infinity, 5])(
     expect(lastCount(cluster)).toBe(21);
   },
 );
+
+test('recovery stops at any record that is cut off, too long or of an unknown kind', () => {
+  const { cluster, ask, storage } = durableReplicas();
+  ask(10);
+  const { records } = storage(0);
+  const heartbeat = marshal({
+    type: 'heartbeat',
+    view: FIRST_VIEW,
+    suspicious: false,
+    checkpoint: 0,
+  });
+  for (const [index, record] of records.entries()) {
+    const longer = Buffer.concat([record, Buffer.of(0)]);
+    for (const wrong of [record.subarray(0, -1), longer, heartbeat, new Uint8Array(0)]) {
+      records[index] = wrong;
+      expect(() => cluster.restart(0)).toThrow('cannot be parsed');
+    }
+    records[index] = record;
+  }
+  expect(cluster.restart(0).executor.operationsComplete).toBeGreaterThan(0);
+});
+
+test('a malformed packet of a member does not become a record', () => {
+  const { cluster, ask } = durableReplicas();
+  ask(3);
+  for (const kind of [1, 3, 11, 19]) {
+    const bytes = new Uint8Array(41).fill(200, 31, 33);
+    bytes[7] = kind;
+    expect(cluster.hosts[1].recordOf({ src: 'a0', bytes })).toBeUndefined();
+  }
+});

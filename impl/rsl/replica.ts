@@ -59,7 +59,7 @@ import {
   tellChosen,
 } from './proposer.ts';
 import { giveUpReads, nextForReads, Reads } from './reads.ts';
-import { type Receiving, receive } from './receiving.ts';
+import { messageIn, type Receiving, receive } from './receiving.ts';
 import { isRemembered, Recovery, viewAfterRestart } from './recovery.ts';
 import type { ReplicaState } from './replicaState.ts';
 import { Gathering } from './requestQueue.ts';
@@ -250,6 +250,8 @@ export class Replica implements DurableHost, ReplicaState {
       if (this.membership.mayChange) this.unwritten.add(bytes);
       return undefined;
     }
+    // Recovery stops at a record that it cannot parse, so a malformed packet must not become one.
+    if (messageIn(this, bytes) === undefined) return undefined;
     if (isSupply(bytes)) this.retry.isStateOnItsWay = true;
     return [bytes];
   }

@@ -37,10 +37,18 @@ export function recordOf(h: Recording, packet: Received): RecordParts | undefine
   const { accepted, acked } = h.peers.get(src) ?? h.stranger(src);
   // It may only come to be accepted if it is higher now: these numbers never fall.
   if (found.last <= accepted && found.arrived <= acked) return undefined;
+  if (isMalformedFromHost(h, packet)) return undefined;
   const isDeclined = found.isOrder && isRefused(h, bytes);
   if (isDeclined) h.declinedOrders.add(bytes);
   return [marshal(HEADER, { type: isDeclined ? 'declinedOrder' : 'packet', src }), bytes];
 }
+
+/**
+ * Recovery stops at such a packet, so it must not become a record. Packets of clients are written before they are parsed,
+ * and recovery ignores a malformed one as the host did.
+ */
+const isMalformedFromHost = ({ constants }: Receiving, { src, bytes }: Received): boolean =>
+  constants.hosts.has(src) && parse(bytes, constants.parameters.compatible) === undefined;
 
 /** Whether the recipient of an order would not take the keys. */
 function isRefused({ constants, links }: Recording, bytes: Uint8Array): boolean {
@@ -61,14 +69,21 @@ export const recordOfDelegation = (place: number): RecordParts => [
 export function redo(h: Receiving & Moving, record: Uint8Array): void {
   const input: Input = { bytes: record, at: 0 };
   const header = HEADER.read(input);
-  if (header === undefined) throw new RangeError('this is no record of a hash table');
+  const unparsable = (): RangeError =>
+    new RangeError(`a record of ${record.length} bytes cannot be parsed as one of a hash table`);
+  if (header === undefined) throw unparsable();
   if (header.type === 'delegation') {
+    if (input.at < record.length) throw unparsable();
+    if (header.place >= h.orders.length)
+      throw new RangeError(`a record continues order ${header.place}, which no earlier record has`);
     delegate(h, silently(undefined), header.place);
     return;
   }
   const bytes = record.subarray(input.at);
+  const packet = { src: header.src, bytes };
+  if (numbersIn(bytes) === undefined || isMalformedFromHost(h, packet)) throw unparsable();
   if (header.type === 'declinedOrder') h.declinedOrders.add(bytes);
-  receive(h, silently({ src: header.src, bytes }));
+  receive(h, silently(packet));
 }
 
 /** Nothing is sent again: a peer that has not got it asks for it, or it is sent again in time. */

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { HeldShtHost } from '../../harness/testing/heldShtHost.ts';
 import { MemoryStorage } from '../../harness/testing/memoryStorage.ts';
 import type { Links, ShtHost } from './host.ts';
-import { type Content, KEY_INF, KEY_ZERO, type Request } from './messages.ts';
+import { recordOfDelegation } from './journal.ts';
+import { type Content, KEY_INF, KEY_ZERO, marshal, type Request } from './messages.ts';
 
 function scene(links?: Links) {
   const storage = new MemoryStorage();
@@ -184,7 +185,26 @@ test('clients that were forgotten stay forgotten, also while a whole state is sa
 test('what is no state and no record of a hash table is refused', () => {
   const { host } = new HeldShtHost();
   const nothing = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 99);
-  expect(() => host.redo(nothing)).toThrow('this is no record of a hash table');
+  expect(() => host.redo(nothing)).toThrow('cannot be parsed as one of a hash table');
   expect(() => host.restore([nothing])).toThrow('this is no state of a hash table');
   expect(() => host.restore([])).toThrow('this is no state of a hash table');
+});
+
+test('recovery stops at a record that the host cannot have written', () => {
+  const [host] = scene().held.hosts;
+  const bytes = marshal({ type: 'ack', seqno: 1 });
+  const recordFrom = (src: string, packet: Uint8Array) => host.recordOf({ src, bytes: packet });
+  const longer = Buffer.concat([bytes, Buffer.of(0)]);
+  const [ofHost, ofClient] = ['b0', '01'].map((src) => Buffer.concat(recordFrom(src, bytes)));
+  const delegation = Buffer.concat(recordOfDelegation(0));
+  for (const record of [
+    ...[ofHost, delegation].map((each) => Buffer.concat([each, Buffer.of(0)])),
+    ofClient.subarray(0, -1),
+    Buffer.of(9),
+  ])
+    expect(() => host.redo(record)).toThrow('cannot be parsed');
+  expect(() => host.redo(delegation)).toThrow('which no earlier record has');
+  // No packet can keep a host from starting again.
+  expect(recordFrom('b0', longer)).toBeUndefined();
+  expect(() => host.redo(Buffer.concat(recordFrom('01', longer)))).not.toThrow();
 });
