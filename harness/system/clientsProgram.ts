@@ -3,19 +3,15 @@
  *
  * Runs them against its servers for a while, and records what they see.
  */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { FirstConnections } from '../../impl/client/firstConnections.ts';
 import type { ClientNetwork } from '../../impl/client/network.ts';
 import { ServerLinks } from '../../impl/client/serverLinks.ts';
 import { showCount } from '../../impl/commandLine/counts.ts';
-import {
-  flag,
-  parseKeyValues,
-  text,
-  wholeNumber,
-  wordsFirst,
-} from '../../impl/commandLine/keyValue.ts';
+import { flag, parseKeyValues, wholeNumber, wordsFirst } from '../../impl/commandLine/keyValue.ts';
 import { seconds } from '../../impl/commandLine/quantity.ts';
+import { typedPath } from '../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { abortAfter, systemTimers } from '../../impl/framework/timers.ts';
 import {
@@ -34,7 +30,7 @@ const OPTIONS = {
   duration: seconds(0),
   rate: wholeNumber(1, 1_000_000),
   seed: wholeNumber(0, 2 ** 32),
-  history: text,
+  history: typedPath,
   overwrite: flag,
 };
 

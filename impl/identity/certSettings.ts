@@ -12,10 +12,10 @@ import {
   flag,
   parseKeyValues,
   port,
-  text,
   type ValueKind,
   wholeNumber,
 } from '../commandLine/keyValue.ts';
+import { typedPath } from '../commandLine/typedPath.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { hostAddress } from './hostAddress.ts';
 
@@ -126,7 +126,7 @@ const userNames: ValueKind<readonly string[]> = {
 const PLAIN_KINDS = {
   name: labels,
   type: labels,
-  outputdir: text,
+  outputdir: typedPath,
   admins: wholeNumber(0, MAX_ADMINISTRATORS),
   clients: userNames,
   usessl: flag,

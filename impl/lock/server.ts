@@ -29,8 +29,9 @@ export async function runLockServer(
   surroundings: Surroundings,
 ): Promise<0 | 1> {
   announceStart('IronLockServer', options, surroundings);
-  const given = parseKeyValues(options, OPTIONS);
-  await whenFilesAreThere({ options, ...files }, given, surroundings);
+  const first = parseKeyValues(options, OPTIONS);
+  const final = await whenFilesAreThere({ options, ...files }, first, surroundings);
+  const given = parseKeyValues(final, OPTIONS);
   const common = commonSettings(SERVICE_TYPE, files, given);
   const { service, me, data } = common;
   const { maxEpoch, retryPeriod } = DEFAULT_OPTIONS;

@@ -2,17 +2,20 @@
  * # The password of Redis clients
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
+import { withoutFileMarks } from '../commandLine/typedPassword.ts';
 
 export class Password {
-  readonly #hash: Uint8Array;
+  /** A password that came from a file counts with its byte-order mark and line end, and without them. */
+  readonly #hashes: readonly Uint8Array[];
 
   constructor(password: string) {
-    this.#hash = hashOf(password);
+    this.#hashes = [password, withoutFileMarks(password) || password].map(hashOf);
   }
 
   /** Takes as long whatever is given. */
   is(given: Uint8Array): boolean {
-    return timingSafeEqual(hashOf(given), this.#hash);
+    const hash = hashOf(given);
+    return this.#hashes.map((each) => timingSafeEqual(hash, each)).includes(true);
   }
 }
 

@@ -8,6 +8,7 @@
  */
 import { basename } from 'node:path';
 import type { ServiceClass } from '../apps/service.ts';
+import { environmentMessage } from '../commandLine/environmentError.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { styleOfServer, usageErrorText } from '../server/errorLines.ts';
 import { isConfigured } from '../server/optionSources.ts';
@@ -57,8 +58,9 @@ export async function defineServer(
       given.options,
     );
   } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
-    process.stderr.write(usageErrorText(styleOfServer(args), error.message));
+    const message = environmentMessage(error);
+    if (message === undefined) throw error;
+    process.stderr.write(usageErrorText(styleOfServer(args), message));
     process.exitCode = 2;
   }
 }

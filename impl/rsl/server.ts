@@ -55,10 +55,10 @@ export async function runRslServer(
   const type = serviceTypeOf(serviceClass);
   const warn = announceStart(`${type}Server`, options, surroundings);
   const first = parseServerOptions(options);
-  await whenFilesAreThere({ options, ...files }, first, surroundings);
-  const stored = storedStateBytes(first.data);
+  const final = await whenFilesAreThere({ options, ...files }, first, surroundings);
+  const stored = storedStateBytes(parseServerOptions(final).data);
   const given = parseServerOptions(
-    options,
+    final,
     serviceClass.limitedTo === undefined ? NO_BUDGET : (stored ?? defaultStateBytes()),
   );
   const limited = withBudget(serviceClass, given.parameters, stored, warn);

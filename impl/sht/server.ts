@@ -60,9 +60,9 @@ export async function runShtServer(
 ): Promise<0 | 1> {
   const warn = announceStart('IronSHTServer', options, surroundings);
   const first = parseServerOptions(options);
-  await whenFilesAreThere({ options, ...files }, first, surroundings);
-  const stored = storedStateBytes(first.data);
-  const given = parseServerOptions(options, stored ?? defaultStateBytes());
+  const final = await whenFilesAreThere({ options, ...files }, first, surroundings);
+  const stored = storedStateBytes(parseServerOptions(final).data);
+  const given = parseServerOptions(final, stored ?? defaultStateBytes());
   const { parameters } = given;
   checkStateBytes(parameters.maxStoreBytes, warn, memoryOfProcess(), stored);
   const common = commonSettings(SERVICE_TYPE, files, given);

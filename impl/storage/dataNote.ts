@@ -31,6 +31,11 @@ export class DataNote {
     this.#path = resolve(`${keyFile}.data`);
   }
 
+  /** Where the server has kept its data, if it has had any. */
+  get folder(): string | undefined {
+    return this.#read()?.folder;
+  }
+
   /** Throws a {@link UsageError} if the server has had another store than this, or a later state of it. */
   requireLatest(store: Store, folder: string): void {
     const noted = this.#read();

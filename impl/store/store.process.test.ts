@@ -222,10 +222,29 @@ describe('a store with users', () => {
     await expect(Promise.all([second, third])).rejects.toMatchObject({ failure: 'denied' });
   });
 
+  test('takes a star at the end of a right as `list` prints it, and names literal ones', async () => {
+    const ann = await connect(service, service.userFile('ann'));
+    await users.grant('ann', 'secret/*', 'none');
+    expect((await admin('list')).stderr).toContain("'secret/*' is a prefix, not a pattern");
+    expect(await ann.get('secret/card')).toBeUndefined();
+    expect((await admin('grant', 'ann', 'none', 'secret/*')).code).toBe(0);
+    await expect(ann.get('secret/card')).rejects.toMatchObject({ failure: 'denied' });
+    expect((await admin('grant', 'ann', 'none', '*/card')).code).toBe(2);
+    expect((await admin('grant', 'ann', 'none', '*/card', '--literal')).code).toBe(0);
+    for (const prefix of ['*/card', 'secret/*', 'secret/*'])
+      expect((await admin('revoke', 'ann', prefix)).code).toBe(0);
+    expect([(await admin('list')).stderr, await ann.get('secret/card')]).toEqual(['', undefined]);
+    for (const order of ['list', 'delete']) {
+      const args = [service.serviceFile, 'secret/*', '--key', service.userFile('ann')];
+      expect((await ironfleet('kv', order, ...args)).stderr).toMatch(/not a (?:pattern|wildcard)/);
+    }
+  });
+
   test('knows a user by its password, once it has one', async () => {
     expect(await users.login('ann', '')).toBeUndefined();
     await users.setPassword('ann', 'right');
     const { endPoint } = readCredentials(service.userFile('ann'));
+    expect(await users.login('ann', '\ufeffright')).toBe(endPoint);
     expect(await Promise.all(['right', 'wrong'].map((word) => users.login('ann', word)))).toEqual([
       endPoint,
       undefined,

@@ -74,7 +74,7 @@ export class StoreUsers {
     await this.#ask({ type: 'removeUser', name: latin1(name) });
   }
 
-  /** The right takes the place of one that the user has for the same prefix. */
+  /** The right takes the place of one that the user has for the same prefix. A prefix is no pattern: a `*` in it is literal. */
   async grant(name: string, prefix: Text, access: Access): Promise<void> {
     await this.#ask({
       type: 'grant',
@@ -100,10 +100,14 @@ export class StoreUsers {
   async login(name: Text, password: Text): Promise<EndPoint | undefined> {
     const [user] = name.length > 0 ? await this.#find(name) : [];
     const expected = Buffer.from(user?.password ?? '');
-    const actual = Buffer.from(await hashOf(password, user?.password.split(':')[1] ?? ''));
-    return expected.length === actual.length && timingSafeEqual(expected, actual)
-      ? user?.key
-      : undefined;
+    // A client may read the password with the byte-order mark of its file, which `users password` leaves out.
+    const given = latin1(password);
+    for (const each of new Set([given, given.replace(/^\xef\xbb\xbf/, '')])) {
+      const hash = await hashOf(Buffer.from(each, 'latin1'), user?.password.split(':')[1] ?? '');
+      const actual = Buffer.from(hash);
+      if (expected.length === actual.length && timingSafeEqual(expected, actual)) return user?.key;
+    }
+    return undefined;
   }
 
   async #find(name: Text): Promise<readonly User[]> {

@@ -1,10 +1,11 @@
 /**
  * # Commands of administrators
  */
+
 import type { AdministratorOptions } from '../../../impl/client/caller.ts';
 import { ServiceUnreachableError, StuckError } from '../../../impl/client/errors.ts';
-import { text } from '../../../impl/commandLine/keyValue.ts';
 import { seconds } from '../../../impl/commandLine/quantity.ts';
+import { typedPath } from '../../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import {
   readCredentials,
@@ -14,7 +15,7 @@ import {
 import { type ExitCode, type Use, useService } from './useService.ts';
 
 const patience = seconds(1, 86_400);
-export const SHOW_OPTIONS = { key: text, timeout: patience };
+export const SHOW_OPTIONS = { key: typedPath, timeout: patience };
 export const CHANGE_OPTIONS = { ...SHOW_OPTIONS, patience };
 
 export interface Options {

@@ -145,7 +145,16 @@ async function writeFile(
 }
 
 function requireData(data: string): void {
-  if (statSync(data, { throwIfNoEntry: false })?.isDirectory()) return;
+  try {
+    accessSync(`${data}/.`, constants.R_OK | constants.X_OK);
+    return;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EACCES') {
+      throw new UsageError(
+        `This user has no permission to read ${data}; run the backup as the user that runs the server`,
+      );
+    }
+  }
   throw new UsageError(
     `${data} is no folder; give the one that the server was started with as data=`,
   );

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -60,3 +60,27 @@ test.each(TYPES)('a server of %s waits for its files, and then for its data', as
   await server.printed('[[READY]]');
   expect((await server.stop()).code).toBe(0);
 });
+
+test.each(TYPES)(
+  'a server of %s finds data on a late disk, in a folder with a comment',
+  async (type) => {
+    const [disk, config] = [join(directory, 'disk'), join(directory, 'server.conf')];
+    mkdirSync(disk);
+    const service = await TestService.create(type, disk, { count: 1 });
+    const data = `data=${join(disk, 'volume')}  # the second disk`;
+    const start = (option: string) =>
+      new ServerProcess(service.commandLine(service.privateKeyFile(1), [option]));
+    const first = start(data);
+    await first.printed('[[READY]]');
+    await first.stop();
+
+    writeFileSync(config, `${data}\n`);
+    renameSync(disk, `${disk}.late`);
+    const server = start(`config=${config}`);
+    await until(() => server.stderr.includes('tries again'));
+    renameSync(`${disk}.late`, disk);
+    await server.printed(/Recovered the data in .*# the second disk/);
+    expect((await server.stop()).stderr).toContain('is used because it exists');
+    expect(existsSync(join(disk, 'volume'))).toBe(false);
+  },
+);

@@ -8,6 +8,7 @@
  * program itself, so that it is never taken for a refusal.
  */
 import { Command, CommanderError } from 'commander';
+import { environmentMessage } from '../../../impl/commandLine/environmentError.ts';
 import type { LogStyle } from '../../../impl/commandLine/logLine.ts';
 import { VERSION } from '../../../impl/commandLine/version.ts';
 import { errorText, styleOfServer, usageErrorText } from '../../../impl/server/errorLines.ts';
@@ -24,6 +25,7 @@ import { register as induction } from './induction.ts';
 import { register as local } from './local.ts';
 import { register as lockServer } from './lockServer.ts';
 import { register as monitor } from './monitor.ts';
+import { expandPaths } from './pathArguments.ts';
 import { register as replay } from './replay.ts';
 import { register as rslAdmin } from './rslAdmin.ts';
 import { register as rslClient } from './rslClient.ts';
@@ -80,6 +82,7 @@ function newProgram(): Command {
     .version(VERSION)
     .configureOutput({ writeErr: printError })
     .showHelpAfterError('(add --help to see what this command takes)')
+    .hook('preAction', (_, command) => expandPaths(command))
     .exitOverride();
   for (const [heading, commands] of Object.entries(COMMANDS)) {
     program.commandsGroup(heading);
@@ -95,11 +98,11 @@ export async function runCommand(): Promise<void> {
     if (process.argv.length === 2) process.stdout.write(welcome(program));
     else await program.parseAsync();
   } catch (error) {
+    const message = environmentMessage(error);
     if (error instanceof CommanderError) {
       process.exitCode = error.exitCode === 0 ? 0 : 2;
-    } else if (error instanceof Error && error.name === 'UsageError') {
-      // Not by its class: a user's module may have imported another copy of it.
-      process.stderr.write(usageErrorText(styleOfErrors(), error.message));
+    } else if (message !== undefined) {
+      process.stderr.write(usageErrorText(styleOfErrors(), message));
       process.exitCode = 2;
     } else {
       const trace = error instanceof Error ? error.stack : undefined;

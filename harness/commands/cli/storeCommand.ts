@@ -12,12 +12,14 @@ import {
   UnexpectedReplyError,
 } from '../../../impl/client/errors.ts';
 import { terminalLine, terminalText } from '../../../impl/commandLine/terminalText.ts';
+import { printWarning } from '../../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { readServiceIdentity } from '../../../impl/identity/identity.ts';
 import { MAX_PAYLOAD } from '../../../impl/network/frame.ts';
 import { CounterClient } from '../../../impl/rsl/client/counterClient.ts';
 import { type Listed, StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import { ChangesForgottenError, type WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
+import { patternWarning } from './prefixes.ts';
 import { printReport } from './printReport.ts';
 import { orderedStore, STORES, type Store, type StoreKind, serviceOfType } from './storeKinds.ts';
 import { type ExitCode, useService } from './useService.ts';
@@ -91,14 +93,19 @@ export async function set(
 /** Takes away the value of a key. */
 export const remove = (request: Request): Promise<ExitCode> =>
   ask(request, undefined, async (store) => {
-    await store.delete(request.key);
+    const { key } = request;
+    if (key.includes('*') && (await store.get(key)) === undefined)
+      printWarning(`There is no key '${key}'. A * is not a wildcard here: delete takes one key`);
+    await store.delete(key);
     return 0;
   });
 
 /** Prints entries, one a line: the key, a tab and the value, or JSON. */
 export function list(target: Target, listed: Listed, json: boolean): Promise<ExitCode> {
   return useStore(target, undefined, async (store, options) => {
+    let isEmpty = true;
     for await (const [key, value] of store.list(listed, options)) {
+      isEmpty = false;
       const { keysOnly } = listed;
       if (json) {
         printReport(JSON.stringify({ ...keyJson(key), ...(!keysOnly && valueJson(value)) }));
@@ -107,8 +114,14 @@ export function list(target: Target, listed: Listed, json: boolean): Promise<Exi
       }
       await outputTaken();
     }
+    if (isEmpty) warnOfPattern(listed);
     return 0;
   });
+}
+
+function warnOfPattern({ prefix = '' }: Pick<Listed, 'prefix'>): void {
+  const warning = patternWarning(`${prefix}`);
+  if (warning !== undefined) printWarning(warning);
 }
 
 /** Prints what is left of a key's time to live. */
@@ -122,6 +135,7 @@ export const timeLeft = (target: Target, key: string): Promise<ExitCode> =>
 /** Prints changes, one a line, until it is interrupted. */
 export const watch = (target: Target, watched: WatchOptions, json: boolean): Promise<ExitCode> =>
   useStore(target, undefined, async (store, options) => {
+    warnOfPattern(watched);
     await store.ready(options);
     try {
       for await (const { revision, type, key, value } of store.watch(watched)) {

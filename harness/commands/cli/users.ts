@@ -8,7 +8,8 @@ clients that are connected.
 
 A right is for the keys that begin with a prefix; '' stands for all keys. write includes read, and none
 makes an exception from a wider right: the right with the longest prefix decides. To list or to watch, a
-user must be allowed to read every key that is asked for.
+user must be allowed to read every key that is asked for. 'orders/*' means the prefix orders/. There are
+no other patterns.
 
 Examples, each with --key My.IronRSLStore.admin1.private.txt:
   $ ironfleet users add My.IronRSLStore.service.txt shop
@@ -17,6 +18,8 @@ Examples, each with --key My.IronRSLStore.admin1.private.txt:
   $ ironfleet users password My.IronRSLStore.service.txt shop < password.txt
 
 The exit code is 0, or 1 if the service was not reached or refused the change. It is 2 for wrong usage.`;
+
+const LITERAL = 'every character of the prefix is part of the keys, also a *';
 
 export function register(program: Command): void {
   const users = program
@@ -44,8 +47,12 @@ export function register(program: Command): void {
   order('grant', 'give a user a right, in place of the one that it has for this prefix')
     .argument('<user>')
     .addArgument(new Argument('<access>').choices(['read', 'write', 'none']))
-    .argument('<prefix>');
-  order('revoke', 'take away the right for this prefix').argument('<user>').argument('<prefix>');
+    .argument('<prefix>')
+    .option('--literal', LITERAL);
+  order('revoke', 'take away the right for this prefix')
+    .argument('<user>')
+    .argument('<prefix>')
+    .option('--literal', LITERAL);
   order('password', 'set the password for Redis clients, from the standard input or the terminal')
     .argument('<user>')
     .option('--none', 'take the password away');

@@ -1,11 +1,10 @@
 /** # What `ironfleet users` does */
 import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { Writable } from 'node:stream';
 import { requireAdministrator } from '../../../impl/client/caller.ts';
 import { RequestRefusedError } from '../../../impl/client/errors.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
+import { printWarning } from '../../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { createServerCredentials } from '../../../impl/identity/certificate.ts';
 import { isUserName, USER_NAME } from '../../../impl/identity/certSettings.ts';
@@ -13,6 +12,8 @@ import { privateFileName, writeFiles } from '../../../impl/identity/createCerts.
 import { readCredentials, type ServiceIdentity } from '../../../impl/identity/identity.ts';
 import { privateFileText } from '../../../impl/identity/identityText.ts';
 import { type Access, type StoreUser, StoreUsers } from '../../../impl/store/users.ts';
+import { readPassword } from './passwordInput.ts';
+import { patternWarning, prefixesToGrant, prefixToRevoke } from './prefixes.ts';
 import { printReport } from './printReport.ts';
 import { useStore } from './storeCommand.ts';
 import { orderedStore } from './storeKinds.ts';
@@ -24,6 +25,7 @@ interface Flags {
   readonly json?: boolean;
   readonly outputDir?: string;
   readonly none?: boolean;
+  readonly literal?: boolean;
 }
 
 interface Given {
@@ -36,15 +38,24 @@ interface Given {
 
 const ORDERS = {
   async list(users, { flags }) {
-    for (const user of await users.list()) printReport(flags.json ? jsonOf(user) : textOf(user));
+    for (const user of await users.list()) {
+      printReport(flags.json ? jsonOf(user) : textOf(user));
+      for (const { prefix, access } of user.rights.filter(({ prefix }) => prefix.includes('*')))
+        printWarning(`In the right ${access} of ${user.name}, ${patternWarning(`${prefix}`)}`);
+    }
   },
   add,
   remove: (users, { user }) => users.remove(user),
-  async grant(users, { user, words: [access, prefix = ''] }) {
-    await users.grant(user, prefix, access as Access);
+  async grant(users, { user, words: [word, typed = ''], flags }) {
+    const access = word as Access;
+    const prefixes = flags.literal
+      ? [typed]
+      : prefixesToGrant(typed, access, await prefixesOf(users, user), printWarning);
+    for (const prefix of prefixes) await users.grant(user, prefix, access);
     await printRights(users, user);
   },
-  async revoke(users, { user, words: [prefix = ''] }) {
+  async revoke(users, { user, words: [typed = ''], flags }) {
+    const prefix = flags.literal ? typed : prefixToRevoke(typed, await prefixesOf(users, user));
     const wasThere = await users.revoke(user, prefix);
     await printRights(users, user);
     if (!wasThere) throw new RequestRefusedError(`${user} has no right with exactly this prefix`);
@@ -104,6 +115,11 @@ async function add(
   );
 }
 
+async function prefixesOf(users: StoreUsers, name: string): Promise<readonly string[]> {
+  const user = (await users.list()).find((each) => each.name === name);
+  return user?.rights.map(({ prefix }) => `${prefix}`) ?? [];
+}
+
 async function printRights(users: StoreUsers, name: string): Promise<void> {
   for (const user of await users.list()) if (user.name === name) printReport(textOf(user));
 }
@@ -111,7 +127,10 @@ async function printRights(users: StoreUsers, name: string): Promise<void> {
 /** A right that is an exception from a wider one says so. */
 function textOf({ name, hasPassword, rights }: StoreUser): string {
   const sorted = rights.toSorted((a, b) => a.prefix.compare(b.prefix));
-  const keysOf = (prefix: Buffer) => (prefix.length === 0 ? 'all keys' : `${prefix}*`);
+  const keysOf = (prefix: Buffer) => {
+    if (prefix.includes('*')) return `keys that begin with the characters '${prefix}'`;
+    return prefix.length === 0 ? 'all keys' : `${prefix}*`;
+  };
   const lines = sorted.map(({ access, prefix }, at) => {
     const wider = sorted.slice(0, at).findLast((other) => prefix.indexOf(other.prefix) === 0);
     const note =
@@ -129,17 +148,3 @@ const jsonOf = ({ rights, ...user }: StoreUser): string =>
     ...user,
     rights: rights.map(({ prefix, access }) => ({ prefix: `${prefix}`, access })),
   });
-
-/** The first line of the input. A terminal does not show it. */
-async function readPassword(): Promise<string> {
-  const { stdin: input, stderr } = process;
-  const terminal = input.isTTY === true;
-  if (terminal) stderr.write('Password: ');
-  const output = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const lines = createInterface({ input, output, terminal });
-  const { value = '' } = await lines[Symbol.asyncIterator]().next();
-  lines.close();
-  if (terminal) stderr.write('\n');
-  if (value === '') throw new UsageError('The password is empty; --none takes one away');
-  return value;
-}

@@ -1,0 +1,34 @@
+/** # Expands `~` in the arguments and flags of a command that are paths, which their placeholders say */
+import type { Command } from 'commander';
+import { pathMeant } from '../../../impl/commandLine/typedPath.ts';
+
+const PATH_ARGUMENTS = ['file', 'folder', 'data', 'service', 'system', 'trace'];
+const PATH_FLAG = /<(?:file|folder|path|module)\b/;
+
+export function expandPaths(command: Command): void {
+  for (const option of command.options.filter(({ flags }) => PATH_FLAG.test(flags))) {
+    const name = option.attributeName();
+    const value: unknown = command.getOptionValue(name);
+    if (typeof value === 'string') command.setOptionValue(name, pathMeant(value));
+    if (Array.isArray(value))
+      command.setOptionValue(
+        name,
+        value.map((each) => pathMeant(each)),
+      );
+  }
+  const declared = command.registeredArguments;
+  const names = declared.map((argument) => argument.name());
+  // Servers read their own arguments, and warn in the style of their log.
+  if (names.includes('private')) return;
+  const isPath = (arg: string, index: number): boolean =>
+    names.includes('key=value')
+      ? !arg.includes('=')
+      : PATH_ARGUMENTS.includes(names[Math.min(index, names.length - 1)] ?? '');
+  const given = command.args;
+  const args = given.map((arg, index) => (isPath(arg, index) ? pathMeant(arg) : arg));
+  command.args = args;
+  for (const [index, { variadic }] of declared.entries()) {
+    if (variadic && index < args.length) command.processedArgs[index] = args.slice(index);
+    else if (args[index] !== given[index]) command.processedArgs[index] = args[index];
+  }
+}

@@ -1,0 +1,22 @@
+/** # Errors of the environment, which are no bugs: commands report them in one line, without a stack */
+
+const ADVICE: Readonly<Record<string, string>> = {
+  EACCES: 'check its permissions, or run this as the user who owns it',
+  EPERM: 'check its permissions, or run this as the user who owns it',
+  ENOSPC: 'the disk is full',
+  EDQUOT: 'the quota of this user is used up',
+  EROFS: 'give a path on a writable file system',
+  ENOTDIR: 'a part of the path is a file',
+  EMFILE: 'raise the limit with ulimit -n',
+};
+
+/** Returns the message for the user if a system call or a disk failed, or the error is a UsageError. */
+export function environmentMessage(error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined;
+  // Not by their classes: a user's module may have imported another copy of them.
+  if (error.name === 'UsageError' || error.name === 'DiskError') return error.message;
+  const { code = '', syscall, message } = error as NodeJS.ErrnoException;
+  // A bad file descriptor or argument is the program's own mistake.
+  if (syscall === undefined || code === 'EBADF' || code === 'EINVAL') return undefined;
+  return code in ADVICE ? `${message}; ${ADVICE[code]}` : message;
+}

@@ -1,0 +1,122 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { testFolder } from '../../harness/testing/testFolder.ts';
+import { Password } from '../resp/password.ts';
+import { serverHelp } from '../rsl/serverHelp.ts';
+import { SERVER_KEYS } from '../rsl/serverOptions.ts';
+import { serverArguments } from './serverArguments.ts';
+
+const directory = testFolder();
+const HOME = '/home/ann';
+const before = process.cwd();
+let count = 0;
+
+beforeEach(() => {
+  const folder = join(directory, `${count++}`);
+  mkdirSync(folder);
+  process.chdir(folder);
+  vi.stubEnv('HOME', HOME);
+});
+
+afterEach(() => {
+  process.chdir(before);
+  vi.unstubAllEnvs();
+});
+
+const SOURCES = {
+  'the command line': (key, value) => [`${key}=${value}`],
+  'a file': (key, value) => {
+    writeFileSync('server.conf', `${key}=${value}\n`);
+    return ['config=server.conf'];
+  },
+  'the environment': (key, value) => {
+    vi.stubEnv(`IRONFLEET_${key.toUpperCase()}`, value);
+    return [];
+  },
+};
+
+function read(source: keyof typeof SOURCES, key: string, value: string) {
+  const warnings: string[] = [];
+  const args = ['service', 'private', ...SOURCES[source](key, value)];
+  const { options } = serverArguments(args, SERVER_KEYS, (line) => warnings.push(line));
+  const option = options.findLast((each) => each.startsWith(`${key}=`));
+  return { value: option?.slice(key.length + 1), warnings: warnings.join('\n') };
+}
+
+describe.each(Object.keys(SOURCES))('a path in %s', (source) => {
+  test('may begin with the home folder, in every option that is a path', () => {
+    const keys = [...serverHelp('', '').matchAll(/^ {2}(\w+)=(?:FILE|DIR)\b/gm)].map(
+      ([, key]) => key,
+    );
+    expect(keys).toEqual(expect.arrayContaining(['data', 'trace', 'restore', 'respkey']));
+    for (const key of keys.filter((each) => each !== 'config'))
+      expect(read(source, key, '~/kv')).toEqual({ value: `${HOME}/kv`, warnings: '' });
+    expect(read(source, 'data', '$HOME/kv').value).toBe(`${HOME}/kv`);
+  });
+
+  test.each(['~/kv', 'volume  # the second disk', '"kv" ', '~bob/kv', '$DIR/kv'])(
+    'is found where an earlier release has made it: %j',
+    (path) => {
+      const isPlain = source === 'the command line' && !/^[~$]/.test(path);
+      const made = source === 'a file' && path.startsWith('"') ? 'kv' : path;
+      mkdirSync(made, { recursive: true });
+      const { value, warnings } = read(source, 'data', path);
+      expect([value, warnings === '']).toEqual([made, isPlain || made !== path]);
+    },
+  );
+
+  test.each(['~bob/kv', '$DIR/kv'])('is refused if it is new and needs a shell: %s', (path) => {
+    expect(() => read(source, 'data', path)).toThrow('is not expanded');
+  });
+});
+
+test.each(['kv # a disk', '"kv"', 'kv\r'])(
+  'a new path %j in the environment is cleaned',
+  (path) => {
+    expect(read('the environment', 'data', path).value).toBe('kv');
+  },
+);
+
+test('a comment is part of a path whose parent folder has it', () => {
+  mkdirSync('disk #2');
+  expect(read('a file', 'data', 'disk #2/kv').value).toBe('disk #2/kv');
+});
+
+test('the two files and the file of options may be in the home folder', () => {
+  vi.stubEnv('HOME', process.cwd());
+  writeFileSync('server.conf', 'service=~/a # all have it\nprivate="~/b"\ndata=$DIR/overridden');
+  const [a, b] = ['a', 'b'].map((name) => join(process.cwd(), name));
+  const files = { serviceFile: a, privateKeyFile: b };
+  expect(serverArguments(['config=~/server.conf', 'data=kv'], SERVER_KEYS)).toMatchObject(files);
+  expect(serverArguments(['~/a', '~/b'], SERVER_KEYS)).toMatchObject(files);
+});
+
+test.each([
+  ['a file', 'secret # of the shop', /line 1: .*looks like a comment/],
+  ['a file', '"secret" # of the shop', /looks like a comment/],
+  ['a file', 'secret#1', /^$/],
+  ['the environment', '"secret"', /IRONFLEET_RESPPASSWORD: .*is in quotes/],
+  ['the environment', 'secret ', /ends with a blank/],
+  ['the environment', '\ufeffsecret\r\n', /^$/],
+])('a password in %s stays as it is: %j', (source, password, warning) => {
+  const { value, warnings } = read(source, 'resppassword', password);
+  expect([value, warnings]).toEqual([password, expect.stringMatching(warning)]);
+  expect(warnings).not.toContain('secret');
+});
+
+test('quotes in a file say that all of a password is meant', () => {
+  expect(read('a file', 'resppassword', '"a #1 "')).toEqual({ value: 'a #1 ', warnings: '' });
+});
+
+test('a password counts with and without the marks of its file, and never as empty', () => {
+  const accepts = (password: string, given: string) =>
+    new Password(password).is(Buffer.from(given));
+  const saved = '\ufeffsecret\r\n';
+  expect([saved, 'secret', 'secre'].map((each) => accepts(saved, each))).toEqual([
+    true,
+    true,
+    false,
+  ]);
+  expect([accepts('\n', ''), accepts('a #1', 'a')]).toEqual([false, false]);
+});
