@@ -15,7 +15,7 @@ const PASSWORD_OPTION = 'resppassword';
 
 export interface TypedValue {
   /** Where it is, as a message begins: `server.conf, line 3: `. */
-  readonly place: string;
+  readonly location: string;
   /** The value as it stands; in a file, without the quotes around it. */
   readonly literal: string;
   /** The same without a comment, quotes and blanks around it. */
@@ -32,8 +32,8 @@ export function cleanedValue(value: string): string {
 
 /** `name` is in lower case. */
 export function valueMeant(name: string, typed: TypedValue, warn: Warn = printWarning): string {
-  const { place, literal, cleaned, isQuoted } = typed;
-  const warnHere: Warn = (message) => warn(`${place}${message}`);
+  const { location, literal, cleaned, isQuoted } = typed;
+  const warnHere: Warn = (message) => warn(`${location}${message}`);
   if (PATH_OPTIONS.includes(name)) return pathMeant(literal, warnHere, cleaned);
   if (name !== PASSWORD_OPTION) return cleaned;
   const warning = isQuoted ? undefined : passwordWarning(withoutFileMarks(literal));

@@ -30,7 +30,7 @@ export function serverArguments(
     return value;
   };
   const argument = (name: string, literal: string): string =>
-    meant(name, { place: '', literal, cleaned: literal });
+    meant(name, { location: '', literal, cleaned: literal });
 
   const isConfig = (arg: string): boolean => /^config=/i.test(arg);
   const config = args.findLast(isConfig)?.slice('config='.length);

@@ -74,8 +74,8 @@ export class Watchers {
     const mayWait =
       message.length <= LIMITS.bytes && count < LIMITS.ofClient && this.#count < LIMITS.ofAll;
     const excessBytes = mayWait ? 0 : message.length + POLL_OVERHEAD;
-    const hasRoom = this.#excessBytes + excessBytes <= LIMITS.excessBytes;
-    const watched = hasRoom ? watchedIn(message, user) : undefined;
+    const isWithinBudget = this.#excessBytes + excessBytes <= LIMITS.excessBytes;
+    const watched = isWithinBudget ? watchedIn(message, user) : undefined;
     const forgotten = this.#store()?.changes.forgotten ?? 0;
     if (watched === undefined || (!mayWait && watched.since >= forgotten)) {
       this.#network.send(client, pollFrame(id, NOT_KEPT));
