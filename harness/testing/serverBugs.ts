@@ -21,6 +21,11 @@ export const SERVER_BUGS = {
     find: 'stored?.state === undefined',
     replace: 'stored === undefined',
   },
+  'a restored store goes on from the revision of its backup': {
+    file: 'impl/rsl/server.ts',
+    find: 'extension && BUMP_SUFFIX',
+    replace: "''",
+  },
   'a scan skips keys that begin with the last one of a part': {
     file: 'impl/resp/listing.ts',
     find: 'Buffer.concat([last, Buffer.of(0)])',

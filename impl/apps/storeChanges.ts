@@ -59,6 +59,13 @@ export class StoreChanges {
     else this.keep({ type: 'set', revision, key, value: value.toString('latin1') });
   }
 
+  /** Continues at a higher revision, and forgets all changes. */
+  skipTo(revision: number): void {
+    this.revision = revision;
+    this.#first = this.#end;
+    this.#bytes = 0;
+  }
+
   /** Keeps the next change. */
   keep(change: Change): void {
     const { type, key } = change;

@@ -113,6 +113,7 @@ describe('messages of the store', () => {
       'replace expire persist ttl status changes batch as expiresWithin outlasts '
         + 'tick enrol users addUser removeUser setPassword grant revoke',
     );
+    expect(of(3)).toBe('bumpRevision');
   });
 
   test('can be read from their version on, and no earlier', () => {

@@ -46,6 +46,7 @@ const REPEAT_MS = 60_000;
 export class Greeter {
   host: ToldHost = {};
   versions: Versions | undefined;
+  starts: readonly string[] | undefined;
   /** The greeting for other servers, and that for clients, in frames: the same until there is news. */
   #toServers: readonly Uint8Array[] = [];
   #toClients: readonly Uint8Array[] = [];
@@ -100,7 +101,7 @@ export class Greeter {
 
   #renewForClients(): void {
     this.#healthAt = performance.now();
-    this.#toClients = this.#encode({ health: this.host.health?.() });
+    this.#toClients = this.#encode({ health: this.host.health?.(), starts: this.starts });
   }
 
   /** The greeting for a peer, in frames. For administrators it is made anew each time. */
@@ -108,7 +109,11 @@ export class Greeter {
     if (server !== undefined) return this.#toServers;
     const status = this.#known.isAdministrator(endPoint) ? this.host.status?.() : undefined;
     if (status !== undefined) {
-      return this.#encode({ status: { ...status }, health: this.host.health?.() });
+      return this.#encode({
+        status: { ...status },
+        health: this.host.health?.(),
+        starts: this.starts,
+      });
     }
     if (performance.now() - this.#healthAt > HEALTH_MS) this.#renewForClients();
     return this.#toClients;

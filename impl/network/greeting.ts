@@ -61,6 +61,8 @@ export interface Greeting {
   readonly status?: Readonly<Record<string, unknown>> | undefined;
   /** The latest version of the store's requests that the server knows; see `impl/store/upgrade.ts`. */
   readonly knowsRequests?: number | undefined;
+  /** The ids of the latest starts with the server's data; see `impl/rsl/client/rollbacks.ts`. */
+  readonly starts?: readonly string[] | undefined;
   /** Which key the client has besides that of its connection; see `impl/identity/proof.ts`. */
   readonly proof?: string | undefined;
   /** Why the connection is refused, if it is: it closes next. */
@@ -152,6 +154,7 @@ const greetingShape = z.object({
   health: z.record(text, z.number()).optional().catch(undefined),
   status: z.record(z.string(), z.unknown()).optional().catch(undefined),
   knowsRequests: z.int().optional().catch(undefined),
+  starts: z.array(z.string()).optional().catch(undefined),
   proof: z.string().optional().catch(undefined),
   refusal: text.optional().catch(undefined),
 });

@@ -192,3 +192,24 @@ test('whatever is held and released in between, frames come once, in order and i
     { includeErrorInReport: true },
   );
 });
+
+describe('deferred clients', () => {
+  test('wait in order until they are admitted, while servers and earlier clients are received', () => {
+    const own = open('own');
+    inboxes.deferNewClients();
+    for (const inbox of [open('a'), open('s', 'server'), own]) inboxes.put(inbox, frames(1, 2), 0);
+    inboxes.hold('a');
+    inboxes.release('a');
+    expect(receiveAll()).toEqual(['s1', 's2', 'own1', 'own2']);
+    inboxes.admitClients();
+    inboxes.put(open('b'), frames(1), 0);
+    expect(receiveAll()).toEqual(['a1', 'a2', 'b1']);
+  });
+
+  test('wait no longer once they are servers', () => {
+    inboxes.deferNewClients();
+    open('joining');
+    inboxes.put(open('joining', 'server'), frames(1), 0);
+    expect(receiveAll()).toEqual(['joining1']);
+  });
+});

@@ -97,6 +97,8 @@ export class Inboxes implements Flow {
   readonly #peers = new Map<EndPoint, Sender>();
   /** Whoever is held, whether connected or not: leaving and coming back does not help. */
   readonly #onHold = new Set<EndPoint>();
+  /** The clients that wait for {@link admitClients}; undefined while new ones need not wait. */
+  #deferred: Set<Sender> | undefined;
   #waiting = 0;
   /** What all of `#peers` hold. */
   #held = 0;
@@ -212,6 +214,17 @@ export class Inboxes implements Flow {
     if (sender !== undefined) this.#release(sender);
   }
 
+  /** Holds every client that connects from now on, directly or through a relay. */
+  deferNewClients(): void {
+    this.#deferred ??= new Set();
+  }
+
+  admitClients(): void {
+    const deferred = this.#deferred ?? [];
+    this.#deferred = undefined;
+    for (const sender of deferred) this.#release(sender);
+  }
+
   #hold(sender: Sender): void {
     if (++sender.holds === 1) this.#waiting -= sender.frames.length;
   }
@@ -245,10 +258,12 @@ export class Inboxes implements Flow {
     const known = this.#peers.get(src);
     if (known) {
       known.standing = standing;
+      if (standing === 'server' && this.#deferred?.delete(known)) this.#release(known);
       return known;
     }
     const peer = newSender(src, standing, this.#onHold.has(src) ? 1 : 0);
     this.#peers.set(src, peer);
+    if (standing === 'client' && this.#deferred?.add(peer)) this.#hold(peer);
     return peer;
   }
 
@@ -266,7 +281,9 @@ export class Inboxes implements Flow {
   }
 
   #forgetIfGone(sender: Sender): void {
-    if (sender.open.size === 0 && sender.held === 0) this.#peers.delete(sender.src);
+    if (sender.open.size > 0 || sender.held > 0) return;
+    this.#peers.delete(sender.src);
+    this.#deferred?.delete(sender);
   }
 
   #makeRoom(): void {

@@ -124,6 +124,14 @@ export class Peers implements PeerContext, ListenerOwner {
     this.#tellNews();
   }
 
+  /** Sends all clients the ids of the server's latest starts. */
+  announceStarts(starts: readonly string[]): void {
+    if (this.greeter === undefined) return;
+    this.greeter.starts = starts;
+    this.greeter.renew();
+    this.#tellNews();
+  }
+
   /** Dials every other server. */
   dialAll(): void {
     for (const peer of this.others()) peer.dial();

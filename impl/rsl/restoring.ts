@@ -26,12 +26,16 @@ interface Beginning {
   readonly restored?: string | undefined;
 }
 
-/** What a replica begins with. Throws a {@link UsageError} if that is not what it is told. */
+/**
+ * What a replica begins with. Throws a {@link UsageError} if that is not what it is told. A new service adds `suffix` to the
+ * id of the backup if its replicas must refuse those of earlier releases, which restore the same backup differently.
+ */
 export function beginningOf(
   serviceClass: ServiceClass,
   serviceType: string,
   { restore, restored, data, trace }: Restoring,
   isFounder: boolean,
+  suffix = '',
 ): Beginning {
   const stored = data === undefined ? undefined : manifestIn(data);
   const known = stored?.parameters['restored']?.toString();
@@ -57,13 +61,15 @@ export function beginningOf(
   }
   const backup = Backup.open(restore);
   const { id, serviceType: from } = backup.header;
-  if (known !== undefined && known !== id) {
+  if (known !== undefined && known !== id && known !== id + suffix) {
     throw new UsageError(`${restore} is another backup than the one that this server began with`);
   }
   if (!isReadable(from, serviceType)) {
     throw new UsageError(`${restore} is of type ${from}, and this service of type ${serviceType}`);
   }
-  return { serviceClass: beginningWith(serviceClass, backup), restored: id };
+  // With the plain id as restored=, a server takes part in a service that an earlier release has restored.
+  const name = known ?? (restored === id ? id : id + suffix);
+  return { serviceClass: beginningWith(serviceClass, backup), restored: name };
 }
 
 /** An ordered store also reads the state of a key-value store. */

@@ -28,6 +28,7 @@ import {
   storedStateBytes,
 } from '../server/stateBudget.ts';
 import { storeExtension } from '../store/extension.ts';
+import { BUMP_SUFFIX } from '../store/setup.ts';
 import type { Members } from './membership.ts';
 import { NO_BUDGET, PARAMETERS, type ServiceParameters } from './parameters.ts';
 import { type Observer, Replica } from './replica.ts';
@@ -69,7 +70,8 @@ export async function runRslServer(
   const members = membersOf(service, parameters);
   const place = replicas.indexOf(me.endPoint);
   const isFounder = place < (members?.founders ?? replicas.length);
-  const beginning = beginningOf(limited, type, given, isFounder);
+  const extension = storeExtension(serviceClass, service, parameters);
+  const beginning = beginningOf(limited, type, given, isFounder, extension && BUMP_SUFFIX);
   const { restored } = beginning;
   const longestMessage = longestMessageOf(parameters);
   return serve(
@@ -86,7 +88,7 @@ export async function runRslServer(
       requestsVersion: serviceClass.requestsVersion,
       quorum: Math.floor(service.servers.length / 2) + 1,
       heartbeatMs: parameters.heartbeatPeriod,
-      createExtension: storeExtension(serviceClass, service, parameters),
+      createExtension: extension && ((transport) => extension(transport, restored)),
       beforeReady: (print) => {
         // A replica that is told to stop before it has served may keep its key.
         if (surroundings.signal.aborted || data !== undefined) return;

@@ -40,6 +40,8 @@ export interface Manifest extends StoreIdentity {
   readonly state?: SavedState | undefined;
   /** The version of the application's requests that the log may have, if that is not 1. */
   readonly requestsVersion?: number;
+  /** The ids of the latest starts of the server, oldest first. Earlier releases keep them and add none. */
+  readonly starts?: readonly string[];
   /** The numbers of the logs whose records came later, in their order. */
   readonly logs: readonly number[];
 }

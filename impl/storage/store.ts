@@ -40,6 +40,9 @@ const DEFAULT_OPTIONS: StoreOptions = { longLogBytes: 64 * 1024 * 1024 };
 /** So many logs are a reason for a whole state as well: each start begins one. */
 const MANY_LOGS = 100;
 
+/** How many starts the manifest lists. A client that has missed more takes the data for a copy. */
+const MAX_STARTS = 32;
+
 /** A whole state on its way to the disk. */
 interface Saving {
   readonly writer: StateWriter;
@@ -134,6 +137,13 @@ export class Store implements Storage {
   recover(host: DurableHost, progress: (read: number) => void = () => {}): void {
     this.#begin(recoverHost(this.#disk, this.#manifest, host, progress));
     if (!this.isNew) host.restarted();
+  }
+
+  /** Adds the id of this start to the latest ones, and returns them. Call it before {@link recover}, which writes them. */
+  addStart(id: string): readonly string[] {
+    const starts = [...(this.#manifest.starts ?? []), id].slice(-MAX_STARTS);
+    this.#manifest = { ...this.#manifest, starts };
+    return starts;
   }
 
   /** The version of the application's requests that a release must know to open this store. */

@@ -5,7 +5,7 @@
  * tick, an upgrade or the rights of a user is replaced by one that means nothing.
  *
  * In a service with users, a client proves in its greeting whose key it has. Each request of a user goes into the log as
- * `as(key, request)`, and the store decides on the rights.
+ * `as(key, request)`, and the store decides on the rights. So only a server that knows the current users refuses a key.
  */
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { MANAGEMENT, REQUESTS } from '../../spec/apps/storeMessages.ts';
@@ -37,7 +37,7 @@ const UNKNOWN_KEY = 'its key is that of no user of this service; an administrato
 
 export class StoreGate implements Gate {
   readonly #transport: Pick<Transport, 'service' | 'refuse'>;
-  readonly #store: () => Store | undefined;
+  readonly #currentStore: () => Store | undefined;
   readonly #watchers: Pick<Watchers, 'add'>;
   readonly #beforeWrite: () => void;
   /** The clients that have proved a key. */
@@ -45,14 +45,15 @@ export class StoreGate implements Gate {
   readonly #administrators: ReadonlySet<EndPoint>;
   readonly #hasUsers: boolean;
 
+  /** `currentStore` returns undefined while the users in this server's store may be out of date. */
   constructor(
     transport: Pick<Transport, 'service' | 'refuse'>,
-    store: () => Store | undefined,
+    currentStore: () => Store | undefined,
     watchers: Pick<Watchers, 'add'>,
     beforeWrite: () => void,
   ) {
     this.#transport = transport;
-    this.#store = store;
+    this.#currentStore = currentStore;
     this.#watchers = watchers;
     this.#beforeWrite = beforeWrite;
     const { administrators = [], clients } = transport.service;
@@ -74,8 +75,7 @@ export class StoreGate implements Gate {
   #roleOfKey(key: EndPoint): Role | undefined {
     if (this.#administrators.has(key)) return 'administrator';
     if (this.#transport.service.servers.some(({ endPoint }) => endPoint === key)) return 'server';
-    const users = this.#store()?.users;
-    return !users?.enrolled || users.byKey.has(key) ? { user: key } : undefined;
+    return this.#currentStore()?.users.byKey.has(key) === false ? undefined : { user: key };
   }
 
   pass(client: EndPoint, messages: readonly Uint8Array[], isInner: boolean): readonly Uint8Array[] {

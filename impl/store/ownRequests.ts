@@ -17,6 +17,9 @@ import { readReply, requestMessage, setNumber } from '../rsl/client/messages.ts'
 /** How long a reply is waited for, in milliseconds. Only a replica that leads sends one. */
 const REPLY_MS = 2_000;
 
+/** A tick that is stale at any time. Replicas replace a leader only while a request waits, and this one is enough. */
+export const NO_OP = { type: 'tick', from: 0, to: 0, seen: 0 } as const;
+
 export class OwnRequests {
   readonly #client: InnerClient;
   #seqno = -1;

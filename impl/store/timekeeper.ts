@@ -10,15 +10,12 @@
 import type { Store } from '../apps/store.ts';
 import { Alarm } from '../client/retry.ts';
 import type { Timers } from '../framework/timers.ts';
-import type { OwnRequests } from './ownRequests.ts';
+import { NO_OP, type OwnRequests } from './ownRequests.ts';
 
 /** The shortest and the longest time between two ticks, and after which other servers miss them; in milliseconds. */
 const GAP_MS = 20;
 const PERIOD_MS = 1_000;
 const MISSED_MS = 2_000;
-
-/** It is stale at any time. */
-const NO_TICK = { type: 'tick', from: 0, to: 0, seen: 0 } as const;
 
 export interface Kept {
   store(): Pick<Store, 'time'> | undefined;
@@ -98,7 +95,7 @@ export class Timekeeper {
     const { since, hasAsked } = this.#followed;
     if (now >= since + MISSED_MS || (!hasAsked && this.#kept.isLeaderGone())) {
       this.#followed = { time, since: now, hasAsked: true };
-      if (!this.#requests.isBusy) this.#requests.send(NO_TICK);
+      if (!this.#requests.isBusy) this.#requests.send(NO_OP);
     }
     this.#alarm.set(this.#followed.since + MISSED_MS);
   }

@@ -8,17 +8,18 @@
  *    releases then do not open, and tells it to other servers, so that those of earlier releases refuse it.
  * 2. The leader sends `upgrade` when all members require the version. None of them can go back any more.
  *
- * The leader then adds the users that the service was created with.
+ * A store goes only as far as its clients and its {@link Setup} need, so that servers can go back where possible. The leader
+ * then sends the requests of the setup.
  */
-import { LATEST_VERSION, type Management } from '../../spec/apps/storeMessages.ts';
+import { CLIENT_VERSION, LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
 import { REQUESTS_VERSION } from '../apps/service.ts';
 import type { Store } from '../apps/store.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import { fingerprint, userNameOf } from '../identity/identity.ts';
 import type { Greeting } from '../network/greeting.ts';
 import type { Transport } from '../network/transport.ts';
 import type { Store as Data } from '../storage/store.ts';
 import type { OwnRequests } from './ownRequests.ts';
+import type { Setup } from './setup.ts';
 
 /** How often a server looks at what the others have told, until the upgrade is done; in milliseconds. */
 const LOOK_MS = 50;
@@ -35,16 +36,21 @@ export class Upgrade {
   readonly #transport: Transport;
   readonly #requests: OwnRequests;
   readonly #replica: Upgraded;
+  readonly #setup: Setup;
+  /** The version that the store is to reach. */
+  readonly #target: number;
   #data: Data | undefined;
   #required = 1;
   #print = (_: string): void => {};
   /** Nothing once all is done. */
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(transport: Transport, requests: OwnRequests, replica: Upgraded) {
+  constructor(transport: Transport, requests: OwnRequests, replica: Upgraded, setup: Setup) {
     this.#transport = transport;
     this.#requests = requests;
     this.#replica = replica;
+    this.#setup = setup;
+    this.#target = Math.max(CLIENT_VERSION, setup.version);
     this.#require(1);
   }
 
@@ -63,23 +69,29 @@ export class Upgrade {
   begin(print: (line: string) => void): void {
     this.#print = print;
     this.#timer = setInterval(() => this.check(), LOOK_MS);
+    // Before the replica votes, so that no earlier release can open a log with requests of the setup.
+    this.check();
   }
 
   /** The state, the leader or what others have told may have changed. */
   check(): void {
     const store = this.#timer && this.#replica.store();
     if (store === undefined) return;
-    const common = Math.min(LATEST_VERSION, Math.max(store.version, this.#commonVersion()));
+    const common = Math.min(this.#target, Math.max(store.version, this.#commonVersion()));
     if (common > this.#required && (this.#data?.requireRequests(common) ?? true)) {
       this.#require(common);
       this.#print(
         `All servers know the requests of version ${common}; earlier releases are refused from now on`,
       );
     }
-    const request = this.#nextRequest(store);
-    if (request === undefined) {
-      if (Math.min(store.version, this.#required) === LATEST_VERSION) this.close();
+    const version = this.#requiredByAll();
+    if (version <= store.version && this.#setup.isDone(store)) {
+      if (Math.min(store.version, this.#required) >= this.#target) this.close();
     } else if (this.#replica.leads() && !this.#requests.isBusy) {
+      const request =
+        version > store.version
+          ? ({ type: 'upgrade', version } as const)
+          : this.#setup.nextRequest(store);
       this.#requests.ask(request, () => this.check());
     }
   }
@@ -91,44 +103,23 @@ export class Upgrade {
 
   #require(required: number): void {
     this.#required = required;
-    this.#transport.versions = { known: LATEST_VERSION, required };
-  }
-
-  /** The version that every member is known to have. */
-  get #least(): number {
-    return this.#transport.service.clients === undefined ? 1 : FIRST_WITH_USERS;
+    this.#transport.versions = {
+      known: LATEST_VERSION,
+      required: Math.max(required, this.#setup.version),
+    };
   }
 
   /** The latest version that all members know, or that one of them requires. */
   #commonVersion(): number {
     const { others } = this.#transport;
     const known = others.map(({ told, isReached }) => (isReached && told?.knowsRequests) || 1);
-    return Math.max(this.#least, Math.min(...known), ...others.map(({ told }) => requiredBy(told)));
+    const required = others.map(({ told }) => requiredBy(told));
+    return Math.max(this.#setup.version, Math.min(...known), ...required);
   }
 
-  #nextRequest({ version: present, users }: Store): Management | undefined {
-    const { others, service } = this.#transport;
-    const required = others.map(({ told }) => Math.max(this.#least, requiredBy(told)));
-    const version = Math.min(this.#required, ...required);
-    if (version > present) return { type: 'upgrade', version };
-    if (service.clients === undefined || users.enrolled === fingerprint(service)) return undefined;
-    const rights = [{ type: 'write', prefix: '' }] as const;
-    return {
-      type: 'enrol',
-      service: fingerprint(service),
-      users: service.clients.map(
-        (client) =>
-          ({
-            type: 'user',
-            name: userNameOf(client),
-            key: client.endPoint,
-            password: '',
-            rights,
-          }) as const,
-      ),
-    };
+  #requiredByAll(): number {
+    const { others } = this.#transport;
+    const required = others.map(({ told }) => Math.max(this.#setup.version, requiredBy(told)));
+    return Math.min(this.#required, ...required);
   }
 }
-
-/** Earlier releases have another fingerprint for a service with users, so they are never among its members. */
-const FIRST_WITH_USERS = 2;

@@ -8,6 +8,13 @@
  * forgotten. To watch is to repeat this read, each time from the revision of the reply before. All replicas have the same
  * changes under the same revisions. So a watcher gets each change once and in order, whichever replicas it asks, and
  * however far they lag.
+ *
+ * A service that is restored from a backup must not repeat the revisions that the lost service gave after that backup. Its
+ * servers therefore serve no client before this request is in the log:
+ *
+ *     bumpRevision(backup, r)   the revision is r now, and all changes up to r are forgotten; once for each backup
+ *
+ * So a watcher of the lost service gets `forgotten`, and a batch that watches one of its revisions fails.
  */
 import { withEntry } from '../framework/arrivalMap.ts';
 import type { Bytes } from '../framework/bytes.ts';

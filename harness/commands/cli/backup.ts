@@ -13,7 +13,8 @@ by a number in their names, not by a clock. Other files, and the backups of othe
 
 To restore a backup, create a new service with \`ironfleet create-certs\`, and add restore=FILE to the command that
 starts each of its servers. It may stay there, and is read only until the server has written its state. A server
-that has begun without the backup, or with another, is refused by the others.
+that has begun without the backup, or with another, is refused by the others. A restored store takes its next
+revision from the clock, so that fencing tokens keep growing and watchers get an error.
 
 Examples:
   $ ironfleet backup /var/lib/kv kv.backup

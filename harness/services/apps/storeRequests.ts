@@ -60,6 +60,8 @@ const COMPARED: Readonly<
   'count version': ({ version }) => [version + 1],
   'natural ttl': ({ time }, key) => [timeLeft(time, key)],
   'natural since': ({ changes }) => [changes.revision, forgottenOf(changes)],
+  'key backup': ({ bumpedFor }) => [bumpedFor, undefined, undefined],
+  'natural revision': ({ changes }) => [changes.revision + 1, undefined],
   'natural from': ({ time }) => [time.now],
   'natural to': ({ time }) =>
     [1, ...[...time.timers.keys()].map((key) => timeLeft(time, key) ?? 0)].map(

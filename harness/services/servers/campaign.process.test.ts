@@ -39,6 +39,14 @@ const SHOWN = {
     })),
     says: /differ in their state|B7/,
   },
+  'a restored store goes on from the revision of its backup': {
+    ...{ trace: false, healsAt: 3_000 },
+    calls: [
+      call('operator', 1_000, 'restore'),
+      ...[500, 1_200, 1_300, 1_400, 2_500, 3_000].map((at) => call('library1', at, 'watch')),
+    ],
+    says: /B7[\s\S]*about +the revisions/,
+  },
   'a scan skips keys that begin with the last one of a part': {
     ...{ trace: false, healsAt: 1_000 },
     calls: [
@@ -135,7 +143,8 @@ const SAYS = {
   'the leader ticks only once a second': LATE,
   'a watcher skips what came while it reconnected': /watchers get every acknowledged write/,
   'a watcher gets a change twice': /once, and in order/,
-  'a server skips the change that wakes a poll': /library1 watch\s+✗ every call ends/,
+  'a server skips the change that wakes a poll':
+    /library1 watch\s+✗ every call ends|a watch goes on until/,
   'a holder that slept does not notice': /a lock is held/,
   'a token does not grow': /revisions grow in real time/,
 };

@@ -18,8 +18,11 @@ import type { Calls, Encoded, Made } from '../../programs/history.ts';
 import type { Reply, Request } from './scripts/script.ts';
 import { KEYS, type Served } from './served.ts';
 
+const STATUS = encodeRequest({ type: 'status' });
+
 /**
- * A restored service has a history of its own, which begins with that of the first one up to the backup. No
+ * A restored service has a history of its own, which begins with that of the first one up to the backup. It also has all
+ * later revisions and tokens that the first one gave, because its own must be higher. No
  * server's clock runs more than `fastest` times as fast as time.
  */
 export function histories(
@@ -37,13 +40,18 @@ export function histories(
   const saved = main
     .filter(({ began }) => began <= to)
     .map(({ ended = to, ...made }) => (ended < from ? { ...made, ended } : made));
-  return [main, ...(restored.length > 0 ? [[...saved, ...restored]] : [])].map((calls) => ({
-    newModel: () =>
-      type === 'IronRSLStore'
-        ? new StoreCalls(1 / fastest)
-        : new (isTable ? HashTableCalls : KeyValueCalls)(),
-    calls: calls.flatMap(isTable ? ofTable : ofStore),
-  }));
+  const lost = main.filter(
+    ({ began, request }) => began > to && request.op === 'message' && request.value === STATUS,
+  );
+  return [main, ...(restored.length > 0 ? [[...saved, ...lost, ...restored]] : [])].map(
+    (calls) => ({
+      newModel: () =>
+        type === 'IronRSLStore'
+          ? new StoreCalls(1 / fastest)
+          : new (isTable ? HashTableCalls : KeyValueCalls)(),
+      calls: calls.flatMap(isTable ? ofTable : ofStore),
+    }),
+  );
 }
 
 function ofTable(made: Made<Request>): Encoded {

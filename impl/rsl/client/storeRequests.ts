@@ -4,7 +4,7 @@
  * What all clients of a store do alike: they ask again what changes nothing, and wait a moment for servers that do not take
  * new requests yet.
  */
-import { LATEST_VERSION } from '../../../spec/apps/storeMessages.ts';
+import { CLIENT_VERSION } from '../../../spec/apps/storeMessages.ts';
 import type { Text } from '../../apps/messages.ts';
 import {
   decodeReply,
@@ -129,7 +129,7 @@ export class StoreRequests {
   }
 
   #outdated(): Error {
-    return new ServersOutdatedError('refused', this.client.lacking(LATEST_VERSION));
+    return new ServersOutdatedError('refused', this.client.lacking(CLIENT_VERSION));
   }
 
   async #submit(request: StoreRequest, options: SubmitOptions | undefined): Promise<StoreReply> {

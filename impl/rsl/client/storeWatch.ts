@@ -4,11 +4,14 @@
  * A watcher reads the changes after its revision, again and again; see `spec/apps/storeChanges.ts`. Mostly it polls one
  * server, which answers when there is a change. Whatever goes wrong with that, an ordinary read takes its place, and finds
  * the leader.
+ *
+ * A revision means nothing once the service has been rolled back, so each is used with the number of rollbacks before it.
  */
 import type { Text } from '../../apps/messages.ts';
 import type { Change, StoreReply, UserRequest } from '../../apps/storeMessages.ts';
 import { ReplyUnavailableError } from '../../client/errors.ts';
 import { keyPoll, POLL_MS } from '../../store/polls.ts';
+import type { SubmitOptions } from './client.ts';
 import { errorOf, type StoreRequests } from './storeRequests.ts';
 
 export interface WatchOptions {
@@ -45,20 +48,39 @@ const AGAIN_MS = 100;
 /** How often a watcher polls without an answer before it believes an ordinary read that says `forgotten`. */
 const MAX_UNANSWERED_POLLS = 3;
 
+/** Of how many revisions that the program was given a client remembers the rollbacks. */
+const MAX_REMEMBERED = 1_000;
+
+const ROLLED_BACK = 'its servers were put back to earlier data';
+
 const FOR_EVER = { timeout: Number.POSITIVE_INFINITY };
 
 export class Watches {
   readonly #requests: StoreRequests;
   /** When a watcher last made sure that the server it polls is not cut off from the others. */
   #checkedAt = Number.NEGATIVE_INFINITY;
+  /** The number of rollbacks before each revision that the program was given lately, and may watch from. */
+  readonly #rollbacksBefore = new Map<number, number>();
 
   constructor(requests: StoreRequests) {
     this.#requests = requests;
   }
 
+  async revision(options?: SubmitOptions): Promise<number> {
+    const { revision } = await this.#requests.expect('status', { type: 'status' }, options);
+    this.#remember(revision, this.#rollbacks);
+    return revision;
+  }
+
   watch(options: WatchOptions): AsyncGenerator<StoreChange, void> {
+    const { since, signal } = options;
+    const rollbacks =
+      since === undefined ? undefined : (this.#rollbacksBefore.get(since) ?? this.#rollbacks);
     // The revision is asked for now, and not when the first change is.
-    const status = this.#status(options.signal);
+    const status = this.#status(signal).then(({ revision }) => ({
+      revision,
+      rollbacks: rollbacks ?? this.#rollbacks,
+    }));
     status.catch(() => {});
     return this.#changes(options, status);
   }
@@ -80,6 +102,20 @@ export class Watches {
     }
   }
 
+  get #rollbacks(): number {
+    return this.#requests.client.rollbacks.count;
+  }
+
+  #remember(revision: number, rollbacks: number): void {
+    // No change precedes revision 0, so it is the same after a rollback.
+    if (revision === 0) return;
+    const remembered = this.#rollbacksBefore;
+    remembered.delete(revision);
+    remembered.set(revision, rollbacks);
+    const [oldest = revision] = remembered.keys();
+    if (remembered.size > MAX_REMEMBERED) remembered.delete(oldest);
+  }
+
   async #status(signal: AbortSignal | undefined): Promise<{ readonly revision: number }> {
     const request = { type: 'status' } as const;
     for (;;) {
@@ -99,24 +135,30 @@ export class Watches {
 
   async *#changes(
     { prefix = '', since: given, signal }: WatchOptions,
-    status: Promise<{ readonly revision: number }>,
+    status: Promise<{ readonly revision: number; readonly rollbacks: number }>,
   ): AsyncGenerator<StoreChange, void> {
     const isOver = (): boolean => signal?.aborted === true || this.#requests.client.closed.aborted;
+    let delivered: readonly [revision: number, rollbacks: number] | undefined;
     try {
-      const { revision } = await status;
+      const { revision, rollbacks } = await status;
       let since = given ?? revision;
       if (since > revision)
         throw new ChangesForgottenError(since, `its latest revision is ${revision}`);
       while (!isOver()) {
         const reply = await this.#next(prefix, since, signal);
+        if (rollbacks !== this.#rollbacks) throw new ChangesForgottenError(since, ROLLED_BACK);
+        if (reply.changes.length === 0) this.#checkLeader(since);
         for (const change of reply.changes) {
           if (isOver()) return;
+          delivered = [change.revision, rollbacks];
           yield told(change);
         }
         since = reply.revision;
       }
     } catch (error) {
       if (!isOver()) throw error;
+    } finally {
+      if (delivered !== undefined) this.#remember(...delivered);
     }
   }
 
@@ -127,10 +169,7 @@ export class Watches {
   ): Promise<StoreReply & { readonly type: 'changed' }> {
     const [requests, request] = [this.#requests, { type: 'changes', prefix, since } as const];
     const polled = await requests.poll(request, signal);
-    if (polled?.type === 'changed') {
-      if (polled.changes.length === 0) this.#checkLeader();
-      return polled;
-    }
+    if (polled?.type === 'changed') return polled;
     const unchanged = { type: 'changed', revision: since, changes: [] } as const;
     const reply = (await this.#read(request, signal)) ?? unchanged;
     if (reply.type === 'forgotten') {
@@ -150,12 +189,23 @@ export class Watches {
     return reply;
   }
 
-  /** A server that is cut off has no changes either. A request finds the one that leads, for the next polls. */
-  #checkLeader(): void {
+  /**
+   * A server that is cut off has no changes either. A request finds the one that leads, for the next polls. The leader is
+   * never behind a watcher, unless there was a rollback that no handshake shows: one to a snapshot of running servers, or with
+   * servers of an earlier release.
+   */
+  #checkLeader(since: number): void {
     const now = this.#requests.client.timers.now();
     if (now - this.#checkedAt < POLL_MS) return;
     this.#checkedAt = now;
-    this.#requests.ask({ type: 'status' }, { timeout: 2 * POLL_MS }).catch(() => {});
+    const { rollbacks } = this.#requests.client;
+    const { count } = rollbacks;
+    this.#requests.expect('status', { type: 'status' }, { timeout: 2 * POLL_MS }).then(
+      ({ revision }) => {
+        if (revision < since && rollbacks.count === count) rollbacks.count++;
+      },
+      () => {},
+    );
   }
 }
 

@@ -1,0 +1,234 @@
+import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { Redis } from 'ioredis';
+import { afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { ironfleet } from '../../harness/testing/commandLine.ts';
+import { killServers, vacantPorts } from '../../harness/testing/serverProcess.ts';
+import { testFolder } from '../../harness/testing/testFolder.ts';
+import { testCredentials } from '../../harness/testing/testKeys.ts';
+import { TestService } from '../../harness/testing/testService.ts';
+import { until } from '../../harness/testing/transports.ts';
+import { decodeReply, encodeRequest } from '../apps/storeMessages.ts';
+import { readCredentials } from '../identity/identity.ts';
+import { ChangesForgottenError, RslClient, StoreClient, StoreUsers } from '../index.ts';
+
+const directory = testFolder();
+const clients = [];
+afterEach(() => {
+  for (const client of clients.splice(0)) client.close();
+  killServers();
+});
+
+const create = (name: string, options) =>
+  TestService.create('IronRSLStore', join(directory, name), { count: 1, ...options });
+const withUsers = (name: string, count: number, users: string[]) =>
+  create(name, { count, administrators: 1, users });
+
+const dataOf = (service, number = 1) => join(service.directory, `${number}.data`);
+/** The data folder, and the note beside the private key. */
+const filesOf = (service, number = 1) => [
+  dataOf(service, number),
+  join(service.directory, `${number}.key.data`),
+];
+
+async function start(service, number = 1, options = [], env = {}) {
+  const server = service.start(number, [`data=${dataOf(service, number)}`, ...options], { env });
+  await server.printed('[[READY]]');
+  return server;
+}
+
+const clockAhead = (ms: number) => ({
+  NODE_OPTIONS: `--import=data:text/javascript,((now)=>Date.now=()=>now()+${ms})(Date.now)`,
+});
+
+/** It does not wait until the service serves. */
+async function connect({ serviceFile }, key?) {
+  const identity = await testCredentials();
+  const client = await RslClient.connect(serviceFile, { key, identity, timeout: 60_000 });
+  clients.push(client);
+  return new StoreClient(client);
+}
+
+async function backUp(service, name: string) {
+  const file = join(directory, `${name}.backup`);
+  expect(await ironfleet('backup', dataOf(service), file)).toMatchObject({ code: 0 });
+  return file;
+}
+
+const failureOf = (result) =>
+  result.then(
+    () => 'none',
+    (error) => error.failure ?? error,
+  );
+
+describe('a backup with users', () => {
+  let [lost, backup, lostToken] = [];
+  beforeAll(async () => {
+    lost = await withUsers('lost', 1, ['shop', 'kept']);
+    await start(lost);
+    const store = await connect(lost, lost.administratorFile(1));
+    await store.set('colour', 'blue');
+    await new StoreUsers(store.client).setPassword('shop', 'secret');
+    await store.lock('held', { ttl: 600_000, value: 'lost holder' });
+    backup = await backUp(lost, 'users');
+    await store.set('colour', 'red');
+    lostToken = (await store.lock('report')).token;
+    store.close();
+    killServers();
+  });
+
+  test('serves new keys and no replaced one, to clients that came before a quorum without the first leader', async () => {
+    const service = await withUsers('restored', 3, ['shop', 'added']);
+    const [port] = await vacantPorts(1);
+    const restore = `restore=${backup}`;
+    await start(service, 2, [restore, `resp=127.0.0.1:${port}`], clockAhead(-3_600_000));
+    const [shop, added, kept, admin, ...replaced] = await Promise.all(
+      [
+        ...[service.userFile('shop'), service.userFile('added'), lost.userFile('kept')],
+        ...[service.administratorFile(1), lost.userFile('shop'), lost.administratorFile(1)],
+      ].map((key) => connect(service, key)),
+    );
+    const redis = new Redis({ host: '127.0.0.1', port, username: 'shop', password: 'secret' });
+    clients.push({ close: () => redis.disconnect() });
+    const served = [...[shop, added, kept].map((each) => each.get('colour')), redis.get('colour')];
+    const refused = replaced.map((each) => failureOf(each.get('colour')));
+    const users = new StoreUsers(admin.client).list();
+    const watched = failureOf(admin.watch({ since: 1 }).next());
+    const poll = encodeRequest({ type: 'changes', prefix: '', since: 0 });
+    expect(decodeReply(await replaced[0].client.poll(poll))).toEqual({ type: 'full' });
+
+    await start(service, 3, [restore]);
+    expect((await Promise.all(served)).map(String)).toEqual(['blue', 'blue', 'blue', 'blue']);
+    expect(await Promise.all(refused)).toEqual(['denied', 'denied']);
+    expect((await users).find(({ name }) => name === 'shop').key).toBe(
+      readCredentials(service.userFile('shop')).endPoint,
+    );
+    expect(await watched).toBeInstanceOf(ChangesForgottenError);
+    expect(`${await shop.holder('held')}`).toBe('lost holder');
+    expect((await shop.lock('report')).token).toBeGreaterThan(lostToken);
+  });
+
+  test('serves everyone in a service without users', async () => {
+    const service = await create('opened', { useSsl: false });
+    await start(service, 1, [`restore=${backup}`]);
+    expect((await (await connect(service)).lock('report')).token).toBeGreaterThan(lostToken);
+  });
+});
+
+test('a server that has missed a new user lets it wait', async () => {
+  const service = await withUsers('lagging', 3, ['first']);
+  const servers = await Promise.all([1, 2, 3].map((number) => start(service, number)));
+  const users = new StoreUsers((await connect(service, service.administratorFile(1))).client);
+  await users.list();
+  await servers[2].stop();
+  const key = await testCredentials();
+  await users.add('late', key.endPoint);
+  await Promise.all(servers.slice(0, 2).map((server) => server.stop()));
+  await start(service, 3);
+  const revision = (await connect(service, key)).revision();
+  await start(service, 2);
+  expect(await revision).toBe(0);
+});
+
+describe('a backup without users', () => {
+  let [backup, lostRevision] = [];
+  beforeAll(async () => {
+    const lost = await create('open', { useSsl: false });
+    await start(lost);
+    const store = await connect(lost);
+    await store.ready();
+    await store.set('colour', 'blue');
+    backup = await backUp(lost, 'open');
+    await store.set('colour', 'red');
+    lostRevision = await store.revision();
+    store.close();
+    killServers();
+  });
+
+  test('continues higher at each restore, also with the same service file, and not at a restart', async () => {
+    const service = await create('again', { useSsl: false });
+    let server = await start(service, 1, [`restore=${backup}`]);
+    const store = await connect(service);
+    let seen = await store.revision();
+    expect(seen).toBeGreaterThan(lostRevision);
+    await server.stop('SIGKILL');
+    server = await start(service, 1, [`restore=${backup}`], clockAhead(3_600_000));
+    expect(await store.revision()).toBe(seen);
+
+    for (const file of [backup, await backUp(service, 'again')]) {
+      await store.set('colour', 'lost');
+      seen = await store.revision();
+      const watched = failureOf(store.watch({ since: seen }).next());
+      await server.stop();
+      for (const path of filesOf(service)) rmSync(path, { recursive: true });
+      server = await start(service, 1, [`restore=${file}`]);
+      expect(await watched).toBeInstanceOf(ChangesForgottenError);
+      expect(await store.revision()).toBeGreaterThan(seen);
+    }
+  });
+
+  test('has the same revisions at replicas that start later, with other clocks', async () => {
+    const service = await create('three', { count: 3, useSsl: false });
+    const startAhead = (number) =>
+      start(service, number, [`restore=${backup}`], clockAhead(number * 3_600_000));
+    const early = await Promise.all([1, 2].map(startAhead));
+    const store = await connect(service);
+    const since = await store.revision();
+    await startAhead(3);
+    await store.set('colour', 'green');
+    await early[0].stop();
+    await store.set('colour', 'black');
+    await early[1].stop();
+    await startAhead(1);
+    expect((await store.watch({ since }).next()).value.revision).toBe(since + 1);
+    expect(await store.revision()).toBe(since + 2);
+    const manifestOf = (number) => readFileSync(join(dataOf(service, number), 'manifest'), 'utf8');
+    for (const number of [1, 2, 3]) expect(manifestOf(number)).toContain('"requestsVersion":3');
+  });
+
+  test('keeps its revisions where an earlier release has restored it, and refuses a server that would bump them', async () => {
+    const service = await create('earlier', { count: 3, useSsl: false });
+    const { id } = JSON.parse(readFileSync(backup, 'latin1').split('\n')[0]);
+    const [first] = await Promise.all(
+      [1, 2, 3].map((number) =>
+        start(service, number, [`restore=${backup}`, ...(number < 3 ? [`restored=${id}`] : [])]),
+      ),
+    );
+    await until(() => first.stderr.includes(`runs with restored=${id}.bump`));
+    expect(await (await connect(service)).revision()).toBe(1);
+    expect(readFileSync(join(dataOf(service), 'manifest'), 'utf8')).toContain(
+      '"requestsVersion":2',
+    );
+  });
+});
+
+test('copies of data folders end watchers, also when the revision has been reached again; restarts do not', async () => {
+  const service = await create('copied', { useSsl: false });
+  let server = await start(service);
+  const store = await connect(service);
+  await store.ready();
+  const changes = store.watch({ prefix: 'config/', since: 0 });
+  await server.stop();
+  for (const path of filesOf(service)) cpSync(path, `${path}.copy`, { recursive: true });
+  server = await start(service);
+  await store.set('config/mode', 'lost');
+  expect((await changes.next()).value.revision).toBe(1);
+  await store.set('other', 'lost');
+  const since = await store.revision();
+
+  await server.stop();
+  for (const path of filesOf(service)) {
+    rmSync(path, { recursive: true });
+    cpSync(`${path}.copy`, path, { recursive: true });
+  }
+  await start(service);
+  await store.ready();
+  for (const value of ['1', '2', '3']) await store.set('config/mode', value);
+  const rolledBack = /put back to earlier data. Read the keys again/;
+  await expect(changes.next()).rejects.toThrow(rolledBack);
+  for (const old of [since, 1])
+    await expect(store.watch({ since: old }).next()).rejects.toThrow(rolledBack);
+  const renewed = [store.watch(), store.watch({ since: await store.revision() })];
+  await store.set('config/mode', '4');
+  for (const watch of renewed) expect(`${(await watch.next()).value.value}`).toBe('4');
+});
