@@ -4,7 +4,7 @@
  * Makes a system of ordinary Node programs, which campaigns run in a simulated world.
  */
 import { fileURLToPath } from 'node:url';
-import type { Arbitrary } from '../search/campaign/arbitrary.ts';
+import type { PortableArbitrary } from '../search/campaign/arbitrary.ts';
 import { behaviours, type CheckOptions, check, type DrawnBehaviour } from '../system/checking.ts';
 import type { System } from '../system/system.ts';
 import { Deployment } from './deployment.ts';
@@ -17,7 +17,7 @@ export interface DescribedPrograms<Description> extends System {
   /** Runs random behaviours, for a test suite. Throws an Error that tells the first one that is refused. */
   check(options?: Pick<CheckOptions, 'seed' | 'runs' | 'settings'>): void;
   /** Random behaviours for a property of fast-check. */
-  behaviours(options?: Pick<CheckOptions, 'settings'>): Arbitrary<DrawnBehaviour>;
+  behaviours(options?: Pick<CheckOptions, 'settings'>): PortableArbitrary<DrawnBehaviour>;
 }
 
 /** Describes ordinary Node programs and what must hold of them, so that campaigns can check them. */
