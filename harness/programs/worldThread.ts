@@ -4,7 +4,7 @@
  * Campaigns are synchronous and programs are not. So programs run in a thread of their own, for which the campaign's
  * thread waits. That thread keeps its compiled modules from one behaviour to the next, and is ended if a program hangs.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import {
   MessageChannel,
   type MessagePort,
@@ -165,6 +165,7 @@ export function blocking<Result>(work: Waiting<Result>): Result {
 export async function awaiting<Result>(work: Waiting<Result>): Promise<Result> {
   for (let next = work.next(); ; next = work.next()) {
     if (next.done) return next.value;
-    await sleep(LOOK_MS / 5);
+    next.value(LOOK_MS);
+    await nextTurn();
   }
 }

@@ -39,6 +39,8 @@ export interface BatchRequest extends SearchRequest {
    * when that is over.
    */
   readonly onShrink?: (events: number) => void;
+  /** Called before and after a refused behaviour is shrunk, with the result in case the batch is killed. */
+  readonly onInterim?: (result: BatchResult) => void;
 }
 
 /**
@@ -106,6 +108,12 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
   const known = request.known && new Set(request.known);
   const failures: Failure[] = [];
   const reached: Reached[] = [];
+  const resultWith = ([failure, ...others]: readonly Failure[]): BatchResult => ({
+    tally,
+    failure,
+    others,
+    ...(request.again && { reached }),
+  });
   for (const { shape, outcome, repeated, failed, never, reached: cells } of search(
     service,
     request,
@@ -120,17 +128,31 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
     }
     const name = nameOfRefusal(outcome.refusal);
     if (known?.has(name)) continue;
+    request.onInterim?.(resultWith([...failures, unshrunk(service, shape, outcome, true)]));
     onShrink?.(outcome.seen.steps);
     const failure = writeFailure(service, shape, request, outcome.refusal);
     onShrink?.(0);
+    if (failure !== undefined) failures.push(failure);
+    request.onInterim?.(resultWith(failures));
     if (failure === undefined) continue;
-    failures.push(failure);
     if (known === undefined) break;
     known.add(name);
   }
-  const [failure, ...others] = failures;
-  return { tally, failure, others, ...(request.again && { reached }) };
+  return resultWith(failures);
 }
+
+/** A failure as it was found: its plan leads to it. */
+const unshrunk = (
+  { name, level }: AnyCampaignService,
+  { config, plan }: Shape<unknown>,
+  { refusal, seen }: Outcome,
+  endedEarly: boolean,
+): Failure => ({
+  ...{ version: 1, service: name, level, config, plan },
+  refusal: refusal ? describeRefusal(refusal) : refuse('two runs were not the same'),
+  length: seen.steps,
+  ...(endedEarly && { endedEarly }),
+});
 
 /**
  * Writes down why a shape fails, as briefly as can be. Gives nothing where a step only seemed not to
@@ -173,7 +195,8 @@ function writeFailure(
       const behaviours = service.behaviours(simpler);
       return {
         ...behaviours,
-        run: (plan, keep) => behaviours.run(plan, { ...keep, patience }),
+        run: (plan, keep) =>
+          unlessStopped(() => behaviours.run(plan, { ...keep, signal, patience })) ?? stopped,
         replay: (shorter, keep) =>
           unlessStopped(() => behaviours.replay(shorter, { ...keep, signal, patience })) ?? stopped,
       };
@@ -185,7 +208,7 @@ function writeFailure(
   // A schedule cannot always go on to the refusal that the plan led to; then the plan alone must
   // do.
   if (final === undefined) {
-    return { ...common, refusal: describeRefusal(refusal), length: seen.steps };
+    return unshrunk(service, shape, found, signal?.aborted === true);
   }
   return {
     ...common,

@@ -1,9 +1,16 @@
 /** # Batches on the cores of this machine, a thread each */
+import { MessageChannel } from 'node:worker_threads';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { PATIENCE_AGAIN_MS, PATIENCE_MS } from '../../simulation/endless.ts';
 import { Watchdog } from '../../simulation/watchdog.ts';
 import { type BatchResult, emptyTally } from './batch.ts';
-import type { BatchOrder, BatchProgress, BatchRunner, BatchStop } from './batchRunner.ts';
+import type {
+  BatchOrder,
+  BatchProgress,
+  BatchRunner,
+  BatchStop,
+  OnInterim,
+} from './batchRunner.ts';
 import { LiveCounts } from './liveCounts.ts';
 import { StopFlag } from './stopFlag.ts';
 import { ThreadPool } from './threadPool.ts';
@@ -25,6 +32,8 @@ export const HANGS = {
 };
 
 const LOOK_MS = 250;
+/** For how long a batch is waited for after an interrupt, in wall time: a user is waiting, too. */
+const INTERRUPT_MS = 500;
 
 export class BatchThreads implements BatchRunner {
   readonly atOnce: number;
@@ -56,21 +65,21 @@ export class BatchThreads implements BatchRunner {
    * A batch that hangs is run again, and the step that never ends is refused. Throws a UsageError that
    * names the seed if the batch hangs elsewhere.
    */
-  async run(order: BatchOrder): Promise<BatchResult> {
+  async run(order: BatchOrder, onInterim?: OnInterim): Promise<BatchResult> {
     const counts = this.#unused.pop() ?? new LiveCounts();
     this.#running.add(counts);
     try {
       const given = { ...order, ...this.#flags, patience: this.#patience, live: counts.shared };
-      const { interrupt } = this.#stop;
       const ofPrograms = order.level === 'program';
-      let result = await this.#attempt(given, counts, ofPrograms);
-      if (result === undefined && !ofPrograms && !interrupt?.aborted)
-        result = await this.#findEndlessStep(given, counts);
+      let result = await this.#attempt(given, counts, ofPrograms, onInterim);
+      if (!ofPrograms) result ??= await this.#findEndlessStep(given, counts, onInterim);
       if (result !== undefined) return result;
-      if (interrupt?.aborted) return { tally: emptyTally(), failure: undefined };
+      const where = ofPrograms
+        ? 'the functions of the description'
+        : 'what is done before the first step, such as `initial`';
       throw new UsageError(
         `${order.system}: behaviour ${counts.behaviours + 1} from batch seed ${order.seed} never ends; look `
-          + `for a loop that never ends in ${ofPrograms ? 'the functions of the description' : 'what is done before the first step, such as `initial`'}`,
+          + `for a loop that never ends in ${where}`,
       );
     } finally {
       this.#running.delete(counts);
@@ -80,40 +89,64 @@ export class BatchThreads implements BatchRunner {
   }
 
   /** Runs a batch that hung again, with a timeout for each step. */
-  async #findEndlessStep(order: Order, counts: LiveCounts): Promise<BatchResult | undefined> {
+  async #findEndlessStep(
+    order: Order,
+    counts: LiveCounts,
+    onInterim?: OnInterim,
+  ): Promise<BatchResult | undefined> {
     // Where the time is over, up to the behaviour that hung and no further.
     const runs = this.#stop.search.aborted ? counts.behaviours + 1 : order.runs;
     counts.clear();
     const careful = { ...order, runs, stop: new StopFlag().shared, patience: this.#hangs.step };
-    const found = await this.#attempt(careful, counts, true);
+    const found = await this.#attempt(careful, counts, true, onInterim);
     this.#patience = Math.min(PATIENCE_AGAIN_MS, this.#hangs.step);
     return found;
   }
 
-  /** Gives nothing if the batch hangs, and ends its thread. */
+  /**
+   * Gives nothing if the batch hangs, and ends its thread. After an interrupt it gives the latest interim result, unless
+   * the batch ends soon by itself.
+   */
   async #attempt(
     order: Order,
     counts: LiveCounts,
     isCareful: boolean,
+    onInterim?: OnInterim,
   ): Promise<BatchResult | undefined> {
+    const { search, interrupt } = this.#stop;
+    const { batch, batchAtEnd, carefulBatch } = this.#hangs;
     const end = new AbortController();
     const watchdog = new Watchdog(counts);
+    const { port1: results, port2: interim } = new MessageChannel();
+    let latest: BatchResult = { tally: emptyTally(), failure: undefined };
+    results.on('message', (result: BatchResult) => {
+      latest = result;
+      if (result.failure !== undefined) onInterim?.(result.failure);
+    });
+    let interruptedAt: number | undefined;
     const timer = setInterval(() => {
-      const { search, interrupt } = this.#stop;
-      const { batch, batchAtEnd, carefulBatch } = this.#hangs;
-      const isOver = interrupt?.aborted || (search.aborted && !isCareful);
-      const limit = isOver ? batchAtEnd : isCareful ? carefulBatch : batch;
       // To start a thread and load the system may take long, but it ends.
-      const isLoading = counts.looks === 0 && !interrupt?.aborted;
-      if (!isLoading && watchdog.stalledMs() > limit) end.abort();
+      const isLoading = counts.looks === 0;
+      if (interrupt?.aborted) {
+        interruptedAt ??= performance.now();
+        if (performance.now() - interruptedAt > (isLoading ? batchAtEnd : INTERRUPT_MS))
+          end.abort();
+      } else if (!isLoading) {
+        const limit = isCareful ? carefulBatch : search.aborted ? batchAtEnd : batch;
+        if (watchdog.stalledMs() > limit) end.abort();
+      }
     }, LOOK_MS);
     try {
-      return await this.#pool.run(order, { signal: end.signal });
+      const options = { signal: end.signal, transferList: [interim] };
+      return await this.#pool.run({ ...order, interim }, options);
     } catch (error) {
+      // A terminal sends its Ctrl-C to the compiler's process, too, and that error must not cost a failure.
+      if (interrupt?.aborted) return latest;
       if (!end.signal.aborted) throw error;
       return undefined;
     } finally {
       clearInterval(timer);
+      results.close();
     }
   }
 

@@ -1,5 +1,6 @@
 /** # A campaign's worker thread: runs the batches that it is handed, one at a time. */
 import { setFlagsFromString } from 'node:v8';
+import type { MessagePort } from 'node:worker_threads';
 import { loadSystem } from '../../system/load.ts';
 import { campaignAt } from '../../system/system.ts';
 import { type BatchRequest, type BatchResult, runBatch } from './batch.ts';
@@ -18,10 +19,12 @@ export interface Order extends BatchOrder, Pick<BatchRequest, 'patience'> {
   readonly stopShrinking: Int32Array;
   /** The memory of {@link LiveCounts}. */
   readonly live: Int32Array;
+  /** Takes the interim results of the batch. */
+  readonly interim?: MessagePort;
 }
 
 const work = handedOver(async (order: Order): Promise<BatchResult> => {
-  const { system, level, stop, stopShrinking, live, ...request } = order;
+  const { system, level, stop, stopShrinking, live, interim, ...request } = order;
   const service = campaignAt(await loadSystem(system), level);
   const counts = new LiveCounts(live);
   return runBatch(service, {
@@ -30,6 +33,7 @@ const work = handedOver(async (order: Order): Promise<BatchResult> => {
     shrinkSignal: counts.counting(new StopFlag(stopShrinking)),
     onBehaviour: (tally) => counts.passed(tally),
     onShrink: (events) => counts.shrunk(events),
+    onInterim: (result) => interim?.postMessage(result),
   });
 });
 

@@ -1,0 +1,118 @@
+/**
+ * # The failures of a campaign, saved and shown
+ *
+ * A signal may end a campaign at any time. So a failure is saved before it is shrunk, and it is run again to show its
+ * steps only if that does not delay the end.
+ */
+import { statSync } from 'node:fs';
+import { join, parse } from 'node:path';
+import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { stopSignal } from '../../../impl/server/stopSignals.ts';
+import type { Corpus } from '../../search/campaign/corpus.ts';
+import { type Failure, writeFailureFile } from '../../search/campaign/failure.ts';
+import { headline } from '../../search/campaign/report.ts';
+import { repeated, retell } from '../../search/campaign/retell.ts';
+import type { AnyCampaignService } from '../../search/campaign/services.ts';
+import { Late, Stopped, within } from '../../simulation/endless.ts';
+import { isOfClass } from '../../simulation/sameClass.ts';
+
+/** How long a behaviour may be run again after a signal, in milliseconds. */
+const RERUN_MS = 1_500;
+
+/** Saves a failure in case the process is killed. The final write reports errors, and is the only one to a pipe. */
+function saveEarly(path: string, failure: Failure, module: string | undefined): void {
+  try {
+    if (statSync(path, { throwIfNoEntry: false })?.isFile() !== false)
+      writeFailureFile(path, failure, module);
+  } catch (error) {
+    if (!(error instanceof UsageError) && Object(error).syscall === undefined) throw error;
+  }
+}
+
+/** The callbacks that save failures while a campaign runs. */
+export function savingEarly(path: string, module: string | undefined, corpus: Corpus | undefined) {
+  let hasFailure = false;
+  const onInterim = (failure: Failure): void => {
+    if (!hasFailure) saveEarly(path, failure, module);
+  };
+  const onFailure = (failure: Failure): void => {
+    onInterim(failure);
+    hasFailure = true;
+    corpus?.saveFailure(failure, module);
+  };
+  return { onInterim, onFailure };
+}
+
+/** Saves the failure with this index among those of a campaign, and gives a line that says where. */
+export function saveFailure(
+  firstPath: string,
+  module: string | undefined,
+  failure: Failure,
+  index: number,
+): string {
+  const { dir, name, ext } = parse(firstPath);
+  const path = index === 0 ? firstPath : join(dir, `${name}-${index + 1}${ext}`);
+  writeFailureFile(path, failure, module);
+  const what = index === 0 ? 'Written' : `${failure.refusal.clause}: written`;
+  const again = failure.repeats === false ? '' : `; see it again with: ironfleet replay ${path}`;
+  return `${what} to ${path}${again}`;
+}
+
+/** The result of `rerun`, which runs the failure's behaviour again; nothing if a signal leaves no time for it. */
+async function unlessInterrupted<Result>(
+  { programs }: AnyCampaignService,
+  failure: Failure,
+  rerun: () => Result,
+): Promise<Result | undefined> {
+  const signal = stopSignal();
+  try {
+    if (programs === undefined) return signal.aborted ? within(RERUN_MS, rerun) : rerun();
+    if (!signal.aborted)
+      await programs.preload({ config: failure.config, plan: failure.plan }, signal);
+    return signal.aborted ? undefined : rerun();
+  } catch (error) {
+    if (error instanceof Late || isOfClass(error, Stopped)) return undefined;
+    throw error;
+  }
+}
+
+/** The same failures, each of which says so if it is allowed when it is run again. */
+export async function confirmed(
+  failures: readonly Failure[],
+  serviceOf: (failure: Failure) => AnyCampaignService,
+): Promise<readonly Failure[]> {
+  const all: Failure[] = [];
+  // The first is shown afterwards, and programs keep only their latest run.
+  for (const failure of failures.toReversed()) {
+    const service = serviceOf(failure);
+    const confirm = (): Failure => repeated(service, failure);
+    const checked = stopSignal().aborted
+      ? undefined
+      : await unlessInterrupted(service, failure, confirm);
+    all.unshift(checked ?? failure);
+  }
+  return all;
+}
+
+type Retold = ReturnType<typeof retell>;
+type Shown = Pick<Retold, 'text' | 'refusal' | 'place'> & Partial<Retold>;
+
+/** A failure with its steps or, after a signal, only with the message of its refusal. */
+export async function showFailure(
+  service: AnyCampaignService,
+  failure: Failure,
+  why: boolean,
+): Promise<Shown> {
+  const withSteps = await unlessInterrupted(service, failure, () =>
+    retell(service, failure, false, why),
+  );
+  if (withSteps !== undefined) return withSteps;
+  const text = [
+    headline(failure, service.usual, service.programs),
+    '',
+    failure.refusal.message,
+    '',
+    'Its steps are not shown, because the campaign was interrupted.',
+  ].join('\n');
+  return { text, refusal: failure.refusal, place: undefined };
+}
