@@ -211,9 +211,9 @@ describe('a checked service', () => {
       `B6 (implementation application to specification application) refuses step 1, Counter handleRequest
   ✗ the reply is that of the application
     about     1 bytes 07
-    at        the bytes
+    at        the reply
     expected  1 bytes 00
-    actual    8 bytes 0000000000000000`,
+    actual    0n`,
     );
   });
 

@@ -21,8 +21,9 @@ import { type Application, type AppState, MAX_REPLY_BYTES } from '../../spec/app
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import { type Difference, difference, show } from '../../spec/framework/difference.ts';
 import { equal } from '../../spec/framework/equal.ts';
-import { endsIn, ofBytes, toBytes } from '../framework/byteStrings.ts';
+import { endsIn, toBytes } from '../framework/byteStrings.ts';
 import { ApplicationRefusal } from '../framework/refusal.ts';
+import { decoded, decodedDifference, type Meaning } from './decoded.ts';
 
 /** A class of checked services. */
 export interface CheckedClass<S extends Service = Service> extends ServiceClass<Checked<S>> {
@@ -105,12 +106,20 @@ class Checking<S extends Service> implements CheckedClass<S> {
     } catch (error) {
       if (state === undefined) throw error;
       throw this.refuse('deserialize', 'every valid state can be deserialized', {
-        difference: { path: 'the state', expected: bytes, actual: `${error}` },
+        difference: {
+          path: 'the state',
+          expected: decoded(this.application, 'state', toBytes(bytes)),
+          actual: `${error}`,
+        },
       });
     }
     if (state === undefined) {
       throw this.refuse('deserialize', 'deserialize refuses bytes that are not a state', {
-        difference: { path: 'the state', expected: 'an error', actual: service.serialize() },
+        difference: {
+          path: 'the state',
+          expected: 'an error',
+          actual: decoded(this.application, 'state', toBytes(service.serialize())),
+        },
         about: bytes,
       });
     }
@@ -146,10 +155,15 @@ class Checking<S extends Service> implements CheckedClass<S> {
   checkSnapshot(expected: Bytes, actual: Uint8Array): void {
     const state = this.application.deserialize(toBytes(actual));
     if (state !== undefined && this.application.serialize(state) === expected) return;
-    const difference = { path: 'the bytes', expected: ofBytes(expected), actual };
+    const difference = this.differenceIn('state', expected, actual);
     throw this.refuse('snapshot', 'a snapshot is the state at the time of the call', {
       difference,
     });
+  }
+
+  differenceIn(meaning: Meaning, expected: Bytes, actual: Uint8Array): Difference {
+    const bytes = { path: `the ${meaning}`, expected, actual: toBytes(actual) };
+    return decodedDifference(this.application, meaning, bytes);
   }
 
   /** Remembers a refusal, to be thrown. */
@@ -160,8 +174,9 @@ class Checking<S extends Service> implements CheckedClass<S> {
   ): ApplicationRefusal {
     const place = { host: this.serviceName, step: this.requests, action };
     this.refusal = new ApplicationRefusal(place, { failed: law }, difference);
-    if (about !== undefined) this.refusal.about(show(about));
-    return this.refusal;
+    if (about === undefined) return this.refusal;
+    const meaning = action === 'deserialize' ? 'state' : 'request';
+    return this.refusal.about(show(decoded(this.application, meaning, toBytes(about)), MAX_ABOUT));
   }
 }
 
@@ -205,7 +220,14 @@ class CheckedService<S extends Service> implements Checked<S> {
       request,
     );
     this.#checkGiven('handleRequest');
-    this.#compare('handleRequest', 'the reply is that of the application', expected, reply, asked);
+    this.#compare(
+      'handleRequest',
+      'the reply is that of the application',
+      'reply',
+      expected,
+      reply,
+      asked,
+    );
     if (reply.length > MAX_REPLY_BYTES) {
       throw checking.refuse('handleRequest', 'a reply has at most 128 MiB', { about: asked });
     }
@@ -261,7 +283,7 @@ class CheckedService<S extends Service> implements Checked<S> {
       this.service.serialize(),
     );
     this.#checkGiven(action);
-    this.#compare(action, law, checking.application.serialize(this.state), bytes, about);
+    this.#compare(action, law, 'state', checking.application.serialize(this.state), bytes, about);
     this.#sinceCompared = 0;
     this.#given = [bytes, new Uint8Array(bytes)];
     return bytes;
@@ -270,12 +292,13 @@ class CheckedService<S extends Service> implements Checked<S> {
   #compare(
     action: string,
     law: string,
+    meaning: Meaning,
     expected: Bytes,
     actual: Uint8Array,
     about: Uint8Array | undefined,
   ): void {
     if (toBytes(actual) === expected) return;
-    const difference = { path: 'the bytes', expected: ofBytes(expected), actual };
+    const difference = this.#checking.differenceIn(meaning, expected, actual);
     throw this.#checking.refuse(action, law, { difference, about });
   }
 
@@ -290,6 +313,9 @@ class CheckedService<S extends Service> implements Checked<S> {
     );
   }
 }
+
+/** How many characters of a request or a state are shown. */
+const MAX_ABOUT = 300;
 
 const STATE_LAW = 'the state is that of the application';
 

@@ -104,6 +104,8 @@ export interface Violation {
   readonly about: string;
   /** The last one is refused. */
   readonly calls: readonly TimedCall[];
+  /** Lines that say what was expected, and what a client got. */
+  readonly details?: readonly string[];
 }
 
 /** Thrown by a model if a reply is wrong in every state. The message is the sentence that is not true. */
@@ -335,13 +337,18 @@ export class History {
     return { call, request, reply, refusal };
   }
 
-  #refuseViolation({ law, about, calls }: Violation, options: HistoryOptions): HistoryRefusal {
+  #refuseViolation(
+    { law, about, calls, details = [] }: Violation,
+    options: HistoryOptions,
+  ): HistoryRefusal {
     const inOrder = [...new Set(calls)].sort((a, b) => a.invoked - b.invoked);
     this.#partitions.delete(about);
     for (const call of inOrder) this.#place({ ...call, partition: about });
     const [row, rows] = [inOrder.indexOf(calls.at(-1) as TimedCall), [...inOrder.keys()]];
     const table = this.#partition(about);
-    return this.#refuse({ partition: about, table, law, row, rows }, options);
+    const refusal = this.#refuse({ partition: about, table, law, row, rows }, options);
+    refusal.story = [...details.map((line) => `    ${line}`), ...refusal.story];
+    return refusal;
   }
 
   #checkPartition(

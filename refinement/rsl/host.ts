@@ -23,6 +23,8 @@ import type { Ask } from '../../protocol/rsl/retry.ts';
 import type { Application } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { State } from '../../spec/replication/service.ts';
+import { withDecodedFields } from '../apps/decoded.ts';
+import type { Comparison } from '../framework/comparison.ts';
 import type { HostRefinement, OpenStep } from '../framework/hostStep.ts';
 import type { Refinement } from '../framework/monitor.ts';
 import type { Ghost } from './ghost.ts';
@@ -69,7 +71,8 @@ export const replicaRefinement = (
 ): Refinement<ReplicaState, Replica, Message, Ghost, State> => ({
   ...rslRefinement(application, replicas, protocolParameters(parameters), members),
   ...bytesIn({ service, application }, parameters),
-  compare: replicaComparison(application),
+  compare: decoding(application, replicaComparison(application)),
+  decode: (found) => withDecodedFields(application, found),
   choiceOf: ({ action, before, sends, impl }) => {
     if (action === 'askForState') return asked(sends);
     return parameters.compatible && action === 'execute'
@@ -77,6 +80,13 @@ export const replicaRefinement = (
       : undefined;
   },
 });
+
+const decoding =
+  (application: Application, compare: Comparison<ReplicaState, Replica>): typeof compare =>
+  (actual, expected) => {
+    const found = compare(actual, expected);
+    return found && withDecodedFields(application, found);
+  };
 
 type Reading = Pick<HostRefinement<unknown, Replica, Message>, 'read' | 'readAsImpl' | 'invalid'>;
 

@@ -49,6 +49,10 @@ export interface Application<State = AppState> {
    * application. Absent if the size of the state is constant or has no limit.
    */
   limitedTo?(stateBytes: number): Application;
+
+  /** A request and a reply as values; nothing if the bytes are none. Checkers use them only to show a refusal. */
+  decodeRequest?(request: Bytes): unknown;
+  decodeReply?(reply: Bytes): unknown;
 }
 
 /** What one request does. */

@@ -20,6 +20,9 @@ export const INCREMENT: Bytes = u64(0);
 /** How often it was incremented, modulo 2⁶⁴. */
 export type Count = bigint;
 
+const countIn = (bytes: Bytes): Count | undefined =>
+  bytes.length === 8 ? readU64(bytes) : undefined;
+
 export const counter: Application = application<Count>({
   name: 'Counter',
   initial: 0n,
@@ -30,5 +33,8 @@ export const counter: Application = application<Count>({
   },
 
   serialize: u64,
-  deserialize: (bytes) => (bytes.length === 8 ? readU64(bytes) : undefined),
+  deserialize: countIn,
+
+  decodeRequest: (bytes) => (bytes === INCREMENT ? { type: 'increment' } : undefined),
+  decodeReply: countIn,
 });

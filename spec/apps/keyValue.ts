@@ -28,6 +28,7 @@ import { withEntry } from '../framework/arrivalMap.ts';
 import { type Bytes, ofUtf8 } from '../framework/bytes.ts';
 import { type Application, application, MAX_REPLY_BYTES } from './application.ts';
 import {
+  decodeReply,
   decodeRequest,
   encodeReply,
   field,
@@ -85,6 +86,9 @@ export const keyValueWithin = (limits: Limits): Application =>
     deserialize: (bytes) => restore(bytes, limits),
 
     limitedTo: (stateBytes) => keyValueWithin({ ...limits, stateBytes }),
+
+    decodeRequest,
+    decodeReply,
   });
 
 /** The key-value store with the limits of IronFleet's. */

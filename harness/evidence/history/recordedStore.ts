@@ -7,7 +7,7 @@
  * | the program sees | the history has |
  * | --- | --- |
  * | a change | a read of the changes since the one before |
- * | that it has taken a lock | a read of the revision, which gives the token |
+ * | that it has taken a lock | a read of the revision, which gives the token, on behalf of a user named after the lock |
  * | that `isHeld` is true | a batch that finds the lock's key unchanged since the token |
  */
 import type { Text } from '../../../impl/apps/messages.ts';
@@ -16,6 +16,7 @@ import type { RslClient } from '../../../impl/rsl/client/client.ts';
 import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import type { StoreChange, WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
 import type { LockOptions, StoreLock } from '../../../impl/store/lock.ts';
+import { LOCK_USER_PREFIX } from '../../../refinement/rsl/histories/storeLocks.ts';
 import type { HistoryWriter } from './writer.ts';
 
 type Submit = Parameters<HistoryWriter['record']>[2];
@@ -77,12 +78,16 @@ export class RecordedStore extends StoreClient {
 
   async #recordLock(key: Text, take: () => Promise<StoreLock | undefined>) {
     let lock: StoreLock | undefined;
-    await this.#record(encodeRequest({ type: 'status' }), async () => {
-      lock = await take();
-      // Without a lock the call says nothing.
-      if (lock === undefined) return encodeReply({ type: 'denied' });
-      return encodeReply({ type: 'status', revision: lock.token, keys: 0, expiring: 0 });
-    });
+    const user = Buffer.concat([Buffer.from(LOCK_USER_PREFIX), Buffer.from(key)]);
+    await this.#record(
+      encodeRequest({ type: 'as', user, request: { type: 'status' } }),
+      async () => {
+        lock = await take();
+        // Without a lock the call says nothing.
+        if (lock === undefined) return encodeReply({ type: 'denied' });
+        return encodeReply({ type: 'status', revision: lock.token, keys: 0, expiring: 0 });
+      },
+    );
     return lock && this.#recordBeliefs(key, lock);
   }
 

@@ -135,11 +135,30 @@ describe('with time and revisions', () => {
     );
   const batch = (watched, ...requests) => ({ type: 'batch', watched, requests });
   const batched = (holds, ...replies) => ({ type: 'batched', holds, replies });
-  const taking = batch([], transaction([{ type: 'missing', key }], setting('a'), expiring), {
-    type: 'status',
-  });
+  const taking = batch(
+    [],
+    transaction([{ type: 'missing', key }], setting('a'), expiring),
+    transaction([{ type: 'is', key, value: 'a' }], expiring),
+    { type: 'status' },
+  );
   const takes = (who, at, token) =>
-    call(who, at, at + 1, taking, batched(true, committed(true, STORED, STORED), statusOf(token)));
+    call(
+      who,
+      at,
+      at + 1,
+      taking,
+      batched(true, committed(true, STORED, STORED), committed(true, STORED), statusOf(token)),
+    );
+  const gets = (who, at, token) =>
+    call(
+      who,
+      at,
+      at + 2,
+      { type: 'as', user: `lock ${key}`, request: { type: 'status' } },
+      statusOf(token),
+    );
+  const wrongToken = (who, expected, actual) =>
+    `the fencing token that ${who} got for lock "k"\n    expected  ${expected}\n    actual    ${actual}\n`;
   const believes = (who, at, since) =>
     call(who, at, at, batch([{ type: 'unchanged', key, since }]), batched(true));
 
@@ -171,6 +190,7 @@ describe('with time and revisions', () => {
     [
       'a lock passes on',
       takes('a', 0, 1),
+      gets('a', 0, 1),
       believes('a', 90, 1),
       takes('b', 100, 3),
       believes('b', 150, 3),
@@ -235,6 +255,31 @@ describe('with time and revisions', () => {
       saw('x', 5, 0, [1, 'b'], [2, 'a']),
     ],
     ['a token does not grow', 'in real time', takes('a', 0, 1), takes('b', 200, 1)],
+    ['a token is too low', wrongToken('b', '2 or higher', 1), takes('a', 0, 1), takes('b', 200, 1)],
+    [
+      'a watcher saw another revision than the token',
+      wrongToken('a', 1, 2),
+      takes('a', 0, 2),
+      saw('x', 5, 0, [1, 'a']),
+    ],
+    [
+      'a program gets another token than the store gave',
+      wrongToken('a', 1, 2),
+      takes('a', 0, 1),
+      gets('a', 0, 2),
+    ],
+    [
+      'the same, by the call of the program',
+      'a lock "k"\n  ✗ the fencing token',
+      takes('a', 0, 1),
+      gets('a', 0, 2),
+    ],
+    [
+      'a program relies on a token that it was not given',
+      `a isHeld of lock "k" with token 0\n  ✗ the fencing token`,
+      takes('a', 0, 1),
+      believes('a', 5, 0),
+    ],
     [
       'two believe that they hold',
       'a lock is held',

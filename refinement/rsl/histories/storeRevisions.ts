@@ -16,6 +16,7 @@ import type { Change, Operation, OperationReply } from '../../../spec/apps/store
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { firstIndex } from '../../framework/firstIndex.ts';
 import type { TimedCall, Violation } from '../../framework/linearizability.ts';
+import type { LockCall, TokenRange } from './storeLocks.ts';
 import { operationsOf, type Part } from './storeParts.ts';
 
 /** A key and what happens to it, as one text. */
@@ -62,6 +63,8 @@ export class Revisions {
   readonly #spans: Span[] = [];
   readonly #bounds: Bounds[] = [];
   readonly #unchanged: { call: TimedCall; key: Bytes; since: number }[] = [];
+  /** The revision at which a watcher saw each effect last. */
+  readonly #watched = new Map<Effect, number>();
   #violation: Violation | undefined;
 
   add(call: TimedCall, parts: readonly Part[]): void {
@@ -100,7 +103,9 @@ export class Revisions {
     if (prefix === '' && changes.length !== until - since) this.#refuse(NO_GAPS, call);
     for (const change of changes) {
       const { key, revision } = change;
-      this.#know({ call, key, revision, effect: effectIn(change) });
+      const effect = effectIn(change);
+      this.#know({ call, key, revision, effect });
+      this.#watched.set(effect, revision);
     }
     this.#spans.push(span);
     if (until > since) this.#bounds.push({ call, before: NEVER, after: until });
@@ -143,6 +148,15 @@ export class Revisions {
         return { client, key, invoked, completed };
       })
     );
+  }
+
+  /** The tokens that a call which acquired a lock can have, by what watchers and the calls before and after it saw. */
+  tokenRange({ invoked, completed }: TimedCall, { key, written }: LockCall): TokenRange {
+    const watched = written === undefined ? undefined : this.#watched.get(setTo(key, written));
+    if (watched !== undefined) return { min: watched, max: watched };
+    const progress = new Progress(this.#bounds);
+    const min = (progress.reachedAt(invoked)?.after ?? 0) + Number(written !== undefined);
+    return { min, max: progress.boundAt(completed)?.before ?? NEVER };
   }
 
   /** Each change has a write of its own. If only one write fits, the change happened during that call. */

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ServersOutdatedError } from '../../../../impl/client/errors.ts';
 import type { StoreClient } from '../../../../impl/rsl/client/storeClient.ts';
+import { lockCallOf, showLockRequest } from '../../../../refinement/rsl/histories/storeLocks.ts';
 import {
   decodeRequest,
   encodeManagement,
@@ -30,7 +31,9 @@ export class Coordination {
     const record: ConstructorParameters<typeof RecordedStore>[1]['record'] = (_, request, submit) =>
       new Promise((resolve, reject) => {
         const value = latin1(request);
-        const words = ['the message', decodeRequest(value)?.type];
+        const asked = decodeRequest(value);
+        const lock = asked && lockCallOf(asked);
+        const words = lock ? showLockRequest(lock).split(' ') : ['the message', asked?.type];
         void told(shell, words, { op: 'message', key: '', value, service }, () => {
           const reply = submit(request);
           reply.then(resolve, reject);

@@ -1,0 +1,182 @@
+/**
+ * # Locks in the history of a store
+ *
+ * The store knows nothing of locks, so a history has them as ordinary messages. This module recognizes them, so that a
+ * refusal speaks of the calls that the program made, and of their fencing tokens.
+ *
+ * | call | in the history |
+ * | --- | --- |
+ * | `lock` or `tryLock` | a `status` on behalf of the user `lock KEY`, whose revision is the token |
+ * | `isHeld` | a batch without requests that watches the key since the token |
+ * | an attempt to acquire the lock, or a renewal | the batch that the client library sends for it |
+ */
+import type { Batched, StoreReply, StoreRequest } from '../../../spec/apps/storeMessages.ts';
+import type { Bytes } from '../../../spec/framework/bytes.ts';
+import { show } from '../../../spec/framework/difference.ts';
+import { firstIndex } from '../../framework/firstIndex.ts';
+import type { TimedCall, Violation } from '../../framework/linearizability.ts';
+
+/** Only servers send requests on behalf of a user, so no other call in a history has this prefix. */
+export const LOCK_USER_PREFIX = 'lock ';
+
+export interface LockCall {
+  readonly type: 'lock' | 'isHeld' | 'attempt' | 'renewal';
+  readonly key: Bytes;
+  /** Whether the client holds the lock; absent without a reply. */
+  readonly holds?: boolean | undefined;
+  /** The token that the call gives or relies on. */
+  readonly token?: number | undefined;
+  /** The value that an attempt has written, if it found the lock free. */
+  readonly written?: Bytes | undefined;
+}
+
+/** Nothing for other calls. */
+export function lockCallOf(request: StoreRequest, reply?: StoreReply): LockCall | undefined {
+  if (request.type === 'as' && request.user.startsWith(LOCK_USER_PREFIX)) {
+    const token = reply?.type === 'status' ? reply.revision : undefined;
+    const key = request.user.slice(LOCK_USER_PREFIX.length);
+    return { type: 'lock', key, holds: reply && token !== undefined, token };
+  }
+  if (request.type !== 'batch' || (reply !== undefined && reply.type !== 'batched'))
+    return undefined;
+  const { watched, requests } = request;
+  const [only, ...more] = watched;
+  if (only === undefined) return claimOf(requests, reply?.replies);
+  if (more.length > 0 || requests.length > 0) return undefined;
+  return { type: 'isHeld', key: only.key, holds: reply?.holds, token: only.since };
+}
+
+/** The library sets the key if it is missing, renews it if it has the client's value, and reads the revision. */
+function claimOf(
+  requests: readonly Batched[],
+  replies: readonly StoreReply[] | undefined,
+): LockCall | undefined {
+  const [status, renew, take, ...more] = requests.toReversed();
+  if (status?.type !== 'status' || renew?.type !== 'transaction' || more.length > 0)
+    return undefined;
+  const [condition] = renew.conditions;
+  if (condition?.type !== 'is' || renew.operations[0]?.type !== 'expire') return undefined;
+  const { key, value } = condition;
+  const type = take === undefined ? 'renewal' : 'attempt';
+  if (replies === undefined) return { type, key };
+  const [revision, renewed, taken] = replies.toReversed();
+  if (revision?.type !== 'status' || renewed?.type !== 'committed') return undefined;
+  const { holds } = renewed;
+  const token = holds && type === 'attempt' ? revision.revision : undefined;
+  const written = taken?.type === 'committed' && taken.holds ? value : undefined;
+  return { type, key, holds, token, written };
+}
+
+const MAX_KEY = 60;
+
+export function showLockRequest({ type, key, token }: LockCall): string {
+  const lock = `lock ${show(key, MAX_KEY)}`;
+  if (type === 'isHeld') return `isHeld of ${lock} with token ${token}`;
+  return { lock, attempt: `attempt to acquire ${lock}`, renewal: `renewal of ${lock}` }[type];
+}
+
+export function showLockReply({ type, holds, token }: LockCall): string {
+  if (type === 'isHeld') return String(holds);
+  if (type === 'renewal') return holds ? 'renewed' : 'lost';
+  return holds ? `acquired with token ${token}` : 'not acquired';
+}
+
+/** What the other calls of a history say about the revision at which a call acquired a lock. */
+export interface TokenRange {
+  readonly min: number;
+  readonly max: number;
+}
+
+const TOKEN = 'the fencing token of a lock is the revision at which it was acquired';
+
+export class Locks {
+  readonly #calls = new Map<TimedCall, LockCall>();
+  /** The successful attempts, by client and key. */
+  readonly #attempts = new Map<string, TimedCall[]>();
+
+  add(call: TimedCall, lock: LockCall | undefined): void {
+    if (!lock?.holds || lock.token === undefined) return;
+    this.#calls.set(call, lock);
+    if (lock.type !== 'attempt') return;
+    const name = nameOf(call, lock);
+    const attempts = this.#attempts.get(name);
+    if (attempts === undefined) this.#attempts.set(name, [call]);
+    else attempts.push(call);
+  }
+
+  /** The program must get the token that the store gave to one of the attempts during its call. */
+  check(): Violation | undefined {
+    for (const attempts of this.#attempts.values())
+      attempts.sort((a, b) => a.completed - b.completed);
+    for (const [call, lock] of this.#calls) {
+      if (lock.type !== 'lock') continue;
+      const violation = this.#unlessGiven(this.#attemptsIn(call.invoked, call, lock), call, lock);
+      if (violation !== undefined) return violation;
+    }
+    return undefined;
+  }
+
+  /** The same violation of the revisions, after `check`. If a wrong token explains it, it names the token that was expected. */
+  explain(
+    violation: Violation,
+    rangeOf: (call: TimedCall, lock: LockCall) => TokenRange,
+  ): Violation {
+    for (const call of violation.calls.toReversed()) {
+      const lock = this.#calls.get(call);
+      if (lock?.token === undefined) continue;
+      if (lock.type === 'isHeld') {
+        const unknown = this.#unlessGiven(
+          this.#attemptsIn(Number.NEGATIVE_INFINITY, call, lock),
+          call,
+          lock,
+        );
+        if (unknown !== undefined) return unknown;
+        continue;
+      }
+      const { min, max } = rangeOf(call, lock);
+      if (min <= lock.token && lock.token <= max) continue;
+      const expected =
+        min === max ? min : lock.token < min ? `${min} or higher` : `${max} or lower`;
+      return { ...violation, details: tokenDetails(call, lock, expected) };
+    }
+    return violation;
+  }
+
+  /** The attempts of a call's client for its lock that ended between a time and the end of the call. */
+  #attemptsIn(from: number, call: TimedCall, lock: LockCall): readonly TimedCall[] {
+    const attempts = this.#attempts.get(nameOf(call, lock)) ?? [];
+    const endOf = (index: number): number => (attempts[index] as TimedCall).completed;
+    return attempts.slice(
+      firstIndex(attempts.length, (index) => endOf(index) >= from),
+      firstIndex(attempts.length, (index) => endOf(index) > call.completed),
+    );
+  }
+
+  /** Nothing if one of the attempts gave the call's token, or if the history lacks them. */
+  #unlessGiven(
+    attempts: readonly TimedCall[],
+    call: TimedCall,
+    lock: LockCall,
+  ): Violation | undefined {
+    const tokenOf = (attempt: TimedCall) => this.#calls.get(attempt)?.token;
+    const latest = attempts.at(-1);
+    if (latest === undefined || attempts.some((each) => tokenOf(each) === lock.token))
+      return undefined;
+    const details = tokenDetails(call, lock, tokenOf(latest));
+    return {
+      law: TOKEN,
+      about: `the lock ${show(lock.key, MAX_KEY)}`,
+      calls: [latest, call],
+      details,
+    };
+  }
+}
+
+const nameOf = ({ client }: TimedCall, { key }: LockCall): string =>
+  `${client.length} ${client}${key}`;
+
+const tokenDetails = ({ client }: TimedCall, { key, token }: LockCall, expected: unknown) => [
+  `at        the fencing token that ${client} got for lock ${show(key, MAX_KEY)}`,
+  `expected  ${expected}`,
+  `actual    ${token}`,
+];
