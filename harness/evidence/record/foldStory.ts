@@ -33,7 +33,7 @@ export function foldStory(
 }
 
 /** Steps are of one kind if they take the same action with the same types of messages, at whatever host. */
-const kindOf = (step: StoryStep): string =>
+const kindOf = ({ changed: _, ...step }: StoryStep): string =>
   [step.action, ...new Set(tellDeed(step).match(/\w+(?=\()/g))].join();
 
 /** The last step of each kind. */

@@ -31,6 +31,7 @@ export function packetsOf(behaviour: PageBehaviour, step: PageStep): string {
   return [
     ...(step.note === undefined ? [] : [step.note]),
     ...(received ? [`receives ${received.text} from ${nameOf(behaviour, received.from)}`] : []),
+    ...(step.effects ?? []),
     ...(step.output ?? []),
     ...sent,
   ].join(', ');

@@ -1,0 +1,79 @@
+import { expect, test } from 'vitest';
+import { runBatch } from '../../search/campaign/batch.ts';
+import { retell } from '../../search/campaign/retell.ts';
+import type { Level } from '../../simulation/simulatedLevel.ts';
+import { defineSystem } from '../../system/defineSystem.ts';
+import { campaignAt, type System } from '../../system/system.ts';
+import { behaviourData } from '../../views/report/behaviourData.ts';
+import { page } from '../../views/report/page.ts';
+
+function refused(system: System, level: Level = 'protocol') {
+  const campaign = campaignAt(system, level);
+  const { failure } = runBatch(campaign, { options: { steps: 20 }, seed: 1, runs: 50 });
+  if (failure === undefined) throw new Error('nothing was refused');
+  return retell(campaign, failure);
+}
+
+/** A dial that goes too far only if it begins at 1. The running host turns it by `turn`. */
+const dial = (turn: number) =>
+  defineSystem({
+    name: 'dial',
+    hosts: 1,
+    messages: {},
+    initial: ({ choose }) => ({ at: choose([0, 1]) }),
+    actions: {
+      turn({ state, choose, update }) {
+        if (state.at < 2) update({ at: state.at + choose([2, 4]) });
+      },
+    },
+    invariants: { 'the dial stops at 4': ({ hosts: [{ state }] }) => state.at <= 4 },
+    implementation: {
+      create({ choose }) {
+        const host = { at: choose([0, 1]) };
+        const act = (): string | undefined => {
+          if (host.at >= 2) return undefined;
+          host.at += turn;
+          return 'turn';
+        };
+        return { host, act, receive: () => {} };
+      },
+      state: ({ host }) => ({ ...host }),
+    },
+  });
+
+test.each(['protocol', 'impl'] as const)('choices and changes are shown: %s', (level) => {
+  const { text, record } = refused(dial(4), level);
+  const beginning = 'a begins with {at: 1}, by choosing 1';
+  expect(text).toContain(`\n${beginning}\n`);
+  expect(text).toMatch(/a turn +\d* *chooses 4, sets at = 5 +✗ refused/);
+  expect(behaviourData(record, []).steps.at(-1)?.effects).toEqual(['chooses 4', 'sets at = 5']);
+  expect(page({ behaviour: record })).toContain(beginning);
+});
+
+test('a running host that leaves its description is not said to have done what that says', () => {
+  expect(refused(dial(3), 'impl').text).not.toMatch(/sets at|chooses/);
+});
+
+test('of a long list the new items are shown', () => {
+  const log = defineSystem({
+    name: 'log',
+    hosts: 1,
+    messages: {},
+    initial: () => ({ log: Array.from({ length: 30 }, () => 0) }),
+    actions: { append: ({ state, update }) => update({ log: [...state.log, 7] }) },
+    invariants: { 'the log is short': ({ hosts: [{ state }] }) => state.log.length < 32 },
+  });
+  expect(refused(log).text).toMatch(/sets log\[30\] = 7\n.*sets log\[31\] = 7 +✗ refused/);
+});
+
+test('values that are no plain data do not hide the failure', () => {
+  const system = defineSystem({
+    name: 'patterns',
+    hosts: 1,
+    messages: {},
+    initial: () => ({ all: [] as RegExp[] }),
+    actions: { add: ({ state, update }) => update({ all: [...state.all, 0].map(() => /a/) }) },
+    invariants: { 'there are few': ({ hosts: [{ state }] }) => state.all.length < 12 },
+  });
+  expect(refused(system).text).toContain('✗ refused');
+});
