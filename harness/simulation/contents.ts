@@ -63,3 +63,13 @@ export function contentsOf(value: unknown): Contents | undefined {
       return undefined;
   }
 }
+
+/** The value with each key and part replaced. */
+export function mapParts<T>(value: T, replace: (part: unknown) => unknown): T {
+  const contents = contentsOf(value);
+  if (contents === undefined) return value;
+  return contents.make(contents.entries.map(([key, part]) => [replace(key), replace(part)])) as T;
+}
+
+/** An equal value that shares no object with this one, except for byte arrays. */
+export const deepCopy = <T>(value: T): T => mapParts(value, deepCopy);

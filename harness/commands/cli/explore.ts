@@ -8,6 +8,8 @@ import { inThread, type Stop } from './thread.ts';
 interface Options {
   readonly liveness: boolean;
   readonly invariants: boolean;
+  readonly deadlock?: boolean;
+  readonly keepOrder?: boolean;
   readonly maxStates: number;
   readonly maxSeconds?: number | undefined;
   readonly maxMemory?: number;
@@ -22,15 +24,14 @@ const DEFAULT_MEMORY = 2 ** 30;
 const HELP = `
 Every state that a few hosts and a network can reach is visited, the nearest first,
 and in every state and step all invariants and the boundaries B3 and B4 are checked.
-What is refused comes with a shortest behaviour. Time stands still: what may happen
+What is refused comes with a shortest behaviour. Without clocks, what may happen
 at some time may happen at any time. Systems with the option --wrong show what
-happens without one of their rules.
+happens without one of their rules. The last line names what was not checked.
 
 Then it is checked that what should happen does happen, if every host goes on and
 those packets arrive again and again that are sent so, whatever hosts choose.
 
 Instances share the time. Control-C ends a search, which reports what it has found.
-
 The exit code is 0 if nothing was refused, 1 if something was, 2 for wrong usage.`;
 
 export function register(program: Command): void {
@@ -47,6 +48,8 @@ export function register(program: Command): void {
   })
     .option('--no-liveness', 'do not check that something happens in the end')
     .option('--no-invariants', 'check only what the specification promises')
+    .option('--deadlock', 'refuse a state without a step, and show the way there')
+    .option('--keep-order', 'keep apart states whose Sets differ only in order')
     .option('--max-states <count>', 'stop at so many states', wholeNumber(1), 10_000_000)
     .option(
       '--max-seconds <time>',
@@ -55,7 +58,7 @@ export function register(program: Command): void {
     )
     .option(
       '--max-memory <size>',
-      'for states that are known or wait; more that wait are in a file (default: 1GiB)',
+      'for states; more wait in a file (default: 1GiB)',
       optionValue(byteCount(2 ** 20, 2 ** 40)),
     )
     .option(

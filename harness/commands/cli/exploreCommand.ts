@@ -10,7 +10,7 @@ import { jsonOfAll, summary } from '../../search/explorer/systemReport.ts';
 import { LIST } from '../../search/explorer/withMistakes.ts';
 import { loadExploration } from '../../system/load.ts';
 import type { ExploreCommandOptions } from './explore.ts';
-import { exploreAtOnce, SharedTime } from './exploreAtOnce.ts';
+import { checksOf, exploreAtOnce, SharedTime } from './exploreAtOnce.ts';
 import { aloud } from './exploreProgress.ts';
 import { writeResults } from './writeResults.ts';
 import { prepareViews, writeViews } from './writeViews.ts';
@@ -32,7 +32,7 @@ export async function exploreCommand(
   // If a function never returns from here on, that is noticed.
   options.signal.aborted;
   const instances = exploration.instances(chosen);
-  const { json = false, liveness, invariants, signal, jobs, report: folder } = options;
+  const { json = false, signal, jobs, report: folder } = options;
   prepareViews(options);
   const all: Findings[] = [];
   const started = performance.now();
@@ -52,7 +52,7 @@ export async function exploreCommand(
     const maxSeconds = time.share(waiting);
     if (begun++ > 0 && (signal.aborted || maxSeconds === 0)) return undefined;
     const search = (bounds: ExploreOptions) =>
-      exploreInstance(instance, { ...bounds, liveness, invariants });
+      exploreInstance(instance, { ...bounds, ...checksOf(options) });
     return findingsOf(name, aloud({ ...options, maxStates, maxSeconds }, search));
   };
   if (isMistaken) {

@@ -97,13 +97,22 @@ function all<State, Message extends object, Ghost, Spec>(
     const induction = new Induction(models[model] as Model<State, Message, Ghost, Spec>);
     return tellFound(models, { model, counterexample: shrink(induction, counterexample) });
   });
+  const notChecked = [...new Set(models.flatMap((model) => model.notChecked ?? []))];
   if (json) {
-    printJson({ laws, seed, seconds, ...found, counterexample: told.length > 0 ? told : null });
+    printJson({
+      laws,
+      seed,
+      seconds,
+      ...found,
+      notChecked,
+      counterexample: told.length > 0 ? told : null,
+    });
   } else {
     print(
       `Hypothesis and conclusion: ${listOf(laws)}; and ${B3} after each step.`,
       ...figures(models, found, seconds),
       ...(told.length > 0 ? ['', ...told] : ['No counterexample to induction was found.']),
+      ...(told.length > 0 ? [] : notChecked.map((gap) => `Not checked: ${gap}.`)),
     );
   }
   return told.length > 0 ? 1 : 0;

@@ -34,6 +34,8 @@ export interface ExploredInstance<State = unknown, Label = unknown> {
   /** What happens in it, and how it begins, in lines. */
   readonly about: readonly string[];
   readonly without: readonly Omission[];
+  /** What the system has and its model lacks, each as a noun phrase. The verdict names them. */
+  readonly notChecked?: readonly string[] | undefined;
   /** What a program is told of it besides the figures. */
   readonly json: Readonly<Record<string, unknown>>;
   /** How campaigns have the same hosts, if they have them. */
@@ -100,6 +102,7 @@ export interface SmallSystem<State, Message, Ghost, Spec>
   readonly refinement: SystemRefinement<State, Message, Ghost, Spec>;
   /** What a reader must know of it, in lines. */
   readonly about?: readonly string[];
+  readonly notChecked?: ExploredInstance['notChecked'];
   /** How campaigns have the same hosts, if they have them. */
   readonly simulated?: SimulatedInstance<State>;
   /** What happens again and again, as a question about two states: the later one, and any before. */

@@ -5,7 +5,8 @@
  * kept, so it is asked only where all states are known and there are not too many.
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
-import { type Exploration, type ExploreOptions, explore } from './breadthFirst.ts';
+import { exploreInAllOrders } from './allOrders.ts';
+import type { Exploration, ExploreOptions } from './breadthFirst.ts';
 import type { ExploredInstance, LivenessQuestion } from './exploration.ts';
 import { checkLiveness, type LivenessResult } from './liveness.ts';
 import type { Model } from './model.ts';
@@ -14,6 +15,8 @@ export interface InstanceOptions extends ExploreOptions {
   readonly liveness?: boolean;
   /** Whether invariants are checked, and not only what the specification promises; by default they are. */
   readonly invariants?: boolean;
+  /** Whether equal states whose Sets, Maps or records iterate in different orders are kept apart from the start. */
+  readonly keepOrder?: boolean | undefined;
 }
 
 export interface Explored<State = unknown, Label = unknown> {
@@ -29,19 +32,26 @@ export interface Explored<State = unknown, Label = unknown> {
   readonly livenessModel: Model<State, Label>;
   /** Why liveness was not checked, where the instance has a question about it. */
   readonly whyNotLiveness: string | undefined;
+  /** What was not checked besides, each as a noun phrase. */
+  readonly notChecked?: readonly string[];
 }
 
 export function exploreInstance<State, Label>(
   instance: ExploredInstance<State, Label>,
-  { liveness: wanted = true, invariants = true, ...options }: InstanceOptions = {},
+  {
+    liveness: wanted = true,
+    invariants = true,
+    keepOrder = false,
+    ...options
+  }: InstanceOptions = {},
 ): Explored<State, Label> {
   const { liveness } = instance;
-  const model = instance.model({ invariants });
-  const found = explore(model, options);
+  const modelOf = (keepsOrder: boolean) => instance.model({ invariants, keepsOrder });
+  const { model, found, keepsOrder, gap } = exploreInAllOrders(modelOf, options, keepOrder);
   const { whyNotLiveness = liveness && whyNotAsk(found, liveness) } = instance;
   const reason = wanted ? whyNotLiveness : NOT_WANTED;
   const { maxSeconds = Number.POSITIVE_INFINITY, signal } = options;
-  const question = reason === undefined ? liveness?.ask({ invariants }) : undefined;
+  const question = reason === undefined ? liveness?.ask({ invariants, keepsOrder }) : undefined;
   const limits = {
     maxStates: liveness?.maxStates ?? 0,
     maxSeconds: maxSeconds - found.seconds,
@@ -56,8 +66,16 @@ export function exploreInstance<State, Label>(
     liveness: question && checkLiveness(...question, limits),
     livenessModel: question?.[0] ?? model,
     whyNotLiveness: liveness || instance.whyNotLiveness ? reason : undefined,
+    notChecked: [
+      ...(instance.notChecked ?? []),
+      ...(gap === undefined ? [] : [gap]),
+      ...(options.refuseDeadlocks && instance.simulated?.timesOf ? [DEADLOCKS_IN_TIME] : []),
+      ...(invariants ? [] : ['invariants (--no-invariants)']),
+    ],
   };
 }
+
+const DEADLOCKS_IN_TIME = 'deadlocks, because with `clocks` time can always pass';
 
 export const NOT_WANTED = 'it was not asked for';
 

@@ -5,6 +5,9 @@
  * all of its states but never does, no. If something is asked for that is never granted, then not by taking the
  * steps that ask; without them the part may fall into smaller ones, which are asked the same.
  *
+ * A timer is no ordinary step: one that is set again and again before it expires is enabled all the time, and never
+ * fires. So a step may *restart* the timeout of a class, and a behaviour that does so for ever owes that class nothing.
+ *
  * This is the test for emptiness of a Streett automaton, with the weak classes as its Büchi sets.
  */
 import { components, graphOf } from './components.ts';
@@ -16,6 +19,15 @@ export interface Fairness<Label> {
   /** What a step asks for, and what it grants; keys are compared as in a `Map`. */
   asksFor?(label: Label): Iterable<unknown>;
   grants?(label: Label): Iterable<unknown>;
+  /** The classes that wait for a delay, and start to wait anew with this step. */
+  restarts?(label: Label): readonly Restart[];
+}
+
+export interface Restart {
+  readonly class: string;
+  /** The shortest and the longest delay, in milliseconds. */
+  readonly min: number;
+  readonly max: number;
 }
 
 /** A step from one state to another, by their numbers. */
@@ -51,12 +63,13 @@ export function fairPart<Label>(
   return undefined;
 }
 
-/** The classes that can happen in every state of a part, and happen in none of its steps. */
+/** The classes that can happen in every state of a part, and neither happen nor are restarted in any of its steps. */
 function neglected<Label>(
   { states, edges, enabled }: Region<Label>,
-  { weakFairness }: Fairness<Label>,
+  { weakFairness, restarts }: Fairness<Label>,
 ): string[] {
   const taken = new Set(edges.map(({ label }) => weakFairness?.(label)));
+  for (const { label } of edges) for (const each of restarts?.(label) ?? []) taken.add(each.class);
   const [first, ...others] = states.map((state) => enabled.get(state));
   return [...(first ?? [])].filter(
     (fairly) => !taken.has(fairly) && others.every((classes) => classes?.has(fairly)),
@@ -124,7 +137,11 @@ function nextDebt<Label>(
     const edge = part.edges.find(({ label }) => fairness.weakFairness?.(label) === fairly);
     if (edge !== undefined) return { from: edge.from, edge };
     const free = part.states.find((state) => !part.enabled.get(state)?.has(fairly));
-    return free === undefined ? undefined : { from: free };
+    if (free !== undefined) return { from: free };
+    const restart = part.edges.find(({ label }) =>
+      fairness.restarts?.(label).some((each) => each.class === fairly),
+    );
+    return restart && { from: restart.from, edge: restart };
   }
   const [key] = deniedIn(cycle, fairness);
   const edge =
@@ -133,6 +150,34 @@ function nextDebt<Label>(
       : part.edges.find(({ label }) => has(fairness.grants?.(label), key));
   return edge && { from: edge.from, edge };
 }
+
+/**
+ * The classes that never happen in a fair cycle only because it restarts them. `isInTime` says whether a round can be
+ * over before any of them is due, even if it waits for its own timeouts one after the other.
+ */
+export function starvedIn<Label>(
+  cycle: readonly Edge<Label>[],
+  { enabled }: Region<Label>,
+  fairness: Fairness<Label>,
+): { readonly classes: readonly string[]; readonly isInTime: boolean } {
+  const round = { states: cycle.map(({ to }) => to), edges: cycle, enabled };
+  const classes = neglected(round, withoutRestarts(fairness));
+  const restarts = cycle.flatMap(({ label }) => fairness.restarts?.(label) ?? []);
+  const delayOf = (name: string | undefined): number =>
+    Math.max(0, ...restarts.filter((each) => each.class === name).map(({ min }) => min));
+  const duration = cycle.reduce(
+    (sum, { label }) => sum + delayOf(fairness.weakFairness?.(label)),
+    0,
+  );
+  const isInTime = restarts.every((each) => !classes.includes(each.class) || duration < each.max);
+  return { classes, isInTime };
+}
+
+/** The same fairness, under which every timeout expires. */
+export const withoutRestarts = <Label>({
+  restarts: _,
+  ...others
+}: Fairness<Label>): Fairness<Label> => others;
 
 const has = (keys: Iterable<unknown> | undefined, key: unknown): boolean =>
   new Set(keys ?? []).has(key);

@@ -18,6 +18,8 @@ export interface ViewedStep {
   readonly now: number | undefined;
   /** What was chosen, for an action that leaves something open. */
   readonly choice: unknown;
+  /** The same as values, for a reader. */
+  readonly chose?: readonly unknown[];
   readonly sends: readonly Packet<unknown>[];
   /** Those of them that arrive in the same step, because their hosts collect them. */
   readonly arrived?: readonly Packet<unknown>[];

@@ -126,12 +126,15 @@ export function extentOfAll(
 /** What was found about liveness, as lines of text. */
 export function livenessReport<State, Label>(
   model: Model<State, Label>,
-  { property, holds, states, bounds, lasso, seconds }: LivenessResult<State, Label>,
+  { property, holds, states, bounds, lasso, seconds, starved = [] }: LivenessResult<State, Label>,
 ): string {
   const size = `${showCount(states)} states, ${seconds.toFixed(1)} s`;
   // What may happen beyond the constraint is not known.
   const inside = bounds.length > 0 ? ' that the constraint does not end' : '';
   if (holds) return `Liveness: ${property}, in every fair behaviour${inside} (${size}).`;
+  if (lasso === undefined && starved.length > 0) {
+    return `Liveness: not decided (${size}). It fails if the wait for ${starved.join(' and ')} always starts again before it is over. That depends on durations, which campaigns check.`;
+  }
   if (lasso === undefined) {
     const cuts = bounds.map(({ bound }) => BOUND[bound]).join(', ');
     return `Liveness: not decided; ${cuts} cut the search (${size}).`;
@@ -147,6 +150,10 @@ export function livenessReport<State, Label>(
           '  and then again and again, for ever, which is fair:',
           ...moments(model, lasso.cycle, lasso.stem.steps.length + 1),
         ]),
+    ...starved.map(
+      (action) =>
+        `  ${action} is never due: its wait starts again in each round, before it is over.`,
+    ),
   ].join('\n');
 }
 
@@ -186,7 +193,7 @@ export function reportJson<State, Label>(
   liveness?: LivenessResult<State, Label>,
   livenessModel = model,
 ) {
-  const { counterexample, ...figures } = found;
+  const { counterexample, stuck, ...figures } = found;
   const tell = (steps: readonly Moment<State, Label>[], of = model) =>
     steps.map(({ action, label, state }) => ({
       action,
@@ -200,6 +207,9 @@ export function reportJson<State, Label>(
       initial: showState(model, counterexample.behaviour.initial),
       steps: tell(counterexample.behaviour.steps),
     },
+    ...(stuck && {
+      deadlock: { initial: showState(model, stuck.initial), steps: tell(stuck.steps) },
+    }),
     liveness: liveness && {
       ...liveness,
       holds: liveness.holds ?? null,

@@ -14,14 +14,15 @@ import {
   livenessReport,
   refusalReport,
   reportJson,
+  story,
 } from './report.ts';
 import { collisionProbability } from './stateTable.ts';
 
 /** What was found in an instance, as lines of text; if a reader knows what it is about, in fewer. */
 export function instanceReport(explored: Explored, isKnown = false): string {
-  const { instance, model, found, standFor, unmet } = explored;
+  const { instance, model, found, standFor, unmet, notChecked = [] } = explored;
   const { liveness, livenessModel, whyNotLiveness } = explored;
-  const { distinctStates, transitions, depth, seconds, deadlocks } = found;
+  const { distinctStates, transitions, depth, seconds } = found;
   const saved =
     standFor === undefined || standFor === distinctStates
       ? ''
@@ -32,13 +33,29 @@ export function instanceReport(explored: Explored, isKnown = false): string {
     ...known.map((line) => `  ${line}`),
     `  ${showCount(distinctStates)} states${saved}, ${showCount(transitions)} steps, ${depth} deep,`
       + ` ${seconds.toFixed(1)} s`,
-    `  ${extent(found)}`,
-    ...(deadlocks > 0 ? [`  No step leads from ${showCount(deadlocks)} of the states.`] : []),
+    `  ${found.complete && notChecked.length > 0 ? 'Nothing was cut.' : extent(found)}`,
+    ...(notChecked.length > 0 && !isRefused(explored)
+      ? [`  Not checked: ${notChecked.join('; ')}.`]
+      : []),
+    ...(model.warnings ?? []).map((warning) => `  Warning: ${warning}`),
+    ...deadlockReport(explored),
     ...(unmet.length > 0 ? [`  Coverage goals that no state meets: ${unmet.join('; ')}.`] : []),
     ...(liveness ? [`  ${livenessReport(livenessModel, liveness)}`] : []),
     ...(whyNotLiveness ? [`  Liveness: not checked, for ${whyNotLiveness}.`] : []),
     ...refusalReport(model, found),
   ].join('\n');
+}
+
+function deadlockReport({ model, found }: Explored): readonly string[] {
+  const { deadlocks, stuck, counterexample } = found;
+  if (deadlocks === 0 || counterexample !== undefined) return [];
+  const count = `  No step leads from ${showCount(deadlocks)} of the states.`;
+  if (stuck === undefined)
+    return [`${count} --deadlock refuses that, and shows the steps to the first.`];
+  return [
+    `${count} This is a deadlock, in which messages wait for ever; --deadlock refuses it:`,
+    ...story(model, stuck),
+  ];
 }
 
 function showOmission({ actions, because, exceptAt = [] }: Omission): string {
@@ -57,6 +74,7 @@ export interface Figures {
   readonly standFor: number | undefined;
   readonly liveness: { readonly seconds: number; readonly holds: boolean | undefined } | undefined;
   readonly whyNotLiveness?: string | undefined;
+  readonly notChecked?: readonly string[] | undefined;
 }
 
 export interface SummaryOptions {
@@ -103,7 +121,7 @@ export function summary(
     `That two states were taken for one has a chance of ${chance.toExponential(0)}.`,
     refused.length > 0
       ? `REFUSED in ${refused.join('; ')}.`
-      : extentOfAll(cut.map(nameOf), notBegun, [...notDecided(all), ...missing]),
+      : extentOfAll(cut.map(nameOf), notBegun, [...notDecided(all), ...gapsOf(all), ...missing]),
   ].join('\n');
 }
 
@@ -120,6 +138,11 @@ function notDecided(all: readonly Figures[]): readonly string[] {
     ...(open.length > 0 ? [`liveness was not decided in ${open.map(nameOf).join('; ')}`] : []),
     ...(all.some((each) => each.whyNotLiveness === NOT_WANTED) ? ['liveness was not checked'] : []),
   ];
+}
+
+function gapsOf(all: readonly Figures[]): readonly string[] {
+  const gaps = [...new Set(all.flatMap(({ notChecked = [] }) => notChecked))];
+  return gaps.length > 0 ? [`not checked: ${gaps.join('; ')}`] : [];
 }
 
 const duration = (seconds: number): string => `${seconds.toFixed(seconds < 10 ? 1 : 0)} s`;
@@ -171,10 +194,13 @@ export const instanceJson = ({
   liveness,
   livenessModel,
   whyNotLiveness,
+  notChecked = [],
 }: Explored) => ({
   ...instance.json,
   standFor: standFor ?? null,
   unmet,
+  notChecked,
+  warnings: model.warnings ?? [],
   without: instance.without.map(({ actions, because, exceptAt = [] }) => ({
     actions,
     because,

@@ -18,6 +18,8 @@ export interface Model<State, Message, Ghost, Spec> {
   readonly dependsOnHosts?: boolean;
   /** What clocks may read. */
   readonly times: readonly number[];
+  /** What the system has and these states and steps lack, as a noun phrase. The verdict names it. */
+  readonly notChecked?: string;
   /** Who may send packets besides hosts. */
   readonly others: readonly EndPoint[];
   /** What a client sends next in a behaviour, to hosts in these states; nothing if it waits. */

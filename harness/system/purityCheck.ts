@@ -1,0 +1,138 @@
+/**
+ * # The check that the functions of a description are pure
+ *
+ * The checkers see the states of hosts and nothing else. State that a function keeps in its module is in no state, and
+ * no restart clears it, so a verdict on such a description means nothing. Calls are therefore repeated:
+ *
+ * - at once, which finds a function that changes what it reads;
+ * - for a sample, at the end of the search, which finds a function that reads what another one changes, and a write
+ *   into an argument that cannot be frozen, such as a byte array.
+ *
+ * This is a test and not a proof: state that changes no result in these calls is not found.
+ */
+import { UsageError } from '../../impl/commandLine/usageError.ts';
+import { tellThrown } from '../../protocol/framework/described/handlerRunner.ts';
+import { difference, show, showBoth } from '../../spec/framework/difference.ts';
+import { equal } from '../../spec/framework/equal.ts';
+import { fingerprint } from '../../spec/framework/support/fingerprint.ts';
+
+/** A call of a function of the description. */
+export interface FunctionCall {
+  /** Such as `the invariant "one leader"`. */
+  readonly name: string;
+  readonly input: unknown;
+  readonly result: unknown;
+  repeat(): unknown;
+  /** Repeats the call with a copy of the message, if it receives one. */
+  readonly repeatWithCopy?: (() => unknown) | undefined;
+}
+
+/** This many first calls of each function are all repeated, at once and at the end. */
+const FIRST_CALLS = 256;
+/** Of the calls that are sampled, one in this many is repeated at once. */
+const INTERVAL = 32;
+/** Whenever the number of calls doubles, this many more are repeated at the end. */
+const KEPT_PER_DOUBLING = 16;
+
+const HIDDEN_STATE =
+  'A function of a description must depend on its arguments alone, not on variables of its module, real time or '
+  + 'random numbers. Keep what a host remembers in its state, and use `choose` for what is left open.';
+const IDENTITY =
+  'It compares objects by identity, as `===`, `includes` and a Set of records do, and a real network delivers a new '
+  + 'object each time. Compare fields, or use a number or a string as the key.';
+const MUTATION =
+  'The functions of a description must not change their arguments, nor the byte arrays in them. Change a copy.';
+
+export class PurityCheck {
+  /** The first violation, as a message for the author. */
+  violation: string | undefined;
+  readonly #system: string;
+  readonly #allUpTo: number;
+  readonly #samplers = new Map<string, () => number>();
+  #kept: { readonly call: FunctionCall; readonly hash: string }[] = [];
+
+  /** The first `allUpTo` calls of each function are all repeated at once, and of the later ones a sample. */
+  constructor(system: string, allUpTo = FIRST_CALLS) {
+    this.#system = system;
+    this.#allUpTo = allUpTo;
+  }
+
+  /** Returns a function that counts a call. It returns the call's number if {@link check} wants it, and otherwise 0. */
+  samplerOf(name: string): () => number {
+    let sampler = this.#samplers.get(name);
+    if (sampler === undefined) {
+      let calls = 0;
+      sampler = () => (++calls <= this.#allUpTo || calls % INTERVAL === 0 ? calls : 0);
+      this.#samplers.set(name, sampler);
+    }
+    return sampler;
+  }
+
+  check(number: number, call: FunctionCall): void {
+    if (this.violation !== undefined) return;
+    const isKept =
+      number <= FIRST_CALLS || number % (2 ** (31 - Math.clz32(number)) / KEPT_PER_DOUBLING) === 0;
+    if (isKept) this.#kept.push({ call, hash: hashOfCall(call) });
+    this.#compare(call, call.repeat, 'when it is called again', HIDDEN_STATE);
+  }
+
+  /** Starts a search. Between two searches, a test may change variables that the description reads. */
+  start(): void {
+    this.#kept = [];
+  }
+
+  /** Ends a search. Throws a UsageError if a function was found not to be pure. */
+  finish(): void {
+    const { call: changed } = this.#kept.find(({ call, hash }) => hashOfCall(call) !== hash) ?? {};
+    if (changed !== undefined) {
+      this.violation ??= `${this.#system}: a value that ${changed.name} was given or has returned was changed in place. ${MUTATION}`;
+    }
+    for (const { call } of this.#kept) {
+      this.#compare(call, call.repeat, 'when it is called again later', HIDDEN_STATE);
+      if (call.repeatWithCopy === undefined) continue;
+      this.#compare(call, call.repeatWithCopy, 'for an equal copy of the message', IDENTITY);
+    }
+    this.#kept = [];
+    if (this.violation !== undefined) throw new UsageError(this.violation);
+  }
+
+  #compare(call: FunctionCall, repeat: () => unknown, when: string, advice: string): void {
+    if (this.violation !== undefined) return;
+    let second: unknown;
+    try {
+      second = repeat();
+    } catch (thrown) {
+      second = tellThrown(thrown);
+    }
+    if (!differ(call.result, second)) return;
+    const { path = '', expected, actual } = difference(call.result, second) ?? {};
+    const [before, after] = showBoth(expected, actual);
+    const part = path === '' ? 'it' : path.replace(/^\./, '');
+    this.violation =
+      `${this.#system}: ${call.name} has a different result ${when}: ${part} is first ${before}, then ${after}. `
+      + `It was given ${show(call.input, MAX_SHOWN)}. ${advice}`;
+  }
+}
+
+const MAX_SHOWN = 300;
+
+// Values that are not plain data are reported where they are used.
+
+function differ(first: unknown, second: unknown): boolean {
+  try {
+    return !equal(first, second);
+  } catch {
+    return false;
+  }
+}
+
+const hashOfCall = ({ input, result }: FunctionCall): string =>
+  `${hashOf(input)} ${hashOf(result)}`;
+
+function hashOf(value: unknown): number | undefined {
+  try {
+    return fingerprint(value).lo;
+  } catch {
+    return undefined;
+  }
+}
