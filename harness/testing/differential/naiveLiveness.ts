@@ -1,0 +1,103 @@
+/**
+ * # `eventually`, decided naively
+ *
+ * For each state `then`: removes from the graph the states in which the goal is met, and then, until nothing changes,
+ * the steps that a fair behaviour cannot take for ever. What remains and gives everything its turn is a counterexample.
+ */
+import { textOf, type Untyped } from './naiveHost.ts';
+import type { Node } from './naiveSearch.ts';
+
+type Edge = Node['edges'][number] & { readonly from: Node };
+
+/** `starves`: the goal is missed only in behaviours that restart a timeout for ever. */
+export type NaiveLiveness = 'holds' | 'starves' | 'violated';
+
+export function naiveLiveness(
+  nodes: readonly Node[],
+  goal: (now: Untyped, then: Untyped) => boolean,
+): NaiveLiveness {
+  const starts = new Map<string, Node[]>();
+  // States of which the goal asks the same are searched together.
+  const snapshots = new Map(nodes.map(({ snapshot }) => [textOf(snapshot), snapshot]));
+  const questions = new Map(
+    [...snapshots].map(([text, then]) => [
+      text,
+      [...snapshots.values()].map((now) => goal(now, then)).join(),
+    ]),
+  );
+  for (const node of nodes) {
+    const question = questions.get(textOf(node.snapshot)) as string;
+    starts.set(question, [...(starts.get(question) ?? []), node]);
+  }
+  const verdicts = [...starts.values()].flatMap((first) => {
+    const isWaiting = ({ isCut, snapshot }: Node) => !isCut && !goal(snapshot, first[0]?.snapshot);
+    const waiting = new Set(first.filter(isWaiting));
+    for (const node of waiting) for (const { to } of node.edges) if (isWaiting(to)) waiting.add(to);
+    const edges = [...waiting].flatMap((from) =>
+      from.edges
+        .filter(({ to, isCrash }) => waiting.has(to) && !isCrash)
+        .map((edge) => ({ ...edge, from })),
+    );
+    return verdictsIn([...waiting], edges);
+  });
+  return (
+    (['violated', 'starves'] as const).find((verdict) => verdicts.includes(verdict)) ?? 'holds'
+  );
+}
+
+const verdictsIn = (nodes: readonly Node[], edges: readonly Edge[]): NaiveLiveness[] =>
+  componentsOf(nodes, edges).flatMap(([members, inside]) => {
+    const sent = new Set(inside.flatMap(({ sends = [] }) => sends.map((packet) => textOf(packet))));
+    const received = new Set(inside.map(({ receives }) => textOf(receives)));
+    // What a host sends for ever arrives for ever, and nothing else does. Clients are outside of that.
+    const fair = inside.filter(
+      ({ sends = [], receives }) =>
+        sends.every((packet) => packet.dst.startsWith('client') || received.has(textOf(packet)))
+        && (receives === undefined
+          || receives.src.startsWith('client')
+          || sent.has(textOf(receives))),
+    );
+    if (fair.length < inside.length) return verdictsIn(members, fair);
+    const neglected = (members[0]?.edges ?? [])
+      .flatMap(({ turn }) => turn ?? [])
+      .filter((turn) => members.every((node) => node.edges.some((edge) => edge.turn === turn)))
+      .filter((turn) => inside.every((edge) => edge.turn !== turn));
+    if (neglected.length === 0) return 'violated';
+    const isRestarted = (turn: string) => inside.some(({ restarts }) => restarts?.includes(turn));
+    return neglected.every(isRestarted) ? 'starves' : 'holds';
+  });
+
+/** The strongly connected components with their edges, by Kosaraju's algorithm. */
+function componentsOf(nodes: readonly Node[], edges: readonly Edge[]): [Node[], Edge[]][] {
+  const [successors, predecessors] = [0, 1].map(
+    () => new Map(nodes.map((node) => [node, [] as Node[]])),
+  ) as [Map<Node, Node[]>, Map<Node, Node[]>];
+  for (const { from, to } of edges) {
+    successors.get(from)?.push(to);
+    predecessors.get(to)?.push(from);
+  }
+  const [visited, finished] = [new Set<Node>(), [] as Node[]];
+  const visit = (node: Node): void => {
+    if (visited.has(node)) return;
+    visited.add(node);
+    for (const next of successors.get(node) ?? []) visit(next);
+    finished.push(node);
+  };
+  for (const node of nodes) visit(node);
+  const components = new Map<Node, [Node[], Edge[]]>();
+  for (const root of finished.reverse()) {
+    const component: [Node[], Edge[]] = [[], []];
+    const pending = [root];
+    for (const node of pending) {
+      if (components.has(node)) continue;
+      components.set(node, component);
+      component[0].push(node);
+      pending.push(...(predecessors.get(node) ?? []));
+    }
+  }
+  for (const edge of edges) {
+    const component = components.get(edge.from);
+    if (component === components.get(edge.to)) component?.[1].push(edge);
+  }
+  return [...new Set(components.values())];
+}

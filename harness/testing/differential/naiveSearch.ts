@@ -1,0 +1,345 @@
+/**
+ * # A naive search of a description
+ *
+ * Written from the manual, to be compared with the explorer. It has none of its optimisations: a state is its text,
+ * with Sets and Maps in their order; handlers run anew in each state; collected messages arrive one by one; time passes
+ * for all hosts in one step. It supports one client, and no strangers.
+ */
+import {
+  allChoices,
+  type Context,
+  type Effect,
+  freeze,
+  type Host,
+  type Packet,
+  replay,
+  runHandler,
+  textOf,
+  type Untyped,
+} from './naiveHost.ts';
+
+interface World {
+  readonly hosts: readonly Host[];
+  /** The packets that may still arrive, oldest first. */
+  readonly packets: readonly Packet[];
+  readonly time: number;
+  readonly view: unknown;
+  /** The client's request, once it is made. */
+  readonly request: unknown;
+  readonly isAnswered: boolean;
+}
+
+/** What fairness needs to know of a step. */
+export interface Label {
+  /** The action, timer or reliable channel that gets its turn. */
+  readonly turn?: string;
+  /** The timers and delayed actions whose wait starts again. */
+  readonly restarts?: readonly string[];
+  /** The packets that may be lost: those that are sent, and the one that arrives. */
+  readonly sends?: readonly Packet[];
+  readonly receives?: Packet;
+  readonly isCrash?: true;
+  /** The step is a fault, or one that the manual does not count as a step. */
+  readonly isNoStep?: boolean;
+}
+
+export interface Node {
+  readonly snapshot: Untyped;
+  readonly packets: readonly Packet[];
+  /** Whether `exploreWhile` is false. */
+  readonly isCut: boolean;
+  readonly edges: (Label & { readonly to: Node })[];
+}
+
+export type NaiveResult =
+  | { readonly verdict: 'holds'; readonly nodes: readonly Node[] }
+  | { readonly verdict: 'violated' | 'impure' | 'too large' };
+
+const TICK = 100;
+const CLIENT = 'client1';
+
+class Verdict extends Error {}
+
+export function naiveSearch(description: Untyped, maxStates: number): NaiveResult {
+  try {
+    return { verdict: 'holds', nodes: new Search(description, maxStates).run() };
+  } catch (error) {
+    if (error instanceof Verdict) return { verdict: error.message as 'violated' };
+    throw error;
+  }
+}
+
+/** A check that throws is violated, too. */
+function requireAll(checks: object | undefined, ...args: readonly unknown[]): void {
+  const holds = (check: Untyped): boolean => {
+    try {
+      return check(...args);
+    } catch {
+      return false;
+    }
+  };
+  if (!Object.values(checks ?? {}).every(holds)) throw new Verdict('violated');
+}
+
+class Search {
+  readonly #system: Untyped;
+  readonly #maxStates: number;
+  readonly #names: readonly string[];
+  readonly #roles: Readonly<Record<string, readonly string[]>> = {};
+  readonly #programs = new Map<string, Untyped>();
+  readonly #network: readonly string[];
+  readonly #nodes = new Map<string, { readonly world: World; readonly node: Node }>();
+
+  constructor(system: Untyped, maxStates: number) {
+    this.#system = system;
+    this.#maxStates = maxStates;
+    this.#network = [system.network].flat();
+    if (system.roles === undefined) {
+      for (const name of 'abc'.slice(0, system.hosts)) this.#programs.set(name, system);
+    } else {
+      const programs = system.roles((program: unknown) => program);
+      const numbered = (role: string, count: number): string[] =>
+        count === 1 ? [role] : Array.from({ length: count }, (_, index) => role + (index + 1));
+      for (const [role, count] of Object.entries<number>(system.hosts)) {
+        this.#roles = { ...this.#roles, [role]: numbered(role, count) };
+        for (const name of numbered(role, count)) this.#programs.set(name, programs[role]);
+      }
+    }
+    this.#names = [...this.#programs.keys()];
+  }
+
+  run(): readonly Node[] {
+    const { initially, spec, clocks } = this.#system;
+    const rates = clocks?.drift ? [1 - clocks.drift, 1 + clocks.drift] : [1];
+    const starts = allChoices((choose, indices) =>
+      this.#names.map((name) => {
+        const first = indices.length;
+        const host = this.#start(name, 0, choose);
+        return { ...host, choices: indices.slice(first), rate: choose(rates) };
+      }),
+    );
+    for (const hosts of starts) {
+      const snapshot = snapshotOf(hosts, 0);
+      if (initially?.(snapshot) === false) continue;
+      const view = spec?.view(snapshot);
+      requireAll(spec?.initial, view);
+      this.#add({ hosts, packets: [], time: 0, view, request: undefined, isAnswered: false });
+    }
+    for (const { world, node } of this.#nodes.values()) {
+      if (node.isCut) continue;
+      for (const [label, next] of this.#steps(world))
+        node.edges.push({ ...label, to: this.#add(next) });
+    }
+    return [...this.#nodes.values()].map(({ node }) => node);
+  }
+
+  #add(world: World): Node {
+    const hosts = world.hosts.map(
+      ({ state, timers, collected, since, choices, startedAt, rate }) =>
+        `${textOf(state)} ${Object.entries(timers).sort()} ${collected.map((each) => textOf(each)).sort()} `
+        + `${since} ${choices} ${startedAt} ${rate}`,
+    );
+    // The order of packets matters only within a channel that keeps it.
+    const channels = Object.fromEntries(
+      world.packets.map((packet) => [this.#channelOf(packet), '']),
+    );
+    for (const packet of world.packets) channels[this.#channelOf(packet)] += textOf(packet);
+    const { time, view, request, isAnswered } = world;
+    const key = textOf([hosts, Object.values(channels).sort(), time, view, request, isAnswered]);
+    const known = this.#nodes.get(key);
+    if (known !== undefined) return known.node;
+    if (this.#nodes.size === this.#maxStates) throw new Verdict('too large');
+    const { invariants, packetInvariants, exploreWhile } = this.#system;
+    const snapshot = snapshotOf(world.hosts, world.time);
+    for (const invariant of Object.values(invariants)) {
+      requireAll([invariant], snapshotOf(world.hosts, world.time));
+    }
+    for (const packet of world.packets) requireAll(packetInvariants, packet, snapshot);
+    const { packets } = world;
+    const node = {
+      snapshot,
+      packets,
+      isCut: exploreWhile?.(snapshot, packets) === false,
+      edges: [],
+    };
+    this.#nodes.set(key, { world, node });
+    return node;
+  }
+
+  /** Whether a packet leaves the network when it arrives. */
+  #arrivesOnce({ src, dst }: Packet): boolean {
+    return !this.#network.includes('lossy') && this.#programs.has(src) && this.#programs.has(dst);
+  }
+
+  #isReliable(packet: Packet): boolean {
+    return this.#arrivesOnce(packet) && this.#network.includes('reliable');
+  }
+
+  /** Of the packets of a channel, only the oldest can arrive. */
+  #channelOf(packet: Packet): string {
+    const isInOrder = this.#arrivesOnce(packet) && this.#network.includes('in order');
+    return isInOrder ? `${packet.src}>${packet.dst}` : textOf(packet);
+  }
+
+  #contextOf(me: string, now: number, time: number): Context {
+    const hosts = this.#names;
+    const next = hosts[(hosts.indexOf(me) + 1) % hosts.length];
+    const { clocks } = this.#system;
+    return {
+      place: { me, hosts, next, others: hosts.filter((name) => name !== me), roles: this.#roles },
+      now,
+      wallClock: [Math.max(0, time - (clocks?.wall ?? 0)), time, time + (clocks?.wall ?? 0)],
+      hasClocks: clocks !== undefined,
+    };
+  }
+
+  #start(name: string, time: number, choose: Parameters<typeof runHandler>[3]) {
+    const empty = { name, state: {}, timers: {}, collected: [] };
+    const { initial } = this.#programs.get(name);
+    const { state, timers } = runHandler(initial, empty, this.#contextOf(name, 0, time), choose);
+    return { ...empty, state, timers, since: 0, startedAt: time };
+  }
+
+  *#steps(world: World): Iterable<[Label, World]> {
+    const { clocks, clients } = this.#system;
+    if (clocks) yield [{}, this.#after(world, { time: world.time + TICK }, [])];
+    for (const host of world.hosts) yield* this.#localSteps(world, host);
+    for (const index of world.packets.keys()) yield* this.#packetSteps(world, index);
+    if (clients === undefined || world.isAnswered) return;
+    const requests = world.request
+      ? [world.request]
+      : allChoices((choose) => clients.request({ id: 1, choose }));
+    for (const request of requests) {
+      for (const dst of this.#names) {
+        const packet = freeze({ src: CLIENT, dst, msg: request });
+        if (world.packets.some((sent) => textOf(sent) === textOf(packet))) continue;
+        yield [{ sends: [packet] }, this.#after(world, { request }, [packet])];
+      }
+    }
+  }
+
+  *#localSteps(world: World, host: Host): Iterable<[Label, World]> {
+    const { actions, timers, durable } = this.#programs.get(host.name);
+    const now = clockOf(host, world);
+    for (const [name, action] of Object.entries<Untyped>(actions)) {
+      if (this.#system.clocks && now - host.since < (action.after ?? 0)) continue;
+      const turn = `${host.name} ${name}`;
+      const effects = this.#effects(action.do ?? action, world, host);
+      const possible = effects.filter((effect) => doesSomething(host, effect));
+      for (const effect of possible) yield this.#step(world, host, effect, { turn }, action.after);
+      // A host that may choose to do nothing may always choose so.
+      if (possible.length > 0 && possible.length < effects.length) yield [{ turn }, world];
+    }
+    for (const [name, due] of Object.entries(host.timers)) {
+      if (now < due) continue;
+      const { [name]: _, ...others } = host.timers;
+      for (const effect of this.#effects(timers[name], world, { ...host, timers: others })) {
+        yield this.#step(world, host, effect, { turn: `${host.name} ${name}` });
+      }
+    }
+    if (durable === undefined) return;
+    const fresh = this.#start(host.name, world.time, replay(host.choices));
+    const kept = Object.fromEntries(durable.map((field: string) => [field, host.state[field]]));
+    const state = { ...fresh.state, ...kept };
+    const hosts = replaced(world, { ...host, ...fresh, state, collected: host.collected });
+    yield [{ isCrash: true, isNoStep: true }, this.#after(world, { hosts }, [])];
+  }
+
+  *#packetSteps(world: World, index: number): Iterable<[Label, World]> {
+    const packet = world.packets[index] as Packet;
+    const host = world.hosts.find(({ name }) => name === packet.dst);
+    if (host === undefined) return;
+    const [once, channel] = [this.#arrivesOnce(packet), this.#channelOf(packet)];
+    const rest = once ? { ...world, packets: world.packets.toSpliced(index, 1) } : world;
+    const isReliable = this.#isReliable(packet);
+    if (once && !isReliable) yield [{ isNoStep: true }, rest];
+    if (world.packets.findIndex((each) => this.#channelOf(each) === channel) < index) return;
+    const label = isReliable ? { turn: channel } : { receives: packet };
+    const { on = {}, collects = [] } = this.#programs.get(host.name);
+    if (collects.includes(packet.msg.type)) {
+      const isNew = host.collected.every((each) => textOf(each) !== textOf(packet));
+      const collected = isNew ? [...host.collected, packet] : host.collected;
+      yield [label, { ...rest, hosts: replaced(world, { ...host, collected }) }];
+      return;
+    }
+    const effects = this.#effects(on[packet.msg.type] ?? (() => {}), world, host, packet);
+    for (const effect of effects) {
+      const isNoStep = !once && !doesSomething(host, effect) && effect.timersSet.length === 0;
+      yield this.#step(rest, host, effect, { ...label, isNoStep });
+    }
+    if (effects.length === 0 && !isReliable) yield [{ ...label, isNoStep: true }, world];
+  }
+
+  /** What a handler can do, apart from deferring or missing a quorum. */
+  #effects(handler: Untyped, world: World, host: Host, packet?: Packet): readonly Effect[] {
+    const context = this.#contextOf(host.name, clockOf(host, world), world.time);
+    const effects = allChoices((choose, indices) => {
+      const effect = runHandler(handler, host, context, choose, packet);
+      const again = runHandler(handler, host, context, replay(indices), packet);
+      if (resultOf(effect) !== resultOf(again)) throw new Verdict('impure');
+      return effect;
+    }).filter(({ isBlocked }) => !isBlocked);
+    if (effects.some(({ hasThrown }) => hasThrown)) throw new Verdict('violated');
+    return effects;
+  }
+
+  /** `delay` is the `after` of the action that is taken. */
+  #step(world: World, host: Host, effect: Effect, label: Label, delay?: number): [Label, World] {
+    const { state, timers, sends, timersSet } = effect;
+    const waitsAgain = delay !== undefined || textOf(state, true) !== textOf(host.state, true);
+    const delayed = Object.entries<Untyped>(this.#programs.get(host.name).actions).filter(
+      ([, action]) => action.after !== undefined,
+    );
+    const since = waitsAgain && delayed.length > 0 ? clockOf(host, world) : host.since;
+    const heldUp = delayed.filter(([, { after }]) => waitsAgain && after >= (delay ?? 0));
+    const restarts = [...timersSet, ...heldUp.map(([name]) => name)];
+    const hosts = replaced(world, { ...host, state, timers, since });
+    return [
+      {
+        ...label,
+        restarts: restarts.map((name) => `${host.name} ${name}`),
+        sends: sends.filter((packet) => !this.#isReliable(packet)),
+      },
+      this.#after(world, { hosts }, sends),
+    ];
+  }
+
+  /** The world after a change in which these packets are sent. Checks the specification. */
+  #after(before: World, change: Partial<World>, sends: readonly Packet[]): World {
+    const { spec, clients } = this.#system;
+    const world = { ...before, ...change, packets: [...before.packets] };
+    world.view = spec?.view(snapshotOf(world.hosts, world.time), before.view);
+    if (world.view !== before.view) requireAll(spec.next, before.view, world.view);
+    for (const packet of sends) {
+      requireAll(spec?.packets, packet, world.view);
+      const isSent = world.packets.some((each) => textOf(each) === textOf(packet));
+      if (!isSent || this.#arrivesOnce(packet)) world.packets.push(packet);
+      if (packet.dst !== CLIENT || world.isAnswered) continue;
+      if (!clients.answers(packet.msg, world.request)) continue;
+      const { reply } = clients.machine.handle(clients.machine.initial, world.request);
+      if (textOf(reply, true) !== textOf(packet.msg, true)) throw new Verdict('violated');
+      world.isAnswered = true;
+    }
+    return world;
+  }
+}
+
+const resultOf = ({ state, sends, timersSet }: Effect): string =>
+  `${textOf(state)} ${textOf(sends)} ${timersSet}`;
+
+const clockOf = ({ startedAt, rate }: Host, { time }: World): number =>
+  Math.floor((time - startedAt) * rate);
+
+const snapshotOf = (hosts: readonly Host[], time: number) => ({
+  hosts: hosts.map(({ name, state }) => ({ name, state })),
+  time,
+});
+
+const replaced = ({ hosts }: World, host: Host): readonly Host[] =>
+  hosts.map((each) => (each.name === host.name ? host : each));
+
+/** To set a timer that is set already does not make an action possible. */
+const doesSomething = (host: Host, { state, sends, timers }: Effect): boolean =>
+  sends.length > 0
+  || textOf(state) !== textOf(host.state)
+  || `${Object.keys(timers).sort()}` !== `${Object.keys(host.timers).sort()}`;
