@@ -7,7 +7,7 @@ import { loadRedisPackages } from './redisPackages.ts';
 
 const folder = testFolder();
 
-/** Loads them in a project with these versions. Each package exports its version, in place of its class. */
+/** Loads them in a project with these versions. Each package exports its version instead of its class. */
 function loadBeside(versions: Readonly<Record<string, string>>, manifest: object = {}) {
   const project = mkdtempSync(join(folder, 'project'));
   for (const [name, version] of Object.entries(versions)) {
@@ -38,7 +38,7 @@ test.each([
   [{ bullmq: '4.18.3', ioredis: '5.4.1' }, /has 4.18.3: npm install bullmq@5$/],
   [{ bullmq: '6.0.0' }, /one more package: npm install ioredis$/],
   [{ bullmq: '6.0.0', ioredis: '4.28.5' }, /has 4.28.5: npm install ioredis@5$/],
-])('beside %j, the error says what to install', (versions, message) => {
+])('beside %j, the error names what to install', (versions, message) => {
   expect(() => loadBeside(versions)).toThrow(UsageError);
   expect(() => loadBeside(versions)).toThrow(message);
 });

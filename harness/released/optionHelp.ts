@@ -30,12 +30,12 @@ export interface Presets<Parameters> {
 export const withDefaults = <Parameters extends Record<keyof Parameters, ParameterValue>>(
   help: string,
   shared: SharedOptions<Parameters>,
-  { default: usual, compatible, words = {} }: Presets<Parameters>,
+  { default: defaults, compatible, words = {} }: Presets<Parameters>,
 ): string =>
   help.replace(/^ {2}(\w+)=.*(?:\n {4}.*)*$/gm, (option, key: string) => {
     const name = shared[key];
     if (name === undefined) throw new RangeError(`there is no shared option ${key}`);
-    const values = ` (${format(usual[name])}; ${words[key] ?? format(compatible[name])})`;
+    const values = ` (${format(defaults[name])}; ${words[key] ?? format(compatible[name])})`;
     const lastLine = option.slice(option.lastIndexOf('\n') + 1);
     return option + values.padStart(WIDTH - lastLine.length);
   });
