@@ -9,7 +9,7 @@ const counting = (more = {}) => ({
   name: 'counting',
   hosts: 2,
   messages: { count: { last: { n: 'number' } } },
-  initial: () => ({ n: 0, heard: [], bytes: new Uint8Array(1) }),
+  initial: () => ({ n: 0, log: [], bytes: new Uint8Array(1) }),
   actions: {
     raise: {
       after: 20,
@@ -68,7 +68,7 @@ describe('arguments cannot be changed', () => {
   });
   test.each(
     Object.entries({
-      'a state': invariant(({ hosts }) => hosts[0].state.heard.push(1)),
+      'a state': invariant(({ hosts }) => hosts[0].state.log.push(1)),
       'the settings': invariant(({ settings }) => Object.assign(settings, { more: 1 })),
       'the names, by a handler': action(({ hosts }) => hosts.reverse()),
       'the other hosts': action(({ others }) => others.pop()),
@@ -133,7 +133,7 @@ describe('state outside of the hosts is reported', () => {
   const once =
     (seen) =>
     ({ me, update }) => {
-      if (!seen.has(me)) update({ heard: [1] });
+      if (!seen.has(me)) update({ log: [1] });
       seen.add(me);
     };
   test.each(
@@ -148,7 +148,7 @@ describe('state outside of the hosts is reported', () => {
       'a handler that reads what another writes': (shared = { isDone: false }) => ({
         actions: {
           ...counting().actions,
-          read: ({ update }) => void (shared.isDone && update({ heard: [1] })),
+          read: ({ update }) => void (shared.isDone && update({ log: [1] })),
           write: ({ state }) => void (state.n === 2 && Object.assign(shared, { isDone: true })),
         },
       }),
@@ -177,8 +177,7 @@ describe('state outside of the hosts is reported', () => {
 
   test('a handler that tells messages apart by identity', async () => {
     const count = ({ state, message: { last }, update }) => {
-      if (!state.heard.includes(last) && state.heard.length < 2)
-        update({ heard: [...state.heard, last] });
+      if (!state.log.includes(last) && state.log.length < 2) update({ log: [...state.log, last] });
     };
     expect(await byExplorer(counting({ on: { count } }))).toContain('compares objects by identity');
   });

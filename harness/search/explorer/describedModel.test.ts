@@ -110,18 +110,18 @@ test('`spec.packets` holds of a packet that is sent again', async () => {
 });
 
 describe('a deadlock', () => {
-  const askers = (more) => ({
+  const waiting = (more) => ({
     network: 'reliable',
-    messages: { ask: {} },
+    messages: { request: {} },
     initial: () => ({ waits: false }),
     actions: {
       go({ state, next, send, update }) {
         if (state.waits) return;
-        send(next, { type: 'ask' });
+        send(next, { type: 'request' });
         update({ waits: true });
       },
     },
-    on: { ask: ({ state, defer }) => (state.waits ? defer() : undefined) },
+    on: { request: ({ state, defer }) => (state.waits ? defer() : undefined) },
     invariants,
     ...more,
   });
@@ -129,14 +129,14 @@ describe('a deadlock', () => {
   test.each([{}, { durable: ['waits'] }, { network: 'in order' }])(
     'in which messages wait is shown, though faults can happen: %j',
     async (more) => {
-      const { report, found } = await explored(askers(more));
+      const { report, found } = await explored(waiting(more));
       expect(report).toMatch(/This is a deadlock.*a go → b.*b go → a/s);
       expect(found.counterexample).toBeUndefined();
     },
   );
 
   test('without them is refused on request', async () => {
-    const description = askers({ on: { ask() {} } });
+    const description = waiting({ on: { request() {} } });
     expect((await explored(description)).report).toContain('--deadlock');
     const { found } = await explored(description, { refuseDeadlocks: true });
     expect(found.counterexample?.behaviour.steps).toHaveLength(4);

@@ -30,7 +30,7 @@ export interface Host {
 
 /** What a host knows of its surroundings. */
 export interface Context {
-  readonly place: object;
+  readonly configuration: object;
   readonly now: number;
   readonly wallClock: readonly number[];
   readonly hasClocks: boolean;
@@ -99,7 +99,7 @@ export function replay(indices: readonly number[]): Choose {
 export function runHandler(
   handler: (argument: object) => unknown,
   host: Pick<Host, 'name' | 'state' | 'timers' | 'collected'>,
-  { place, now, wallClock, hasClocks }: Context,
+  { configuration, now, wallClock, hasClocks }: Context,
   choose: Choose,
   packet?: Packet,
 ): Effect {
@@ -139,7 +139,7 @@ export function runHandler(
       return quorum.map(({ src, msg }) => ({ from: src, message: msg }));
     },
   };
-  Object.assign(argument, place);
+  Object.assign(argument, configuration);
   if (hasClocks)
     Object.defineProperty(argument, 'wallClock', { get: () => (reading ??= choose(wallClock)) });
   try {

@@ -2,7 +2,7 @@
  * # `eventually`, decided naively
  *
  * For each state `then`: removes from the graph the states in which the goal is met, and then, until nothing changes,
- * the steps that a fair behaviour cannot take for ever. What remains and gives everything its turn is a counterexample.
+ * the steps that a fair behaviour cannot take for ever. What remains and is fair to every action is a counterexample.
  */
 import { textOf, type Untyped } from './naiveHost.ts';
 import type { Node } from './naiveSearch.ts';
@@ -17,17 +17,17 @@ export function naiveLiveness(
   goal: (now: Untyped, then: Untyped) => boolean,
 ): NaiveLiveness {
   const starts = new Map<string, Node[]>();
-  // States of which the goal asks the same are searched together.
+  // States for which the goal is the same condition are searched together.
   const snapshots = new Map(nodes.map(({ snapshot }) => [textOf(snapshot), snapshot]));
-  const questions = new Map(
+  const conditions = new Map(
     [...snapshots].map(([text, then]) => [
       text,
       [...snapshots.values()].map((now) => goal(now, then)).join(),
     ]),
   );
   for (const node of nodes) {
-    const question = questions.get(textOf(node.snapshot)) as string;
-    starts.set(question, [...(starts.get(question) ?? []), node]);
+    const condition = conditions.get(textOf(node.snapshot)) as string;
+    starts.set(condition, [...(starts.get(condition) ?? []), node]);
   }
   const verdicts = [...starts.values()].flatMap((first) => {
     const isWaiting = ({ isCut, snapshot }: Node) => !isCut && !goal(snapshot, first[0]?.snapshot);

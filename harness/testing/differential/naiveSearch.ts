@@ -186,7 +186,13 @@ class Search {
     const next = hosts[(hosts.indexOf(me) + 1) % hosts.length];
     const { clocks } = this.#system;
     return {
-      place: { me, hosts, next, others: hosts.filter((name) => name !== me), roles: this.#roles },
+      configuration: {
+        me,
+        hosts,
+        next,
+        others: hosts.filter((name) => name !== me),
+        roles: this.#roles,
+      },
       now,
       wallClock: [Math.max(0, time - (clocks?.wall ?? 0)), time, time + (clocks?.wall ?? 0)],
       hasClocks: clocks !== undefined,
