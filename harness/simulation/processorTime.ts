@@ -1,7 +1,7 @@
 /**
  * # How much time a thread has had
  *
- * Wall time says nothing about a thread on a busy machine, or in a process that was stopped. Linux reports the
+ * Wall time proves nothing about a thread on a busy machine, or in a process that was stopped. Linux reports the
  * processor time and the state of each thread in `/proc`. Elsewhere only the time of the whole process is known.
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';

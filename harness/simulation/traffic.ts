@@ -1,7 +1,7 @@
 /**
  * # Which faults the traffic of a behaviour allows
  *
- * A description does not say who sends to whom, and most faults of the network need a packet on the right kind of
+ * A description does not declare who sends to whom, and most faults of the network need a packet on the right kind of
  * link. A behaviour without such a packet had no chance to meet the fault, so the fault is no coverage goal there.
  */
 import type { Channels } from '../../protocol/framework/described/network.ts';

@@ -8,7 +8,7 @@ import { type Usage, usageOf } from './processorTime.ts';
 
 /** What a thread publishes in shared memory. */
 export interface Heartbeat {
-  /** Its id, as `currentThread` gives it. */
+  /** Its id, from `currentThread`. */
   readonly thread: number;
   /** A number that changes whenever it makes progress. */
   readonly beats: number;

@@ -104,7 +104,7 @@ export interface Violation {
   readonly about: string;
   /** The last one is refused. */
   readonly calls: readonly TimedCall[];
-  /** Lines that say what was expected, and what a client got. */
+  /** Lines with the expected and the actual value. */
   readonly details?: readonly string[];
 }
 

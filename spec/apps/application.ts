@@ -50,7 +50,7 @@ export interface Application<State = AppState> {
    */
   limitedTo?(stateBytes: number): Application;
 
-  /** A request and a reply as values; nothing if the bytes are none. Checkers use them only to show a refusal. */
+  /** A request and a reply as values; undefined if the bytes are none. Checkers use them only to show a refusal. */
   decodeRequest?(request: Bytes): unknown;
   decodeReply?(reply: Bytes): unknown;
 }

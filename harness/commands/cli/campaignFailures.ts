@@ -43,7 +43,7 @@ export function savingEarly(path: string, module: string | undefined, corpus: Co
   return { onInterim, onFailure };
 }
 
-/** Saves the failure with this index among those of a campaign, and gives a line that says where. */
+/** Saves the failure with this index among those of a campaign, and returns a line with its path. */
 export function saveFailure(
   firstPath: string,
   module: string | undefined,
@@ -58,7 +58,7 @@ export function saveFailure(
   return `${what} to ${path}${again}`;
 }
 
-/** The result of `rerun`, which runs the failure's behaviour again; nothing if a signal leaves no time for it. */
+/** The result of `rerun`, which runs the failure's behaviour again; undefined if a signal leaves no time for it. */
 async function unlessInterrupted<Result>(
   { programs }: AnyCampaignService,
   failure: Failure,
@@ -76,7 +76,7 @@ async function unlessInterrupted<Result>(
   }
 }
 
-/** The same failures, each of which says so if it is allowed when it is run again. */
+/** The same failures, each marked if it is allowed when it is run again. */
 export async function confirmed(
   failures: readonly Failure[],
   serviceOf: (failure: Failure) => AnyCampaignService,

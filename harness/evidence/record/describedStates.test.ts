@@ -43,14 +43,14 @@ const dial = (turn: number) =>
 
 test.each(['protocol', 'impl'] as const)('choices and changes are shown: %s', (level) => {
   const { text, record } = refused(dial(4), level);
-  const beginning = 'a begins with {at: 1}, by choosing 1';
-  expect(text).toContain(`\n${beginning}\n`);
+  const initialState = 'a begins with {at: 1}, by choosing 1';
+  expect(text).toContain(`\n${initialState}\n`);
   expect(text).toMatch(/a turn +\d* *chooses 4, sets at = 5 +✗ refused/);
   expect(behaviourData(record, []).steps.at(-1)?.effects).toEqual(['chooses 4', 'sets at = 5']);
-  expect(page({ behaviour: record })).toContain(beginning);
+  expect(page({ behaviour: record })).toContain(initialState);
 });
 
-test('a running host that leaves its description is not said to have done what that says', () => {
+test('a running host that leaves its description is not shown with the description’s changes', () => {
   expect(refused(dial(3), 'impl').text).not.toMatch(/sets at|chooses/);
 });
 

@@ -8,7 +8,7 @@ import { equal } from '../../../spec/framework/equal.ts';
 import { changes } from '../../simulation/stateChange.ts';
 import type { BehaviourRecord, RecordedStep } from './record.ts';
 
-/** How many characters are shown of a value, of all that a step changed, and of a whole state. */
+/** How many characters are shown of a value, of all that a step changed, and of an initial state. */
 const MAX_VALUE = 50;
 const MAX_CHANGES = 120;
 const MAX_STATE = 300;
@@ -51,8 +51,8 @@ function formatChanges(before: unknown, after: unknown): string {
 }
 
 /**
- * What a step changed, such as `at = 2, isDirty = false`. Nothing where its packets and the specification's state tell
- * the story, or where a running host did something other than its description.
+ * What a step changed, such as `at = 2, isDirty = false`. Undefined where its packets and the specification's state
+ * explain it, or where a running host did something other than its description.
  */
 export function changedFields(record: BehaviourRecord, step: RecordedStep): string | undefined {
   const [before, after] = [fieldsOf(step.before), fieldsOf(step.after)];

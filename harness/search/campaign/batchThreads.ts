@@ -104,8 +104,8 @@ export class BatchThreads implements BatchRunner {
   }
 
   /**
-   * Gives nothing if the batch hangs, and ends its thread. After an interrupt it gives the latest interim result, unless
-   * the batch ends soon by itself.
+   * Returns undefined if the batch hangs, and ends its thread. After an interrupt it returns the latest interim result,
+   * unless the batch ends soon by itself.
    */
   async #attempt(
     order: Order,

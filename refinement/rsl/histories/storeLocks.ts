@@ -24,13 +24,13 @@ export interface LockCall {
   readonly key: Bytes;
   /** Whether the client holds the lock; absent without a reply. */
   readonly holds?: boolean | undefined;
-  /** The token that the call gives or relies on. */
+  /** The token that the call returns or relies on. */
   readonly token?: number | undefined;
   /** The value that an attempt has written, if it found the lock free. */
   readonly written?: Bytes | undefined;
 }
 
-/** Nothing for other calls. */
+/** Undefined for other calls. */
 export function lockCallOf(request: StoreRequest, reply?: StoreReply): LockCall | undefined {
   if (request.type === 'as' && request.user.startsWith(LOCK_USER_PREFIX)) {
     const token = reply?.type === 'status' ? reply.revision : undefined;
@@ -81,7 +81,7 @@ export function showLockReply({ type, holds, token }: LockCall): string {
   return holds ? `acquired with token ${token}` : 'not acquired';
 }
 
-/** What the other calls of a history say about the revision at which a call acquired a lock. */
+/** Bounds, from the other calls of a history, on the revision at which a call acquired a lock. */
 export interface TokenRange {
   readonly min: number;
   readonly max: number;
@@ -152,7 +152,7 @@ export class Locks {
     );
   }
 
-  /** Nothing if one of the attempts gave the call's token, or if the history lacks them. */
+  /** Undefined if one of the attempts gave the call's token, or if the history lacks them. */
   #unlessGiven(
     attempts: readonly TimedCall[],
     call: TimedCall,

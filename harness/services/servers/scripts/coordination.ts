@@ -31,9 +31,9 @@ export class Coordination {
     const record: ConstructorParameters<typeof RecordedStore>[1]['record'] = (_, request, submit) =>
       new Promise((resolve, reject) => {
         const value = latin1(request);
-        const asked = decodeRequest(value);
-        const lock = asked && lockCallOf(asked);
-        const words = lock ? showLockRequest(lock).split(' ') : ['the message', asked?.type];
+        const decoded = decodeRequest(value);
+        const lock = decoded && lockCallOf(decoded);
+        const words = lock ? showLockRequest(lock).split(' ') : ['the message', decoded?.type];
         void told(shell, words, { op: 'message', key: '', value, service }, () => {
           const reply = submit(request);
           reply.then(resolve, reject);
