@@ -21,7 +21,7 @@ export interface Stall {
 
 /** The kernel counts too coarsely for shorter intervals. */
 const MIN_INTERVAL_MS = 100;
-/** In a longer interval the watchdog itself did not run, so nothing is known of most of it. */
+/** In a longer interval the watchdog itself did not run, so the rest of it is not counted. */
 const MAX_INTERVAL_MS = 1_000;
 /** A thread that computes for less than this share of an interval is idle in it. */
 const IDLE_SHARE = 0.05;

@@ -107,7 +107,7 @@ const PARTS: Record<keyof AnyDescription, Gaps> = {
   packetInvariants: NONE,
   impossible: NONE,
   sometimes: NONE,
-  // The report says where liveness was not decided.
+  // The report names the instances where liveness was not decided.
   eventually: NONE,
   within: ({ within = 0 }) => [`the deadline of ${showCount(within)} ms (\`within\`)`],
   exploreWhile: NONE,

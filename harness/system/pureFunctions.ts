@@ -36,7 +36,7 @@ export function withPureFunctions(system: AnyDescription, purity?: PurityCheck):
   const { spec, clients } = system;
   const one = <Part>(name: string, part: Part, ...protect: readonly Protect[]): Part =>
     checkedFunction(purity, `\`${name}\``, part, protect);
-  /** A table of functions, or one function in its place. */
+  /** A table of functions, or a single function. */
   const each = <Part>(name: string, part: Part, ...protect: readonly Protect[]): Part => {
     if (typeof part !== 'object' || part === null) return one(name, part, ...protect);
     const entries = Object.entries(part).map(([sentence, holds]) => [
@@ -97,7 +97,7 @@ function checkedFunction<Part>(
     }
     return result;
   };
-  // The number of parameters tells whether `view` has a memory, and whether `exploreWhile` reads packets.
+  // The number of parameters shows whether `view` has a memory, and whether `exploreWhile` reads packets.
   return Object.defineProperty(checked, 'length', { value: original.length }) as Part;
 }
 

@@ -4,7 +4,7 @@ import { explored } from '../testing/explored.ts';
 import { defineSystem } from './defineSystem.ts';
 import { campaignAt } from './system.ts';
 
-/** Each host counts to 2, and tells the next. */
+/** Each host counts to 2, and notifies the next. */
 const counting = (more = {}) => ({
   name: 'counting',
   hosts: 2,
@@ -123,9 +123,9 @@ describe('arguments cannot be changed', () => {
       actions: { ...counting().actions, write: ({ state }) => void state.bytes.fill(state.n) },
     });
     for (const each of [description, writesLater]) {
-      expect(await byExplorer(each)).toContain('was changed in place');
+      expect(await byExplorer(each)).toContain('was mutated');
     }
-    expect(byCampaign(writesLater)).toContain('was changed in place');
+    expect(byCampaign(writesLater)).toContain('was mutated');
   });
 });
 
@@ -175,7 +175,7 @@ describe('state outside of the hosts is reported', () => {
     );
   });
 
-  test('a handler that tells messages apart by identity', async () => {
+  test('a handler that compares messages by identity', async () => {
     const count = ({ state, message: { last }, update }) => {
       if (!state.log.includes(last) && state.log.length < 2) update({ log: [...state.log, last] });
     };

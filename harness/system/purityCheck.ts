@@ -85,7 +85,7 @@ export class PurityCheck {
   finish(): void {
     const { call: changed } = this.#kept.find(({ call, hash }) => hashOfCall(call) !== hash) ?? {};
     if (changed !== undefined) {
-      this.violation ??= `${this.#system}: a value that ${changed.name} was given or has returned was changed in place. ${MUTATION}`;
+      this.violation ??= `${this.#system}: a value that ${changed.name} was given or has returned was mutated. ${MUTATION}`;
     }
     for (const { call } of this.#kept) {
       this.#compare(call, call.repeat, 'when it is called again later', HIDDEN_STATE);

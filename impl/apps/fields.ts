@@ -35,7 +35,7 @@ export const LENGTH = 4;
 export const bufferOf = (bytes: Uint8Array): Buffer =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
-/** Where the field ends that begins at `at`; nothing if it has no length, or a wrong one. */
+/** Where the field ends that begins at `at`; undefined if it has no length, or a wrong one. */
 export function endOfField(bytes: Buffer, at: number): number | undefined {
   if (bytes.length < at + LENGTH) return undefined;
   const length = bytes.readInt32BE(at);
@@ -43,7 +43,7 @@ export function endOfField(bytes: Buffer, at: number): number | undefined {
   return length >= 0 && end <= bytes.length ? end : undefined;
 }
 
-/** Writes a text or bytes as a field at `at`, where there is room for it, and returns where it ends. */
+/** Writes a text or bytes as a field at `at`, which must have space for it, and returns where it ends. */
 export function writeField(
   text: string | Uint8Array,
   encoding: 'utf8' | 'latin1',

@@ -30,7 +30,7 @@ export interface KeyEvent {
   readonly type: 'set' | 'deleted' | 'expired';
   readonly revision: number;
   readonly key: Buffer;
-  /** Whether `key` may be only the beginning of the key. */
+  /** Whether `key` may be only a prefix of the key. */
   readonly isTruncated?: boolean;
 }
 

@@ -81,7 +81,7 @@ export class Notifications {
     }
   }
 
-  /** Only the beginning of the key is known, so the change cannot be published. */
+  /** Only a prefix of the key is known, so the change cannot be published. */
   #dropAffected({ type, revision, key }: KeyEvent): void {
     const keyspace = `__keyspace@0__:${key.toString('latin1')}`;
     const keyevent = `__keyevent@0__:${EVENTS[type]}`;

@@ -62,7 +62,7 @@ export function receive(r: Receiving, io: Io): string {
 
 /** Parses a packet. A batch that the replica knows is compared instead of read. */
 export const messageIn = (r: Receiving, bytes: Uint8Array): Message | undefined =>
-  parse(bytes, r.constants.parameters.compatible, (asked) => knownBatch(r, asked));
+  parse(bytes, r.constants.parameters.compatible, (operation) => knownBatch(r, operation));
 
 /** Whether these bytes, if they are a message, are a 1a or a 2a. */
 export const isForAcceptor = (bytes: Uint8Array): boolean =>

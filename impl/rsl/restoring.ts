@@ -27,7 +27,7 @@ interface Beginning {
 }
 
 /**
- * What a replica begins with. Throws a {@link UsageError} if that is not what it is told. A new service adds `suffix` to the
+ * What a replica begins with. Throws a {@link UsageError} if that contradicts its options. A new service adds `suffix` to the
  * id of the backup if its replicas must refuse those of earlier releases, which restore the same backup differently.
  */
 export function beginningOf(

@@ -20,7 +20,7 @@ export interface TypedValue {
   readonly literal: string;
   /** The same without a comment, quotes and blanks around it. */
   readonly cleaned: string;
-  /** Whether quotes in a file say that all of it is meant. */
+  /** Whether quotes in a file show that all of it is meant. */
   readonly isQuoted?: boolean;
 }
 

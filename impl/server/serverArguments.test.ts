@@ -105,7 +105,7 @@ test.each([
   expect(warnings).not.toContain('secret');
 });
 
-test('quotes in a file say that all of a password is meant', () => {
+test('quotes in a file show that all of a password is meant', () => {
   expect(read('a file', 'resppassword', '"a #1 "')).toEqual({ value: 'a #1 ', warnings: '' });
 });
 

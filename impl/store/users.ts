@@ -74,7 +74,7 @@ export class StoreUsers {
     await this.#ask({ type: 'removeUser', name: latin1(name) });
   }
 
-  /** The right takes the place of one that the user has for the same prefix. A prefix is no pattern: a `*` in it is literal. */
+  /** The right replaces one that the user has for the same prefix. A prefix is no pattern: a `*` in it is literal. */
   async grant(name: string, prefix: Text, access: Access): Promise<void> {
     await this.#ask({
       type: 'grant',

@@ -163,7 +163,7 @@ export class Watchers {
       poll.since = this.#store()?.changes.skipForgotten(prefix, since) ?? since;
       // A client that does not read its answers gets no more.
       const reply = this.#network.hasRoomFor(client) ? this.#replyTo(poll, replies) : undefined;
-      // A client is told of a skip at once, because the next server that it asks may not know the forgotten keys.
+      // A client is notified of a skip at once, because the next server that it polls may not know the forgotten keys.
       const mayWait = began < until && poll.since === since;
       if (mayWait && reply !== undefined && isUnchanged(poll, reply)) this.#keep(poll);
       else {

@@ -1,4 +1,4 @@
-/** # Expands `~` in the arguments and flags of a command that are paths, which their placeholders say */
+/** # Expands `~` in the arguments and flags of a command that are paths, according to their placeholders */
 import type { Command } from 'commander';
 import { pathMeant } from '../../../impl/commandLine/typedPath.ts';
 

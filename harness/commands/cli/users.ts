@@ -8,7 +8,7 @@ clients that are connected.
 
 A right is for the keys that begin with a prefix; '' stands for all keys. write includes read, and none
 makes an exception from a wider right: the right with the longest prefix decides. To list or to watch, a
-user must be allowed to read every key that is asked for. 'orders/*' means the prefix orders/. There are
+user must be allowed to read every key that is requested. 'orders/*' means the prefix orders/. There are
 no other patterns.
 
 Examples, each with --key My.IronRSLStore.admin1.private.txt:

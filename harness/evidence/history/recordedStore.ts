@@ -7,7 +7,7 @@
  * | the program sees | the history has |
  * | --- | --- |
  * | a change | a read of the changes since the one before |
- * | that it has taken a lock | a read of the revision, which gives the token, on behalf of a user named after the lock |
+ * | that it has taken a lock | a read of the revision, which returns the token, on behalf of a user named after the lock |
  * | that `isHeld` is true | a batch that finds the lock's key unchanged since the token |
  */
 import type { Text } from '../../../impl/apps/messages.ts';
@@ -83,7 +83,7 @@ export class RecordedStore extends StoreClient {
       encodeRequest({ type: 'as', user, request: { type: 'status' } }),
       async () => {
         lock = await take();
-        // Without a lock the call says nothing.
+        // Without a lock the call proves nothing.
         if (lock === undefined) return encodeReply({ type: 'denied' });
         return encodeReply({ type: 'status', revision: lock.token, keys: 0, expiring: 0 });
       },

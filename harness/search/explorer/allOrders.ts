@@ -15,7 +15,7 @@ const MAX_ORDERED_STATES = 100_000;
 interface Searched<State, Label> {
   readonly model: Model<State, Label>;
   readonly found: Exploration<State, Label>;
-  /** Whether further questions must be put to the model that keeps order. */
+  /** Whether liveness must be checked in the model that keeps order. */
   readonly keepsOrder: boolean;
   /** What was not checked, as a noun phrase. */
   readonly gap?: string;

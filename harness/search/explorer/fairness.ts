@@ -152,7 +152,7 @@ function nextDebt<Label>(
 }
 
 /**
- * The classes that never happen in a fair cycle only because it restarts them. `isInTime` says whether a round can be
+ * The classes that never happen in a fair cycle only because it restarts them. `isInTime` is true if a round can be
  * over before any of them is due, even if it waits for its own timeouts one after the other.
  */
 export function starvedIn<Label>(

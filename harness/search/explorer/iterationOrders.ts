@@ -3,7 +3,7 @@
  *
  * Fingerprints ignore the order of the elements of Sets, Maps and records, as TLC does, and a function can read that
  * order. So a search is exact only if no value has come up in two orders. This notices when one has, and computes the
- * part of a fingerprint that tells the orders apart, for a search that keeps them.
+ * part of a fingerprint that distinguishes the orders, for a search that keeps them.
  */
 import { kindOf } from '../../../spec/framework/kind.ts';
 import { contentsOf } from '../../simulation/contents.ts';

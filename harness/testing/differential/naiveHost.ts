@@ -47,7 +47,7 @@ export interface Effect {
 
 const texts = new WeakMap<object, string>();
 
-/** A text for a value. Unless `isSorted`, it tells apart the orders of Sets, Maps and records. */
+/** A text for a value. Unless `isSorted`, it distinguishes the orders of Sets, Maps and records. */
 export function textOf(value: unknown, isSorted = false): string {
   if (typeof value !== 'object' || value === null) return String(value);
   const known = isSorted ? undefined : texts.get(value);

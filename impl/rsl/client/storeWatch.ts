@@ -45,7 +45,7 @@ export class ChangesForgottenError extends Error {
 /** A watcher whose polls fail reads this often, in milliseconds. */
 const AGAIN_MS = 100;
 
-/** How often a watcher polls without an answer before it believes an ordinary read that says `forgotten`. */
+/** How often a watcher polls without an answer before it believes an ordinary read that returns `forgotten`. */
 const MAX_UNANSWERED_POLLS = 3;
 
 /** Of how many revisions that the program was given a client remembers the rollbacks. */
