@@ -37,14 +37,10 @@ export function withPureFunctions(system: AnyDescription, purity?: PurityCheck):
   const one = <Part>(name: string, part: Part, ...protect: readonly Protect[]): Part =>
     checkedFunction(purity, `\`${name}\``, part, protect);
   /** A table of functions, or a single function. */
-  const each = <Part>(name: string, part: Part, ...protect: readonly Protect[]): Part => {
-    if (typeof part !== 'object' || part === null) return one(name, part, ...protect);
-    const entries = Object.entries(part).map(([sentence, holds]) => [
-      sentence,
-      checkedFunction(purity, `"${sentence}" of \`${name}\``, holds, protect),
-    ]);
-    return Object.fromEntries(entries);
-  };
+  const each = <Part>(name: string, part: Part, ...protect: readonly Protect[]): Part =>
+    typeof part === 'object' && part !== null
+      ? checkedTable(purity, name, part, protect)
+      : one(name, part, ...protect);
   const parts = {
     clocks: one('clocks', system.clocks),
     network: one('network', system.network),
@@ -76,6 +72,20 @@ export function withPureFunctions(system: AnyDescription, purity?: PurityCheck):
     },
   };
   return { ...system, ...parts } as AnyDescription;
+}
+
+/** Wraps each function of a table. By default its arguments are frozen. */
+export function checkedTable<Table extends object>(
+  purity: PurityCheck | undefined,
+  name: string,
+  table: Table,
+  protect: readonly Protect[] = [],
+): Table {
+  const entries = Object.entries(table).map(([key, original]) => [
+    key,
+    checkedFunction(purity, `"${key}" of \`${name}\``, original, protect),
+  ]);
+  return Object.fromEntries(entries);
 }
 
 /** Returns a part that is no function as it is. No function of a description has more than three parameters. */

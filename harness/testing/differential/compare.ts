@@ -180,5 +180,7 @@ function compareCampaign(
     );
     break;
   }
-  if (!isNamed) requireSubset(snapshots, reachable, 'only a campaign reaches a state');
+  // A handler can change its module without changing its result, and no repeated call shows that.
+  if (!isNamed && !generated.features.has('moduleState'))
+    requireSubset(snapshots, reachable, 'only a campaign reaches a state');
 }

@@ -16,7 +16,7 @@ export function deepFreeze<T>(value: T): T {
     }
     return value;
   }
-  if (value instanceof Uint8Array) return value;
+  if (ArrayBuffer.isView(value)) return value;
   if (value instanceof Map || value instanceof Set) {
     for (const name of ['set', 'add', 'delete', 'clear']) {
       if (name in value) Object.defineProperty(value, name, { value: refuseToChange });
