@@ -72,6 +72,26 @@ export function beginningOf(
   return { serviceClass: beginningWith(serviceClass, backup), restored: name };
 }
 
+/**
+ * Warnings for the first start with `restore=`. Both cases are right for a server that joins a running service and wrong for a new
+ * service, and a server cannot know which it is.
+ */
+export function restoreWarnings(
+  { restore, restored, data }: Restoring,
+  { hasChangedMembers, suffix }: { hasChangedMembers: boolean; suffix: string | undefined },
+): readonly string[] {
+  if (restore === undefined || data === undefined || manifestIn(data) !== undefined) return [];
+  const skipsBump = suffix !== undefined && restored !== undefined && !restored.endsWith(suffix);
+  return [...(hasChangedMembers ? [CHANGED_MEMBERS] : []), ...(skipsBump ? [NO_BUMP] : [])];
+}
+
+const CHANGED_MEMBERS =
+  'The members in this service file have been changed, and a restored service starts with the first members. '
+  + 'Unless this server joins a service that is running, stop it and restore into a new service from create-certs';
+const NO_BUMP =
+  'With this restored=, the store continues at the revision of the backup and may repeat fencing tokens. Unless '
+  + 'this server joins a store that an earlier release has restored, empty its folder and start it without restored=';
+
 /** An ordered store also reads the state of a key-value store. */
 const isReadable = (from: string, to: string): boolean =>
   from === to || (from === 'IronRSLKV' && to === 'IronRSLStore');

@@ -32,7 +32,7 @@ import { BUMP_SUFFIX } from '../store/setup.ts';
 import type { Members } from './membership.ts';
 import { NO_BUDGET, PARAMETERS, type ServiceParameters } from './parameters.ts';
 import { type Observer, Replica } from './replica.ts';
-import { beginningOf } from './restoring.ts';
+import { beginningOf, restoreWarnings } from './restoring.ts';
 import { parseServerOptions } from './serverOptions.ts';
 
 export type { ServerArguments as RslServerArguments } from '../server/serverArguments.ts';
@@ -71,7 +71,10 @@ export async function runRslServer(
   const place = replicas.indexOf(me.endPoint);
   const isFounder = place < (members?.founders ?? replicas.length);
   const extension = storeExtension(serviceClass, service, parameters);
-  const beginning = beginningOf(limited, type, given, isFounder, extension && BUMP_SUFFIX);
+  const suffix = extension && BUMP_SUFFIX;
+  const beginning = beginningOf(limited, type, given, isFounder, suffix);
+  const hasChangedMembers = service.change !== undefined;
+  for (const warning of restoreWarnings(given, { hasChangedMembers, suffix })) warn(warning);
   const { restored } = beginning;
   const longestMessage = longestMessageOf(parameters);
   return serve(
