@@ -53,6 +53,13 @@ test('and that time hides deadlocks', async () => {
   expect(verdict).toContain('deadlocks, because with `clocks`');
 });
 
+test('and that a handler compares objects of its state by identity', async () => {
+  const pick = ({ state, update }) => update({ isOpen: !state.jobs.includes(state.current) });
+  const initial = (_, job = { id: 1 }) => ({ isOpen: false, jobs: [job], current: job });
+  const { verdict } = await explored(door({ initial, actions: { pick } }));
+  expect(verdict).toContain('the identity of objects, which the handler `pick` compares');
+});
+
 test('and that invariants were turned off', async () => {
   expect((await explored(door(), { invariants: false })).verdict).toContain('--no-invariants');
 });

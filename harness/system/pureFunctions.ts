@@ -103,7 +103,8 @@ function checkedFunction<Part>(
     const number = sample?.();
     if (number) {
       const input = [a, b, c].filter((argument) => argument !== undefined);
-      purity?.check(number, { name, input, result, repeat: () => call(a, b, c) });
+      const repeatUnshared = () => call(deepCopy(a), deepCopy(b), deepCopy(c));
+      purity?.check(number, { name, input, result, repeat: () => call(a, b, c), repeatUnshared });
     }
     return result;
   };
@@ -152,6 +153,7 @@ export const checkHandlers =
       input: packet ? { me, state, from: packet.src, message: packet.msg } : { me, state },
       result: effectOf(outcome),
       repeat: () => effectOf(rerun(packet)),
+      repeatUnshared: () => effectOf(rerun(packet, deepFreeze(deepCopy(state)))),
       repeatWithCopy: packet && (() => effectOf(rerun({ ...packet, msg: deepCopy(packet.msg) }))),
     });
   };

@@ -23,6 +23,8 @@ export interface FunctionCall {
   readonly input: unknown;
   readonly result: unknown;
   repeat(): unknown;
+  /** Repeats the call with a copy of the states in which no two parts are the same object. */
+  readonly repeatUnshared?: (() => unknown) | undefined;
   /** Repeats the call with a copy of the message, if it receives one. */
   readonly repeatWithCopy?: (() => unknown) | undefined;
 }
@@ -46,6 +48,8 @@ const MUTATION =
 export class PurityCheck {
   /** The first violation, as a message for the author. */
   violation: string | undefined;
+  /** What the explorer cannot check of functions that are pure, each as a noun phrase. */
+  readonly gaps = new Set<string>();
   readonly #system: string;
   readonly #allUpTo: number;
   readonly #samplers = new Map<string, () => number>();
@@ -89,6 +93,10 @@ export class PurityCheck {
     }
     for (const { call } of this.#kept) {
       this.#compare(call, call.repeat, 'when it is called again later', HIDDEN_STATE);
+      // Campaigns run such a function as it is written. The explorer takes equal states for one.
+      if (call.repeatUnshared && differ(call.result, resultOf(call.repeatUnshared))) {
+        this.gaps.add(`the identity of objects, which ${call.name} compares`);
+      }
       if (call.repeatWithCopy === undefined) continue;
       this.#compare(call, call.repeatWithCopy, 'for an equal copy of the message', IDENTITY);
     }
@@ -98,12 +106,7 @@ export class PurityCheck {
 
   #compare(call: FunctionCall, repeat: () => unknown, when: string, advice: string): void {
     if (this.violation !== undefined) return;
-    let second: unknown;
-    try {
-      second = repeat();
-    } catch (thrown) {
-      second = tellThrown(thrown);
-    }
+    const second = resultOf(repeat);
     if (!differ(call.result, second)) return;
     const { path = '', expected, actual } = difference(call.result, second) ?? {};
     const [before, after] = showBoth(expected, actual);
@@ -115,6 +118,14 @@ export class PurityCheck {
 }
 
 const MAX_SHOWN = 300;
+
+function resultOf(repeat: () => unknown): unknown {
+  try {
+    return repeat();
+  } catch (thrown) {
+    return tellThrown(thrown);
+  }
+}
 
 // Values that are not plain data are reported where they are used.
 

@@ -8,8 +8,8 @@ import { inThread, type Stop } from './thread.ts';
 interface Options {
   readonly liveness: boolean;
   readonly invariants: boolean;
-  readonly deadlock?: boolean;
-  readonly keepOrder?: boolean;
+  readonly checkDeadlock?: boolean;
+  readonly checkOrder?: boolean;
   readonly maxStates: number;
   readonly maxSeconds?: number | undefined;
   readonly maxMemory?: number;
@@ -48,8 +48,8 @@ export function register(program: Command): void {
   })
     .option('--no-liveness', 'do not check that something happens in the end')
     .option('--no-invariants', 'check only what the specification promises')
-    .option('--deadlock', 'refuse a state without a step, and show the way there')
-    .option('--keep-order', 'keep apart states whose Sets differ only in order')
+    .option('--check-deadlock', 'refuse a state without a step, and show the way there')
+    .option('--check-order', 'keep apart states whose Sets differ only in order')
     .option('--max-states <count>', 'stop at so many states', wholeNumber(1), 10_000_000)
     .option(
       '--max-seconds <time>',

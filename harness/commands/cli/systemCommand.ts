@@ -92,6 +92,11 @@ async function addOwnOptions(
 ): Promise<void> {
   const group = `Options of ${system.name}:`;
   for (const option of optionsFor(await settings(system))) {
+    if (command.options.some((other) => isNamed(other, option.long))) {
+      throw new UsageError(
+        `${system.name} has a setting with the flag ${option.long}, which \`${command.name()}\` has already; rename the setting`,
+      );
+    }
     command.addOption(option.helpGroup(group));
   }
   const ownHelp = await help?.(system);

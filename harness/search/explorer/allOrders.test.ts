@@ -42,7 +42,7 @@ test('an update that only moves an element is kept', async () => {
   expect((await explored(description)).verdict).toContain('REFUSED');
 });
 
-test('states are counted without their orders, unless --keep-order is given', async () => {
+test('states are counted without their orders, unless --check-order is given', async () => {
   const description = delivery(inSet, new Set(), () => true);
   const { found, verdict } = await explored(description);
   expect([found.distinctStates, verdict]).toEqual([

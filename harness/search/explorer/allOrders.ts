@@ -42,7 +42,7 @@ export function exploreInAllOrders<State, Label>(
   if (iterationOrder === 'read' || exact.counterexample !== undefined) return second;
   const first = { model, found: { ...found, seconds } };
   if (exact.bounds.some(({ bound }) => bound !== 'constraint')) {
-    const gap = `other orders of the elements of Sets, Maps and records, beyond the first ${showCount(exact.distinctStates)} states (--keep-order)`;
+    const gap = `other orders of the elements of Sets, Maps and records, beyond the first ${showCount(exact.distinctStates)} states (--check-order)`;
     return { ...first, keepsOrder: false, gap };
   }
   // The first search has the counts that TLC has, so it is reported if the second agrees with it.

@@ -137,7 +137,7 @@ describe('a deadlock', () => {
 
   test('without them is refused on request', async () => {
     const description = waiting({ on: { request() {} } });
-    expect((await explored(description)).report).toContain('--deadlock');
+    expect((await explored(description)).report).toContain('--check-deadlock');
     const { found } = await explored(description, { refuseDeadlocks: true });
     expect(found.counterexample?.behaviour.steps).toHaveLength(4);
   });

@@ -68,6 +68,7 @@ export function exploreInstance<State, Label>(
     whyNotLiveness: liveness || instance.whyNotLiveness ? reason : undefined,
     notChecked: [
       ...(instance.notChecked ?? []),
+      ...(model.notChecked ?? []),
       ...(gap === undefined ? [] : [gap]),
       ...(options.refuseDeadlocks && instance.simulated?.timesOf ? [DEADLOCKS_IN_TIME] : []),
       ...(invariants ? [] : ['invariants (--no-invariants)']),

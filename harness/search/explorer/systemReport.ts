@@ -51,9 +51,9 @@ function deadlockReport({ model, found }: Explored): readonly string[] {
   if (deadlocks === 0 || counterexample !== undefined) return [];
   const count = `  No step leads from ${showCount(deadlocks)} of the states.`;
   if (stuck === undefined)
-    return [`${count} --deadlock refuses that, and shows the steps to the first.`];
+    return [`${count} --check-deadlock refuses that, and shows the steps to the first.`];
   return [
-    `${count} This is a deadlock, in which messages wait for ever; --deadlock refuses it:`,
+    `${count} This is a deadlock, in which messages wait for ever; --check-deadlock refuses it:`,
     ...story(model, stuck),
   ];
 }
