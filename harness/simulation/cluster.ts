@@ -107,7 +107,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   }
 
   override get testimony(): Testimony | undefined {
-    return this.#recorder?.testimony;
+    return this.#recorder?.testimony ?? super.testimony;
   }
 
   /**

@@ -87,6 +87,12 @@ export class PurityCheck {
 
   /** Ends a search. Throws a UsageError if a function was found not to be pure. */
   finish(): void {
+    const violation = this.recheck();
+    if (violation !== undefined) throw new UsageError(violation);
+  }
+
+  /** Repeats the calls that were kept. Returns the violation, if there is one by now. */
+  recheck(): string | undefined {
     const { call: changed } = this.#kept.find(({ call, hash }) => hashOfCall(call) !== hash) ?? {};
     if (changed !== undefined) {
       this.violation ??= `${this.#system}: a value that ${changed.name} was given or has returned was mutated. ${MUTATION}`;
@@ -101,7 +107,7 @@ export class PurityCheck {
       this.#compare(call, call.repeatWithCopy, 'for an equal copy of the message', IDENTITY);
     }
     this.#kept = [];
-    if (this.violation !== undefined) throw new UsageError(this.violation);
+    return this.violation;
   }
 
   #compare(call: FunctionCall, repeat: () => unknown, when: string, advice: string): void {

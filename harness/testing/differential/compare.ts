@@ -167,8 +167,7 @@ function compareCampaign(
     ([feature, name]) => generated.features.has(feature) && name.test(verdict),
   );
   for (const { config, plan } of shapes) {
-    const outcome = unlessImpure(generated, () => campaign.behaviours(config).run(plan));
-    const refusal = outcome ? outcome.refusal : { boundary: 'B3', message: 'it is not pure' };
+    const { refusal } = campaign.behaviours(config).run(plan);
     if (refusal === undefined) continue;
     const isLiveness = refusal.boundary === 'liveness';
     // In a campaign no time passes while a host has something to do, so it misses the deadline.
