@@ -146,7 +146,8 @@ const SAYS = {
   'a server skips the change that wakes a poll':
     /library1 watch\s+✗ every call ends|a watch goes on until/,
   'a holder that slept does not notice': /a lock is held/,
-  'a token does not grow': /the fencing token that \w+ got for lock "18"\s+expected +\d+\s+actual +1\n/,
+  'a token does not grow':
+    /the fencing token that \w+ got for lock "18"\s+expected +\d+\s+actual +1\n/,
 };
 
 test('times to live, a watch and a lock are allowed through a change of the leader', () => {
