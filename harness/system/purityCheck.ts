@@ -29,12 +29,18 @@ export interface FunctionCall {
   readonly repeatWithCopy?: (() => unknown) | undefined;
 }
 
-/** This many first calls of each function are all repeated, at once and at the end. */
-const FIRST_CALLS = 256;
-/** Of the calls that are sampled, one in this many is repeated at once. */
+/**
+ * Of each function, the first `repeated` calls are repeated at once and the first `kept` also at the end. Whenever the
+ * number of calls doubles, `keptPerDoubling` more are kept. Only the explorer takes equal states for one, so only it
+ * looks for functions that compare the objects in them.
+ */
+const EFFORT = {
+  explorer: { repeated: 20_000, kept: 256, keptPerDoubling: 16, checksIdentity: true },
+  campaign: { repeated: 256, kept: 32, keptPerDoubling: 4, checksIdentity: false },
+};
+
+/** Of the later calls, one in this many is repeated at once. */
 const INTERVAL = 32;
-/** Whenever the number of calls doubles, this many more are repeated at the end. */
-const KEPT_PER_DOUBLING = 16;
 
 const HIDDEN_STATE =
   'A function of a description must depend on its arguments alone, not on variables of its module, real time or '
@@ -51,14 +57,13 @@ export class PurityCheck {
   /** What the explorer cannot check of functions that are pure, each as a noun phrase. */
   readonly gaps = new Set<string>();
   readonly #system: string;
-  readonly #allUpTo: number;
+  readonly #effort: (typeof EFFORT)['explorer'];
   readonly #samplers = new Map<string, () => number>();
   #kept: { readonly call: FunctionCall; readonly hash: string }[] = [];
 
-  /** The first `allUpTo` calls of each function are all repeated at once, and of the later ones a sample. */
-  constructor(system: string, allUpTo = FIRST_CALLS) {
+  constructor(system: string, checker: keyof typeof EFFORT) {
     this.#system = system;
-    this.#allUpTo = allUpTo;
+    this.#effort = EFFORT[checker];
   }
 
   /** Returns a function that counts a call. It returns the call's number if {@link check} wants it, and otherwise 0. */
@@ -66,7 +71,7 @@ export class PurityCheck {
     let sampler = this.#samplers.get(name);
     if (sampler === undefined) {
       let calls = 0;
-      sampler = () => (++calls <= this.#allUpTo || calls % INTERVAL === 0 ? calls : 0);
+      sampler = () => (++calls <= this.#effort.repeated || calls % INTERVAL === 0 ? calls : 0);
       this.#samplers.set(name, sampler);
     }
     return sampler;
@@ -74,8 +79,9 @@ export class PurityCheck {
 
   check(number: number, call: FunctionCall): void {
     if (this.violation !== undefined) return;
+    const { kept, keptPerDoubling } = this.#effort;
     const isKept =
-      number <= FIRST_CALLS || number % (2 ** (31 - Math.clz32(number)) / KEPT_PER_DOUBLING) === 0;
+      number <= kept || number % (2 ** (31 - Math.clz32(number)) / keptPerDoubling) === 0;
     if (isKept) this.#kept.push({ call, hash: hashOfCall(call) });
     this.#compare(call, call.repeat, 'when it is called again', HIDDEN_STATE);
   }
@@ -99,8 +105,8 @@ export class PurityCheck {
     }
     for (const { call } of this.#kept) {
       this.#compare(call, call.repeat, 'when it is called again later', HIDDEN_STATE);
-      // Campaigns run such a function as it is written. The explorer takes equal states for one.
-      if (call.repeatUnshared && differ(call.result, resultOf(call.repeatUnshared))) {
+      const unshared = this.#effort.checksIdentity && call.repeatUnshared;
+      if (unshared && differ(call.result, resultOf(unshared))) {
         this.gaps.add(`the identity of objects, which ${call.name} compares`);
       }
       if (call.repeatWithCopy === undefined) continue;
