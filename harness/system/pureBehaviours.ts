@@ -1,0 +1,24 @@
+/** # Behaviours in which a function that is not pure is refused, as a violation of determinism */
+import { SystemRefusal } from '../../refinement/framework/refusal.ts';
+import type { Behaviours } from '../search/campaign/behaviour.ts';
+import { differenceIn, refuseWith } from '../search/campaign/determinism.ts';
+import type { PurityCheck } from './purityCheck.ts';
+
+export function refusingImpurity(behaviours: Behaviours, purity: PurityCheck): Behaviours {
+  const run: Behaviours['run'] = (plan, keep) => {
+    purity.start();
+    const outcome = behaviours.run(plan, keep);
+    const failed = outcome.refusal === undefined ? purity.recheck() : undefined;
+    if (failed === undefined) return outcome;
+    const at = { host: 'the system', step: outcome.seen.steps, action: 'is checked' };
+    return { ...outcome, refusal: new SystemRefusal(at, { failed }) };
+  };
+  return {
+    ...behaviours,
+    run,
+    difference(plan, signal) {
+      const found = differenceIn({ ...behaviours, run }, plan, signal);
+      return purity.violation === undefined ? found : refuseWith([], purity.violation);
+    },
+  };
+}
