@@ -38,9 +38,9 @@ const run = (...args) =>
       resolve({ code: child.exitCode, stdout }),
     );
   });
-const asking = (history) => [
+const asking = (history, duration = 0) => [
   ...['clients', 'primary-backup', at('My.PrimaryBackup.service.txt')],
-  ...['duration=0', 'rate=100', `history=${at(history)}`],
+  ...[`duration=${duration}`, 'rate=100', `history=${at(history)}`],
 ];
 
 /** Clients ask for as long as `meanwhile` takes. */
@@ -50,13 +50,16 @@ async function withClients(history, meanwhile) {
   expect(await clients.stop('SIGINT')).toMatchObject({ code: 0 });
 }
 
-/** Waits until a server has recorded as many steps of an action, after a text in its trace. */
+/** How many steps of an action a server has recorded, after a text in its trace. */
+function countSteps(server, action, after = '') {
+  const trace = readFileSync(at(`${server}.trace`), 'utf8');
+  const since = trace.indexOf(after);
+  return since < 0 ? 0 : trace.slice(since).split(`"action":"${action}"`).length - 1;
+}
+
+/** Waits until there are that many. */
 async function recorded(server, action, count, after = '') {
-  const steps = () => {
-    const trace = readFileSync(at(`${server}.trace`), 'utf8');
-    const since = trace.indexOf(after);
-    return since < 0 ? 0 : trace.slice(since).split(`"action":"${action}"`).length - 1;
-  };
+  const steps = () => countSteps(server, action, after);
   await vi.waitFor(() => expect(steps(), `${action} at ${server}`).toBeGreaterThanOrEqual(count), {
     timeout: 60_000,
     interval: 100,
@@ -75,9 +78,15 @@ test('one machine could have answered what clients saw, until both hosts go on a
   expect(await run(...asking('first'))).toMatchObject({ code: 2 }); // The file exists.
   // The primary goes on, hears nothing of the backup when it is asked, and answers alone as well.
   primary.resume();
-  await withClients('second', () => recorded(1, 'request', 100, '"goOnAlone"'));
+  // Clients stay with the server that answers, so the primary must be alone before the next ones start.
+  await run(...asking('between', 1));
+  await recorded(1, 'goOnAlone', 1);
+  const requests = () => countSteps(1, 'request') + countSteps(2, 'request');
+  const enough = requests() + 200;
+  await withClients('second', () => vi.waitUntil(() => requests() >= enough, 60_000));
   const refused = { code: 1, stdout: expect.stringContaining('REFUSED') };
-  expect(await run('check-history', at('first'), at('second'))).toMatchObject(refused);
+  const histories = ['first', 'between', 'second'].map(at);
+  expect(await run('check-history', ...histories)).toMatchObject(refused);
   await Promise.all([primary, backup].map((each) => each.stop('SIGTERM')));
   expect(await run('check-trace', at('1.trace'), at('2.trace'))).toMatchObject(refused);
 });
