@@ -58,6 +58,8 @@ export class Program {
   /** Whether it was told to stop. */
   isStopping = false;
   folder: string;
+  /** The permission bits that its new files do not get. */
+  umask = 0o022;
   exitCode: number | string | undefined;
   isOver = false;
   /** How often the clock was read in this step. */
