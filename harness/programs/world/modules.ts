@@ -1,5 +1,4 @@
 /** # The modules that one run of a program has loaded */
-import { createHook } from 'node:async_hooks';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -8,8 +7,9 @@ import type { AnyPrograms } from '../description.ts';
 import { observe } from '../observe.ts';
 import { type Compiled, compile, resolveModule } from './compile.ts';
 import { keepShared } from './globals.ts';
+import { loadNative } from './native.ts';
 import type { Program } from './program.ts';
-import { builtIn, internalBinding, once, outside, replace, running } from './seams.ts';
+import { builtIn, once, outside, replace, running } from './seams.ts';
 
 type Exports = Record<string, unknown>;
 
@@ -218,27 +218,3 @@ replace(builtIn('node:module'), 'createRequire', ({ program }, parent: string | 
     /^file:/.test(String(parent)) ? fileURLToPath(parent) : String(parent),
   ),
 );
-
-/** What Node itself calls asynchronous work has these names. Any other is that of a native module's thread. */
-const { Providers } = internalBinding<{ Providers: object }>('async_wrap');
-const OF_NODE = /^(?:Timeout|Immediate|TickObject|Microtask)$/;
-
-const nativeThreads = createHook({
-  init(_id, type, _trigger, resource) {
-    const { program } = running;
-    if (!program || type in Providers || OF_NODE.test(type) || 'runInAsyncScope' in resource)
-      return;
-    try {
-      program.cannot(`a thread of a native module, for ${type}`);
-    } catch {
-      // A hook that throws would end the whole process.
-    }
-  },
-});
-
-/** A native module is loaded once, and shared by all programs. */
-function loadNative(file: string): Exports {
-  const exports = builtIn<Exports>(file);
-  nativeThreads.enable();
-  return exports;
-}
