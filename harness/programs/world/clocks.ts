@@ -85,14 +85,13 @@ function simulateTimers(): void {
     if (program === undefined) return;
     timer._idleNext = timer._idlePrev = timer;
     program.handles.add(timer);
-    const delay = Math.trunc(timer._idleTimeout) / program.machine.rate;
     const run = (): void => {
       if (timerListMap[0] === undefined) timerListQueue.insert(due);
       timerListMap[0] = due;
       append(due, timer);
       processTimers(Number.MAX_SAFE_INTEGER);
     };
-    events.set(timer, program.world.schedule(program, delay, 'timer', run));
+    events.set(timer, program.loop.setTimer(Math.trunc(timer._idleTimeout), run));
   };
   Object.assign(internalBinding<object>('timers'), {
     getLibuvNow: () => Math.floor(running.program?.uptime() ?? 0),

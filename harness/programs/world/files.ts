@@ -1,16 +1,15 @@
 /**
- * # `node:fs`
+ * # Operations on files
  *
- * Its three forms call the same binding, so each operation is written once. One with a callback or a promise takes
- * effect at once and completes in the same instant; only a flush takes time, and has its effect at the end. No operation reaches the real disk.
+ * The three forms of `node:fs` call the same binding, so each operation is written once. None reaches the real disk.
  */
 import fs from 'node:fs';
 import { join, resolve } from 'node:path';
-import { getSystemErrorMap } from 'node:util';
 import { type Disk, Errno, FILE, FOLDER, type Inode, type OpenFile, realStat } from './disk.ts';
+import { type Flush, perform } from './fileCall.ts';
 import { print } from './globals.ts';
 import type { Program } from './program.ts';
-import { errno, internalBinding, refuseCalls, replace, running } from './seams.ts';
+import { errno, internalBinding, running } from './seams.ts';
 
 type Path = string | Buffer;
 type Position = number | bigint | null | undefined;
@@ -22,6 +21,8 @@ const { O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_DSYNC, COPYFILE_
 const FLUSH_MS = 1;
 /** On a full disk a file still grows to the end of its last block. */
 const BLOCK = 4_096;
+
+const binding = internalBinding<{ statFsValues: Float64Array; kUsePromises: symbol }>('fs');
 
 const current = (): Program => running.program as Program;
 const disk = (): Disk => current().machine.disk;
@@ -47,21 +48,24 @@ function beforeChange(inode?: Inode): Disk {
 const faultOf = (kind: 'slowDisk' | 'fullDisk') =>
   current().world.faults.of([kind], current().machine);
 
-/** Gives how long it takes, and what completes it. */
-function beginFlush(fd: number): readonly [ms: number, complete: () => void] {
+const flushMs = (): number => faultOf('slowDisk')?.by ?? FLUSH_MS;
+
+/** Returns the function that completes it. */
+function beginFlush(fd: number): () => void {
   const inode = fd < 3 ? undefined : fileOf(fd).inode;
-  const complete = inode ? beforeChange(inode).beginFlush(inode) : () => {};
-  return [faultOf('slowDisk')?.by ?? FLUSH_MS, complete];
+  return inode ? beforeChange(inode).beginFlush(inode) : () => {};
 }
 
 /** A step takes no time, so a slow disk holds the program up after it. */
 function flushNow(fd: number): void {
-  const [{ world, machine }, [ms, complete]] = [current(), beginFlush(fd)];
-  complete();
+  const [{ world, machine }, ms] = [current(), flushMs()];
+  beginFlush(fd)();
   if (ms > FLUSH_MS) machine.busyUntil = Math.max(machine.busyUntil, world.time + ms);
 }
 
-const fileOf = (fd: number): OpenFile => current().files.get(fd) ?? fail('EBADF');
+export const FLUSH: Flush = { begin: beginFlush, duration: flushMs };
+
+export const fileOf = (fd: number): OpenFile => current().files.get(fd) ?? fail('EBADF');
 
 function open(given: Path, flags: number, mode = 0o666): number {
   const [program, path] = [current(), absolute(given)];
@@ -190,7 +194,7 @@ const touch = (inode: Inode, seconds: number): void =>
 const exists = (path: Path): void => void inodeAt(path);
 const isOpen = (fd: number): void => void (fd < 3 || fileOf(fd));
 
-const OPERATIONS = {
+export const OPERATIONS = {
   ...{ open, close, stat, lstat: stat, access: exists, chown: exists, lchown: exists },
   ...{ fsync: flushNow, fdatasync: flushNow, fchown: isOpen },
   openFileHandle(path: Path, flags: number, mode: number) {
@@ -199,7 +203,7 @@ const OPERATIONS = {
       fd,
       getAsyncId: () => 0,
       releaseFD: () => fd,
-      close: async () => close(fd),
+      close: () => perform('close', close, [fd, binding.kUsePromises]),
       closeSync: () => close(fd),
     };
   },
@@ -334,108 +338,3 @@ const OPERATIONS = {
   lutimes: (path: Path, _: number, seconds: number) => touch(inodeAt(path), seconds),
   futimes: (fd: number, _: number, seconds: number) => touch(fileOf(fd).inode, seconds),
 };
-
-interface Callback {
-  oncomplete(error: unknown, result?: unknown): void;
-}
-
-const binding = internalBinding<{
-  FSReqCallback: new () => Callback;
-  kUsePromises: symbol;
-  statFsValues: Float64Array;
-}>('fs');
-
-function errorOf(thrown: unknown, name: string, [path]: readonly unknown[]): unknown {
-  if (!(thrown instanceof Errno)) throw thrown;
-  const { code } = thrown;
-  const syscall = /^(?:open$|openFile|readFile|writeFile)/.test(name) ? 'open' : name;
-  const where = typeof path === 'string' ? { path } : undefined;
-  const message = `${code}: ${getSystemErrorMap().get(errno(code))?.[1]}, ${syscall}${where ? ` '${path}'` : ''}`;
-  return Object.assign(new Error(message), { errno: errno(code), code, syscall }, where);
-}
-
-/** Runs an operation in the form that its arguments ask for. */
-function perform(
-  name: string,
-  operation: (...args: never[]) => unknown,
-  args: readonly unknown[],
-): unknown {
-  const program = current();
-  const form = args.find(
-    (arg) => arg === binding.kUsePromises || arg instanceof binding.FSReqCallback,
-  );
-  let [error, result]: unknown[] = [null, undefined];
-  let flush: ReturnType<typeof beginFlush> | undefined;
-  try {
-    // What a program does after its end has no effect.
-    if (program.isOver) fail('EIO');
-    if (form !== undefined && operation === flushNow) flush = beginFlush(args[0] as number);
-    else result = operation(...(args.map((arg) => (arg === form ? undefined : arg)) as never[]));
-  } catch (thrown) {
-    error = errorOf(thrown, name, args);
-  }
-  if (form === undefined && error !== null) throw error;
-  if (form === undefined) return result;
-  const complete = (done: () => void): void => {
-    if (flush === undefined) setImmediate(done);
-    else {
-      program.later(flush[0], 'flush', () => {
-        flush[1]();
-        done();
-      });
-    }
-  };
-  if (form instanceof binding.FSReqCallback) {
-    return complete(() =>
-      result === undefined ? form.oncomplete(error) : form.oncomplete(error, result),
-    );
-  }
-  return new Promise((fulfil, reject) =>
-    complete(() => (error === null ? fulfil(result) : reject(error))),
-  );
-}
-
-export function simulateFiles(): void {
-  for (const each of [binding, internalBinding<object>('fs_dir')]) {
-    for (const name of Object.keys(each)) {
-      const operation = Reflect.get(OPERATIONS, name);
-      if (operation) replace(each, name, (_, ...args: unknown[]) => perform(name, operation, args));
-      else if (name !== 'FSReqCallback' && name !== 'FileHandle') refuseCalls(each, 'fs.', [name]);
-    }
-  }
-  refuseCalls(fs, 'fs.', ['watch', 'watchFile', 'openAsBlob']);
-  refuseCalls(fs.promises, 'fs.promises.', ['watch']);
-  if ('ReadFileJob' in binding) openWholeFiles();
-}
-
-/** Newer versions of Node read and write a whole file in native code, unless it is open already. */
-function openWholeFiles(): void {
-  const isPath = (file: unknown): file is fs.PathLike =>
-    typeof file === 'string' || file instanceof URL || Buffer.isBuffer(file);
-  for (const [name, usual, at] of [
-    ['readFile', 'r', 0],
-    ['writeFile', 'w', 1],
-    ['appendFile', 'a', 1],
-  ] as const) {
-    const how = (args: readonly unknown[]) =>
-      [Object(args[at]).flag ?? usual, Object(args[at]).mode] as const;
-    replace(fs.promises, name, async ({ real }, file: unknown, ...args: unknown[]) => {
-      if (!isPath(file)) return real(file, ...args);
-      const handle = await fs.promises.open(file, ...how(args));
-      return (real(handle, ...args) as Promise<unknown>).finally(() => handle.close());
-    });
-    replace(fs, name, ({ real }, file: unknown, ...args: unknown[]) => {
-      const done = args.at(-1);
-      if (!isPath(file) || typeof done !== 'function') return real(file, ...args);
-      return fs.open(file, ...how(args), (error, fd) => {
-        if (error) done(error);
-        else if (fileOf(fd).inode.entries)
-          fs.close(fd, () => done(errorOf(new Errno('EISDIR'), 'read', [])));
-        else
-          real(fd, ...args.slice(0, -1), (...results: unknown[]) =>
-            fs.close(fd, () => done(...results)),
-          );
-      });
-    });
-  }
-}

@@ -7,6 +7,7 @@
  */
 import type { KeyObject, RSAKeyPairOptions } from 'node:crypto';
 import { rsaKey, toNumber } from '../../simulation/rsaKey.ts';
+import { EXPENSIVE } from './pool.ts';
 import type { Program } from './program.ts';
 import { builtIn, once, replace } from './seams.ts';
 
@@ -63,7 +64,10 @@ export function simulateKeys(): void {
     ({ program, real }, ...args: [unknown, Options, (...results: unknown[]) => void]) => {
       const pair = nextPair(program, args[0], args[1]);
       if (pair === undefined) real(...args);
-      else setImmediate(args[2], null, pair.publicKey, pair.privateKey);
+      else {
+        const done = (): void => args[2](null, pair.publicKey, pair.privateKey);
+        program.pool.submit('crypto.generateKeyPair', () => {}, done, EXPENSIVE);
+      }
     },
   );
 }

@@ -2,9 +2,11 @@
 import { Random } from '../../simulation/random.ts';
 import { framesOf } from './compile.ts';
 import type { OpenFile } from './disk.ts';
+import { EventLoop } from './eventLoop.ts';
 import { hashOf } from './hash.ts';
 import type { Command, Exit, Output } from './messages.ts';
 import { Modules } from './modules.ts';
+import { Pool } from './pool.ts';
 import type { Machine, World } from './world.ts';
 
 /** A timer, a socket or a request. The program ends when none of them has a reference. */
@@ -42,12 +44,14 @@ export class Program {
   readonly command: Command;
   readonly pid: number;
   readonly random: Random;
+  readonly loop: EventLoop;
+  readonly pool: Pool = new Pool(this);
   readonly modules: Modules = new Modules(this);
   readonly handles = new Set<Handle>();
   readonly files = new Map<number, OpenFile>();
   /** What it has added to `globalThis`. */
   readonly globals = new Map<PropertyKey, PropertyDescriptor>();
-  /** Work for Node's thread pool. It runs when the program is at rest, one job at a time. */
+  /** Work for real threads. The current step waits for it, one job at a time. */
   readonly jobs: ((done: () => void) => void)[] = [];
   /** Variables of the environment that its own code has looked for in it, with the place. */
   readonly missing = new Map<string, string | undefined>();
@@ -71,6 +75,7 @@ export class Program {
     this.command = command;
     this.random = new Random(hashOf(machine.order.name, world.order.seed + machine.processes));
     this.pid = 100 + ++machine.processes;
+    this.loop = new EventLoop(this, hashOf(`${machine.order.name} ${this.pid}`, world.order.seed));
     this.folder = command.folder ?? world.order.folder;
     this.startedAt = world.time;
   }

@@ -1,9 +1,10 @@
 /**
  * # Chance, and work that Node gives to other threads
  *
- * Random bytes come from the seed. Jobs of `crypto` really run in the thread pool, but one at a time while the program
- * waits, so they end in the order in which they began. `zlib` and WebAssembly do their work at once.
+ * Random bytes come from the seed. A job of `crypto` or `zlib` ends when the simulated pool says so. One of `crypto`
+ * runs on a real thread then, while the world waits. WebAssembly is compiled at once.
  */
+import { type Duration, EXPENSIVE } from './pool.ts';
 import type { Program } from './program.ts';
 import { builtIn, internalBinding, outside, replace, running } from './seams.ts';
 
@@ -16,6 +17,12 @@ type Jobs = Record<string, new (...args: unknown[]) => Job>;
 
 /** What draws on the generator of OpenSSL, which has no seed. */
 const SECRET_JOBS = /Gen|Sign|RandomPrime|RSACipher|KEMEncapsulate/;
+
+const durationOf = (name: string): Duration =>
+  /PBKDF2|Scrypt|Argon2|KeyPairGen|Prime/.test(name) ? EXPENSIVE : {};
+
+/** For a job whose only effect is its result. */
+const noWork = (): void => {};
 
 export function simulateThreadPool(): void {
   const binding = internalBinding<Jobs>('crypto');
@@ -31,19 +38,23 @@ function simulateJob(binding: Jobs, name: string): void {
     const run = job.run.bind(job);
     if (SECRET_JOBS.test(name)) program.world.hasSecrets = true;
     if (mode === binding['kCryptoJobSync']) return job;
+    const action = `crypto.${name.replace(/Job$/, '').toLowerCase()}`;
+    const submit = (start: (done: () => void) => void): void =>
+      program.pool.submit(action, noWork, () => program.jobs.push(start), durationOf(name));
     job.run = () => {
       const { ondone } = job;
       if (ondone === undefined) {
-        return new Promise((resolve, reject) => {
-          program.jobs.push(
-            (done) => void (run() as Promise<unknown>).then(resolve, reject).then(done),
-          );
-        });
+        return new Promise((resolve, reject) =>
+          submit((done) => void (run() as Promise<unknown>).then(resolve, reject).then(done)),
+        );
       }
-      program.jobs.push((done) => {
+      submit((done) => {
         job.ondone = (...results) => {
-          done();
-          ondone.apply(job, results);
+          try {
+            ondone.apply(job, results);
+          } finally {
+            done();
+          }
         };
         run();
       });
@@ -70,7 +81,8 @@ function simulateChance(binding: Jobs): void {
     fill(program, ...args);
     return {
       run() {
-        if (this.ondone !== undefined) setImmediate(() => this.ondone?.());
+        if (this.ondone !== undefined)
+          program.pool.submit('crypto.randomBytes', noWork, () => this.ondone?.());
         return [];
       },
     };
@@ -107,6 +119,7 @@ interface Compressor {
   writeSync(...args: unknown[]): void;
   /** What Node calls when a write is done. */
   written?: () => void;
+  onerror(...args: unknown[]): void;
 }
 
 function simulateZlib(): void {
@@ -116,9 +129,16 @@ function simulateZlib(): void {
       self.written = args.find((arg) => typeof arg === 'function') as () => void;
       return real(...args);
     });
-    replace<unknown[], Compressor>(prototype, 'write', ({ self }, ...args) => {
+    replace<unknown[], Compressor>(prototype, 'write', ({ program, self }, ...args) => {
+      const { onerror } = self;
+      let done = (): void => self.written?.();
+      self.onerror = (...error) => {
+        done = () => onerror.apply(self, error);
+      };
+      // At once, since native code aborts if the stream was closed meanwhile.
       self.writeSync(...args);
-      setImmediate(() => self.written?.());
+      self.onerror = onerror;
+      program.pool.submit('zlib', noWork, done);
     });
   }
 }

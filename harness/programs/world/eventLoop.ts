@@ -1,0 +1,174 @@
+/**
+ * # The event loop of one process
+ *
+ * Node's loop runs the timers that are due, then the callbacks of I/O, then the immediates. A real process also loses
+ * a little time here and there, and that decides what falls into which iteration. This class draws those delays, and
+ * keeps the order of the phases.
+ */
+import { Random } from '../../simulation/random.ts';
+import type { Program } from './program.ts';
+import { builtIn } from './seams.ts';
+import type { Event } from './world.ts';
+
+/** `thread` is work in the thread pool, which runs no JavaScript. */
+export type Phase = 'timers' | 'poll' | 'check' | 'thread';
+
+interface Immediate extends NodeJS.Immediate {
+  _destroyed: boolean;
+  _idleNext: Immediate | null;
+  _idlePrev: Immediate | null;
+}
+
+export const { immediateQueue } = builtIn<{
+  immediateQueue: Record<'head' | 'tail', Immediate | null> & { append(item: Immediate): void };
+}>('internal/timers');
+
+/** The longest that a process stalls without a fault, and the longest timer that such a stall delays, in milliseconds. */
+const [MAX_STALL_MS, SHORT_TIMER_MS] = [4, 5];
+
+/**
+ * Delays are paid from a budget that grows with a quarter of the time that passes. So a program with thousands of jobs
+ * in a row is about as fast as on an idle machine, and misses no deadline that it would meet there.
+ */
+const [MAX_BUDGET_MS, BUDGET_RATE] = [250, 0.25];
+
+/** Time passes for a program that keeps its loop busy with this many immediates in a row. */
+const ITERATIONS_PER_MS = 100;
+
+export class EventLoop {
+  /** Apart from the program's own random numbers, which then do not depend on its timing. */
+  readonly random: Random;
+  /** How many iterations in a row had immediates. */
+  iterations = 0;
+  readonly #program: Program;
+  /** The probability of a delay. Some processes run on a busy machine, and some on an idle one. */
+  readonly #load: number;
+  #budget = MAX_BUDGET_MS;
+  #budgetAt = 0;
+  #phase: Phase = 'check';
+  /** The time that the current step has lost. */
+  #lagMs = 0;
+  /** Immediates that wait for a later step, each with whether it has a reference, and the event that runs them. */
+  readonly #held = new Map<Immediate, boolean>();
+  #check: Event | undefined;
+  readonly #handle = {
+    hasRef: () => [...this.#held].some(([each, hasRef]) => hasRef && !each._destroyed),
+    release: () => this.#held.forEach((_, each) => void clearImmediate(each)),
+  };
+  /** For the stall that ends at `#stalledUntil`: when the first timer of each duration was due. */
+  readonly #firstDue = new Map<number, number>();
+  #stalledUntil = 0;
+
+  constructor(program: Program, seed: number) {
+    this.#program = program;
+    this.random = new Random(seed);
+    this.#load = this.random.pick([0.1, 0.4, 0.7]);
+  }
+
+  /** Often 0. Otherwise each order of magnitude from 0.1 ms up to the maximum is equally likely. */
+  drawDelay(maxMs: number): number {
+    if (!this.random.happens(this.#load)) return 0;
+    const { time } = this.#program.world;
+    const budget = Math.min(MAX_BUDGET_MS, this.#budget + (time - this.#budgetAt) * BUDGET_RATE);
+    // Only products, since the last bits of `**` differ between versions of V8.
+    let ms = maxMs * (0.5 + 0.5 * this.random.fraction());
+    for (let halvings = this.random.below(32 - Math.clz32(10 * maxMs)); halvings > 0; halvings--)
+      ms /= 2;
+    if (ms > budget) return 0;
+    [this.#budget, this.#budgetAt] = [budget - ms, time];
+    return ms;
+  }
+
+  /** Schedules a timer. The process may stall before it sets a short one, which can then run after a longer one. */
+  setTimer(duration: number, run: () => void): Event {
+    const { world, machine } = this.#program;
+    if (duration <= SHORT_TIMER_MS && this.random.happens(0.5)) {
+      this.#lagMs += this.drawDelay(MAX_STALL_MS);
+      machine.busyUntil = Math.max(machine.busyUntil, world.after(this.#lagMs));
+    }
+    const delay = this.#lagMs + duration / machine.rate;
+    const event = world.schedule(this.#program, delay, 'timer', run);
+    [event.phase, event.duration] = ['timers', duration];
+    return event;
+  }
+
+  /** Moves an event to the end of a stall. Timers come first then, and Node runs those of one duration together. */
+  postpone(event: Event, until: number): void {
+    event.time = until;
+    // What has waited through an earlier stall keeps its turn, so that timers cannot starve reads.
+    if (event.ready > event.due) return;
+    event.ready = until;
+    if (event.duration === undefined) return;
+    if (this.#stalledUntil !== until) this.#firstDue.clear();
+    this.#stalledUntil = until;
+    event.due = this.#firstDue.get(event.duration) ?? event.due;
+    event.rank = 0;
+    this.#firstDue.set(event.duration, event.due);
+  }
+
+  /** Returns the event to run now: this one, or the immediates that must come before it. */
+  enter(event: Event): Event {
+    const isAfterPoll = event.phase === 'timers' && this.#phase === 'poll';
+    const next = isAfterPoll ? (this.#check ?? event) : event;
+    if (next.phase !== 'thread') this.#phase = next.phase;
+    this.#lagMs = 0;
+    return next;
+  }
+
+  /**
+   * Called before the queued immediates would run. Returns true if it has moved them to a later step, because other
+   * callbacks may come first.
+   */
+  holdImmediates(): boolean {
+    const { world, handles, isOver } = this.#program;
+    if (isOver) return false;
+    if (this.#check === undefined) {
+      const isSpinning = ++this.iterations % ITERATIONS_PER_MS === 0;
+      const mayWait = this.#lagMs > 0 || (world.isDueIn(MAX_STALL_MS) && this.random.happens(0.6));
+      if (!isSpinning && !mayWait) {
+        this.#phase = 'check';
+        return false;
+      }
+      const delay = isSpinning ? 1 : this.#lagMs + this.drawDelay(MAX_STALL_MS);
+      this.#check = world.schedule(this.#program, delay, 'immediate', () => this.#release());
+      this.#check.phase = 'check';
+      handles.add(this.#handle);
+    }
+    for (let each = immediateQueue.head; each !== null; each = immediateQueue.head) {
+      immediateQueue.head = each._idleNext;
+      each._idleNext = each._idlePrev = null;
+      this.#hold(each);
+    }
+    immediateQueue.tail = null;
+    return true;
+  }
+
+  /** True if no immediate is left for a later step. */
+  get isIdle(): boolean {
+    return this.#check === undefined;
+  }
+
+  /** With a reference, Node's real loop would spin until the immediate has run. */
+  #hold(immediate: Immediate): void {
+    const setRef = (hasRef: boolean) => (): Immediate => {
+      this.#held.set(immediate, hasRef);
+      return immediate;
+    };
+    setRef(immediate.hasRef())().unref();
+    const hasRef = (): boolean => !immediate._destroyed && this.#held.get(immediate) === true;
+    Object.assign(immediate, { ref: setRef(true), unref: setRef(false), hasRef });
+  }
+
+  #release(): void {
+    if (this.#check) this.#check.run = undefined;
+    this.#check = undefined;
+    for (const [immediate, hasRef] of this.#held) {
+      for (const name of ['ref', 'unref', 'hasRef']) Reflect.deleteProperty(immediate, name);
+      if (immediate._destroyed) continue;
+      if (hasRef) immediate.ref();
+      immediateQueue.append(immediate);
+    }
+    this.#held.clear();
+    this.#program.handles.delete(this.#handle);
+  }
+}

@@ -1,0 +1,55 @@
+/** # Replaces the binding of `node:fs` with the simulated operations */
+import fs from 'node:fs';
+import { Errno } from './disk.ts';
+import { errorOf, perform } from './fileCall.ts';
+import { FLUSH, fileOf, OPERATIONS } from './files.ts';
+import { internalBinding, refuseCalls, replace } from './seams.ts';
+
+const binding = internalBinding<object>('fs');
+
+export function simulateFiles(): void {
+  for (const each of [binding, internalBinding<object>('fs_dir')]) {
+    for (const name of Object.keys(each)) {
+      const operation = Reflect.get(OPERATIONS, name);
+      const flush = operation === OPERATIONS.fsync ? FLUSH : undefined;
+      if (operation)
+        replace(each, name, (_, ...args: unknown[]) => perform(name, operation, args, flush));
+      else if (name !== 'FSReqCallback' && name !== 'FileHandle') refuseCalls(each, 'fs.', [name]);
+    }
+  }
+  refuseCalls(fs, 'fs.', ['watch', 'watchFile', 'openAsBlob']);
+  refuseCalls(fs.promises, 'fs.promises.', ['watch']);
+  if ('ReadFileJob' in binding) openWholeFiles();
+}
+
+/** Newer versions of Node read and write a whole file in native code, unless it is open already. */
+function openWholeFiles(): void {
+  const isPath = (file: unknown): file is fs.PathLike =>
+    typeof file === 'string' || file instanceof URL || Buffer.isBuffer(file);
+  for (const [name, usual, at] of [
+    ['readFile', 'r', 0],
+    ['writeFile', 'w', 1],
+    ['appendFile', 'a', 1],
+  ] as const) {
+    const how = (args: readonly unknown[]) =>
+      [Object(args[at]).flag ?? usual, Object(args[at]).mode] as const;
+    replace(fs.promises, name, async ({ real }, file: unknown, ...args: unknown[]) => {
+      if (!isPath(file)) return real(file, ...args);
+      const handle = await fs.promises.open(file, ...how(args));
+      return (real(handle, ...args) as Promise<unknown>).finally(() => handle.close());
+    });
+    replace(fs, name, ({ real }, file: unknown, ...args: unknown[]) => {
+      const done = args.at(-1);
+      if (!isPath(file) || typeof done !== 'function') return real(file, ...args);
+      return fs.open(file, ...how(args), (error, fd) => {
+        if (error) done(error);
+        else if (fileOf(fd).inode.entries)
+          fs.close(fd, () => done(errorOf(new Errno('EISDIR'), 'read', [])));
+        else
+          real(fd, ...args.slice(0, -1), (...results: unknown[]) =>
+            fs.close(fd, () => done(...results)),
+          );
+      });
+    });
+  }
+}

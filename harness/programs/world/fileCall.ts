@@ -1,0 +1,87 @@
+/** # One call of Node's binding for files. With a callback or a promise, it is a job of the thread pool. */
+import { getSystemErrorMap } from 'node:util';
+import { Errno } from './disk.ts';
+import type { Program } from './program.ts';
+import { errno, internalBinding, running } from './seams.ts';
+
+type Operation = (...args: never[]) => unknown;
+type Callback = (error: unknown, result?: unknown) => void;
+
+/** An asynchronous flush covers what was written before it began, and has its effect at its end. */
+export interface Flush {
+  begin(fd: number): () => void;
+  duration(): number;
+}
+
+const binding = internalBinding<{
+  FSReqCallback: new () => { oncomplete: Callback };
+  kUsePromises: symbol;
+}>('fs');
+
+/** The action of the step in which an operation completes, such as `fs.read`. */
+const actionOf = (name: string): string =>
+  `fs.${name.replace(/FileHandle$|Buffers?$|String$/, '')}`;
+
+export function errorOf(thrown: unknown, name: string, [path]: readonly unknown[]): unknown {
+  if (!(thrown instanceof Errno)) throw thrown;
+  const { code } = thrown;
+  const syscall = /^(?:open$|openFile|readFile|writeFile)/.test(name) ? 'open' : name;
+  const where = typeof path === 'string' ? { path } : undefined;
+  const message = `${code}: ${getSystemErrorMap().get(errno(code))?.[1]}, ${syscall}${where ? ` '${path}'` : ''}`;
+  return Object.assign(new Error(message), { errno: errno(code), code, syscall }, where);
+}
+
+function call(name: string, operation: Operation, args: readonly unknown[]): unknown {
+  try {
+    // What a program does after its end has no effect.
+    if (running.program?.isOver) throw new Errno('EIO');
+    return operation(...(args as never[]));
+  } catch (thrown) {
+    throw errorOf(thrown, name, args);
+  }
+}
+
+function submit(
+  name: string,
+  operation: Operation,
+  args: unknown[],
+  flush: Flush | undefined,
+  done: Callback,
+): void {
+  const program = running.program as Program;
+  let [error, result]: unknown[] = [null, undefined];
+  const work = (): void => {
+    try {
+      result = call(name, flush?.begin ?? operation, args);
+    } catch (thrown) {
+      error = thrown;
+    }
+  };
+  const complete = (): void => {
+    if (flush && typeof result === 'function') result = result();
+    if (result === undefined) done(error);
+    else done(error, result);
+  };
+  program.pool.submit(actionOf(name), work, complete, { minMs: flush?.duration() ?? 0 });
+}
+
+/** Runs an operation synchronously, with a callback or with a promise, as its arguments say. */
+export function perform(
+  name: string,
+  operation: Operation,
+  args: readonly unknown[],
+  flush?: Flush,
+): unknown {
+  const form = args.find(
+    (arg) => arg === binding.kUsePromises || arg instanceof binding.FSReqCallback,
+  );
+  if (form === undefined) return call(name, operation, args);
+  const rest = args.map((arg) => (arg === form ? undefined : arg));
+  if (form instanceof binding.FSReqCallback)
+    return submit(name, operation, rest, flush, (...results) => form.oncomplete(...results));
+  return new Promise((fulfil, reject) =>
+    submit(name, operation, rest, flush, (error, result) =>
+      error === null ? fulfil(result) : reject(error),
+    ),
+  );
+}
