@@ -15,7 +15,8 @@ import {
   type ProgramDescription,
   programsOf,
 } from './description.ts';
-import { type Project, prepared, projectOf } from './files.ts';
+import { isFolder, type Project, prepared, projectOf } from './files.ts';
+import { startupOf } from './nodeOptions.ts';
 import type { Programs, Smaller } from './programs.ts';
 import {
   type Choices,
@@ -26,7 +27,7 @@ import {
   scenario as schema,
 } from './scenario.ts';
 import { SpecJudge } from './specJudge.ts';
-import type { MachineOrder, SavedFiles, WorldOrder } from './world/messages.ts';
+import type { Command, MachineOrder, SavedFiles, WorldOrder } from './world/messages.ts';
 import type { Stop, Waiting } from './worldThread.ts';
 
 export class Deployment implements Programs<Scenario> {
@@ -60,10 +61,17 @@ export class Deployment implements Programs<Scenario> {
         'definePrograms: clients load the module of their description, so move it out of the test',
       );
     }
-    const files = Object.values(this.programs).flatMap(({ run, prepare = run }) => [run, prepare]);
+    const programs = Object.values(this.programs);
+    const files = [
+      ...programs.flatMap(({ run, prepare = run }) => [run, prepare]),
+      ...[description, ...programs].flatMap(({ replace = {} }) => Object.values(replace)),
+    ];
     this.#project = projectOf(
       [module, ...files.map((file) => this.#fileOf(file))],
-      reads.map((path) => resolve(dirname(module), path)),
+      [
+        ...reads.map((path) => resolve(dirname(module), path)),
+        ...programs.flatMap(({ cwd }) => (cwd === undefined ? [] : [this.#folderOf(cwd)])),
+      ],
     );
     const most = Object.fromEntries(
       Object.entries(this.#choices([]).counts).map(([name, all]) => [name, Math.max(...all)]),
@@ -121,6 +129,21 @@ export class Deployment implements Programs<Scenario> {
     );
   }
 
+  #folderOf(path: string): string {
+    const folder = resolve(dirname(this.#module), path);
+    if (isFolder(folder)) return realpathSync(folder);
+    throw new UsageError(
+      `definePrograms: there is no folder ${folder}; \`cwd\` begins at the folder of the description`,
+    );
+  }
+
+  #replacements(own: ProgramDescription['replace'] = {}): Pick<Command, 'replace'> {
+    const all = [...Object.entries(this.description.replace ?? {}), ...Object.entries(own)].map(
+      ([name, path]) => [name.replace(/^node:/, ''), this.#fileOf(path)],
+    );
+    return all.length === 0 ? {} : { replace: Object.fromEntries(all) };
+  }
+
   copies(
     counts: Scenario['counts'],
   ): readonly (Copy & { readonly group: string; readonly program: ProgramDescription })[] {
@@ -156,7 +179,11 @@ export class Deployment implements Programs<Scenario> {
     { group, program, ...copy }: ReturnType<Deployment['copies']>[number],
     run = program.run,
   ): MachineOrder {
-    const given = <Value>(part: 'args' | 'env', schema: z.ZodType<Value>, usual: Value): Value => {
+    const given = <Value>(
+      part: 'args' | 'execArgv' | 'env',
+      schema: z.ZodType<Value>,
+      usual: Value,
+    ): Value => {
       const value: unknown = program[part] ?? usual;
       const parsed = schema.safeParse(
         telling(`\`${part}\` of ${group}`, () =>
@@ -166,12 +193,19 @@ export class Deployment implements Programs<Scenario> {
       if (parsed.success) return parsed.data;
       throw new UsageError(`\`${part}\` of ${group}: ${firstIssue(parsed.error)}`);
     };
-    const { after, exit, onRequest } = program;
+    const { after, cwd, exit, onRequest, replace } = program;
     const [args, env] = [given('args', ARGS, []), given('env', ENV, {})];
     return {
       name: copy.name,
       group,
-      command: { file: this.#fileOf(run), args, env },
+      command: {
+        file: this.#fileOf(run),
+        args,
+        env,
+        startup: startupOf(group, given('execArgv', ARGS, []), env['NODE_OPTIONS']),
+        ...(cwd !== undefined && { folder: this.#folderOf(cwd) }),
+        ...this.#replacements(replace),
+      },
       after,
       exit,
       tellsRequests: onRequest !== undefined,
@@ -201,7 +235,10 @@ export class Deployment implements Programs<Scenario> {
           return { wait, request: telling('`clients.request`', draw) };
         });
       const client = { system: this.description.name, calls: own };
-      const command = own.length === 0 ? undefined : { file: this.#module, args: [], env: {} };
+      const command =
+        own.length === 0
+          ? undefined
+          : { file: this.#module, args: [], env: {}, ...this.#replacements() };
       machines.push({ name, group: 'client', command, exit: 'done', client });
     }
     return { ...this.#project, seed, latency, healsAt, machines, faults };

@@ -24,6 +24,12 @@ export interface ProgramDescription {
   readonly env?:
     | Readonly<Record<string, string>>
     | ((copy: Copy) => Readonly<Record<string, string>>);
+  /** Options of Node, such as `['--import', './tracing.ts']`. As in `NODE_OPTIONS`, paths begin at its working folder. */
+  readonly execArgv?: readonly string[] | ((copy: Copy) => readonly string[]);
+  /** Its working folder, from the folder of the description. By default that of the description's package.json. */
+  readonly cwd?: string;
+  /** Replacements for this program only. They take priority over those of the description. */
+  readonly replace?: Readonly<Record<string, string>>;
   /** It starts when that program listens. */
   readonly after?: string;
   /** A module that runs once, alone and to its end. In every behaviour the program begins with the files that it wrote. */
@@ -74,6 +80,8 @@ export interface ProgramsDescription<State, Request, Register> {
   readonly faults?: readonly FaultKind[];
   /** Files and folders outside of the project that programs may read. */
   readonly reads?: readonly string[];
+  /** Modules that programs load in place of packages or of Node's modules, such as `{ sharp: './fake.ts' }`. */
+  readonly replace?: Readonly<Record<string, string>>;
   readonly clients?: {
     /** How many; 2 by default. */
     readonly count?: number;
@@ -103,11 +111,22 @@ const count = z.int().min(1).max(50);
 const time = z.int().min(1).max(86_400_000).optional();
 export const ARGS = z.array(z.string());
 export const ENV = z.record(z.string(), z.string());
+const args = z.union([ARGS, fn], 'expected a list of strings, or a function').optional();
+const replace = z
+  .record(z.string(), z.string())
+  .refine(
+    (all) => Object.keys(all).every((name) => /^[^./]/.test(name)),
+    'expected names of packages as keys, not paths',
+  )
+  .optional();
 
 const program = z.strictObject({
   run: z.string(),
   count: z.union([count, z.array(count).min(1)]).optional(),
-  args: z.union([ARGS, fn], 'expected a list of strings, or a function').optional(),
+  args,
+  execArgv: args,
+  cwd: z.string().optional(),
+  replace,
   env: z.union([ENV, fn], 'expected an object of strings, or a function').optional(),
   after: z.string().optional(),
   prepare: z.string().optional(),
@@ -136,6 +155,7 @@ const whole = z.strictObject({
   },
   faults: z.array(z.enum(FAULT_KINDS)).optional(),
   reads: z.array(z.string()).optional(),
+  replace,
   clients: z
     .strictObject({
       count: count.optional(),

@@ -1,5 +1,5 @@
 /** # The files that programs begin with: those of their project, and what was prepared for them */
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
@@ -16,18 +16,33 @@ const packageOf = (file: string): string =>
   foldersFrom(dirname(file)).find((folder) => existsSync(join(folder, 'package.json')))
   ?? dirname(file);
 
-/** That of the first module. The packages of all these modules can be read, with their dependencies. */
+/** Returns the folders that the symbolic links in a node_modules lead to, as workspaces and `npm link` make them. */
+function linksIn(folder: string): readonly string[] {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) return entry.name.startsWith('@') ? linksIn(path) : [];
+    return entry.isSymbolicLink() && isFolder(path) ? [realpathSync(path)] : [];
+  });
+}
+
+export const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
+
+/** That of the first module. The packages of all these modules can be read, with their dependencies, also linked ones. */
 export function projectOf(modules: readonly string[], reads: readonly string[] = []): Project {
-  const projects = modules.map(packageOf);
-  const packages = projects
-    .flatMap(foldersFrom)
-    .map((folder) => join(folder, 'node_modules'))
-    .filter(existsSync)
-    .flatMap((folder) => [folder, realpathSync(folder)]);
-  return {
-    folder: projects[0] ?? '',
-    readable: [...new Set([...projects, ...packages, ...reads])],
-  };
+  const projects = new Set(modules.map(packageOf));
+  const installed = new Set<string>();
+  // The loop also visits the projects that it adds.
+  for (const project of projects) {
+    const folders = foldersFrom(project)
+      .map((folder) => join(folder, 'node_modules'))
+      .filter((folder) => !installed.has(folder) && isFolder(folder));
+    for (const folder of folders) installed.add(folder).add(realpathSync(folder));
+    for (const linked of folders.flatMap(linksIn)) {
+      if (!foldersFrom(linked).some((folder) => installed.has(folder))) projects.add(linked);
+    }
+  }
+  const [folder = ''] = projects;
+  return { folder, readable: [...new Set([...projects, ...installed, ...reads])] };
 }
 
 /** For how long a program may prepare files, in milliseconds of virtual time. */
@@ -48,7 +63,11 @@ export function* prepared(
   const known = getEnvironmentData(key);
   if (known !== undefined) return known as SavedFiles;
   const failure = (lines: readonly string[]): UsageError =>
-    new UsageError([`${shownAs} could not prepare ${machine.group}:`, ...lines].join('\n  '));
+    new UsageError(
+      [`${shownAs} could not prepare ${machine.group}:`, ...lines]
+        .join('\n')
+        .replaceAll('\n', '\n  '),
+    );
   yield* begin(order, signal);
   const said: string[] = [];
   for (let time = 0; time < PREPARE_MS; ) {

@@ -20,9 +20,12 @@ export function errorText(style: LogStyle, text: string): string {
   return `${logLine(style, `ERROR - ${message}`)}\n`;
 }
 
-/** The same of what a user can mend, which is one line in each log. */
-export const usageErrorText = (style: LogStyle, message: string): string =>
-  style === 'plain' ? `ERROR - ${terminalLine(message)}\n` : errorText(style, message);
+/** The same of what a user can mend, which is one line. In a plain log, indented lines of detail may follow it. */
+export function usageErrorText(style: LogStyle, message: string): string {
+  if (style !== 'plain') return errorText(style, message);
+  const lines = message.split(/\n(?= {2})/).map(terminalLine);
+  return `ERROR - ${lines.join('\n')}\n`;
+}
 
 let isLogging = false;
 

@@ -1,26 +1,18 @@
 /** # The modules that one run of a program has loaded */
-import { readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import vm from 'node:vm';
 import type { AnyPrograms } from '../description.ts';
 import { observe } from '../observe.ts';
+import { createModuleClass, type Exports, type Module, type ModuleClass } from './commonJs.ts';
 import { type Compiled, compile, resolveModule } from './compile.ts';
 import { keepShared } from './globals.ts';
+import type { Startup } from './messages.ts';
 import { loadNative } from './native.ts';
 import type { Program } from './program.ts';
-import { builtIn, once, outside, replace, running } from './seams.ts';
-
-type Exports = Record<string, unknown>;
-
-interface Module {
-  readonly id: string;
-  readonly filename: string;
-  exports: Exports;
-  loaded: boolean;
-  /** The end of its top-level `await`. */
-  done?: Promise<void>;
-}
+import { builtIn, once, outside, perProgram, replace, running } from './seams.ts';
 
 /** Programs get only `observe` of it, and clients their description. */
 const HARNESS = 'ironfleet/harness';
@@ -30,6 +22,11 @@ const SHARED = 'shared:';
 
 function fileOf(specifier: string, parent: string, how: 'import' | 'require'): string {
   if (specifier === HARNESS) return HARNESS;
+  const replacements = running.program?.command.replace;
+  const name = replacements && specifier.replace(/^node:/, '');
+  const replacement = name && Object.hasOwn(replacements, name) && replacements[name];
+  // A replacement may wrap the package that it replaces.
+  if (replacement && replacement !== parent) return replacement;
   const isShared = running.program?.world.order.shared?.includes(specifier);
   const file = once(`${how} ${parent} ${specifier}`, () => resolveModule(specifier, parent, how));
   return isShared ? SHARED + file : file;
@@ -38,18 +35,43 @@ function fileOf(specifier: string, parent: string, how: 'import' | 'require'): s
 const isCode = (file: string): boolean =>
   file !== HARNESS && !/^(?:node|shared):|\.(?:json|node)$/.test(file);
 
-const compiled = (file: string): Compiled =>
-  once(file, () =>
-    compile(file, (specifier) => (running.program as Program).modules.importLater(specifier, file)),
+const compiled = (file: string, source?: string): Compiled =>
+  once(source === undefined ? file : `${file} ${source}`, () =>
+    compile(
+      file,
+      (specifier) => (running.program as Program).modules.importLater(specifier, file),
+      source,
+    ),
   );
 
-const importsOf = (file: string): readonly string[] =>
-  isCode(file) ? compiled(file).imports.map((specifier) => fileOf(specifier, file, 'import')) : [];
+function importsOf(file: string): readonly string[] {
+  if (!isCode(file)) return [];
+  const { imports, format } = compiled(file);
+  return imports.flatMap((specifier) => {
+    try {
+      return [fileOf(specifier, file, 'import')];
+    } catch (error) {
+      // A hook of `require` may still resolve it. Otherwise the import throws when it runs.
+      if (format === 'loose') return [];
+      throw error;
+    }
+  });
+}
+
+/** What `import` sees of CommonJS. */
+function namespaceOf(exports: Exports): Exports {
+  const namespace = Object.defineProperty({ default: exports }, '__esModule', { value: true });
+  for (const name of Object.keys(Object(exports))) {
+    if (!Object.hasOwn(namespace, name))
+      Object.defineProperty(namespace, name, { enumerable: true, get: () => exports[name] });
+  }
+  return namespace;
+}
 
 /** Whether it has a top-level `await`, or imports a module that does. */
 function waits(file: string): boolean {
   const { program } = running;
-  return once(`waits ${file}`, () => {
+  return once(`waits ${file} ${JSON.stringify(program?.command.replace)}`, () => {
     const all = new Set([file]);
     running.program = program;
     for (const each of all) for (const imported of importsOf(each)) all.add(imported);
@@ -62,20 +84,47 @@ export class Modules {
   /** Whether the main module has not come to its end. */
   isLoading = false;
   readonly #program: Program;
-  readonly #cache: Record<string, Module> = Object.create(null);
+  readonly #Module: ModuleClass;
+  /** The functions that hooks of `require` replace, as they were at first. */
+  readonly #unhooked: readonly unknown[];
   readonly #namespaces = new Map<unknown, Exports>();
   readonly #loading = new Map<string, Promise<void>>();
 
   constructor(program: Program) {
     this.#program = program;
+    this.#Module = createModuleClass(program, {
+      resolve: (specifier, parent) => fileOf(specifier, parent, 'require'),
+      require: (file, parent) => this.#require(file, parent),
+      run: (module, file, source) => this.#call(compiled(file, source), module, file),
+    });
+    const { prototype, _load, _resolveFilename } = this.#Module;
+    this.#unhooked = [prototype.require, _load, _resolveFilename];
   }
 
   /** Gives what it exports. */
   async main(file: string): Promise<Exports> {
     this.isLoading = true;
+    const { startup } = this.#program.command;
+    const parent = join(this.#program.folder, '[options of Node]');
+    if (startup) this.#preload(startup, parent);
+    for (const specifier of startup?.imports ?? [])
+      await this.#evaluate(fileOf(specifier, parent, 'import'), []);
     await this.#evaluate(file, []);
     this.isLoading = false;
     return this.#load(file);
+  }
+
+  #preload({ envFiles, requires }: Startup, parent: string): void {
+    // A variable that is set stays, and in Node the last file wins.
+    for (const { path, isOptional } of envFiles.toReversed())
+      if (!isOptional || existsSync(path)) process.loadEnvFile(path);
+    if (
+      envFiles.length > 0
+      && 'NODE_OPTIONS' in process.env
+      && !('NODE_OPTIONS' in this.#program.command.env)
+    )
+      this.#program.cannot('NODE_OPTIONS from a file of --env-file, and not from `env`');
+    for (const specifier of requires) this.requireFor(parent)(specifier);
   }
 
   async #evaluate(file: string, importers: readonly string[]): Promise<void> {
@@ -85,7 +134,7 @@ export class Modules {
         else if (!importers.includes(each)) await this.#evaluate(each, [...importers, file]);
       }
       this.#load(file);
-      await this.#cache[file]?.done;
+      await this.#Module._cache[file]?.done;
     };
     if (!waits(file)) return void this.#load(file);
     if (!this.#loading.has(file)) this.#loading.set(file, inTurn());
@@ -115,18 +164,12 @@ export class Modules {
       && (compiled(file).format !== 'commonjs' || (isLoose && exports?.['__esModule']))
     )
       return exports;
-    const namespace =
-      this.#namespaces.get(file)
-      ?? Object.defineProperty({ default: exports }, '__esModule', { value: true });
-    for (const name of this.#namespaces.has(file) ? [] : Object.keys(Object(exports))) {
-      if (!Object.hasOwn(namespace, name))
-        Object.defineProperty(namespace, name, { enumerable: true, get: () => exports[name] });
-    }
-    this.#namespaces.set(file, namespace);
-    return namespace;
+    if (!this.#namespaces.has(file)) this.#namespaces.set(file, namespaceOf(exports));
+    return this.#namespaces.get(file) as Exports;
   }
 
-  #load(file: string): Exports {
+  #load(file: string, parent?: Module | null): Exports {
+    if (file === 'node:module') return this.#Module as unknown as Exports;
     // The type of `console` has no index signature.
     if (file === 'node:console') return console as unknown as Exports;
     if (file.startsWith('node:')) return once(file, () => keepShared(builtIn<Exports>(file)));
@@ -139,40 +182,27 @@ export class Modules {
     }
     if (file.startsWith(SHARED)) return once(file, () => builtIn(file.slice(SHARED.length)));
     if (file.endsWith('.node')) return once(file, () => loadNative(file));
-    return (this.#cache[file] ?? this.#run(file)).exports;
+    return (this.#Module._cache[file] ?? this.#run(file, parent)).exports;
   }
 
-  #run(file: string): Module {
-    const path = dirname(file);
-    const module = {
-      id: file,
-      filename: file,
-      path,
-      paths: [join(path, 'node_modules')],
-      children: [],
-      exports: {},
-      loaded: false,
-    };
-    this.#cache[file] = module;
+  #run(file: string, parent: Module | null | undefined): Module {
+    const { _cache: cache } = this.#Module;
+    const main = this.#program.command.file;
+    const module = new this.#Module(file, file === main ? null : (parent ?? cache[main]));
+    cache[file] = module;
     try {
-      if (isCode(file)) this.#call(compiled(file), module);
-      else
-        module.exports = JSON.parse(
-          once(file, () => readFileSync(file, 'utf8').replace(/^\uFEFF/, '')),
-        );
+      module.load(file);
     } catch (error) {
-      delete this.#cache[file];
+      delete cache[file];
       throw error;
     }
-    module.loaded = true;
     return module;
   }
 
-  #call({ run, format, awaits }: Compiled, module: Module): void {
-    const { filename } = module;
-    const require = this.requireFor(filename);
+  #call({ run, format, awaits }: Compiled, module: Module, filename: string): void {
+    module.filename ??= filename;
+    const require = this.#requireOf(module);
     const main = this.#program.command.file;
-    Object.assign(module, { require, parent: filename === main ? null : this.#cache[main] });
     if (format === 'commonjs') {
       run.call(module.exports, module.exports, require, module, filename, dirname(filename));
       return;
@@ -195,22 +225,70 @@ export class Modules {
     if (awaits) Object.defineProperty(module.exports, '__esModule', { value: true });
     const isLoose = format === 'loose';
     const load = (specifier: string) =>
-      this.#import(fileOf(specifier, filename, 'import'), isLoose);
+      isLoose
+        ? this.#importLoosely(specifier, module)
+        : this.#import(fileOf(specifier, filename, 'import'), false);
     const [own, name, folder] = isLoose ? [require, filename, meta.dirname] : [];
     run(undefined, own, module, name, folder, load, meta, topLevel);
   }
 
-  requireFor(parent: string): object {
-    const resolve = (specifier: string): string => fileOf(specifier, parent, 'require');
-    const require = (specifier: string): unknown => {
-      const exports = this.#load(resolve(specifier));
-      return exports?.['__esModule'] && 'module.exports' in exports
-        ? exports['module.exports']
-        : exports;
-    };
-    const main = this.#cache[this.#program.command.file];
-    return Object.assign(require, { resolve, main, cache: this.#cache, extensions: {} });
+  /** `import` in a package of CommonJS is compiled to `require` in production, so hooks of `require` see it. */
+  #importLoosely(specifier: string, module: Module): Exports {
+    const { prototype, _load, _resolveFilename } = this.#Module;
+    const isHooked = [prototype.require, _load, _resolveFilename].some(
+      (each, index) => each !== this.#unhooked[index],
+    );
+    let file: string | undefined;
+    try {
+      if (isHooked) file = this.#Module._resolveFilename(specifier, module);
+    } catch {
+      // The package may have an entry for `import` only.
+    }
+    if (file === undefined) return this.#import(fileOf(specifier, module.filename, 'import'), true);
+    const exports = module.require(specifier) as Exports;
+    return exports?.['__esModule'] ? exports : namespaceOf(exports);
   }
+
+  #require(file: string, parent: Module | null | undefined): unknown {
+    const exports = this.#load(file, parent);
+    if (!exports?.['__esModule']) return exports;
+    if ('module.exports' in exports) return exports['module.exports'];
+    // A replacement with only a default export stands for a package that assigns to `module.exports`.
+    const isReplacement = Object.values(this.#program.command.replace ?? {}).includes(file);
+    return isReplacement && String(Object.keys(exports)) === 'default'
+      ? exports['default']
+      : exports;
+  }
+
+  requireFor(parent: string): (specifier: string) => unknown {
+    const file = parent.endsWith('/') ? join(parent, 'index.js') : parent;
+    return this.#requireOf(Object.assign(new this.#Module(file), { filename: file }));
+  }
+
+  #requireOf(module: Module): (specifier: string) => unknown {
+    const { _cache: cache, _extensions: extensions } = this.#Module;
+    const resolve = (specifier: string, options?: object): string =>
+      this.#Module._resolveFilename(specifier, module, false, options);
+    const paths = (specifier: string) => (isBuiltin(specifier) ? null : module.paths);
+    return Object.assign((specifier: string) => module.require(specifier), {
+      resolve: Object.assign(resolve, { paths }),
+      main: cache[this.#program.command.file],
+      cache,
+      extensions,
+    });
+  }
+
+  builtIn(name: string): unknown {
+    return isBuiltin(name) ? this.#require(fileOf(name, '/', 'require'), undefined) : undefined;
+  }
+}
+
+if ('getBuiltinModule' in process) {
+  perProgram(
+    process,
+    'getBuiltinModule',
+    (program) => (name: string) => program.modules.builtIn(name),
+  );
 }
 
 replace(builtIn('node:module'), 'createRequire', ({ program }, parent: string | URL) =>

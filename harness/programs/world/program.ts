@@ -6,6 +6,7 @@ import { EventLoop } from './eventLoop.ts';
 import { hashOf } from './hash.ts';
 import type { Command, Exit, Output } from './messages.ts';
 import { Modules } from './modules.ts';
+import { unsupportedMessage } from './packageFrames.ts';
 import { Pool } from './pool.ts';
 import type { Machine, World } from './world.ts';
 
@@ -231,8 +232,7 @@ export class Program {
   }
 
   cannot(what: string): never {
-    const way = 'Turn that off in the test, or give that part a stand-in.';
-    return this.refuseCall('uses only what can be simulated', `It uses ${what}. ${way}`);
+    return this.refuseCall('uses only what can be simulated', unsupportedMessage(what));
   }
 
   #finish(last: Output): void {

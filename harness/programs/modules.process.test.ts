@@ -1,0 +1,164 @@
+import { mkdirSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import { usageErrorText } from '../../impl/server/errorLines.ts';
+import { projectWith, simulate } from '../testing/programs.ts';
+import type { AnyPrograms, ProgramDescription } from './description.ts';
+
+/** Runs programs that end by themselves. Returns what they printed, and then the refusal if there is one. */
+function output(
+  folder: string,
+  programs: Readonly<Record<string, ProgramDescription>>,
+  more: Partial<AnyPrograms> = {},
+): readonly string[] {
+  const ending = Object.entries(programs).map(([name, each]) => [name, { exit: 'done', ...each }]);
+  const { lines, refusal } = simulate(folder, { programs: Object.fromEntries(ending), ...more });
+  return refusal ? [...lines, refusal.message] : lines;
+}
+
+test('each program has its working folder, also while it is prepared', () => {
+  const folder = projectWith({
+    name: 'root',
+    'api/name': 'api',
+    'api/package.json': '{"type":"module"}',
+    'api/main.js': "import fs from 'node:fs'; console.log(fs.readFileSync('name', 'utf8'));",
+    'prepare.js': "import fs from 'node:fs'; fs.appendFileSync('name', '!');",
+  });
+  const run = 'api/main.js';
+  expect(output(folder, { a: { run }, b: { run, cwd: 'api', prepare: 'prepare.js' } })).toEqual([
+    'a: root',
+    'b: api!',
+  ]);
+  expect(() => output(folder, { a: { run, cwd: 'name' } })).toThrow(/there is no folder .*name;/);
+});
+
+test('options of Node run in its order: files of variables, --require, --import', () => {
+  const folder = projectWith({
+    'one.env': 'A=1\nB=1\nC=1',
+    'two.env': 'B=2',
+    'r 1.cjs': "console.log('r1', require.main, process.env.A + process.env.B + process.env.C);",
+    'r2.cjs': "console.log('r2');",
+    'i.ts': "await new Promise((done) => setTimeout(done, 5)); console.log('i' as string);",
+    'main.js': 'console.log(process.execArgv.length);',
+  });
+  const env = { C: '0', NODE_OPTIONS: '--import=./i.ts --max_old_space_size=99 -r "./r 1.cjs"' };
+  const execArgv = '--require ./r2.cjs --import tsx --env-file=one.env --env-file two.env';
+  expect(output(folder, { a: { run: 'main.js', env, execArgv: execArgv.split(' ') } })).toEqual([
+    'a: r1 undefined 120',
+    'a: r2',
+    'a: i',
+    'a: 7',
+  ]);
+});
+
+test.for([
+  [{ execArgv: ['--frozen-intrinsics'] }, /`execArgv` of a: the option --frozen-intrinsics cannot/],
+  [{ env: { NODE_OPTIONS: '--loader ./x.js' } }, /NODE_OPTIONS of a: the option --loader cannot/],
+  [{ execArgv: ['--import'] }, /--import needs a value/],
+  [{ replace: { './a.js': 'a.js' } }, /names of packages/],
+  [{ replace: { sharp: 'b.js' } }, /there is no file .*b.js/],
+] as const)('is bad usage: %j', ([parts, message]) => {
+  const folder = projectWith({ 'a.js': '' });
+  expect(() => output(folder, { a: { run: 'a.js', ...parts } })).toThrow(message);
+});
+
+test('hooks of require see one program only, and the imports of TypeScript for CommonJS', () => {
+  const folder = projectWith({
+    'package.json': '{}',
+    'node_modules/db/index.js': "exports.query = () => 'rows';",
+    'agent.js': `const Module = require('module');
+      const { _load, _resolveFilename, prototype: { require: load, _compile } } = Module;
+      Module._resolveFilename = (id, ...rest) => _resolveFilename(id === '@db' ? 'db' : id, ...rest);
+      Module._load = (id, parent) => (id === 'virtual' ? 7 : _load(id, parent));
+      Module.prototype._compile = function (code, file) { _compile.call(this, code.replace('rows', 'ROWS'), file); };
+      Module.prototype.require = function (id) {
+        const exports = load.call(this, id);
+        if (id !== '@db' || !require.cache[Module._resolveFilename(id, this)]) return exports;
+        return { query: () => 'traced ' + exports.query() };
+      };`,
+    'a.ts': "import { query } from '@db'; console.log(query(), require('virtual'));",
+    'b.js': "console.log(require('db').query(), require.resolve('fs'), require.main === module);",
+  });
+  const programs = { a: { run: 'a.ts', execArgv: ['-r', './agent.js'] }, b: { run: 'b.js' } };
+  for (const _ of [1, 2])
+    expect(output(folder, programs)).toEqual(['a: traced ROWS 7', 'b: rows fs true']);
+});
+
+test('module.register is refused by name', () => {
+  const folder = projectWith({ 'a.js': "import { register } from 'module'; register('./h.js');" });
+  expect(output(folder, { a: { run: 'a.js' } })[0]).toMatch(/It uses module.register for .\/h.js/);
+});
+
+test('paths and baseUrl of tsconfig.json, through extends', () => {
+  const folder = projectWith({
+    'base.json':
+      '{ /* shared */ "compilerOptions": { "baseUrl": "lib", "paths": { "@/*": ["no/*", "src/*"], }}}',
+    'app/tsconfig.json': '{ "extends": "../base" }',
+    'lib/src/one.ts': 'export default 1;',
+    'lib/src/two/index.ts': 'export default 2;',
+    'lib/three.ts': 'export default 3;',
+    'app/main.ts': `import one from '@/one.js'; import three from 'three';
+      console.log(one, (await import('@/two')).default, three);`,
+  });
+  expect(output(folder, { a: { run: 'app/main.ts' } })).toEqual(['a: 1 2 3']);
+});
+
+test('linked packages of a workspace are resolved and readable, and so are their links', () => {
+  const reader = `import fs from 'node:fs';
+    console.log(fs.readFileSync(new URL('package.json', import.meta.url), 'utf8'));`;
+  const manifest = (name: string) => `{"name":"${name}","type":"module","exports":"./index.ts"}`;
+  const folder = projectWith({
+    'main.js': "import '@shop/mail';",
+    '../mail/package.json': manifest('mail'),
+    '../mail/index.ts': `import 'texts'; ${reader}`,
+    '../texts/package.json': manifest('texts'),
+    '../texts/index.ts': reader,
+  });
+  const links = { 'node_modules/@shop/mail': '../mail', '../mail/node_modules/texts': '../texts' };
+  for (const [link, target] of Object.entries(links)) {
+    mkdirSync(dirname(join(folder, link)), { recursive: true });
+    symlinkSync(join(folder, target), join(folder, link));
+  }
+  expect(output(folder, { a: { run: 'main.js' } })).toEqual(
+    ['texts', 'mail'].map((name) => `a: ${manifest(name)}`),
+  );
+});
+
+test('a refusal names the package, and a replacement takes its place', () => {
+  const folder = projectWith({
+    'node_modules/images/index.js': "module.exports = () => require('@c/magick')();",
+    'node_modules/@c/magick/index.js':
+      "module.exports = () => require('child_process').execSync('x');",
+    'main.js': "import images from 'images'; console.log(images());",
+    'fake.ts': "export default () => 'fake';",
+    'slow.ts': "await 0; export default () => 'slow';",
+    'shell.ts': "import real from 'child_process'; export const execSync = () => typeof real.fork;",
+  });
+  const run = 'main.js';
+  expect(output(folder, { a: { run } })[0]).toMatch(
+    /execSync, in the package @c\/magick, which images uses.*`replace: { 'images': /,
+  );
+  const programs = {
+    a: { run },
+    b: { run, replace: { '@c/magick': 'fake.ts' } },
+    c: { run, replace: { images: 'slow.ts' } },
+  };
+  expect(output(folder, programs, { replace: { 'node:child_process': 'shell.ts' } })).toEqual([
+    'a: function',
+    'b: fake',
+    'c: slow',
+  ]);
+});
+
+test('the failure of prepare is printed in lines', () => {
+  const folder = projectWith({
+    'a.js': "console.log('first'); throw new Error('second', { cause: 'third\\nfourth' });",
+  });
+  let printed = '';
+  try {
+    output(folder, { a: { run: 'a.js', prepare: 'a.js' } });
+  } catch (error) {
+    printed = usageErrorText('plain', (error as Error).message);
+  }
+  expect(printed).toMatch(/prepare a:\n {2}first\n {2}Error: second\n.*third\n {2}fourth\n/s);
+});

@@ -1,0 +1,66 @@
+/** # The options of Node that a program is started with, from `NODE_OPTIONS` and `execArgv` */
+import { UsageError } from '../../impl/commandLine/usageError.ts';
+import type { Startup } from './world/messages.ts';
+
+/** Options that only concern memory, warnings, stacks or features that the world always has. */
+const NO_EFFECT = new RegExp(
+  `^--(?:${[
+    'max-(?:old|semi)-space-size(?:-percentage)?=.+',
+    'enable-source-maps|stack-trace-limit=.+',
+    'no-warnings|no-deprecation|disable-warning=.+|trace-(?:warnings|deprecation|uncaught)',
+    'experimental-(?:strip-types|transform-types|require-module|detect-module|vm-modules)',
+    'experimental-(?:modules|json-modules|import-meta-resolve|fetch|sqlite)',
+    'unhandled-rejections=throw',
+  ].join('|')})$`,
+);
+
+const TAKES_VALUE =
+  /^(?:-r|--(?:require|import|env-file(?:-if-exists)?|(?:experimental-)?loader|disable-warning|unhandled-rejections))$/;
+
+/** The world compiles TypeScript itself, so these loaders have nothing to do. */
+const TYPESCRIPT_LOADER =
+  /^(?:tsx(?:\/(?:esm|cjs))?|ts-node\/(?:esm|register)(?:\/transpile-only)?)$/;
+
+/** Splits as Node does: at spaces, except between double quotes, where a backslash escapes. */
+const split = (text: string): readonly string[] =>
+  (text.match(/(?:"(?:\\.|[^"\\])*"|[^ ])+/g) ?? []).map((word) =>
+    word.replace(/"((?:\\.|[^"\\])*)"/g, (_, quoted: string) => quoted.replace(/\\(.)/g, '$1')),
+  );
+
+type Option = readonly [name: string, value: string];
+
+function parse(words: readonly string[], source: string): readonly Option[] {
+  const options: Option[] = [];
+  const rest = [...words];
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    const [spelled = '', ...parts] = word.split('=');
+    const name = spelled === '-r' ? '--require' : spelled.replaceAll('_', '-');
+    const takesValue = TAKES_VALUE.test(name);
+    const value = parts.length === 0 && takesValue ? (rest.shift() ?? '') : parts.join('=');
+    if (takesValue && (value === '' || value.startsWith('-')))
+      throw new UsageError(`${source}: ${spelled} needs a value`);
+    if (NO_EFFECT.test(value === '' ? name : `${name}=${value}`)) continue;
+    if (/^--(?:require|import|.*loader)$/.test(name) && TYPESCRIPT_LOADER.test(value)) continue;
+    if (!/^--(?:require|import|env-file(?:-if-exists)?)$/.test(name)) {
+      throw new UsageError(
+        `${source}: the option ${word} cannot be simulated; leave it out. --import, --require and --env-file work`,
+      );
+    }
+    options.push([name, value]);
+  }
+  return options;
+}
+
+/** Throws a UsageError for an option that the world would have to ignore. */
+export function startupOf(group: string, execArgv: readonly string[], nodeOptions = ''): Startup {
+  const options = [
+    ...parse(split(nodeOptions), `NODE_OPTIONS of ${group}`),
+    ...parse(execArgv, `\`execArgv\` of ${group}`),
+  ];
+  const values = (wanted: string): readonly string[] =>
+    options.flatMap(([name, value]) => (name === wanted ? [value] : []));
+  const envFiles = options
+    .filter(([name]) => name.startsWith('--env-file'))
+    .map(([name, path]) => ({ path, isOptional: name !== '--env-file' }));
+  return { execArgv, envFiles, requires: values('--require'), imports: values('--import') };
+}
