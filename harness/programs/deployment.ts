@@ -7,6 +7,7 @@ import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { CampaignOptions } from '../search/campaign/services.ts';
 import { Random } from '../simulation/random.ts';
 import { telling } from '../system/checkedFunctions.ts';
+import type { Run } from './behaviour.ts';
 import {
   type AnyPrograms,
   ARGS,
@@ -15,9 +16,10 @@ import {
   type ProgramDescription,
   programsOf,
 } from './description.ts';
+import { exercisedBy } from './exercised.ts';
 import { isFolder, type Project, prepared, projectOf } from './files.ts';
 import { startupOf } from './nodeOptions.ts';
-import type { Programs, Smaller } from './programs.ts';
+import { kindsIn, type Programs, type Smaller } from './programs.ts';
 import {
   type Choices,
   drawScenario,
@@ -96,6 +98,8 @@ export class Deployment implements Programs<Scenario> {
   }
 
   judge = (scenario: Scenario): SpecJudge => new SpecJudge(this, scenario);
+
+  exercised = (run: Run, options: CampaignOptions) => exercisedBy(this, run, kindsIn(options));
 
   tell({ counts, leftOut }: Scenario): string {
     const names = this.copies(counts).flatMap(({ name }) => (leftOut.includes(name) ? [] : [name]));

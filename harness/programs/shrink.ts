@@ -10,7 +10,8 @@ import { describeRefusal, type Failure } from '../search/campaign/failure.ts';
 import { unlessStopped } from '../search/campaign/search.ts';
 import type { Shrinking } from '../search/campaign/services.ts';
 import type { Plan } from '../simulation/plan.ts';
-import { behavioursOf, CAUSES, hangs, type Run, run, runOnce } from './behaviour.ts';
+import { behavioursOf, hangs, type Run, run, runOnce } from './behaviour.ts';
+import { CAUSES } from './difference.ts';
 import type { Programs, Smaller } from './programs.ts';
 import type { AnyScenario } from './scenario.ts';
 

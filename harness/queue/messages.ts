@@ -38,14 +38,16 @@ const count = z.number().min(0).or(z.nan());
 
 /** Of the same program, so that only what is damaged or forged looks otherwise. */
 const batchResult = z.object({
-  tally: z.looseObject(
-    Object.fromEntries(
-      Object.entries(emptyTally()).map(([name, value]) => [
-        name,
-        typeof value === 'number' ? count : z.record(z.string(), count),
-      ]),
-    ),
-  ),
+  tally: z
+    .looseObject(
+      Object.fromEntries(
+        Object.entries(emptyTally()).map(([name, value]) => [
+          name,
+          typeof value === 'number' ? count : z.record(z.string(), count),
+        ]),
+      ),
+    )
+    .extend({ exercised: z.record(z.string(), z.record(z.string(), count)).optional() }),
   failure: failure.optional(),
   others: z.array(failure).optional(),
   reached: z

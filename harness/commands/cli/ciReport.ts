@@ -10,7 +10,8 @@ import { terminalText } from '../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
 import type { Failure } from '../../search/campaign/failure.ts';
-import { conclusion, verdictOf } from '../../search/campaign/report.ts';
+import { gapsIn } from '../../search/campaign/gaps.ts';
+import { conclusion, uncheckedIn, verdictOf } from '../../search/campaign/report.ts';
 import { lineWith } from '../../search/campaign/sourcePlace.ts';
 
 /** What a campaign found, as continuous integration counts it. */
@@ -62,6 +63,9 @@ function checksOf(
         text: `This coverage goal was missed: ${name}`,
       }),
     ),
+    ...(verdict === 'refused' ? [] : gapsIn(tally.exercised)).map(
+      ({ text, isFatal }): Check => ({ name: text, outcome: isFatal ? 'failed' : 'skipped', text }),
+    ),
   ];
 }
 
@@ -76,7 +80,8 @@ export function annotationOf(
 ): string {
   const { service, module } = request;
   const isGreen = verdictOf(request, result) === 'green';
-  const kind = !isGreen ? 'error' : result.never.length > 0 ? 'warning' : 'notice';
+  const hasGaps = result.never.length > 0 || uncheckedIn(result).length > 0;
+  const kind = !isGreen ? 'error' : hasGaps ? 'warning' : 'notice';
   const places = [refused?.place, ...result.never.map((name) => lineWith(name, service))];
   const place = places
     .map((each) => placeFromHere(each, module))

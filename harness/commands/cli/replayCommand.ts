@@ -5,6 +5,7 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { historyOf } from '../../evidence/record/historyRecord.ts';
 import { storyOf } from '../../evidence/record/story.ts';
 import { contentOf, type Failure, failureIn } from '../../search/campaign/failure.ts';
+import { repeatInThisWorld } from '../../search/campaign/otherWorld.ts';
 import { tell } from '../../search/campaign/report.ts';
 import { retell } from '../../search/campaign/retell.ts';
 import type { AnyCampaignService } from '../../search/campaign/services.ts';
@@ -26,18 +27,23 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
   const isTrace = isItf(content);
   const reproduction = isTrace ? reproductionIn(content) : content;
   if (reproduction === undefined) return replayModel(path, content, options);
-  const failure = failureIn(path, reproduction);
-  const system = options.system ?? systemOf(path, failure);
-  const service = campaignOf(await loadSystem(system), failure);
+  const written = failureIn(path, reproduction);
+  const system = options.system ?? systemOf(path, written);
+  const service = campaignOf(await loadSystem(system), written);
+  const { failure, isRepeated, note } = repeatInThisWorld(service, written, options.full);
   const why = options.report !== undefined || options.export !== undefined;
   const { text, refusal, story, record } = retell(service, failure, options.full, why);
+  if (!isRepeated && refusal === undefined) {
+    printReport(options.json ? JSON.stringify({ verdict: 'unrepeatable', note }) : `${note}`);
+    return 1;
+  }
   const parting = isTrace ? partingFrom(path, content, record) : undefined;
   if (options.json) {
     const { boundary, clause, message } = refusal ?? {};
     const verdict = refusal === undefined ? 'allowed' : 'refused';
-    printReport(JSON.stringify({ verdict, boundary, clause, message, story, parting }));
+    printReport(JSON.stringify({ verdict, boundary, clause, message, story, parting, note }));
   } else {
-    printReport(text);
+    printReport(note === undefined ? text : `${text}\n\n${note}`);
     if (isTrace) printReport(`\n${parting ? tellParting(parting) : 'The trace says the same.'}`);
   }
   const history = historyOf(service.name, refusal);

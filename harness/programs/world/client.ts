@@ -22,7 +22,11 @@ export async function runClient(
         });
         program.tell({ type: 'reply', call, value: structuredClone(reply) });
       } catch (error) {
-        program.tell({ type: 'failure', call, text: String(error).split('\n')[0] ?? '' });
+        // `fetch` always fails with the same message, and has the reason in `cause`.
+        const { cause } = Object(error) as { cause?: unknown };
+        const errors = cause === undefined ? [error] : [error, cause];
+        const text = errors.map((each) => String(each).split('\n')[0]).join(', caused by ');
+        program.tell({ type: 'failure', call, text });
       }
     };
     await Promise.race([make(), new Promise((done) => setTimeout(done, CALL_MS))]);

@@ -7,6 +7,8 @@ import type { Tcp } from './tcp.ts';
 import type { Machine, World } from './world.ts';
 
 export class Faults {
+  /** The kinds that `of` has found. */
+  readonly encountered = new Set<FaultKind>();
   readonly #world: World;
   #begun: Fault[] = [];
   /** Those that wait for their program to send or to write, with how often it has written. */
@@ -23,13 +25,15 @@ export class Faults {
 
   /** A fault of one of these kinds that a machine has now, or that its link to another has. */
   of(kinds: readonly FaultKind[], machine: Machine, peer?: Machine): Fault | undefined {
-    return this.#begun.find(
+    const found = this.#begun.find(
       (fault) =>
         this.#world.time < fault.at + fault.for
         && kinds.includes(fault.kind)
         && fault.program === machine.order.name
         && (fault.peer === undefined || fault.peer === peer?.order.name),
     );
+    if (found !== undefined) this.encountered.add(found.kind);
+    return found;
   }
 
   #armedAt({ order }: Machine): readonly (readonly [Fault, number])[] {

@@ -8,6 +8,7 @@ import type { AnyPrograms } from '../description.ts';
 import { observe } from '../observe.ts';
 import { createModuleClass, type Exports, type Module, type ModuleClass } from './commonJs.ts';
 import { type Compiled, compile, resolveModule } from './compile.ts';
+import { markLoadedByProgram } from './coverage.ts';
 import { keepShared } from './globals.ts';
 import type { Startup } from './messages.ts';
 import { loadNative } from './native.ts';
@@ -201,6 +202,7 @@ export class Modules {
 
   #call({ run, format, awaits }: Compiled, module: Module, filename: string): void {
     module.filename ??= filename;
+    if (!this.#program.machine.order.client) markLoadedByProgram(filename);
     const require = this.#requireOf(module);
     const main = this.#program.command.file;
     if (format === 'commonjs') {

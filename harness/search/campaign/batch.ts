@@ -12,6 +12,7 @@ import type { Behaviours, Outcome } from './behaviour.ts';
 import { addCounts, type Coverage, cover, noCoverage } from './coverage.ts';
 import { differenceIn, refuse } from './determinism.ts';
 import { describeRefusal, type Failure, nameOfRefusal } from './failure.ts';
+import { addExercised, type Exercised } from './gaps.ts';
 import type { Reached } from './guide.ts';
 import { type SearchRequest, search, unlessStopped } from './search.ts';
 import type { AnyCampaignService, Shape } from './services.ts';
@@ -70,6 +71,8 @@ export interface Tally extends Coverage {
   /** Behaviours in which progress was promised and came in time, or was given up on. */
   kept: number;
   undecided: number;
+  /** Only for described programs. */
+  exercised?: Exercised;
 }
 
 export interface BatchResult {
@@ -143,12 +146,13 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
 
 /** A failure as it was found: its plan leads to it. */
 const unshrunk = (
-  { name, level }: AnyCampaignService,
+  { name, level, programs }: AnyCampaignService,
   { config, plan }: Shape<unknown>,
   { refusal, seen }: Outcome,
   endedEarly: boolean,
 ): Failure => ({
   ...{ version: 1, service: name, level, config, plan },
+  ...(programs && { world: programs.world }),
   refusal: refusal ? describeRefusal(refusal) : refuse('two runs were not the same'),
   length: seen.steps,
   ...(endedEarly && { endedEarly }),
@@ -174,7 +178,8 @@ function writeFailure(
   const common = { version: 1, service: name, level, config, plan } as const;
   if (programs !== undefined) {
     const limit = timeLimit(SHRINKING_SECONDS, signal);
-    return { ...common, ...programs.shrink(shape, { signal: limit, lasting, onShrink }) };
+    const shrunk = programs.shrink(shape, { signal: limit, lasting, onShrink });
+    return { ...common, world: programs.world, ...shrunk };
   }
   const found = behaviours.run(plan, { schedule: true, signal: lasting, patience });
   const { refusal, schedule, seen, anyState } = found;
@@ -251,6 +256,7 @@ function simplestStep(
 function count(tally: Tally, outcome: Outcome, never: readonly string[]): void {
   const { seen, promise, testimony } = outcome;
   addCounts(tally.checked, outcome.checked ?? {});
+  if (outcome.exercised) tally.exercised = addExercised(tally.exercised ?? {}, outcome.exercised);
   tally.anyStateSteps += outcome.anyStateSteps;
   tally.requests += outcome.requests;
   for (const key of ['steps', 'specSteps', 'messages', 'packets'] as const) tally[key] += seen[key];
@@ -271,5 +277,6 @@ function count(tally: Tally, outcome: Outcome, never: readonly string[]): void {
 export function addTally(into: Tally, from: Tally): void {
   for (const key of Object.keys(ZEROS) as (keyof typeof ZEROS)[]) into[key] += from[key];
   addCounts(into.checked, from.checked);
+  if (from.exercised) into.exercised = addExercised(into.exercised ?? {}, from.exercised);
   cover(into, from);
 }

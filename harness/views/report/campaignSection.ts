@@ -3,6 +3,7 @@ import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { type Boundary, betweenAt } from '../../../refinement/framework/refusal.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
 import { refusingClause } from '../../search/campaign/coverage.ts';
+import { formatNeverRun, gapsIn } from '../../search/campaign/gaps.ts';
 import { verdictOf } from '../../search/campaign/report.ts';
 import { tellSpeed } from '../../search/campaign/speed.ts';
 import { html, type Markup } from './markup.ts';
@@ -27,15 +28,26 @@ function summary(request: CampaignRequest, result: CampaignResult): string {
   return `${request.service}, ${request.level}: ${done} in ${seconds.toFixed(1)} s (${tellSpeed(result)}), seed ${request.seed}`;
 }
 
+/** How many of the functions that never ran are listed. */
+const MAX_FUNCTIONS = 200;
+
+const warning = (heading: string, items: readonly string[]): Markup | undefined =>
+  items.length > 0
+    ? html`<div class="refusal"><strong>${heading}</strong><ul>${items.map((each) => html`<li>${each}</li>`)}</ul></div>`
+    : undefined;
+
 export function campaignSection(request: CampaignRequest, result: CampaignResult): Markup {
   const { tally, failure } = result;
   // A refusal ends a campaign early.
   const never = failure === undefined ? result.never : [];
+  const exercised = failure === undefined ? tally.exercised : undefined;
+  const gaps = gapsIn(exercised).map(({ text }) => text);
+  const [heading = '', ...functions] = formatNeverRun(exercised, MAX_FUNCTIONS);
   const boundaries = Object.entries(tally.checked).map(
     ([name, count]) => [`${name}: ${betweenAt(name as Boundary, request.level)}`, count] as const,
   );
   return html`<p class="quiet">${summary(request, result)}</p>
-${never.length > 0 ? html`<div class="refusal"><strong>Never happened, so it was not checked</strong><ul>${never.map((each) => html`<li>${each}</li>`)}</ul></div>` : undefined}
+${warning('Left unchecked', gaps)}${warning('Never happened, so it was not checked', never)}${warning(heading, functions)}
 <div class="levels">
 ${table('Checked at each boundary', Object.fromEntries(boundaries))}
 ${table('Coverage goals, and in how many behaviours each was met', tally.sometimes)}

@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { differenceOf } from './difference.ts';
+
+const step = (time: number, text?: string) => ({
+  ...{ program: 'a', time, action: 'timer', cause: undefined, sent: [] },
+  ...(text === undefined ? { output: [], isSilent: true } : { output: [{ type: 'line', text }] }),
+});
+
+test('silent steps alone are no difference', () => {
+  expect(differenceOf([step(1), step(5, 'x')], [step(5, 'x')])).toBeUndefined();
+});
+
+test('a difference is shown from the silent step in which it begins', () => {
+  const run = (time: number) => [step(0, 'up'), step(time), step(9, `${time}`)];
+  expect(differenceOf(run(1), run(2)).message).toMatch(
+    /before step 1.*\n +at 1 ms a timer\n +at 2 ms a timer\n.*prints "up"\n.*first shows at step 1/,
+  );
+});
+
+test('the end of a long step is shown if only one run has it', () => {
+  const short = step(1, 'x'.repeat(500));
+  const long = { ...short, output: [...short.output, { type: 'line', text: 'more' }] };
+  expect(differenceOf([short], [long]).message).toContain('prints "more"');
+});

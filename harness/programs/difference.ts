@@ -1,0 +1,77 @@
+/** # Where two runs of the same seed diverge */
+import { show } from '../../spec/framework/difference.ts';
+import { refuseWith } from '../search/campaign/determinism.ts';
+import type { Failure } from '../search/campaign/failure.ts';
+import { formatOutput } from './record.ts';
+import type { Output, Step } from './world/messages.ts';
+
+export const CAUSES = [
+  '  Usual causes: a native module with its own clock, files or random numbers; Intl.DateTimeFormat or Temporal.Now, which',
+  '  read the real clock; WeakRef, FinalizationRegistry or figures of memory, which depend on the garbage collector; state',
+  '  that outlives a behaviour; a file of the project that is being changed; `args`, `env` or `clients.request` that vary.',
+];
+
+/** How many characters of a line or a value are compared. */
+const COMPARED = 10_000;
+
+function formatEffect(output: Output): readonly string[] {
+  if (output.type === 'observed')
+    return [`observes ${output.name} ${show(output.value, COMPARED)}`];
+  return formatOutput(output, COMPARED);
+}
+
+/** All of a step that the seed decides. */
+export const formatStep = ({ time, program, action, sent, output }: Step): string =>
+  [
+    `at ${time.toFixed(1)} ms ${program} ${action}`,
+    ...sent.map(({ to, text, hash }) =>
+      hash === undefined ? `sends to ${to}` : `sends ${text} to ${to} (hash ${hash.toString(16)})`,
+    ),
+    ...output.flatMap(formatEffect),
+  ].join(', ');
+
+/** The index of the first item in which two sequences differ, or at which one of them ends. */
+function firstDifference<Item>(a: ArrayLike<Item>, b: ArrayLike<Item>): number | undefined {
+  for (let index = 0; index < Math.max(a.length, b.length); index++)
+    if (a[index] !== b[index]) return index;
+  return undefined;
+}
+
+/** Both lines, cut so that the first character in which they differ is visible. */
+function excerpts(a = 'nothing', b = 'nothing'): readonly string[] {
+  const index = firstDifference(a, b) ?? 0;
+  return [a, b].map((line) =>
+    index < 150 ? line.slice(0, 200) : `${line.slice(0, 40)}…${line.slice(index - 40, index + 80)}`,
+  );
+}
+
+const formatExactly = (step: Step | undefined): string | undefined =>
+  step && formatStep(step).replace(/^at \S+/, `at ${step.time}`);
+
+/**
+ * Returns nothing if the numbered steps of two runs are the same. Where both lists have the silent steps too, an
+ * earlier difference among those is reported first.
+ */
+export function differenceOf(
+  ...runs: readonly [readonly Step[], readonly Step[]]
+): Failure['refusal'] | undefined {
+  const [one = [], other = []] = runs.map((steps) => steps.filter(({ isSilent }) => !isSilent));
+  const [linesOfOne, linesOfOther] = [one.map(formatStep), other.map(formatStep)];
+  const index = firstDifference(linesOfOne, linesOfOther);
+  if (index === undefined) return undefined;
+  const visible = excerpts(linesOfOne[index], linesOfOther[index]);
+  const [first, second] = runs;
+  const start = firstDifference(first.map(formatExactly), second.map(formatExactly)) ?? 0;
+  const before = first.slice(0, start).filter(({ isSilent }) => !isSilent).length;
+  const [a, b] = [first[start], second[start]];
+  if (before === index && !a?.isSilent && !b?.isSilent)
+    return refuseWith(CAUSES, `two runs part at step ${index}:`, ...visible);
+  return refuseWith(
+    CAUSES,
+    `two runs part before step ${before}, in a step that may print and send nothing:`,
+    ...excerpts(formatExactly(a), formatExactly(b)),
+    `The last step that is the same: ${formatExactly(first[start - 1])?.slice(0, 200) ?? 'none'}`,
+    `The difference first shows at step ${index}:`,
+    ...visible,
+  );
+}

@@ -1,0 +1,165 @@
+import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { runBatch } from '../search/campaign/batch.ts';
+import { functionsNeverRun, gapsIn } from '../search/campaign/gaps.ts';
+import { repeatInThisWorld } from '../search/campaign/otherWorld.ts';
+import { ROOT } from '../testing/pages.ts';
+import { projectWith } from '../testing/programs.ts';
+
+const ironfleet = (cwd: string, ...args: string[]) =>
+  new Promise((done) =>
+    execFile(
+      process.execPath,
+      [join(ROOT, 'dist/harness/cli.js'), ...args],
+      { cwd },
+      (error, stdout) => done({ code: error?.code ?? 0, stdout }),
+    ),
+  );
+
+const IDLE = 'setInterval(() => {}, 1000);';
+const TICKER = `import { observe } from 'ironfleet/harness'; observe('tick'); ${IDLE}`;
+const SPEC = 'spec: { initial: 0, next: { tick: (n) => n + 1 } }';
+
+const projectOf = (parts: string, files = {}) =>
+  projectWith({
+    ...{ 'idle.js': IDLE, 'ticker.js': TICKER, ...files },
+    'system.js': `import { definePrograms } from 'ironfleet/harness';
+      export default definePrograms({ name: 'mine', duration: 200, within: 1000, ${parts} });`,
+  });
+
+const load = async (folder: string) => (await import(join(folder, 'system.js'))).default;
+
+const batchOf = ({ campaigns }, runs = 4) => runBatch(campaigns[0], { options: {}, seed: 1, runs });
+
+const COUNTER = `programs: { api: 'api.js' }, faults: [], clients: {
+  request: ({ id, choose }) => choose([{ add: id }, {}]),
+  async call({ add }) {
+    if (add) await FAILS;
+    return 0;
+  },
+  machine: { initial: 0, handle: (n, { add = 0 }) => ({ state: n + add, reply: n }) },
+}`;
+
+test.for([
+  ['nothing', `programs: { a: 'ticker.js' }, faults: [], ${SPEC}`, []],
+  [
+    'a program that never starts',
+    `programs: { a: 'ticker.js', b: { run: 'idle.js', after: 'a' } }, faults: [], ${SPEC}`,
+    [[/^b never started .* until a listens/, true]],
+  ],
+  [
+    'a program that always dies',
+    `programs: { a: 'ticker.js', b: { run: 'dies.js', exit: 'restart' } }, faults: [], ${SPEC}`,
+    [[/^b died in 4 of 4 behaviours, also without faults .*Error: no table/, true]],
+  ],
+  [
+    'a kind of call that always throws',
+    COUNTER.replace('FAILS', "fetch('http://api/')"),
+    [[/^the request {add: #} got no reply .*fetch failed, caused by .*ECONNREFUSED/, true]],
+  ],
+  [
+    'a kind of call that never returns',
+    COUNTER.replace('FAILS', 'new Promise(() => {})'),
+    [[/^the request {add: #} got no reply .*no reply came in time/, false]],
+  ],
+  [
+    'faults of which none can happen',
+    `programs: { a: 'ticker.js' }, faults: ['crash', 'powerCut'], ${SPEC}`,
+    [[/^crash, powerCut cannot happen/, true]],
+  ],
+  [
+    'faults that cannot happen or meet nothing',
+    `programs: { a: 'ticker.js' }, faults: ['stop', 'dns', 'reset'], ${SPEC}`,
+    [
+      [/^the faults dns, reset never took effect/, false],
+      [/^stop cannot happen/, false],
+    ],
+  ],
+  [
+    'a description without checks',
+    "programs: { a: 'idle.js' }, faults: []",
+    [[/no `spec`/, false]],
+  ],
+])('a campaign reports as unchecked: %s', async ([, parts, gaps]) => {
+  const dies = "setTimeout(() => { throw new Error('no table'); }, 5);";
+  const system = await load(projectOf(parts, { 'dies.js': dies, 'api.js': IDLE }));
+  const { tally, failure } = batchOf(system);
+  expect([failure, gapsIn(tally.exercised)]).toEqual([
+    undefined,
+    gaps.map(([text, isFatal]) => ({ text: expect.stringMatching(text), isFatal })),
+  ]);
+});
+
+test('check throws for a fatal gap, and warns of another', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const check = async (parts: string) => (await load(projectOf(parts))).check({ seed: 1, runs: 2 });
+  await expect(check("programs: { a: 'idle.js' }, faults: ['crash']")).rejects.toThrow(
+    'crash cannot happen',
+  );
+  await check("programs: { a: 'idle.js' }, faults: []");
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('no `spec`'), 'IronfleetWarning']]);
+});
+
+test('functions that never ran are named with their line in the source', async () => {
+  const files = {
+    'a.ts': `import { used } from './lib.ts';
+      import './old.cjs';
+      import './ticker.js';
+      interface Unused { a: number }
+      export function refund(): void { [1].map(() => 2); }
+      await used();
+      if (Math.random() < 0.5) setTimeout(function sometimes() {}, 1);`,
+    'lib.ts': `type A = 1;
+      export class Till { count = 0; open(): void {} }
+      export const used = async () => new Till();`,
+    'old.cjs': '\nexports.f = function legacy() {};',
+  };
+  const { tally } = batchOf(await load(projectOf("programs: { a: 'a.ts' }", files)), 8);
+  expect(functionsNeverRun(tally.exercised).map((each) => each.replace(/:\d+ /, ' '))).toEqual([
+    'a.ts:5 refund',
+    'lib.ts:2 open',
+    'old.cjs:2 legacy',
+  ]);
+});
+
+test('the last line of a campaign has the gaps of all threads', async () => {
+  const folder = projectOf(
+    "programs: { a: 'a.js' }, faults: ['pause', 'crash'], spec: { initial: 0, next: { tick: () => 1, tock: () => 2 } }",
+    { 'a.js': `${TICKER}\nfunction unused() {}` },
+  );
+  const args = ['campaign', 'system.js', '--seed', '1', '--jobs', '2', '--runs', '8'];
+  const { code, stdout } = await ironfleet(folder, ...args);
+  expect([code, stdout]).toEqual([
+    0,
+    expect.stringMatching(/never ran:\n {2}a.js:2:\d+ unused\n\n/),
+  ]);
+  expect(stdout.trimEnd().split('\n').at(-1)).toMatch(
+    /^GREEN, but crash cannot happen .*; it never happened that tock is observed\.$/,
+  );
+});
+
+test('a failure of another world is looked for with other seeds, and never called repaired', async () => {
+  const parts = "programs: { a: 'a.js' }, spec: { initial: 0, next: { tick: () => false } }";
+  const rare = TICKER.replace("observe('tick')", "if (Math.random() < 0.2) observe('tick')");
+  const system = await load(projectOf(parts, { 'a.js': rare }));
+  const [service] = system.campaigns;
+  const { world, ...old } = batchOf(system, 50).failure;
+  const plan = Array.from({ length: 20 }, (_, seed) => ({ ...old.plan, seed })).find(
+    (each) => service.behaviours(old.config).run(each).refusal === undefined,
+  );
+  expect(repeatInThisWorld(service, { ...old, world, plan }).note).toBeUndefined();
+  const { failure, note } = repeatInThisWorld(service, { ...old, plan });
+  expect(note).toContain('the same violation');
+  expect(service.behaviours(failure.config).run(failure.plan).refusal.clause).toBe(
+    old.refusal.clause,
+  );
+  const repaired = projectOf(parts, { 'a.js': IDLE });
+  writeFileSync(join(repaired, 'old.json'), JSON.stringify({ ...old, module: 'system.js' }));
+  expect(await ironfleet(repaired, 'replay', 'old.json')).toEqual({
+    code: 1,
+    stdout: expect.stringMatching(/^CANNOT REPEAT[\s\S]*may still be there/),
+  });
+});

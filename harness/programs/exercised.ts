@@ -1,0 +1,159 @@
+/** # What one behaviour of described programs has exercised, for the gaps of its campaign */
+import { type Exercised, errorKey } from '../search/campaign/gaps.ts';
+import type { Run } from './behaviour.ts';
+import type { Deployment } from './deployment.ts';
+import { FAULTS, type FaultKind } from './scenario.ts';
+import type { MachineOrder, Step } from './world/messages.ts';
+
+/** A process that lives this long has done work, in milliseconds. */
+const WORKING_MS = 1_000;
+/** How many characters of an error or a kind of request are kept. */
+const MAX_TEXT = 200;
+/** An error that no fault has caused explains more, and counts this many times. */
+const WITHOUT_FAULT = 100;
+
+/** These faults change nothing unless a packet, a lookup or a write meets them. */
+const PASSIVE: readonly FaultKind[] = [
+  ...(['cut', 'partition', 'delay', 'split', 'refuse', 'dns'] as const),
+  ...(['slowDisk', 'fullDisk'] as const),
+];
+
+type Count = (table: keyof Exercised, subject: string, amount: number | boolean) => void;
+
+/** `chosen` are the faults of the command line, if it names any. */
+export function exercisedBy(
+  deployment: Deployment,
+  run: Run,
+  chosen: readonly FaultKind[] | undefined,
+): Exercised {
+  const exercised: Exercised = { functions: run.coverage?.functions ?? {} };
+  const count: Count = (table, subject, amount) => {
+    const counts: Record<string, number> = exercised[table] ?? Object.create(null);
+    counts[subject] = (counts[subject] ?? 0) + Number(amount);
+    exercised[table] = counts;
+  };
+  const { spec, clients, faults } = deployment.description;
+  const firstFault = run.judge.steps.find(({ fault }) => fault)?.time ?? Number.POSITIVE_INFINITY;
+  countPrograms(run, firstFault, count);
+  countCalls(run.judge.steps, firstFault, count);
+  countFaults(deployment, run, chosen ?? faults, count);
+  if (spec === undefined && clients === undefined) {
+    const text = 'the description has no `spec` and no `clients`, so only crashes and hangs count';
+    count('expected', text, 0);
+  }
+  return exercised;
+}
+
+/** What the processes of one machine did. */
+interface Lives {
+  /** When the current process started. */
+  since?: number | undefined;
+  hasDied: boolean;
+  hasWorked: boolean;
+}
+
+function countPrograms({ order, judge }: Run, firstFault: number, count: Count): void {
+  const machines = order.machines.filter(({ client, command }) => command && !client);
+  const lives = new Map<string, Lives>();
+  for (const { program, time, action, output } of judge.steps) {
+    if (action === 'start') lives.set(program, { hasDied: false, hasWorked: false });
+    const life = lives.get(program);
+    if (life === undefined) continue;
+    if (action.endsWith('start')) life.since = time;
+    for (const each of output) {
+      if (each.type !== 'exit' || each.isAsked) continue;
+      life.hasWorked ||= each.code === 0 || time - (life.since ?? time) >= WORKING_MS;
+      life.since = undefined;
+      if (each.code === 0) continue;
+      life.hasDied = true;
+      const weight = time < firstFault ? WITHOUT_FAULT : 1;
+      count('errors', errorKey(program, each.text.slice(0, MAX_TEXT)), weight);
+    }
+  }
+  const observers = new Set(judge.observations.map(({ program }) => program));
+  const end = judge.steps.at(-1)?.time ?? 0;
+  for (const machine of machines) {
+    const { name } = machine;
+    const life = lives.get(name);
+    count('required', neverStarted(machine), life !== undefined);
+    if (life === undefined) continue;
+    // Each copy is judged alone: one that always dies must not hide behind the others.
+    const hasWorked = life.hasWorked || end - (life.since ?? end) >= WORKING_MS;
+    count('ran', name, 1);
+    count('died', name, life.hasDied);
+    count('worked', name, hasWorked || observers.has(name));
+    if (Number.isFinite(firstFault)) continue;
+    count('ranWithoutFaults', name, 1);
+    count('diedWithoutFaults', name, life.hasDied);
+  }
+}
+
+const neverStarted = ({ group, after }: MachineOrder): string =>
+  `${group} never started${after === undefined ? '' : ` (\`after\` makes it wait until ${after} listens on a port)`}`;
+
+function countCalls(steps: readonly Step[], firstFault: number, count: Count): void {
+  const kinds = new Map<string, string>();
+  for (const { program, time, output } of steps) {
+    for (const each of output) {
+      if (!('call' in each)) continue;
+      const id = `${program} ${each.call}`;
+      if (each.type === 'call') kinds.set(id, kindOf(each.value).slice(0, MAX_TEXT));
+      const kind = kinds.get(id) ?? '';
+      count('calls', kind, each.type === 'call');
+      count('replies', kind, each.type === 'reply');
+      if (each.type !== 'failure') continue;
+      const isFaultless = time < firstFault;
+      count('threwWithoutFaults', kind, isFaultless);
+      const key = errorKey(kind, each.text.slice(0, MAX_TEXT));
+      count('errors', key, isFaultless ? WITHOUT_FAULT : 1);
+    }
+  }
+}
+
+/** Parts of a request that lie deeper, and longer strings, are taken for data. */
+const [MAX_DEPTH, MAX_WORD] = [2, 32];
+
+/** A request without its numbers, such as `{op: "put", key: "k#", value: #}`. */
+function kindOf(value: unknown, depth = 0): string {
+  if (typeof value === 'number' || typeof value === 'bigint') return '#';
+  if (typeof value === 'string') {
+    const text = value.replace(/\d+/g, '#');
+    return JSON.stringify(text.length > MAX_WORD ? `${text.slice(0, MAX_WORD)}…` : text);
+  }
+  if (typeof value !== 'object' || value === null) return String(value);
+  if (depth >= MAX_DEPTH || ArrayBuffer.isView(value)) return '…';
+  if (Array.isArray(value))
+    return `[${[...new Set(value.map((each) => kindOf(each, depth + 1)))].join(', ')}]`;
+  const fields = Object.entries(value).map(
+    ([name, each]) => `${name.replace(/\d+/g, '#')}: ${kindOf(each, depth + 1)}`,
+  );
+  return `{${fields.join(', ')}}`;
+}
+
+function countFaults(
+  { programs }: Deployment,
+  { judge: { steps }, coverage }: Run,
+  chosen: readonly FaultKind[] | undefined,
+  count: Count,
+): void {
+  const hasPackets = steps.some(({ sent }) => sent.length > 0);
+  const effective = steps
+    .flatMap(({ fault }) => fault?.kind ?? [])
+    .filter((kind) =>
+      PASSIVE.includes(kind)
+        ? coverage?.faults.includes(kind)
+        : hasPackets || !FAULTS[kind].hasPeer,
+    );
+  if (chosen === undefined) {
+    count('expected', 'no fault took effect', effective.length);
+    return;
+  }
+  const canCrash = Object.values(programs).some(({ crashes }) => crashes);
+  const impossible = chosen.filter((kind) => FAULTS[kind].ends && !canCrash);
+  if (impossible.length > 0) {
+    const text = `${impossible.join(', ')} cannot happen (no program has \`crashes: true\`)`;
+    count(impossible.length === chosen.length ? 'required' : 'expected', text, 0);
+  }
+  for (const kind of chosen.filter((each) => !impossible.includes(each)))
+    count('faults', kind, effective.includes(kind));
+}

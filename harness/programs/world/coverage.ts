@@ -1,0 +1,104 @@
+/**
+ * # Which functions of the user's own files have run
+ *
+ * V8's precise coverage, binary and by function: it adds no instruction to the code, and leaves the optimizer on. V8
+ * reports a function once, when it has first run, together with the functions directly in it that have not.
+ */
+import type { Profiler, Session } from 'node:inspector';
+import { SourceMap } from 'node:module';
+import { relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { builtIn } from './seams.ts';
+
+/** The code of this package, of which the stand-in for Redis is a part. */
+const PACKAGE = fileURLToPath(new URL('../../..', import.meta.url));
+const INSTALLED = /[\\/](?:node_modules|\.yarn)[\\/]/;
+
+interface Script {
+  readonly code: string;
+  /** In base64. */
+  readonly map: string | undefined;
+  /** What only clients load belongs to the description, most of which runs in another thread. */
+  isOfProgram: boolean;
+}
+
+const scripts = new Map<string, Script>();
+let session: Session | undefined;
+
+/** Keeps the code that V8 has compiled for a file, if that is one of the user's own. */
+export function registerScript(file: string, code: string, map: string | undefined): void {
+  if (!INSTALLED.test(file) && !file.startsWith(PACKAGE))
+    scripts.set(file, { code, map, isOfProgram: false });
+}
+
+export function markLoadedByProgram(file: string): void {
+  const script = scripts.get(file);
+  if (script !== undefined) script.isOfProgram = true;
+}
+
+/** A session with its own thread responds at once. */
+function post(method: string, parameters: object = {}): object | undefined {
+  let response: object | undefined;
+  session?.post(method, parameters, (_error, result) => {
+    response = result;
+  });
+  return response;
+}
+
+/** Does nothing the second time, and in a Node that was built without the inspector. */
+export function startCoverage(): void {
+  if (session !== undefined || !process.features.inspector) return;
+  session = new (builtIn<typeof import('node:inspector')>('node:inspector').Session)();
+  session.connect();
+  post('Profiler.enable');
+  post('Profiler.startPreciseCoverage', { callCount: false, detailed: false });
+}
+
+/** What is new since the last call, by `file:line:column name`: 1 for a function that has run, and otherwise 0. */
+export function takeCoverage(folder: string): Record<string, number> {
+  const { result = [] }: Partial<Profiler.TakePreciseCoverageReturnType> =
+    post('Profiler.takePreciseCoverage') ?? {};
+  const counts: Record<string, number> = {};
+  for (const { url, functions } of result) {
+    const file = url.startsWith('file:') ? fileURLToPath(url) : url;
+    const script = scripts.get(file);
+    if (!script?.isOfProgram) continue;
+    const positionOf = positionsIn(script);
+    for (const { functionName: name, ranges } of functions) {
+      const position = ranges[0] && !name.startsWith('<') && positionOf(ranges[0]);
+      if (!position) continue;
+      const key = `${relative(folder, file)}:${position} ${name || '(anonymous)'}`;
+      counts[key] = (counts[key] ?? 0) + (ranges[0]?.count ?? 0);
+    }
+  }
+  return counts;
+}
+
+/** The helpers of esbuild and tsc, and the getters by which a module with top-level `await` exports. */
+const GENERATED_LINE = /^(?:"use strict";\{)?var __\w+ = /;
+const GENERATED_GETTER = /^get [\w$]+\(\) \{\s*return [\w$]+;\s*\}$/;
+/** Everything before this is generated. */
+const END_OF_EXPORTS = /^module\.exports = __toCommonJS\d*\(/m;
+
+/** Returns a function that maps a range of the code to `line:column` of the source; to nothing for generated code. */
+function positionsIn({ code, map }: Script): (range: Profiler.CoverageRange) => string | undefined {
+  const sourceMap = map && new SourceMap(JSON.parse(Buffer.from(map, 'base64').toString()));
+  const lineStarts = [0, ...Array.from(code.matchAll(/\n/g), ({ index }) => index + 1)];
+  const first = code.search(END_OF_EXPORTS);
+  let line = 0;
+  return ({ startOffset: start, endOffset: end }) => {
+    // V8 sorts functions by their start.
+    while ((lineStarts[line + 1] ?? Number.POSITIVE_INFINITY) <= start) line++;
+    const column = start - (lineStarts[line] ?? 0);
+    const isGenerated =
+      start < first
+      || GENERATED_LINE.test(code.slice(start - column, start))
+      || GENERATED_GETTER.test(code.slice(start, end));
+    if (isGenerated || end - start >= code.length) return undefined;
+    if (!sourceMap) return `${line + 1}:${column + 1}`;
+    const entry = sourceMap.findEntry(line, column);
+    return 'originalLine' in entry && entry.generatedLine === line
+      ? `${entry.originalLine + 1}:${entry.originalColumn + 1}`
+      : undefined;
+  };
+}
