@@ -19,8 +19,8 @@ const CALLER = `
 
 test.for([
   [{ kind: 'cut', program: 'echo', peer: 'other', at: 500, for: 1_000 }, ['caller: ping at 1100']],
-  [{ kind: 'cut', program: 'echo', peer: 'caller', at: 500, for: 1_000 }, ['caller: ping at 1500']],
-  [{ kind: 'partition', program: 'echo', at: 50, for: 2_000 }, ['caller: ping at 2000']],
+  [{ kind: 'cut', program: 'echo', peer: 'caller', at: 500, for: 1_000 }, ['caller: ping at 1700']],
+  [{ kind: 'partition', program: 'echo', at: 50, for: 2_500 }, ['caller: ping at 3100']],
   [{ kind: 'delay', program: 'caller', at: 500, for: 1_000, by: 300 }, ['caller: ping at 1400']],
   [
     { kind: 'split', program: 'echo', at: 500, for: 1_000, by: 50 },

@@ -2,15 +2,18 @@
  * # TCP, and Unix domain sockets
  *
  * Takes the place of Node's native handle of a socket. It is a native stream all the same, so TLS and the parsers of
- * HTTP and HTTP/2 work on it as they do on a real one. What a program writes in one step is one packet.
+ * HTTP and HTTP/2 work on it as they do on a real one. This is libuv's part; the kernel's is `Endpoint`.
  */
+import { AsyncResource } from 'node:async_hooks';
 import { resolve } from 'node:path';
 import type { FaultKind } from '../scenario.ts';
+import { simulateDescriptors } from './descriptors.ts';
 import { Errno, type Inode, SOCKET } from './disk.ts';
+import { Endpoint, MAX_READ } from './endpoint.ts';
 import {
-  describe,
+  CONNECT_RETRY,
   isLoopback,
-  isTls,
+  isWildcard,
   latencyOf,
   machineAt,
   simulateNames,
@@ -47,44 +50,45 @@ interface Address {
   readonly family: string;
 }
 
-type Packet = Buffer | 'end' | 'reset';
+/** A write that the kernel has not accepted in full, or the shutdown that waits behind one. */
+interface PendingWrite {
+  rest: Buffer | 'end';
+  readonly callback: (status: number) => void;
+}
 
-/** A writer waits while its peer has not read this many bytes. */
-const WINDOW = 256 * 1024;
 /** An address without a machine is given up after this time, in milliseconds. */
 const UNREACHABLE_MS = 3_000;
+/** The range of ports that Linux chooses from. */
+const [MIN_PORT, MAX_PORT] = [32_768, 60_999];
+/** A flag of `bind6`. */
+const IPV6_ONLY = 1;
+
+const { kBuffer: USER_BUFFER } = builtIn<{ kBuffer: symbol }>('internal/stream_base_commons');
 
 export class Tcp extends JSStream {
   onconnection?: (status: number, accepted: Tcp) => void;
   readonly #program = running.program as Program;
   readonly #handle: Handle & Pick<Tcp, 'breakOff'>;
+  readonly #endpoint = new Endpoint(this.#program, () => this.#poll());
   #local: Address = { address: '0.0.0.0', port: 0, family: 'IPv4' };
   #remote: Address | undefined;
-  /** The file of a Unix domain socket that listens. */
-  #file: { readonly path: string; readonly inode: Inode } | undefined;
-  #peer: Tcp | undefined;
+  #isIpv6Only = false;
+  /** The file of a Unix domain socket that listens. Closing deletes it, if it has a path. */
+  #file: { readonly path: string | undefined; readonly inode: Inode } | undefined;
   #state: 'new' | 'listening' | 'connecting' | 'open' | 'broken' | 'closed' = 'new';
   #isReferenced = true;
   #isReading = false;
-  /** Whether the peer's end was read, and whether this one's was sent. */
+  /** Whether the peer's end, or an error, was read. */
   #hasEnded = false;
-  #isShut = false;
-  #isTls: boolean | undefined;
-  #keepAliveMs: number | undefined;
-  /** Written in this step; on its way, with the time of the last arrival; and not read yet. */
-  #unsent: Buffer[] = [];
-  readonly #inFlight: { readonly packet: Packet; readonly number: number | undefined }[] = [];
-  #arrivesAt = 0;
-  readonly #unread: Packet[] = [];
-  /** Bytes that the peer has not read, and the write that waits for that. */
-  #outstanding = 0;
-  #blocked: (() => void) | undefined;
+  #isReadScheduled = false;
+  #isDrainScheduled = false;
+  readonly #pending: PendingWrite[] = [];
 
   constructor() {
     super();
     Object.defineProperty(this, 'bytesWritten', { value: 0, writable: true });
     this.#handle = {
-      hasRef: () => this.#isReferenced && this.#isActive,
+      hasRef: () => this.#keepsProgramAlive,
       release: (hasPower) => this.#release(hasPower),
       breakOff: (peer, kind) => this.breakOff(peer, kind),
     };
@@ -93,13 +97,28 @@ export class Tcp extends JSStream {
 
   declare bytesWritten: number;
 
-  get #isActive(): boolean {
-    if (this.#state === 'listening' || this.#state === 'connecting') return true;
-    return (this.#isReading && !this.#hasEnded) || this.#blocked !== undefined;
+  /** Node does not time out a socket while this number shrinks. */
+  get writeQueueSize(): number {
+    return this.#pending.reduce((sum, { rest }) => sum + (rest === 'end' ? 0 : rest.length), 0);
+  }
+
+  /** As in libuv, a pending request counts even after `unref`. */
+  get #keepsProgramAlive(): boolean {
+    if (this.#state === 'connecting' || this.#pending.length > 0) return true;
+    const isActive = this.#state === 'listening' || (this.#isReading && !this.#hasEnded);
+    return isActive && this.#isReferenced;
   }
 
   get #machine(): Machine {
     return this.#program.machine;
+  }
+
+  get #owner(): { destroy(error: Error): void } | undefined {
+    return Reflect.get(this as object, OWNER);
+  }
+
+  open(fd: number): never {
+    return this.#program.cannot(`a socket on the file descriptor ${fd}`);
   }
 
   ref(): void {
@@ -114,10 +133,14 @@ export class Tcp extends JSStream {
     return this.#isReferenced;
   }
 
-  setNoDelay = (): number => 0;
+  setNoDelay(): number {
+    return 0;
+  }
 
-  setKeepAlive(isOn: boolean, seconds: number): number {
-    this.#keepAliveMs = isOn ? (seconds || 7_200) * 1_000 : undefined;
+  /** All times are in seconds. The defaults are those of libuv, and for `idle` that of Linux. */
+  setKeepAlive(isOn: boolean, idle: number, interval?: number, count?: number): number {
+    const [idleMs, intervalMs] = [(idle || 7_200) * 1_000, (interval || 1) * 1_000];
+    this.#endpoint.setKeepAlive(isOn ? { idleMs, intervalMs, probes: count || 10 } : undefined);
     return 0;
   }
 
@@ -132,12 +155,24 @@ export class Tcp extends JSStream {
   }
 
   bind(address: string, port: number): number {
-    const family = address.includes(':') ? 'IPv6' : 'IPv4';
-    this.#local = { address, port: port || ++this.#machine.port, family };
+    if (!isLoopback(address) && address !== this.#machine.address) return errno('EADDRNOTAVAIL');
+    this.#local = addressOf(address, port || this.#freePort());
     return 0;
   }
 
-  bind6 = this.bind;
+  bind6(address: string, port: number, flags = 0): number {
+    this.#isIpv6Only = (flags & IPV6_ONLY) !== 0;
+    return this.bind(address, port);
+  }
+
+  #freePort(): number {
+    const machine = this.#machine;
+    for (let tries = MIN_PORT; tries <= MAX_PORT; tries++) {
+      machine.port = machine.port < MAX_PORT ? machine.port + 1 : MIN_PORT;
+      if (!machine.listeners.has(machine.port)) break;
+    }
+    return machine.port;
+  }
 
   protected bindPath(path: string): number {
     try {
@@ -150,67 +185,106 @@ export class Tcp extends JSStream {
     }
   }
 
-  fchmod = (): number => 0;
+  fchmod(): number {
+    return 0;
+  }
 
   listen(): number {
     const { listeners, ports } = this.#machine;
-    const place = this.#file?.inode ?? this.#local.port;
-    if (listeners.has(place)) return errno('EADDRINUSE');
+    const key = this.#file?.inode ?? this.#local.port;
+    const others = listeners.get(key) ?? [];
+    const overlaps = (other: Tcp): boolean =>
+      other.#listensOn(this.#local.address) || this.#listensOn(other.#local.address);
+    if (this.#state === 'listening') return 0;
+    if (others.some(overlaps)) return errno('EADDRINUSE');
     this.#state = 'listening';
     if (this.#program.isOver) return 0;
-    listeners.set(place, this);
+    listeners.set(key, [...others, this]);
     ports.add(this.#local.port);
     this.#program.world.startReady();
     return 0;
   }
 
+  #listensOn(address: string): boolean {
+    const own = this.#local.address;
+    if (own === '::') return !this.#isIpv6Only || address.includes(':');
+    return own === address || (own === '0.0.0.0' && !address.includes(':'));
+  }
+
   /** A Unix domain socket has a path, and no port. */
-  connect(request: Request, address: string, port?: number): number {
+  connect(request: Request, target: string, port?: number): number {
     const { world, machine } = this.#program;
+    const address = port === undefined ? target : destinationOf(target);
     const to = port === undefined ? machine : machineAt(this.#program, address, port);
-    const place = port ?? machine.disk.find(resolve(address));
-    if (place === undefined) return errno('ENOENT');
+    const key = port ?? machine.disk.find(resolve(address));
+    if (key === undefined) return errno('ENOENT');
+    if (this.#state === 'connecting') return errno('EALREADY');
+    if (this.#state === 'open') return errno('EISCONN');
     this.#state = 'connecting';
-    this.#remote = { address, port: port ?? 0, family: 'IPv4' };
-    if (port !== undefined)
-      this.bind(isLoopback(address) ? '127.0.0.1' : machine.address, this.#local.port);
-    const complete = world.bind(() => {
-      if (this.#state !== 'connecting') return;
-      const code = to === undefined ? 'EHOSTUNREACH' : 'ECONNREFUSED';
-      this.#state = this.#peer ? 'open' : 'broken';
-      const text = `cannot connect to ${port === undefined ? address : `${to?.order.name ?? address}:${port}`}`;
-      if (!this.#peer) this.#program.tell({ type: 'note', text });
-      request.oncomplete?.(this.#peer ? 0 : errno(code), this, request, true, true);
-      if (this.#unread.length > 0) setImmediate(() => this.#read());
-    });
-    const answer = (delay: number): void =>
-      void world.schedule(this.#program, delay, 'connect', complete);
-    if (to === undefined) answer(UNREACHABLE_MS);
-    else if (!this.#program.isOver) {
-      this.#travel(machine, to, () => {
-        const listener = to.listeners.get(place);
-        const isTaken = this.#state === 'connecting' && !world.faults.of(['refuse'], to, machine);
-        if (listener && isTaken) listener.#accept(this);
-        this.#travel(to, machine, () => answer(0));
-      });
+    this.#remote = addressOf(address, port ?? 0);
+    if (port !== undefined && isWildcard(this.#local.address)) {
+      const loopback = address === '::1' ? address : '127.0.0.1';
+      this.bind(isLoopback(address) ? loopback : machine.address, this.#local.port);
     }
+    const name = port === undefined ? address : `${to?.order.name ?? address}:${port}`;
+    const complete = AsyncResource.bind((code?: string, reason = '') => {
+      if (this.#state !== 'connecting') return;
+      this.#state = code ? 'broken' : 'open';
+      if (code) this.#program.tell({ type: 'note', text: `cannot connect to ${name}${reason}` });
+      request.oncomplete?.(code ? errno(code) : 0, this, request, true, true);
+      this.#poll();
+    });
+    const finish = (code?: string, reason?: string, delay = 0): void =>
+      void world.schedule(this.#program, delay, 'connect', () => complete(code, reason));
+    if (to === undefined) finish('EHOSTUNREACH', '', UNREACHABLE_MS);
+    else if (!this.#program.isOver) this.#handshake(to, key, finish);
     return 0;
   }
 
-  connect6 = this.connect;
+  connect6(request: Request, address: string, port: number): number {
+    return this.connect(request, address, port);
+  }
 
-  #travel(from: Machine, to: Machine, arrive: () => void): void {
-    const { world } = this.#program;
-    world.at(latencyOf(world, from, to), () => whenLinked(world, from, to, arrive));
+  /** The server accepts only when the link works in both directions. */
+  #handshake(to: Machine, key: number | Inode, finish: (code?: string, reason?: string) => void) {
+    const { world, machine } = this.#program;
+    const { address } = this.#remote as Address;
+    const startedAt = world.time;
+    const cross = (from: Machine, next: Machine, arrive: () => void): void => {
+      const done = (hasTimedOut: boolean): void => {
+        if (hasTimedOut) {
+          this.#endpoint.abort('ETIMEDOUT');
+          finish('ETIMEDOUT');
+        } else arrive();
+      };
+      whenLinked(world, from, next, CONNECT_RETRY, done, startedAt);
+    };
+    const respond = (): void => {
+      const all = to.listeners.get(key) ?? [];
+      // `localhost` stands for any address of the other program that has this port.
+      const isAny = typeof key !== 'number' || (to !== machine && isLoopback(address));
+      const listener = all.find((each) => isAny || each.#listensOn(address));
+      const isAccepted =
+        listener && this.#state === 'connecting' && !world.faults.of(['refuse'], to, machine);
+      if (isAccepted) listener.#accept(this);
+      const reason = !listener && all[0] ? `, which listens only on ${all[0].#local.address}` : '';
+      world.at(latencyOf(world, to, machine), () =>
+        cross(to, machine, () => finish(isAccepted ? undefined : 'ECONNREFUSED', reason)),
+      );
+    };
+    world.at(latencyOf(world, machine, to), () =>
+      cross(machine, to, () => cross(to, machine, respond)),
+    );
   }
 
   /** The operating system accepts a connection, also for a program that is paused. */
   #accept(client: Tcp): void {
     const before = running.program;
     running.program = this.#program;
-    const socket = new Tcp();
+    const socket = this.#file ? new Pipe() : new Tcp();
     running.program = before;
-    [socket.#peer, client.#peer, socket.#state] = [client, socket, 'open'];
+    socket.#endpoint.pairWith(client.#endpoint, this.#file === undefined);
+    socket.#state = 'open';
     [socket.#local, socket.#remote] = [client.#remote as Address, client.#local];
     this.#program.world.schedule(this.#program, 0, 'accept', () => {
       if (this.#state === 'listening') this.onconnection?.(0, socket);
@@ -220,16 +294,24 @@ export class Tcp extends JSStream {
 
   // Sockets write with these. A write is done at once unless the peer is far behind.
 
-  writeBuffer = (request: Request | null, bytes: Uint8Array) =>
-    this.#write(request, Buffer.from(bytes));
-  writeUtf8String = this.#writer('utf8');
-  writeLatin1String = this.#writer('latin1');
-  writeAsciiString = this.#writer('ascii');
-  writeUcs2String = this.#writer('ucs2');
+  writeBuffer(request: Request | null, bytes: Uint8Array) {
+    return this.#write(request, Buffer.from(bytes));
+  }
 
-  #writer(encoding: BufferEncoding) {
-    return (request: Request | null, text: string) =>
-      this.#write(request, Buffer.from(text, encoding));
+  writeUtf8String(request: Request | null, text: string) {
+    return this.#write(request, Buffer.from(text, 'utf8'));
+  }
+
+  writeLatin1String(request: Request | null, text: string) {
+    return this.#write(request, Buffer.from(text, 'latin1'));
+  }
+
+  writeAsciiString(request: Request | null, text: string) {
+    return this.#write(request, Buffer.from(text, 'ascii'));
+  }
+
+  writeUcs2String(request: Request | null, text: string) {
+    return this.#write(request, Buffer.from(text, 'ucs2'));
   }
 
   /** Unless all are buffers, each chunk is followed by its encoding. */
@@ -246,7 +328,7 @@ export class Tcp extends JSStream {
   /** Newer versions of Node give no request, and get one if the write has to wait. */
   #write(given: Request | null, bytes: Buffer): number | Request {
     const request: Request = given ?? { writeStatus: null };
-    const status = this.#queue(bytes, () => request.oncomplete?.(0));
+    const status = this.#queue(bytes, (result) => request.oncomplete?.(result));
     state[places.kBytesWritten] = bytes.length;
     state[places.kLastWriteWasAsync] = status === 'waits' ? 1 : 0;
     state[places.kLastWriteErr] = 0;
@@ -256,152 +338,104 @@ export class Tcp extends JSStream {
 
   /** Native code writes with this. */
   onwrite(request: object, buffers: readonly Buffer[]): number {
-    const done = (): void => this.finishWrite(request, 0);
+    const done = (result: number): void => this.finishWrite(request, result);
     const status = this.#queue(Buffer.concat(buffers), done);
-    if (status === 0) process.nextTick(done);
+    if (status === 0) process.nextTick(done, 0);
     return status === 'waits' ? 0 : status;
   }
 
-  #queue(bytes: Buffer, done: () => void): number | 'waits' {
-    if (this.#state !== 'open') return errno('EPIPE');
-    this.#unsent.push(bytes);
-    this.#program.world.unsent.add(this);
+  #queue(bytes: Buffer, callback: (status: number) => void): number | 'waits' {
+    if (this.#state !== 'open') return errno(this.#state === 'closed' ? 'EBADF' : 'EPIPE');
+    const count = this.#pending.length > 0 ? 0 : this.#endpoint.write(bytes);
+    if (typeof count === 'string') return errno(count);
     this.bytesWritten += bytes.length;
-    this.#outstanding += bytes.length;
-    if (this.#outstanding <= WINDOW) return 0;
-    this.#blocked = this.#program.world.bind(done);
+    if (count === bytes.length) return 0;
+    this.#pending.push({ rest: bytes.subarray(count), callback: AsyncResource.bind(callback) });
     return 'waits';
   }
 
-  /** Sends what was written. */
-  flush(): void {
-    const { world, machine } = this.#program;
-    const bytes = Buffer.concat(this.#unsent);
-    this.#unsent = [];
-    world.unsent.delete(this);
-    if (bytes.length === 0 || this.#peer === undefined) return;
-    this.#isTls ??= isTls(bytes);
-    const split = !this.#isTls && world.faults.of(['split'], machine, this.#peer.#machine);
-    const first = split ? Math.ceil((bytes.length * split.by) / 100) : bytes.length;
-    this.#send(bytes.subarray(0, first));
-    if (first < bytes.length) this.#send(bytes.subarray(first));
-  }
-
-  #send(packet: Packet): void {
-    const { world, machine, isOver } = this.#program;
-    const peer = this.#peer;
-    if (peer === undefined || (isOver && packet !== 'reset')) return;
-    const to = peer.#machine;
-    // The operating system answers between steps.
-    const number = world.step?.program === machine.order.name ? world.packets++ : undefined;
-    if (number !== undefined) {
-      const isSecret = this.#isTls || world.hasSecrets;
-      const told =
-        typeof packet === 'string' ? { text: NAMES[packet] } : describe(packet, isSecret);
-      world.step?.sent.push({ to: to.order.name, ...told });
+  /** Schedules a step for what the socket is ready to do, as the event loop's poll would. */
+  #poll(): void {
+    if (this.#state !== 'open') return;
+    const { world } = this.#program;
+    const action = this.#isReading && !this.#hasEnded && this.#endpoint.readAction;
+    if (action && !this.#isReadScheduled) {
+      this.#isReadScheduled = true;
+      world.schedule(this.#program, 0, action, () => this.#read());
     }
-    this.#inFlight.push({ packet, number });
-    this.#arrivesAt = Math.max(this.#arrivesAt, world.time + latencyOf(world, machine, to));
-    world.at(this.#arrivesAt - world.time, () =>
-      whenLinked(world, machine, to, () => this.#deliver(peer)),
-    );
+    if (this.#pending.length > 0 && this.#endpoint.isWritable && !this.#isDrainScheduled) {
+      this.#isDrainScheduled = true;
+      world.schedule(this.#program, 0, 'drain', () => this.#drain());
+    }
   }
 
-  /** The oldest packet in flight has reached the peer's machine. */
-  #deliver(peer: Tcp): void {
-    const { packet, number } = this.#inFlight.shift() ?? {};
-    if (packet === undefined) return;
-    if (peer.#state !== 'closed' && peer.#state !== 'broken') peer.#receive(packet, number);
-    else if (typeof packet !== 'string') peer.#send('reset');
-  }
-
-  #receive(packet: Packet, number?: number): void {
-    const action = number === undefined && packet === 'reset' ? 'connection reset' : 'receive';
-    this.#program.world.schedule(this.#program, 0, action, () => {
-      this.#unread.push(packet);
-      this.#read();
-    }).received = number;
-  }
-
+  /** One read in each step, so that the program can stop reading after it. */
   #read(): void {
-    while (this.#state === 'open' && this.#unread.length > 0) {
-      const isWaiting = this.#hasEnded || this.#blocked !== undefined;
-      if (!this.#isReading && !(isWaiting && this.#unread.includes('reset'))) return;
-      const packet = this.#unread.shift() as Packet;
-      if (packet === 'reset') this.#break();
-      else if (packet === 'end') {
-        this.#hasEnded = true;
-        this.emitEOF();
-      } else {
-        (this.#peer as Tcp).#acknowledge(packet.length);
-        this.readBuffer(packet);
+    this.#isReadScheduled = false;
+    if (this.#state !== 'open' || !this.#isReading) return;
+    const userBuffer: Uint8Array | null = this.#owner && Reflect.get(this.#owner, USER_BUFFER);
+    const result = this.#endpoint.read(userBuffer?.length || MAX_READ);
+    this.#hasEnded = typeof result === 'string';
+    this.#poll();
+    if (typeof result === 'object') this.readBuffer(result);
+    else if (result === 'end') this.emitEOF();
+    else if (result !== undefined) {
+      const fields = { errno: errno(result), code: result, syscall: 'read' };
+      this.#owner?.destroy(Object.assign(new Error(`read ${result}`), fields));
+    }
+  }
+
+  #drain(): void {
+    this.#isDrainScheduled = false;
+    const [write] = this.#pending;
+    if (write === undefined) return;
+    let status = 0;
+    if (write.rest === 'end') this.#endpoint.shutdown();
+    else {
+      const count = this.#endpoint.write(write.rest);
+      if (typeof count === 'string') status = errno(count);
+      else if (count < write.rest.length) {
+        write.rest = write.rest.subarray(count);
+        return;
       }
     }
-  }
-
-  #acknowledge(length: number): void {
-    const done = this.#blocked;
-    this.#outstanding -= length;
-    if (done === undefined || this.#outstanding > WINDOW) return;
-    const { world, machine } = this.#program;
-    this.#blocked = undefined;
-    this.#program.later(latencyOf(world, (this.#peer as Tcp).#machine, machine), 'drain', done);
-  }
-
-  /** After the peer's end a program learns of a reset only when it writes. */
-  #break(): void {
-    this.#state = 'broken';
-    if (this.#hasEnded && this.#blocked === undefined) return;
-    const code = 'ECONNRESET';
-    const error = Object.assign(new Error(`read ${code}`), {
-      errno: errno(code),
-      code,
-      syscall: 'read',
-    });
-    (Reflect.get(this, OWNER) as { destroy(error: Error): void } | undefined)?.destroy(error);
+    this.#pending.shift();
+    if (this.#pending.length > 0) this.#program.later(0, 'drain', () => this.#drain());
+    write.callback(status);
   }
 
   /**
-   * A fault ends the connection here, and what is on its way to the peer is lost. The peer is told, or else learns it
-   * when it sends, or by its keep-alive.
+   * A fault ends the connection here, and what is on its way to the peer is lost. The peer gets a reset at once, or
+   * else when it sends data or a probe.
    */
   breakOff(name: string | undefined, kind: FaultKind): void {
-    const peer = this.#peer;
-    if (peer === undefined || this.#state !== 'open' || peer.#machine === this.#machine) return;
-    if (name !== undefined && name !== peer.#machine.order.name) return;
-    this.#inFlight.length = 0;
-    this.#receive('reset');
-    if (kind === 'reset') this.#send('reset');
-    else this.#failKeepAlive(peer);
-    this.#isShut = true;
-  }
-
-  #failKeepAlive(peer: Tcp): void {
-    if (peer.#keepAliveMs !== undefined)
-      this.#program.world.at(peer.#keepAliveMs, () => this.#send('reset'));
+    const peer = this.#endpoint.peerMachine;
+    if (peer === undefined || this.#state !== 'open' || peer === this.#machine) return;
+    if ((name !== undefined && name !== peer.order.name) || this.#endpoint.error) return;
+    this.#endpoint.abort('ECONNRESET');
+    if (kind === 'reset') this.#endpoint.sendReset();
   }
 
   /** The program has ended. The file of a socket stays. */
   #release(hasPower: boolean): void {
-    this.#stopListening();
-    if (!hasPower) {
-      this.flush();
-      if (this.#peer && this.#state === 'open') this.#failKeepAlive(this.#peer);
-      this.#state = 'closed';
-    }
-    this.#file = undefined;
+    if (!hasPower) this.#endpoint.losePower();
+    this.#file &&= { ...this.#file, path: undefined };
+    this.#pending.length = 0;
     this.close();
   }
 
   #stopListening(): void {
     if (this.#state !== 'listening') return;
-    this.#machine.listeners.delete(this.#file?.inode ?? this.#local.port);
-    this.#state = 'closed';
+    const { listeners } = this.#machine;
+    const key = this.#file?.inode ?? this.#local.port;
+    const others = listeners.get(key)?.filter((each) => each !== this) ?? [];
+    if (others.length > 0) listeners.set(key, others);
+    else listeners.delete(key);
   }
 
   onreadstart(): number {
     this.#isReading = true;
-    if (this.#unread.length > 0) setImmediate(() => this.#read());
+    this.#poll();
     return 0;
   }
 
@@ -411,8 +445,12 @@ export class Tcp extends JSStream {
   }
 
   onshutdown(request: object): number {
-    this.#finish('end');
-    process.nextTick(() => this.finishShutdown(request, 0));
+    const callback = (status: number): void => this.finishShutdown(request, status);
+    if (this.#pending.length > 0) this.#pending.push({ rest: 'end', callback });
+    else {
+      this.#endpoint.shutdown();
+      process.nextTick(callback, 0);
+    }
     return 0;
   }
 
@@ -420,30 +458,35 @@ export class Tcp extends JSStream {
     return this.#state === 'closed';
   }
 
-  #finish(last: 'end' | 'reset'): void {
-    this.flush();
-    if (this.#state !== 'broken' && (!this.#isShut || last === 'reset')) this.#send(last);
-    this.#isShut = true;
-  }
-
-  close(
-    done?: () => void,
-    last: 'end' | 'reset' = this.#unread.some(Buffer.isBuffer) ? 'reset' : 'end',
-  ): void {
+  /** The part of a write that the kernel has not accepted is lost. */
+  close(done?: () => void, isReset = false): void {
     const { path, inode } = this.#file ?? {};
     const { disk } = this.#machine;
     if (path !== undefined && disk.find(path) === inode) disk.set(path, undefined);
     this.#stopListening();
-    if (this.#state !== 'closed') this.#finish(last);
+    this.#endpoint.close(isReset);
     this.#state = 'closed';
     this.#program.handles.delete(this.#handle);
+    for (const { callback } of this.#pending.splice(0)) setImmediate(callback, errno('ECANCELED'));
     if (typeof done === 'function') setImmediate(done);
   }
 
   reset(done?: () => void): number {
-    this.close(done, 'reset');
+    this.close(done, true);
     return 0;
   }
+}
+
+const addressOf = (address: string, port: number): Address => ({
+  address,
+  port,
+  family: address.includes(':') ? 'IPv6' : 'IPv4',
+});
+
+/** Linux connects to the loopback address when it is given the wildcard. */
+function destinationOf(address: string): string {
+  if (isWildcard(address)) return address === '::' ? '::1' : '127.0.0.1';
+  return address.replace(/^::ffff:(?=\d+\.)/i, '');
 }
 
 /** Node takes the path for the address of a socket that cannot tell one. */
@@ -454,9 +497,8 @@ class Pipe extends Tcp {
 }
 Object.assign(Pipe.prototype, { getsockname: undefined, getpeername: undefined });
 
-const NAMES = { end: 'FIN', reset: 'RST' };
-
 export function simulateNetwork(): void {
+  simulateDescriptors();
   Object.assign(internalBinding<object>('tcp_wrap'), { TCP: Tcp });
   Object.assign(internalBinding<object>('pipe_wrap'), { Pipe });
   simulateNames();
