@@ -133,8 +133,8 @@ function reverse({ world, machine }: Program, address: string): readonly string[
   return world.faults.of(['dns'], machine, found) ? 'EAI_AGAIN' : [found.order.name];
 }
 
-/** How long a response takes, in milliseconds. */
-const LOOKUP_MS = 0.1;
+/** How long a name server takes to respond, in milliseconds. */
+const [LOOKUP_MS, MAX_LOOKUP_MS] = [0.1, 25];
 const TTL_SECONDS = 60;
 const SERVICES: Readonly<Record<number, string>> = { 22: 'ssh', 80: 'http', 443: 'https' };
 
@@ -156,11 +156,13 @@ export function simulateNames(): void {
 
 /** A call of the C library's resolver, which ends with these results or this error. */
 function lookUp(program: Program, query: Query, name: string, results: unknown[] | string): number {
-  program.later(LOOKUP_MS, 'lookup', () => {
-    if (typeof results !== 'string') return query.oncomplete(0, ...results);
-    program.tell({ type: 'note', text: `cannot resolve ${name}` });
-    return query.oncomplete(errno(results));
-  });
+  const done = (): void => {
+    if (typeof results === 'string') {
+      program.tell({ type: 'note', text: `cannot resolve ${name}` });
+      query.oncomplete(errno(results));
+    } else query.oncomplete(0, ...results);
+  };
+  program.pool.submit('lookup', () => {}, done);
   return 0;
 }
 
@@ -189,7 +191,7 @@ function simulateResolver(prototype: object): void {
       const results = recordsOf(program, method, name);
       const queries = pending.get(program) ?? new Map<Query, unknown>();
       pending.set(program, queries.set(query, self));
-      program.later(LOOKUP_MS, 'lookup', () => {
+      program.later(LOOKUP_MS + program.loop.drawDelay(MAX_LOOKUP_MS), 'lookup', () => {
         if (!queries.delete(query)) return undefined;
         if (typeof results !== 'string') return query.oncomplete(0, ...results);
         if (method === 'queryA') program.tell({ type: 'note', text: `cannot resolve ${name}` });
