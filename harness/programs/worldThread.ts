@@ -3,24 +3,20 @@
  *
  * Campaigns are synchronous and programs are not. So programs run in a thread of their own, for which the campaign's
  * thread waits. That thread keeps its compiled modules from one behaviour to the next, and is ended if a program hangs.
+ * Native code can crash or block a whole process, so a world moves to a child process when a program first needs some.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import {
-  MessageChannel,
-  type MessagePort,
-  receiveMessageOnPort,
-  Worker,
-} from 'node:worker_threads';
+import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { Stopped } from '../simulation/endless.ts';
-import { type Heartbeat, Watchdog } from '../simulation/watchdog.ts';
+import { entryOf, THREAD_OPTIONS } from './hosting/entry.ts';
+import { type Failure, ORDERS, sharedMemory } from './hosting/protocol.ts';
+import type { RelayData, RelayMessage } from './hosting/relay.ts';
 import {
   ANSWERS,
   type Answer,
-  EVENTS,
   MACHINE,
   type Order,
   type Step,
-  THREAD,
   type WorldOrder,
 } from './world/messages.ts';
 
@@ -35,123 +31,150 @@ export interface Answered extends Answer {
 
 const LOOK_MS = 50;
 
-/** A step hangs when it has taken this much processor time: a database needs some seconds for its first start. */
-const HANGS_MS = 20_000;
-/** A step that takes no processor time, as in a thread that has run out of memory, is given up after this time. */
-const LOST_MS = 300_000;
-/** How long the debugger may take to say where a program is. */
-const DEBUGGER_MS = 15_000;
+export const HANGS = 'returns to its event loop';
 
-const FLAGS = [
-  '--expose-internals',
-  '--experimental-vm-modules',
-  '--experimental-import-meta-resolve',
-  '--no-warnings',
-];
+const CLAUSES: Readonly<Record<Failure['kind'], string>> = {
+  hang: HANGS,
+  crash: 'does not crash its process',
+  unsupported: 'uses only what can be simulated',
+};
 
-/** A thread that can be waited for. It does not keep the process alive. */
-class Thread implements Heartbeat {
-  readonly worker: Worker;
-  readonly port: MessagePort;
-  readonly shared = new Int32Array(new SharedArrayBuffer(16));
+/** Whether a refusal is for a step that hung or crashed. Such a behaviour is too slow to be run many times. */
+export const isFatal = (clause: string): boolean =>
+  clause.endsWith(CLAUSES.hang) || clause.endsWith(CLAUSES.crash);
 
-  constructor(module: string, data: object = {}) {
-    const { port1, port2 } = new MessageChannel();
-    const workerData = { ...data, port: port2, shared: this.shared };
-    // Threads need JavaScript, also where this module runs from its source.
-    const url = new URL(module, import.meta.url.replace(/harness\/programs\/\w+\.ts$/, 'dist/$&'));
-    this.worker = new Worker(url, { execArgv: FLAGS, env: {}, workerData, transferList: [port2] });
-    this.worker.on('error', () => {}).unref();
-    this.port = port1;
+/** The relay reports its own errors, also those while it is loaded: the campaign's thread receives no events. */
+const RELAY = `
+  const { workerData: { failures, entry } } = require('node:worker_threads');
+  const report = (error) => failures.postMessage({ kind: 'crash', detail: [String(error?.stack ?? error)] });
+  process.on('uncaughtException', report);
+  import(entry).catch(report);`;
+
+/** A world that can be waited for. It does not keep the process alive. */
+class Connection {
+  readonly shared = sharedMemory();
+  /** Whether the world has ever answered. */
+  isLoaded = false;
+  readonly #messages = new MessageChannel();
+  readonly #failures = new MessageChannel();
+  readonly #relay: Worker;
+
+  constructor(inProcess: boolean) {
+    const [port, failures] = [this.#messages.port2, this.#failures.port2];
+    const data: RelayData = { port, failures, shared: this.shared, inProcess };
+    this.#relay = new Worker(RELAY, {
+      ...THREAD_OPTIONS,
+      // The child process needs the environment to start, but its world does not get it.
+      env: { ...process.env, NODE_OPTIONS: '' },
+      eval: true,
+      workerData: { ...data, entry: entryOf('./relay.js').href },
+      transferList: [port, failures],
+    });
+    this.#relay.on('error', () => {}).unref();
   }
 
-  get thread(): number {
-    return Atomics.load(this.shared, THREAD);
+  send(order: Order): void {
+    if ('begin' in order) this.#notify({ folder: order.begin.folder });
+    Atomics.add(this.shared, ORDERS, 1);
+    this.#messages.port1.postMessage(order);
   }
 
-  get beats(): number {
-    return Atomics.load(this.shared, EVENTS);
+  receive(): Step | Answer | undefined {
+    return receiveMessageOnPort(this.#messages.port1)?.message;
+  }
+
+  failure(): Failure | undefined {
+    return receiveMessageOnPort(this.#failures.port1)?.message;
+  }
+
+  end(): void {
+    this.#notify('end');
+  }
+
+  #notify(message: RelayMessage): void {
+    this.#relay.postMessage(message);
   }
 }
 
-let thread: Thread | undefined;
+let connection: Connection | undefined;
+let inProcess = false;
+/** The orders of the current behaviour, with which a new world catches up. */
+let history: Order[] = [];
 
-function endThread(): void {
-  void thread?.worker.terminate();
-  thread = undefined;
+function endWorld(): void {
+  connection?.end();
+  connection = undefined;
 }
 
 /** Begins a behaviour. */
 export function* begin(order: WorldOrder, signal: Stop): Waiting<void> {
   if (!(yield* ask({ begin: order }, order, signal)).isWorn) return;
-  endThread();
+  endWorld();
   yield* ask({ begin: order }, order, signal);
 }
 
-/** Throws `Stopped` at the signal. A step that hangs is the last one, and is refused. */
+/** Throws `Stopped` at the signal. A step that hangs or crashes is the last one, and is refused. */
 export function* ask(order: Order, world: WorldOrder, signal: Stop): Waiting<Answered> {
-  thread ??= new Thread('./world/main.js');
-  const { port, shared, worker } = thread;
-  const answers = Atomics.load(shared, ANSWERS);
+  if ('begin' in order) history = [];
+  history.push(order);
+  let answer = yield* request(order, world, signal);
+  if (!answer.needsProcess) return answer;
+  endWorld();
+  inProcess = true;
+  for (const earlier of history) {
+    answer = yield* request(earlier, world, signal);
+    if (connection === undefined) break;
+  }
+  return answer;
+}
+
+function giveUp(cause: string): never {
+  endWorld();
+  throw new Error(`programs cannot be simulated on Node ${process.versions.node}: ${cause}`);
+}
+
+function* request(order: Order, world: WorldOrder, signal: Stop): Waiting<Answered> {
+  connection ??= new Connection(inProcess);
+  const current = connection;
+  const { shared } = current;
   const steps: Step[] = [];
-  const watchdog = new Watchdog(thread);
-  port.postMessage(order);
+  current.send(order);
   for (;;) {
-    const isAnswered = Atomics.load(shared, ANSWERS) !== answers;
-    for (
-      let next = receiveMessageOnPort(port);
-      next !== undefined;
-      next = receiveMessageOnPort(port)
-    ) {
-      const message = next.message as Step | Answer;
+    // In this order, so that no message before a failure is missed, and no wake-up.
+    const answers = Atomics.load(shared, ANSWERS);
+    const failure = current.failure();
+    for (let message = current.receive(); message !== undefined; message = current.receive()) {
       if ('program' in message) steps.push(message);
-      else if (message.error === undefined) return { ...message, steps };
-      else {
-        endThread();
-        throw new Error(
-          `programs cannot be simulated on Node ${process.versions.node}: ${message.error}`,
-        );
+      else if (message.error !== undefined) giveUp(message.error);
+      else if (failure === undefined) {
+        current.isLoaded = true;
+        return { ...message, steps };
       }
     }
-    if (signal?.aborted) {
-      endThread();
-      throw new Stopped();
-    }
-    const { computedMs, blockedMs } = watchdog.poll();
-    if (computedMs > HANGS_MS || blockedMs > LOST_MS) {
-      const step = hangingStep(
-        worker.threadId,
-        world,
-        shared[MACHINE] ?? 0,
-        steps.at(-1)?.time ?? 0,
-      );
-      endThread();
+    if (failure !== undefined) {
+      if (!current.isLoaded || !('until' in order)) giveUp(failure.detail.join('\n'));
+      endWorld();
+      const step = lastStep(failure, world, shared[MACHINE] ?? 0, steps.at(-1)?.time ?? 0);
       return { time: step.time, events: 0, steps: [...steps, step] };
     }
-    if (!isAnswered) yield (ms) => void Atomics.wait(shared, ANSWERS, answers, ms);
+    if (signal?.aborted) {
+      endWorld();
+      throw new Stopped();
+    }
+    yield (ms) => void Atomics.wait(shared, ANSWERS, answers, ms);
   }
 }
 
-export const HANGS = 'returns to its event loop';
-
-function hangingStep(
-  threadId: number,
-  { machines, folder }: WorldOrder,
+function lastStep(
+  { kind, detail }: Failure,
+  { machines }: WorldOrder,
   machine: number,
   time: number,
 ): Step {
   const { name = '', group = '' } = machines[machine] ?? {};
-  const asking = new Thread('./whereThread.js', { threadId, folder, patience: DEBUGGER_MS });
-  Atomics.wait(asking.shared, ANSWERS, 0, 2 * DEBUGGER_MS);
-  const found: unknown = receiveMessageOnPort(asking.port)?.message;
-  const frames = typeof found === 'string' ? found : '';
-  const what = `One step has run for ${HANGS_MS / 1_000} seconds. Look for a loop that never ends, also of promises or ticks.`;
-  const refused = {
-    type: 'refused',
-    clause: `${group} ${HANGS}`,
-    detail: [what, ...frames.split('\n')],
-  } as const;
-  return { program: name, time, action: 'hang', cause: undefined, sent: [], output: [refused] };
+  const refused = { type: 'refused', clause: `${group} ${CLAUSES[kind]}`, detail } as const;
+  const action = kind === 'hang' ? 'hang' : 'abort';
+  return { program: name, time, action, cause: undefined, sent: [], output: [refused] };
 }
 
 export function blocking<Result>(work: Waiting<Result>): Result {

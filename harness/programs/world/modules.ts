@@ -182,7 +182,7 @@ export class Modules {
       return { observe, definePrograms, redisStandIn: {} };
     }
     if (file.startsWith(SHARED)) return once(file, () => builtIn(file.slice(SHARED.length)));
-    if (file.endsWith('.node')) return once(file, () => loadNative(file));
+    if (file.endsWith('.node')) return loadNative(this.#program, file);
     return (this.#Module._cache[file] ?? this.#run(file, parent)).exports;
   }
 

@@ -1,0 +1,32 @@
+/** # How the threads and the process around a world are started */
+import { createRequire } from 'node:module';
+import { pathToFileURL } from 'node:url';
+import { UNPATCHED_FS } from './protocol.ts';
+
+const FLAGS = [
+  '--expose-internals',
+  '--experimental-vm-modules',
+  '--experimental-import-meta-resolve',
+  '--no-warnings',
+];
+
+/** Without the user's NODE_OPTIONS, whose agents and loaders would run in every program. */
+export const THREAD_OPTIONS = { execArgv: FLAGS, env: {} };
+
+/** The URL that starts a module, given relative to this one. Under Yarn's Plug'n'Play it first installs Yarn's loaders. */
+export function entryOf(module: string): URL {
+  // Threads need JavaScript, also where this module runs from its source.
+  const built = import.meta.url.replace(/harness\/programs\/hosting\/\w+\.ts$/, 'dist/$&');
+  const url = new URL(module, built);
+  if (process.versions['pnp'] === undefined) return url;
+  const api = createRequire(import.meta.url).resolve('pnpapi');
+  const source = `
+    import fs from 'node:fs';
+    import { createRequire, register } from 'node:module';
+    process[Symbol.for('${UNPATCHED_FS}')] = [{ ...fs }, { ...fs.promises }];
+    const api = ${JSON.stringify(api)};
+    createRequire(api)(api).setup();
+    register('./.pnp.loader.mjs', ${JSON.stringify(pathToFileURL(api))});
+    await import(${JSON.stringify(url)});`;
+  return new URL(`data:text/javascript,${encodeURIComponent(source)}`);
+}

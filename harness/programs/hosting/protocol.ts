@@ -1,0 +1,29 @@
+/** # What the threads and the process around a world exchange, beside orders and answers */
+
+/** Indexes in the shared memory, after those of `world/messages.ts`: how many orders were sent, and 1 while a native job runs. */
+export const [ORDERS, AWAITS_JOB] = [6, 7];
+
+export const sharedMemory = (): Int32Array => new Int32Array(new SharedArrayBuffer(32));
+
+/** A world in a child process writes its messages to this descriptor synchronously, so a crash loses none. */
+export const MESSAGES_FD = 3;
+
+/** Each of these messages begins with its length, in this many bytes. */
+export const HEADER_BYTES = 4;
+
+/** Where a world in a child process is, for the report of a crash. */
+export interface Position {
+  /** The index of the machine whose step it is. */
+  readonly machine: number;
+  /** The latest call of native code in that step, with its stack. */
+  readonly call: readonly string[];
+}
+
+/** Why a world cannot go on. */
+export interface Failure {
+  readonly kind: 'hang' | 'crash' | 'unsupported';
+  readonly detail: readonly string[];
+}
+
+/** Under this symbol `process` has the functions of `fs` and `fs.promises` from before Yarn patched them. */
+export const UNPATCHED_FS = 'ironfleet.unpatchedFs';

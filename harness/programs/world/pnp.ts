@@ -1,0 +1,25 @@
+/**
+ * # Yarn's Plug'n'Play
+ *
+ * Yarn patches `fs` to read zip files. The simulator needs that to load packages. Programs get Node's own functions: Yarn's
+ * keep open archives for the whole thread, and complete in another order.
+ */
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { UNPATCHED_FS } from '../hosting/protocol.ts';
+import { running } from './seams.ts';
+
+export function hidePlugAndPlay(): void {
+  const unpatched: readonly object[] | undefined = Reflect.get(process, Symbol.for(UNPATCHED_FS));
+  if (unpatched === undefined) return;
+  for (const [index, owner] of [fs, fs.promises].entries()) {
+    for (const [name, original] of Object.entries(unpatched[index] ?? {})) {
+      const patched = Reflect.get(owner, name);
+      if (typeof original !== 'function' || patched === original) continue;
+      const apply = (_: unknown, self: unknown, args: unknown[]): unknown =>
+        Reflect.apply(running.program ? original : patched, self, args);
+      Reflect.set(owner, name, new Proxy(original, { apply }));
+    }
+  }
+  syncBuiltinESMExports();
+}

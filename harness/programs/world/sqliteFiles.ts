@@ -1,0 +1,123 @@
+/**
+ * # The files of SQLite
+ *
+ * SQLite does its own system calls, so it gets a copy of each database in the world's scratch folder. The copy is written
+ * back to the simulated disk when the program looks at the file, and when the program ends. It is not closed first: the
+ * next start recovers from the journal, as after a real crash.
+ */
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { requireProcess } from './answer.ts';
+import { FILE, type Inode } from './disk.ts';
+import type { Program } from './program.ts';
+import { outside } from './seams.ts';
+
+const JOURNALS = ['-wal', '-journal'];
+
+interface Copy {
+  readonly real: string;
+  /** The simulated file, and its bytes when the two were last equal. */
+  inode: Inode | undefined;
+  bytes: Uint8Array;
+}
+
+let folders = 0;
+
+export class SqliteFiles {
+  readonly #program: Program;
+  readonly #folder = join(requireProcess(), `${++folders}`);
+  /** By simulated path. */
+  readonly #copies = new Map<string, Copy>();
+  #made = 0;
+  #isBusy = false;
+
+  constructor(program: Program) {
+    this.#program = program;
+    outside(() => mkdirSync(this.#folder));
+    program.onEnd.push(() => {
+      this.writeBack();
+      program.machine.disk.beforeLookup.clear();
+      outside(() => rmSync(this.#folder, { recursive: true, force: true }));
+    });
+  }
+
+  /** The real path that SQLite opens for a path of the program. */
+  realPathOf(given: string): string {
+    const { machine, folder, isOver } = this.#program;
+    const path = resolve(folder, given);
+    // SQLite reports its own error for a folder that does not exist.
+    if (isOver || !this.#find(dirname(path))?.entries || this.#find(path)?.entries)
+      return join(this.#folder, 'missing', 'database');
+    const known = this.#copies.get(path);
+    if (known !== undefined && this.#isCurrent(path, known)) return known.real;
+    const real = join(this.#folder, `${++this.#made}.db`);
+    for (const suffix of ['', ...JOURNALS]) {
+      const inode = this.#find(path + suffix);
+      const bytes = Uint8Array.from(inode?.bytes ?? []);
+      if (inode !== undefined) outside(() => writeFileSync(real + suffix, bytes));
+      if (suffix === '') this.#copies.set(path, { real, inode, bytes });
+      machine.disk.beforeLookup.set(basename(path) + suffix, () => this.writeBack());
+    }
+    return real;
+  }
+
+  simulatedPathOf(real: unknown): unknown {
+    return [...this.#copies].find(([, copy]) => copy.real === real)?.[0] ?? real;
+  }
+
+  writeBack(): void {
+    if (this.#isBusy) return;
+    this.#isBusy = true;
+    try {
+      for (const [path, copy] of this.#copies) this.#writeBackFile(path, copy);
+    } finally {
+      this.#isBusy = false;
+    }
+  }
+
+  /** Looks a file up without writing it back. */
+  #find(path: string): Inode | undefined {
+    const wasBusy = this.#isBusy;
+    this.#isBusy = true;
+    try {
+      return this.#program.machine.disk.find(path);
+    } catch {
+      return undefined;
+    } finally {
+      this.#isBusy = wasBusy;
+    }
+  }
+
+  /** False if the program has deleted, replaced or changed the file through `fs`. */
+  #isCurrent(path: string, { inode, bytes }: Copy): boolean {
+    return this.#find(path) === inode && (!inode || Buffer.compare(inode.bytes, bytes) === 0);
+  }
+
+  #writeBackFile(path: string, copy: Copy): void {
+    if (!this.#isCurrent(path, copy) || !this.#find(dirname(path))?.entries) return;
+    for (const suffix of JOURNALS) this.#store(path + suffix, copy.real + suffix);
+    copy.inode = this.#store(path, copy.real);
+    copy.bytes = Uint8Array.from(copy.inode?.bytes ?? []);
+  }
+
+  /** What SQLite has written is durable, with the folders that lead to it. */
+  #store(path: string, real: string): Inode | undefined {
+    const { disk } = this.#program.machine;
+    const bytes = outside(() => (existsSync(real) ? readFileSync(real) : undefined));
+    const old = this.#find(path);
+    if (bytes && old ? Buffer.compare(bytes, old.bytes) === 0 : !bytes && !old) return old;
+    if (bytes === undefined) disk.set(path, undefined);
+    else if (old === undefined) disk.put(path, new Uint8Array(0), FILE | 0o644);
+    const inode = this.#find(path);
+    if (bytes && inode) {
+      inode.resize(bytes.length);
+      inode.write(bytes, 0);
+      inode.modified = this.#program.now();
+    }
+    for (let each = path; ; each = dirname(each)) {
+      const flushed = this.#find(each);
+      if (flushed) disk.beginFlush(flushed)();
+      if (each === dirname(each)) return inode;
+    }
+  }
+}
