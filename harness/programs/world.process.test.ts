@@ -216,7 +216,7 @@ test.for([
     /It uses worker_threads.Worker/,
   ],
   ["import dgram from 'node:dgram';\ndgram.createSocket('udp4');", /It uses dgram.createSocket/],
-  ["import fs from 'node:fs';\nfs.symlinkSync('a', 'b');", /It uses fs.symlink/],
+  ["import fs from 'node:fs';\nfs.watch('.');", /It uses fs.watch/],
   ['const a = 1;\nconst = 2;', /SyntaxError: .*a.js:2/],
   ["import 'no-such-package';", /Cannot find package 'no-such-package'/],
 ])('is refused, with program and place: %s', ([source, message]) => {

@@ -1,7 +1,8 @@
 /** # Replaces the binding of `node:fs` with the simulated operations */
 import fs from 'node:fs';
 import { Errno } from './disk.ts';
-import { errorOf, perform } from './fileCall.ts';
+import { perform } from './fileCall.ts';
+import { errorOf } from './fileErrors.ts';
 import { FLUSH, fileOf, OPERATIONS } from './files.ts';
 import { internalBinding, refuseCalls, replace } from './seams.ts';
 

@@ -1,8 +1,8 @@
 /** # One call of Node's binding for files. With a callback or a promise, it is a job of the thread pool. */
-import { getSystemErrorMap } from 'node:util';
 import { Errno } from './disk.ts';
+import { errorOf, validateArguments } from './fileErrors.ts';
 import type { Program } from './program.ts';
-import { errno, internalBinding, running } from './seams.ts';
+import { internalBinding, running } from './seams.ts';
 
 type Operation = (...args: never[]) => unknown;
 type Callback = (error: unknown, result?: unknown) => void;
@@ -21,15 +21,6 @@ const binding = internalBinding<{
 /** The action of the step in which an operation completes, such as `fs.read`. */
 const actionOf = (name: string): string =>
   `fs.${name.replace(/FileHandle$|Buffers?$|String$/, '')}`;
-
-export function errorOf(thrown: unknown, name: string, [path]: readonly unknown[]): unknown {
-  if (!(thrown instanceof Errno)) throw thrown;
-  const { code } = thrown;
-  const syscall = /^(?:open$|openFile|readFile|writeFile)/.test(name) ? 'open' : name;
-  const where = typeof path === 'string' ? { path } : undefined;
-  const message = `${code}: ${getSystemErrorMap().get(errno(code))?.[1]}, ${syscall}${where ? ` '${path}'` : ''}`;
-  return Object.assign(new Error(message), { errno: errno(code), code, syscall }, where);
-}
 
 function call(name: string, operation: Operation, args: readonly unknown[]): unknown {
   try {
@@ -72,6 +63,7 @@ export function perform(
   args: readonly unknown[],
   flush?: Flush,
 ): unknown {
+  validateArguments(name, args);
   const form = args.find(
     (arg) => arg === binding.kUsePromises || arg instanceof binding.FSReqCallback,
   );

@@ -3,39 +3,67 @@
  *
  * The three forms of `node:fs` call the same binding, so each operation is written once. None reaches the real disk.
  */
+import { constants } from 'node:buffer';
 import fs from 'node:fs';
-import { join, resolve } from 'node:path';
-import { type Disk, Errno, FILE, FOLDER, type Inode, type OpenFile, realStat } from './disk.ts';
+import { isAbsolute, join, resolve } from 'node:path';
+import {
+  type Disk,
+  Errno,
+  FILE,
+  FOLDER,
+  type Inode,
+  LINK,
+  MAX_BYTES,
+  type OpenFile,
+  realStat,
+  SOCKET,
+} from './disk.ts';
 import { type Flush, perform } from './fileCall.ts';
+import { textOf } from './fileErrors.ts';
+import { FileHandle } from './fileHandle.ts';
 import { print } from './globals.ts';
 import type { Program } from './program.ts';
 import { errno, internalBinding, running } from './seams.ts';
+import { isSystemPath, STANDARD_STREAMS } from './systemFiles.ts';
 
-type Path = string | Buffer;
+type Path = string | Uint8Array;
 type Position = number | bigint | null | undefined;
 
-const { O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_DSYNC, COPYFILE_EXCL } =
-  fs.constants;
+const { O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_DSYNC } = fs.constants;
+const { O_DIRECTORY, O_NOFOLLOW, COPYFILE_EXCL, COPYFILE_FICLONE_FORCE, X_OK } = fs.constants;
+
+const { MAX_STRING_LENGTH } = constants;
 
 /** How long a flush takes, in milliseconds. */
 const FLUSH_MS = 1;
 /** On a full disk a file still grows to the end of its last block. */
 const BLOCK = 4_096;
 
-const binding = internalBinding<{ statFsValues: Float64Array; kUsePromises: symbol }>('fs');
+const binding = internalBinding<{ statFsValues: Float64Array }>('fs');
 
 const current = (): Program => running.program as Program;
 const disk = (): Disk => current().machine.disk;
-const absolute = (path: Path): string => resolve(String(path));
 const inodeAt = (path: Path): Inode => disk().get(absolute(path));
+/** A symbolic link at the end of the path is not followed. */
+const entryAt = (path: Path): Inode => disk().get(absolute(path), false);
 const bytesOf = (view: ArrayBufferView): Uint8Array =>
   new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
 const encoded = (text: string, encoding: unknown) =>
-  encoding === 'buffer' ? Buffer.from(text) : text;
-const typeOf = ({ entries }: Inode): number => (entries ? 2 : 1);
+  encoding === 'buffer'
+    ? Buffer.from(text)
+    : Buffer.from(text).toString((encoding ?? undefined) as BufferEncoding | undefined);
+/** The numbers of libuv for the type of a folder's entry. Any other entry is a character device. */
+const ENTRY_TYPES = { [FILE]: 1, [FOLDER]: 2, [LINK]: 3, [SOCKET]: 5 };
+const typeOf = ({ type }: Inode): number => ENTRY_TYPES[type] ?? 6;
 
-function fail(code: string): never {
-  throw new Errno(code);
+function fail(...args: ConstructorParameters<typeof Errno>): never {
+  throw new Errno(...args);
+}
+
+/** It is not normalized, because `..` after a symbolic link and a final slash have a meaning. */
+function absolute(path: Path): string {
+  const text = textOf(path) || fail('ENOENT');
+  return isAbsolute(text) ? text : `${current().folder}/${text}`;
 }
 
 /** To be called before each change of the disk: a fault may kill the program here. */
@@ -52,8 +80,8 @@ const flushMs = (): number => faultOf('slowDisk')?.by ?? FLUSH_MS;
 
 /** Returns the function that completes it. */
 function beginFlush(fd: number): () => void {
-  const inode = fd < 3 ? undefined : fileOf(fd).inode;
-  return inode ? beforeChange(inode).beginFlush(inode) : () => {};
+  const { inode } = fileOf(fd);
+  return inode.device ? () => {} : beforeChange(inode).beginFlush(inode);
 }
 
 /** A step takes no time, so a slow disk holds the program up after it. */
@@ -65,32 +93,51 @@ function flushNow(fd: number): void {
 
 export const FLUSH: Flush = { begin: beginFlush, duration: flushMs };
 
-export const fileOf = (fd: number): OpenFile => current().files.get(fd) ?? fail('EBADF');
+export function fileOf(fd: number): OpenFile {
+  const path = STANDARD_STREAMS[fd];
+  if (path !== undefined) return { inode: inodeAt(path), path, flags: O_RDWR, position: 0 };
+  return current().files.get(fd) ?? fail('EBADF');
+}
+
+/** A missing file that the real machine has was probably forgotten in the description. */
+function refuseIfOutside(path: string): void {
+  if (disk().isVisible(path) || isSystemPath(path) || !realStat(path)) return;
+  const way = 'Move the file there, or name its folder under `reads`.';
+  current().refuseCall(
+    'reads only files of its project',
+    `It reads ${path}, outside of ${current().world.order.folder}. ${way}`,
+  );
+}
+
+/** To be called before a file is changed and then has this size. */
+function refuseIfTooLarge({ inode, path }: OpenFile, size: number): void {
+  if (disk().canHold(inode, size)) return;
+  current().refuseCall(
+    'writes no more than a simulated disk holds',
+    `It would keep more than ${MAX_BYTES / 2 ** 30} GiB in files that it has written, the latest being ${path}.`,
+    'A simulated disk is in memory. Give the program smaller data or smaller limits in the test, by `args` or `env`.',
+  );
+}
 
 function open(given: Path, flags: number, mode = 0o666): number {
-  const [program, path] = [current(), absolute(given)];
-  const found = disk().find(path);
-  const isOutside = !(
-    found
-    || flags & O_CREAT
-    || disk().isVisible(path)
-    || /^\/(?:proc|sys|dev)\//.test(path)
-  );
-  if (isOutside && realStat(path)) {
-    const way = 'Move the file there, or name its folder under `reads`.';
-    program.refuseCall(
-      'reads only files of its project',
-      `It reads ${path}, outside of ${program.world.order.folder}. ${way}`,
-    );
-  }
-  if (found && flags & O_CREAT && flags & O_EXCL) fail('EEXIST');
+  const [program, wanted] = [current(), absolute(given)];
+  const isExclusive = flags & O_CREAT && flags & O_EXCL;
+  const followsLink = !(isExclusive || flags & O_NOFOLLOW);
+  const [, , found, path = resolve(wanted)] = disk().resolve(wanted, followsLink) ?? [];
+  if (!found && !(flags & O_CREAT)) refuseIfOutside(path);
+  if (found && isExclusive) fail('EEXIST');
+  if (flags & O_CREAT && wanted.endsWith('/')) fail('EISDIR');
   const inode =
-    found ?? (flags & O_CREAT ? beforeChange().create(path, FILE | mode) : fail('ENOENT'));
-  if (inode.entries && flags & (O_WRONLY | O_RDWR)) fail('EISDIR');
-  if (flags & O_TRUNC) beforeChange(inode).resize(inode, 0);
+    found
+    ?? (flags & O_CREAT ? beforeChange().create(path, FILE | (mode & 0o7777)) : fail('ENOENT'));
+  if (inode.type === LINK) fail('ELOOP');
+  if (inode.type === SOCKET) fail('ENXIO');
+  if (inode.entries && flags & (O_WRONLY | O_RDWR | O_CREAT)) fail('EISDIR');
+  if (!inode.entries && flags & O_DIRECTORY) fail('ENOTDIR');
+  if (flags & O_TRUNC && !inode.device) beforeChange(inode).resize(inode, 0);
   let fd = 3;
   while (program.files.has(fd)) fd++;
-  program.files.set(fd, { inode, flags, position: 0 });
+  program.files.set(fd, { inode, path, flags, position: 0 });
   return fd;
 }
 
@@ -105,16 +152,30 @@ function transfer(file: OpenFile, position: Position, move: (at: number) => numb
 }
 
 function read(fd: number, buffers: readonly ArrayBufferView[], position: Position): number {
-  if (fd === 0) return 0;
   const file = fileOf(fd);
-  if (file.flags & O_WRONLY) fail('EBADF');
+  const { inode } = file;
+  if (file.flags & O_WRONLY) fail('EBADF', 'read');
   return transfer(file, position, (start) =>
-    buffers.reduce((count, buffer) => {
-      const part = file.inode.bytes.subarray(start + count, start + count + buffer.byteLength);
-      bytesOf(buffer).set(part);
-      return count + part.length;
-    }, 0),
+    buffers
+      .map(bytesOf)
+      .reduce(
+        (count, into) =>
+          count + (inode.device?.read(into, current()) ?? inode.read(into, start + count)),
+        0,
+      ),
   );
+}
+
+/** Reads from the file's own position to its end. */
+function readText(fd: number): string {
+  const { inode, position } = fileOf(fd);
+  const size = Math.max(0, inode.size - position);
+  if (size > MAX_STRING_LENGTH) {
+    const message = `Cannot create a string longer than 0x${MAX_STRING_LENGTH.toString(16)} characters`;
+    throw Object.assign(new Error(message), { code: 'ERR_STRING_TOO_LONG' });
+  }
+  const into = Buffer.alloc(size);
+  return into.toString('utf8', 0, read(fd, [into], null));
 }
 
 function write(fd: number, bytes: Uint8Array, position?: Position): number {
@@ -123,17 +184,31 @@ function write(fd: number, bytes: Uint8Array, position?: Position): number {
     return bytes.length;
   }
   const file = fileOf(fd);
-  if (!(file.flags & (O_WRONLY | O_RDWR))) fail('EBADF');
-  if (file.flags & O_APPEND) file.position = file.inode.size;
+  const { inode } = file;
+  if (!(file.flags & (O_WRONLY | O_RDWR))) fail('EBADF', 'write');
+  if (inode.device) {
+    const stream = STANDARD_STREAMS.indexOf(inode.real ?? '');
+    return stream > 0 ? write(stream, bytes) : bytes.length;
+  }
+  if (bytes.length === 0) return 0;
+  if (file.flags & O_APPEND) file.position = inode.size;
   return transfer(file, file.flags & O_APPEND ? null : position, (at) => {
-    const { inode } = file;
     const isFull = faultOf('fullDisk') && !inode.isRecord;
     const room = isFull ? Math.ceil(inode.size / BLOCK) * BLOCK - at : bytes.length;
-    if (room <= 0 && bytes.length > 0) fail('ENOSPC');
-    beforeChange(inode).write(inode, bytes.subarray(0, room), at);
+    if (room <= 0) fail('ENOSPC', 'write');
+    const part = bytes.subarray(0, room);
+    refuseIfTooLarge(file, Math.max(inode.size, at + part.length));
+    beforeChange(inode).write(inode, part, at);
     if (file.flags & O_DSYNC) flushNow(fd);
-    return Math.min(room, bytes.length);
+    return part.length;
   });
+}
+
+function truncate(fd: number, size: number): void {
+  const file = fileOf(fd);
+  if (!(file.flags & (O_WRONLY | O_RDWR)) || file.inode.device) fail('EINVAL');
+  if (size > 0) refuseIfTooLarge(file, Math.max(size, file.inode.size));
+  beforeChange(file.inode).resize(file.inode, size);
 }
 
 function writeAll(fd: number, bytes: Uint8Array): void {
@@ -154,67 +229,113 @@ function withFile<Result>(
   }
 }
 
+function copyFile(from: Path, to: Path, mode?: number | null): void {
+  const { inode } = withFile(from, 0, 0, fileOf);
+  if (inode.entries) fail('EISDIR');
+  if ((mode ?? 0) & COPYFILE_FICLONE_FORCE) fail('ENOTSUP');
+  const isSame = disk().find(absolute(to)) === inode;
+  const flags =
+    O_WRONLY | O_CREAT | (isSame ? 0 : O_TRUNC) | ((mode ?? 0) & COPYFILE_EXCL ? O_EXCL : 0);
+  withFile(to, flags, inode.mode, (fd) => {
+    const copy = fileOf(fd);
+    if (isSame || copy.inode.device) return;
+    if (inode.size > MAX_BYTES) refuseIfTooLarge(copy, inode.size);
+    chmod(copy.inode, inode.mode);
+    writeAll(fd, inode.bytes);
+  });
+}
+
+/** Seconds and nanoseconds. */
+const timespec = (ms: number): number[] => {
+  const seconds = Math.floor(ms / 1_000);
+  return [seconds, Math.round((ms - seconds * 1_000) * 1e3) * 1e3];
+};
+
 /** The fields of `fs.Stats`, in the order of the binding. */
-function stats({ mode, number, size, modified }: Inode, isBig: boolean) {
-  const time = [Math.floor(modified / 1_000), (modified % 1_000) * 1e6];
-  const owner = [process.getuid?.() ?? 0, process.getgid?.() ?? 0];
+function stats(inode: Inode, isBig: boolean) {
+  const { uid = process.getuid?.() ?? 0, gid = process.getgid?.() ?? 0, size } = inode;
   const fields = [
-    1,
-    mode,
-    1,
-    ...owner,
-    0,
-    4_096,
-    number,
-    size,
-    Math.ceil(size / 512),
-    ...time,
-    ...time,
-    ...time,
-    ...time,
+    ...[1, inode.mode, inode.links, uid, gid, 0, BLOCK, inode.number, size, Math.ceil(size / 512)],
+    ...[inode.accessed, inode.modified, inode.changed, inode.created].flatMap(timespec),
   ];
   return isBig ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
 }
 
-const stat = (path: Path, isBig: boolean, _: unknown, mustExist = true) =>
-  mustExist || disk().find(absolute(path)) ? stats(inodeAt(path), isBig) : undefined;
+const statWith =
+  (lookUp: typeof inodeAt) =>
+  (path: Path, isBig: boolean, _: unknown, mustExist = true) => {
+    try {
+      return stats(lookUp(path), isBig);
+    } catch (error) {
+      if (!mustExist && error instanceof Errno && /^(?:ENOENT|ENOTDIR)$/.test(error.code)) return;
+      throw error;
+    }
+  };
 
 function remove(path: Path, objection: (inode: Inode) => string | false): void {
-  const code = objection(inodeAt(path));
+  const code = objection(entryAt(path));
   if (code) fail(code);
   beforeChange().set(absolute(path), undefined);
 }
 
 const hasEntries = (folder: Inode): string | false => disk().list(folder).length > 0 && 'ENOTEMPTY';
 const isFolder = ({ entries }: Inode): string | false => entries !== undefined && 'EISDIR';
+const realPath = (path: Path): string =>
+  disk().resolve(absolute(path), false)?.[3] ?? fail('ENOENT');
+
+function rename(from: Path, to: Path): void {
+  const [inode, old] = [entryAt(from), disk().find(absolute(to), false)];
+  if (old === inode) return;
+  if (realPath(to).startsWith(`${realPath(from)}/`)) fail('EINVAL');
+  const objection = old && (inode.entries ? hasEntries : isFolder)(old);
+  if (objection) fail(objection);
+  beforeChange().set(absolute(to), inode, absolute(from));
+}
+
+function link(from: Path, to: Path): void {
+  const inode = entryAt(from);
+  if (disk().find(absolute(to), false)) fail('EEXIST');
+  if (inode.entries) fail('EPERM');
+  beforeChange().set(absolute(to), inode);
+}
+
+const update = (inode: Inode, fields: Partial<Inode>): void =>
+  void Object.assign(inode, fields, { changed: current().now() });
 const chmod = (inode: Inode, mode: number): void =>
-  void Object.assign(inode, { mode: (inode.mode & ~0o7777) | (mode & 0o7777) });
-const touch = (inode: Inode, seconds: number): void =>
-  void Object.assign(inode, { modified: Math.round(seconds * 1_000) });
-const exists = (path: Path): void => void inodeAt(path);
-const isOpen = (fd: number): void => void (fd < 3 || fileOf(fd));
+  update(inode, { mode: inode.type | (mode & 0o7777) });
+const touch = (inode: Inode, accessed: number, modified: number): void =>
+  update(inode, { accessed: accessed * 1_000, modified: modified * 1_000 });
+/** The id -1, also as an unsigned number, changes nothing. */
+const chown = (inode: Inode, uid: number, gid: number): void =>
+  update(inode, { ...(~uid !== 0 && { uid }), ...(~gid !== 0 && { gid }) });
+
+/** An operation on an inode in its three variants: by path, by a path whose last link is not followed, and by descriptor. */
+function variants<Args extends unknown[]>(
+  name: string,
+  change: (inode: Inode, ...args: Args) => void,
+) {
+  return {
+    [name]: (path: Path, ...args: Args) => change(inodeAt(path), ...args),
+    [`l${name}`]: (path: Path, ...args: Args) => change(entryAt(path), ...args),
+    [`f${name}`]: (fd: number, ...args: Args) => change(fileOf(fd).inode, ...args),
+  };
+}
 
 export const OPERATIONS = {
-  ...{ open, close, stat, lstat: stat, access: exists, chown: exists, lchown: exists },
-  ...{ fsync: flushNow, fdatasync: flushNow, fchown: isOpen },
-  openFileHandle(path: Path, flags: number, mode: number) {
-    const fd = open(path, flags, mode);
-    return {
-      fd,
-      getAsyncId: () => 0,
-      releaseFD: () => fd,
-      close: () => perform('close', close, [fd, binding.kUsePromises]),
-      closeSync: () => close(fd),
-    };
+  ...{ open, close, copyFile, rename, link, stat: statWith(inodeAt), lstat: statWith(entryAt) },
+  ...{ fsync: flushNow, fdatasync: flushNow, ftruncate: truncate },
+  ...{ ...variants('chmod', chmod), ...variants('chown', chown), ...variants('utimes', touch) },
+  /** Programs have the rights of root. */
+  access(path: Path, wanted: number) {
+    const { mode, entries } = inodeAt(path);
+    if (wanted & X_OK && !entries && !(mode & 0o111)) fail('EACCES');
   },
+  openFileHandle: (path: Path, flags: number, mode: number) =>
+    new FileHandle(open(path, flags, mode), { close, read }),
   read: (fd: number, into: ArrayBufferView, offset: number, length: number, at: Position) =>
     read(fd, [bytesOf(into).subarray(offset, offset + length)], at),
   readBuffers: read,
-  readFileUtf8: (file: Path | number, flags: number) =>
-    withFile(file, flags, 0o666, (fd) => {
-      const into = Buffer.alloc(fd === 0 ? 0 : fileOf(fd).inode.size);
-      return into.toString('utf8', 0, read(fd, [into], null));
-    }),
+  readFileUtf8: (file: Path | number, flags: number) => withFile(file, flags, 0o666, readText),
   writeBuffer: (
     fd: number,
     from: ArrayBufferView,
@@ -235,17 +356,9 @@ export const OPERATIONS = {
     write(fd, Buffer.from(text, encoding), at),
   writeFileUtf8: (file: Path | number, text: string, flags: number, mode: number) =>
     void withFile(file, flags, mode, (fd) => writeAll(fd, Buffer.from(text))),
-  copyFile(from: Path, to: Path, mode = 0) {
-    const { bytes } = withFile(from, 0, 0, (fd) => fileOf(fd).inode);
-    const flags = O_WRONLY | O_CREAT | O_TRUNC | (mode & COPYFILE_EXCL ? O_EXCL : 0);
-    const copy = bytes.slice();
-    withFile(to, flags, 0o666, (fd) => writeAll(fd, copy));
-  },
-  ftruncate: (fd: number, size: number) =>
-    beforeChange(fileOf(fd).inode).resize(fileOf(fd).inode, size),
-  fstat: (fd: number, isBig: boolean) =>
-    stats(fd < 3 ? inodeAt('/proc/self/limits') : fileOf(fd).inode, isBig),
-  statfs: (_: Path, isBig: boolean) => {
+  fstat: (fd: number, isBig: boolean) => stats(fileOf(fd).inode, isBig),
+  statfs(path: Path, isBig: boolean) {
+    inodeAt(path);
     const [all, free] = [2 ** 24, faultOf('fullDisk') ? 0 : 2 ** 24];
     // Newer versions of Node have the size of a fragment after that of a block.
     const fields = [
@@ -263,19 +376,29 @@ export const OPERATIONS = {
   existsSync: (path: Path) => OPERATIONS.internalModuleStat(path) >= 0,
   internalModuleStat(...args: unknown[]): number {
     try {
-      return typeOf(inodeAt(args.at(-1) as Path)) - 1;
+      return inodeAt(args.at(-1) as Path).entries ? 1 : 0;
     } catch {
       return errno('ENOENT');
     }
   },
-  realpath: (path: Path, encoding: unknown) => inodeAt(path) && encoded(absolute(path), encoding),
-  readlink: (path: Path) => inodeAt(path) && fail('EINVAL'),
+  realpath: (path: Path, encoding: unknown) =>
+    inodeAt(path) && encoded(disk().resolve(absolute(path))?.[3] ?? '', encoding),
+  readlink(path: Path, encoding: unknown) {
+    const inode = entryAt(path);
+    return inode.type === LINK ? encoded(textOf(inode.bytes), encoding) : fail('EINVAL');
+  },
+  symlink: (target: Path, path: Path) =>
+    void beforeChange().create(
+      absolute(path),
+      LINK | 0o777,
+      Buffer.from(textOf(target) || fail('ENOENT')),
+    ),
   mkdir: (path: Path, mode: number, isRecursive: boolean) =>
     isRecursive
-      ? beforeChange().makeFolders(absolute(path), mode)
-      : void beforeChange().create(absolute(path), FOLDER | mode),
+      ? beforeChange().makeFolders(absolute(path), mode & 0o7777)
+      : void beforeChange().create(absolute(path), FOLDER | (mode & 0o7777)),
   mkdtemp(prefix: Path, encoding: unknown) {
-    const path = `${prefix}${current()
+    const path = `${textOf(prefix)}${current()
       .random.below(36 ** 6)
       .toString(36)
       .padStart(6, '0')}`;
@@ -291,7 +414,7 @@ export const OPERATIONS = {
     const folders = [''];
     const lists: ReturnType<Disk['list']>[] = [];
     for (const folder of folders) {
-      lists.push(disk().list(inodeAt(join(String(path), folder))));
+      lists.push(disk().list(inodeAt(join(textOf(path), folder))));
       for (const [name, { entries }] of lists.at(-1) ?? [])
         if (entries) folders.push(join(folder, name));
     }
@@ -305,10 +428,10 @@ export const OPERATIONS = {
       folders,
     ];
   },
-  opendir(path: Path) {
+  opendir(path: Path, encoding?: unknown) {
     let rest: unknown[] = disk()
       .list(inodeAt(path))
-      .flatMap(([name, inode]) => [name, typeOf(inode)]);
+      .flatMap(([name, inode]) => [encoded(name, encoding), typeOf(inode)]);
     const next = (): unknown[] | null => {
       const entries = rest;
       rest = [];
@@ -320,21 +443,7 @@ export const OPERATIONS = {
     };
   },
   opendirSync: (path: Path): object => OPERATIONS.opendir(path),
-  rename(from: Path, to: Path) {
-    const [inode, old] = [inodeAt(from), disk().find(absolute(to))];
-    if (old === inode) return;
-    const objection = old && (inode.entries ? hasEntries : isFolder)(old);
-    if (objection) fail(objection);
-    beforeChange().set(absolute(to), inode, absolute(from));
-  },
-  link: (from: Path, to: Path) =>
-    disk().find(absolute(to)) ? fail('EEXIST') : beforeChange().set(absolute(to), inodeAt(from)),
   unlink: (path: Path) => remove(path, isFolder),
   rmdir: (path: Path) => remove(path, hasEntries),
-  rmSync: (path: Path) => void (disk().find(absolute(path)) && remove(path, () => false)),
-  chmod: (path: Path, mode: number) => chmod(inodeAt(path), mode),
-  fchmod: (fd: number, mode: number) => chmod(fileOf(fd).inode, mode),
-  utimes: (path: Path, _: number, seconds: number) => touch(inodeAt(path), seconds),
-  lutimes: (path: Path, _: number, seconds: number) => touch(inodeAt(path), seconds),
-  futimes: (fd: number, _: number, seconds: number) => touch(fileOf(fd).inode, seconds),
+  rmSync: (path: Path) => void (disk().find(absolute(path), false) && remove(path, () => false)),
 };

@@ -2,7 +2,7 @@
  * # What a power cut may take from a disk
  *
  * A log of changes, each with what it has replaced. A flush of a file takes its writes off the log, and a flush of a
- * folder the changes of its names. A power cut undoes a part of the rest: each sector of a file, and its size, goes
+ * folder the changes of its names, with the earlier ones on which they depend. A power cut undoes a part of the rest: each sector of a file, and its size, goes
  * back to some earlier time, and the latest changes of names have never happened.
  */
 import type { Random } from '../../simulation/random.ts';
@@ -26,10 +26,35 @@ interface Write {
 /** A name in a folder, and what it has stood for. */
 export type Name = readonly [folder: Inode, name: string, before: Inode | undefined];
 
-/** Names that change at once. The folder of the first one makes that last. */
+/** Names that change at once: the first one is given to `inode` or deleted, and the source of a rename is deleted. */
 interface Naming {
   readonly time: number;
   readonly names: readonly Name[];
+  readonly inode: Inode | undefined;
+}
+
+/**
+ * The changes that are durable if the chosen ones are. Undoing an earlier change of the same name would overwrite
+ * the later one. Undoing a move out of a deleted folder, or the creation of the folder into which something has moved,
+ * would leave a file without a path.
+ */
+function withDependencies(log: readonly Naming[], isChosen: (each: Naming) => boolean) {
+  const durable = new Set<Naming>();
+  const changed = new Map<Inode, Set<string>>();
+  const deleted = new Set<Inode>();
+  let hasMove = false;
+  const isNeeded = ([folder, name]: Name) => deleted.has(folder) || changed.get(folder)?.has(name);
+  for (const naming of log.toReversed()) {
+    const { names, inode } = naming;
+    if (!(isChosen(naming) || names.some(isNeeded) || (hasMove && inode?.entries))) continue;
+    durable.add(naming);
+    for (const [folder, name] of names)
+      changed.set(folder, (changed.get(folder) ?? new Set<string>()).add(name));
+    const [target, source] = names;
+    if (target?.[2]?.entries) deleted.add(target[2]);
+    if (source && source[0] !== target?.[0]) hasMove = true;
+  }
+  return durable;
 }
 
 export class Unflushed {
@@ -44,13 +69,21 @@ export class Unflushed {
   /** To be called before these bytes of a file change. */
   write(file: Inode, start: number, end: number, truncates = false): void {
     const writes = this.#recent(this.#writes.get(file) ?? []);
-    const before = Uint8Array.from(file.bytes.subarray(start, end));
+    const before = new Uint8Array(file.bytes.subarray(start, end));
     writes.push({ time: this.#now(), start, end, before, size: file.size, truncates });
     this.#writes.set(file, writes);
   }
 
-  name(names: readonly Name[]): void {
-    this.#recent(this.#namings).push({ time: this.#now(), names });
+  name(names: readonly Name[], inode: Inode | undefined): void {
+    this.#recent(this.#namings).push({ time: this.#now(), names, inode });
+  }
+
+  /** No power cut will change this name. */
+  keepName(folder: Inode, name: string): void {
+    const durable = withDependencies(this.#namings, ({ names }) =>
+      names.some((each) => each[0] === folder && each[1] === name),
+    );
+    this.#namings = this.#namings.filter((each) => !durable.has(each));
   }
 
   #recent<Change extends Write | Naming>(changes: Change[]): Change[] {
@@ -60,9 +93,10 @@ export class Unflushed {
 
   /** Gives what completes a flush that begins now. It does not cover later changes. */
   beginFlush(inode: Inode): () => void {
+    const isInFolder = ({ names }: Naming) => names.some(([folder]) => folder === inode);
     const covered = new Set<Write | Naming>([
       ...(this.#writes.get(inode) ?? []),
-      ...this.#namings.filter(({ names }) => names[0]?.[0] === inode),
+      ...(inode.entries ? withDependencies(this.#namings, isInFolder) : []),
     ]);
     return () => {
       this.#namings = this.#namings.filter((each) => !covered.has(each));
@@ -85,7 +119,7 @@ export class Unflushed {
     });
     const undone = this.#recent(this.#namings).slice(kept(this.#namings.length));
     const names = undone.flatMap((each) => each.names);
-    for (const [folder, name, before] of names.toReversed()) folder.entries?.set(name, before);
+    for (const [folder, name, before] of names.toReversed()) folder.setEntry(name, before);
     this.#writes.clear();
     this.#namings = [];
     return { files, names };

@@ -1,0 +1,68 @@
+/** # The files of a plain Linux, which packages read to learn where they run */
+import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Program } from './program.ts';
+import { once } from './seams.ts';
+
+/** A character device. Writes to it are discarded. */
+export interface Device {
+  /** Returns the number of bytes that were read. */
+  read(into: Uint8Array, program: Program): number;
+}
+
+const random: Device = {
+  read(into, program) {
+    for (let index = 0; index < into.length; index++) into[index] = program.random.below(256);
+    return into.length;
+  },
+};
+
+const EMPTY: Device = { read: () => 0 };
+
+/** By file descriptor. */
+export const STANDARD_STREAMS = ['/dev/stdin', '/dev/stdout', '/dev/stderr'];
+
+/** Packages choose a native module by this file, and that module must suit the real C library. */
+const ldd = (): string =>
+  once('the C library', () => {
+    try {
+      if (readFileSync('/usr/bin/ldd').includes('musl')) return '#!/bin/sh\n# musl\n';
+    } catch {
+      // The real system is not Linux.
+    }
+    return '#!/bin/sh\n# This file is part of the GNU C Library.\n# GLIBC 2.36\n';
+  });
+
+const hostname = ({ machine }: Program): string => `${machine.order.name}\n`;
+const release = (): string => 'NAME="Linux"\nPRETTY_NAME="Linux"\nID=linux\n';
+
+export const SYSTEM_FILES = new Map<string, Device | ((program: Program) => string)>([
+  ...['/dev/null', ...STANDARD_STREAMS].map((path) => [path, EMPTY] as const),
+  ['/dev/zero', { read: (into) => into.fill(0).length }],
+  ['/dev/random', random],
+  ['/dev/urandom', random],
+  ['/etc/hostname', hostname],
+  ['/etc/hosts', (p) => `127.0.0.1\tlocalhost\n${p.machine.address}\t${hostname(p)}`],
+  ['/etc/os-release', release],
+  ['/etc/resolv.conf', () => 'nameserver 127.0.0.53\n'],
+  ['/proc/self/limits', () => 'Max open files 1048576 1048576 files\n'],
+  ['/proc/sys/kernel/hostname', hostname],
+  ['/usr/bin/ldd', ldd],
+  ['/usr/lib/os-release', release],
+]);
+
+const parentsOf = (path: string): readonly string[] =>
+  dirname(path) === '/' ? [] : [dirname(path), ...parentsOf(dirname(path))];
+
+export const SYSTEM_FOLDERS = new Set([...SYSTEM_FILES.keys()].flatMap(parentsOf));
+
+const SYSTEM_PATHS = [
+  /^\/(?:proc|sys|dev|lib\w*|s?bin|usr\/(?:s?bin|lib\w*|share)|etc\/(?:ssl|pki))\//,
+  /^\/etc\/(?:[\w-]*(?:release|version)|ld\.so\.\w+|(?:nsswitch|host|gai)\.conf|mime\.types)$/,
+  /^\/etc\/(?:issue|localtime|timezone|machine-id|services|protocols|mtab)$/,
+  /^\/(?:\.dockerenv|run\/\.containerenv|var\/lib\/dbus\/machine-id)$/,
+];
+
+/** Whether a file belongs to the operating system, so that a program must cope if it is missing. */
+export const isSystemPath = (path: string): boolean =>
+  SYSTEM_PATHS.some((pattern) => pattern.test(path));
