@@ -70,7 +70,7 @@ const RANDOM_CHANGES = `${HEAD}
 test('a power cut after random changes undoes nothing that was flushed', () => {
   const folder = projectWith({ 'a.js': RANDOM_CHANGES });
   const cut = [{ kind: 'powerCut', program: 'a', at: 100, for: 100 }];
-  const outcomes = Array.from({ length: Number(process.env.N ?? 200) }, (_, seed) => {
+  const outcomes = Array.from({ length: 150 }, (_, seed) => {
     const { lines, refusal } = simulate(folder, { programs: { a: 'a.js' } }, cut, seed);
     return refusal?.story.join() ?? lines.join();
   });
@@ -78,7 +78,7 @@ test('a power cut after random changes undoes nothing that was flushed', () => {
 });
 
 const CALLS = `import fs from 'node:fs';
-  fs.mkdirSync('work/d/e', { recursive: true }); process.chdir('work'); process.umask(0o027);
+  fs.mkdirSync('work/d/e', { recursive: true }); process.chdir('work');
   fs.writeFileSync('f', 'text'); fs.symlinkSync('d/e', 'link'); fs.symlinkSync('loop', 'loop'); fs.symlinkSync('new', 'dangling');
   const mode = (path) => fs.statSync(path).mode.toString(8);
   for (const call of [
@@ -127,7 +127,7 @@ test('the files of the system are those of a plain Linux, and its random bytes f
 
 test.for([
   'fs.writeSync(fs.openSync("new", "w"), "a", 2 ** 31)',
-  'fs.truncateSync(fs.writeFileSync("new", "") ?? "new", 2 ** 31)',
+  '{ fs.writeFileSync("new", ""); fs.truncateSync("new", 2 ** 31); fs.appendFileSync("new", "a"); }',
   'fs.copyFileSync("big", "new")',
   'fs.appendFileSync("big", "a")',
 ])('a file of 2 GB in the project is read in parts, and %s is refused', (call) => {

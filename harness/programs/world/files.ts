@@ -207,7 +207,8 @@ function write(fd: number, bytes: Uint8Array, position?: Position): number {
 function truncate(fd: number, size: number): void {
   const file = fileOf(fd);
   if (!(file.flags & (O_WRONLY | O_RDWR)) || file.inode.device) fail('EINVAL');
-  if (size > 0) refuseIfTooLarge(file, Math.max(size, file.inode.size));
+  if (size > 0 && !disk().keepsHole(file.inode, size))
+    refuseIfTooLarge(file, file.inode.real === undefined ? size : Math.max(size, file.inode.size));
   beforeChange(file.inode).resize(file.inode, size);
 }
 
@@ -261,13 +262,16 @@ function stats(inode: Inode, isBig: boolean) {
   return isBig ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
 }
 
+/** The errors that `throwIfNoEntry: false` suppresses. */
+const NO_ENTRY = process.versions.node.startsWith('20.') ? ['ENOENT'] : ['ENOENT', 'ENOTDIR'];
+
 const statWith =
   (lookUp: typeof inodeAt) =>
   (path: Path, isBig: boolean, _: unknown, mustExist = true) => {
     try {
       return stats(lookUp(path), isBig);
     } catch (error) {
-      if (!mustExist && error instanceof Errno && /^(?:ENOENT|ENOTDIR)$/.test(error.code)) return;
+      if (!mustExist && error instanceof Errno && NO_ENTRY.includes(error.code)) return;
       throw error;
     }
   };
@@ -393,10 +397,12 @@ export const OPERATIONS = {
       LINK | 0o777,
       Buffer.from(textOf(target) || fail('ENOENT')),
     ),
-  mkdir: (path: Path, mode: number, isRecursive: boolean) =>
-    isRecursive
-      ? beforeChange().makeFolders(absolute(path), mode & 0o7777)
-      : void beforeChange().create(absolute(path), FOLDER | (mode & 0o7777)),
+  mkdir(path: Path, mode: number, isRecursive: boolean) {
+    if (!isRecursive) return void beforeChange().create(absolute(path), FOLDER | (mode & 0o7777));
+    // A working folder that was deleted is not made again.
+    if (!isAbsolute(textOf(path))) inodeAt('.');
+    return beforeChange().makeFolders(absolute(path), mode & 0o7777);
+  },
   mkdtemp(prefix: Path, encoding: unknown) {
     const path = `${textOf(prefix)}${current()
       .random.below(36 ** 6)

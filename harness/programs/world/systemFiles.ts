@@ -65,4 +65,4 @@ const SYSTEM_PATHS = [
 
 /** Whether a file belongs to the operating system, so that a program must cope if it is missing. */
 export const isSystemPath = (path: string): boolean =>
-  SYSTEM_PATHS.some((pattern) => pattern.test(path));
+  path !== process.execPath && SYSTEM_PATHS.some((pattern) => pattern.test(path));
