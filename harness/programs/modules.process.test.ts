@@ -53,7 +53,10 @@ test('options of Node run in its order: files of variables, --require, --import'
 
 test.for([
   [{ execArgv: ['--frozen-intrinsics'] }, /`execArgv` of a: the option --frozen-intrinsics cannot/],
-  [{ env: { NODE_OPTIONS: '--loader ./x.js' } }, /NODE_OPTIONS of a: the option --loader cannot/],
+  [
+    { env: { NODE_OPTIONS: '--conditions=x' } },
+    /NODE_OPTIONS of a: the option --conditions=x cannot/,
+  ],
   [{ execArgv: ['--import'] }, /--import needs a value/],
   [{ replace: { './a.js': 'a.js' } }, /names of packages/],
   [{ replace: { sharp: 'b.js' } }, /there is no file .*b.js/],
@@ -84,9 +87,38 @@ test('hooks of require see one program only, and the imports of TypeScript for C
     expect(output(folder, programs)).toEqual(['a: traced ROWS 7', 'b: rows fs true']);
 });
 
-test('module.register is refused by name', () => {
-  const folder = projectWith({ 'a.js': "import { register } from 'module'; register('./h.js');" });
-  expect(output(folder, { a: { run: 'a.js' } })[0]).toMatch(/It uses module.register for .\/h.js/);
+test('hooks of module.register and --loader resolve and load the imports of one program', () => {
+  const folder = projectWith({
+    'hooks.js': `let word = 'default';
+      export const initialize = (data) => { word = data ?? word; };
+      export const resolve = (id, context, next) =>
+        id === 'word' ? { url: 'word:', shortCircuit: true } : next(id, context);
+      export async function load(url, context, next) {
+        if (url === 'word:')
+          return { format: 'module', shortCircuit: true, source: 'await 0; export default "' + word + '"' };
+        const loaded = await next(url);
+        return url.endsWith('db.ts') ? { ...loaded, source: String(loaded.source).replace('rows', 'ROWS') } : loaded;
+      }`,
+    'agent.js':
+      "import { register } from 'module'; register('./hooks.js', import.meta.url, { data: 'data' });",
+    'db.ts': "import { sep } from 'node:path'; export const query = (): string => sep + 'rows';",
+    'a.js':
+      "import { query } from './db.ts'; console.log(query(), (await import('word')).default);",
+    'late.js': "import './agent.js'; await import('./a.js');",
+    'b.js': "import { query } from './db.ts'; console.log(query());",
+  });
+  const programs = {
+    a: { run: 'a.js', execArgv: ['--import', './agent.js'] },
+    b: { run: 'b.js' },
+    c: { run: 'a.js', env: { NODE_OPTIONS: '--experimental-loader=./hooks.js' } },
+    d: { run: 'late.js' },
+  };
+  expect(output(folder, programs)).toEqual([
+    'a: /ROWS data',
+    'b: /rows',
+    'c: /ROWS default',
+    'd: /ROWS data',
+  ]);
 });
 
 test('paths and baseUrl of tsconfig.json, through extends', () => {

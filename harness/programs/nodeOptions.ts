@@ -14,8 +14,11 @@ const NO_EFFECT = new RegExp(
   ].join('|')})$`,
 );
 
-const TAKES_VALUE =
-  /^(?:-r|--(?:require|import|env-file(?:-if-exists)?|(?:experimental-)?loader|disable-warning|unhandled-rejections))$/;
+const SYNONYMS: Readonly<Record<string, string>> = {
+  '-r': '--require',
+  '--experimental-loader': '--loader',
+};
+const SIMULATED = /^--(?:require|import|loader|env-file(?:-if-exists)?)$/;
 
 /** The world compiles TypeScript itself, so these loaders have nothing to do. */
 const TYPESCRIPT_LOADER =
@@ -34,19 +37,19 @@ function parse(words: readonly string[], source: string): readonly Option[] {
   const rest = [...words];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     const [spelled = '', ...parts] = word.split('=');
-    const name = spelled === '-r' ? '--require' : spelled.replaceAll('_', '-');
-    const takesValue = TAKES_VALUE.test(name);
+    const name = SYNONYMS[spelled] ?? spelled.replaceAll('_', '-');
+    const takesValue =
+      SIMULATED.test(name) || /^--(?:disable-warning|unhandled-rejections)$/.test(name);
     const value = parts.length === 0 && takesValue ? (rest.shift() ?? '') : parts.join('=');
     if (takesValue && (value === '' || value.startsWith('-')))
       throw new UsageError(`${source}: ${spelled} needs a value`);
     if (NO_EFFECT.test(value === '' ? name : `${name}=${value}`)) continue;
-    if (/^--(?:require|import|.*loader)$/.test(name) && TYPESCRIPT_LOADER.test(value)) continue;
-    if (!/^--(?:require|import|env-file(?:-if-exists)?)$/.test(name)) {
+    if (!SIMULATED.test(name)) {
       throw new UsageError(
-        `${source}: the option ${word} cannot be simulated; leave it out. --import, --require and --env-file work`,
+        `${source}: the option ${word} cannot be simulated; leave it out. --import, --require, --loader and --env-file work`,
       );
     }
-    options.push([name, value]);
+    if (!TYPESCRIPT_LOADER.test(value)) options.push([name, value]);
   }
   return options;
 }
@@ -62,5 +65,11 @@ export function startupOf(group: string, execArgv: readonly string[], nodeOption
   const envFiles = options
     .filter(([name]) => name.startsWith('--env-file'))
     .map(([name, path]) => ({ path, isOptional: name !== '--env-file' }));
-  return { execArgv, envFiles, requires: values('--require'), imports: values('--import') };
+  return {
+    execArgv,
+    envFiles,
+    requires: values('--require'),
+    loaders: values('--loader'),
+    imports: values('--import'),
+  };
 }

@@ -6,6 +6,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { Program } from './program.ts';
 import { builtIn, once } from './seams.ts';
 
@@ -31,6 +32,11 @@ interface ResolveOptions {
   readonly paths?: readonly string[];
 }
 
+interface RegisterOptions {
+  readonly parentURL?: string | URL;
+  readonly data?: unknown;
+}
+
 type Parent = Module | null | undefined;
 
 export interface ModuleClass {
@@ -51,6 +57,7 @@ export interface ModuleClass {
 /** What the class needs of the world's loader. */
 export interface Loader {
   resolve(specifier: string, parent: string): string;
+  register(specifier: string, parent: string, data: unknown): void;
   /** Returns what `require` returns for a resolved file. */
   require(file: string, parent: Parent): unknown;
   /** Runs a module's code: that of the file, or what a hook has made of it. */
@@ -63,14 +70,21 @@ const readSource = (file: string): string =>
   once(`source ${file}`, () => readFileSync(file, 'utf8').replace(/^\uFEFF/, ''));
 
 /** The parts of `node:module` that would reach the loader or the disk of the real process. */
-function processWideParts(program: Program): object {
-  const refuse = (name: string) => (hooks: unknown) =>
-    program.cannot(
-      `module.${name}${typeof hooks === 'string' ? ` for ${hooks}` : ''} (hooks of \`require\` work, those of \`import\` do not)`,
-    );
+function processWideParts(program: Program, loader: Loader): object {
   const parts = {
-    register: refuse('register'),
-    registerHooks: refuse('registerHooks'),
+    register(
+      specifier: string | URL,
+      second?: string | URL | RegisterOptions,
+      third?: RegisterOptions,
+    ) {
+      const isUrl = typeof second === 'string' || second instanceof URL;
+      const { parentURL, data }: RegisterOptions = isUrl
+        ? { ...third, parentURL: second }
+        : { ...second };
+      const parent = /^file:/.test(`${parentURL}`) ? fileURLToPath(`${parentURL}`) : '/';
+      loader.register(`${specifier}`, parent.replace(/\/$/, '/index.js'), structuredClone(data));
+    },
+    registerHooks: () => program.cannot('module.registerHooks'),
     runMain: () => program.cannot('module.runMain'),
     enableCompileCache: () => ({ status: 3 }),
     flushCompileCache() {},
@@ -145,7 +159,7 @@ export function createModuleClass(program: Program, loader: Loader): ModuleClass
       module.exports = loader.require(file, module) as Exports;
     },
   };
-  return Object.assign(Module, NodeModule, processWideParts(program), {
+  return Object.assign(Module, NodeModule, processWideParts(program, loader), {
     Module,
     wrap: NodeModule.wrap,
     _cache: Object.create(null),

@@ -2,21 +2,19 @@
 import { existsSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import vm from 'node:vm';
 import type { AnyPrograms } from '../description.ts';
 import { observe } from '../observe.ts';
 import { createModuleClass, type Exports, type Module, type ModuleClass } from './commonJs.ts';
-import { type Compiled, compile, resolveModule } from './compile.ts';
+import { type Compiled, compile, javaScriptOf, resolveModule } from './compile.ts';
 import { markLoadedByProgram } from './coverage.ts';
 import { keepShared } from './globals.ts';
+import { HARNESS, ImportHooks, urlOf } from './importHooks.ts';
 import type { Startup } from './messages.ts';
 import { loadNative } from './native.ts';
 import type { Program } from './program.ts';
 import { builtIn, once, outside, perProgram, replace, running } from './seams.ts';
-
-/** Programs get only `observe` of it, and clients their description. */
-const HARNESS = 'ironfleet/harness';
 
 /** Marks the file of a package that programs share. */
 const SHARED = 'shared:';
@@ -36,7 +34,15 @@ function fileOf(specifier: string, parent: string, how: 'import' | 'require'): s
 const isCode = (file: string): boolean =>
   file !== HARNESS && !/^(?:node|shared):|\.(?:json|node)$/.test(file);
 
-const compiled = (file: string, source?: string): Compiled =>
+/** Returns the module that an `import` statement means. */
+const importedFile = (specifier: string, parent: string): string =>
+  running.program?.modules.hooks?.resolved(specifier, parent)
+  ?? fileOf(specifier, parent, 'import');
+
+const compiled = (
+  file: string,
+  source = running.program?.modules.hooks?.sources.get(file),
+): Compiled =>
   once(source === undefined ? file : `${file} ${source}`, () =>
     compile(
       file,
@@ -50,7 +56,7 @@ function importsOf(file: string): readonly string[] {
   const { imports, format } = compiled(file);
   return imports.flatMap((specifier) => {
     try {
-      return [fileOf(specifier, file, 'import')];
+      return [importedFile(specifier, file)];
     } catch (error) {
       // A hook of `require` may still resolve it. Otherwise the import throws when it runs.
       if (format === 'loose') return [];
@@ -72,18 +78,24 @@ function namespaceOf(exports: Exports): Exports {
 /** Whether it has a top-level `await`, or imports a module that does. */
 function waits(file: string): boolean {
   const { program } = running;
-  return once(`waits ${file} ${JSON.stringify(program?.command.replace)}`, () => {
+  const find = (): boolean => {
     const all = new Set([file]);
     running.program = program;
     for (const each of all) for (const imported of importsOf(each)) all.add(imported);
     return [...all].some((each) => isCode(each) && compiled(each).awaits);
-  });
+  };
+  const known = program?.modules.hooks?.waits;
+  if (!known) return once(`waits ${file} ${JSON.stringify(program?.command.replace)}`, find);
+  if (!known.has(file)) known.set(file, find());
+  return known.get(file) === true;
 }
 
 export class Modules {
   readonly descriptions = new Map<string, AnyPrograms>();
   /** Whether the main module has not come to its end. */
   isLoading = false;
+  /** Only after a call of `module.register`. */
+  hooks: ImportHooks | undefined;
   readonly #program: Program;
   readonly #Module: ModuleClass;
   /** The functions that hooks of `require` replace, as they were at first. */
@@ -95,6 +107,7 @@ export class Modules {
     this.#program = program;
     this.#Module = createModuleClass(program, {
       resolve: (specifier, parent) => fileOf(specifier, parent, 'require'),
+      register: (specifier, parent, data) => this.#register(specifier, parent, data),
       require: (file, parent) => this.#require(file, parent),
       run: (module, file, source) => this.#call(compiled(file, source), module, file),
     });
@@ -108,14 +121,30 @@ export class Modules {
     const { startup } = this.#program.command;
     const parent = join(this.#program.folder, '[options of Node]');
     if (startup) this.#preload(startup, parent);
-    for (const specifier of startup?.imports ?? [])
-      await this.#evaluate(fileOf(specifier, parent, 'import'), []);
-    await this.#evaluate(file, []);
+    for (const specifier of startup?.imports ?? []) await this.importLater(specifier, parent);
+    const id = this.hooks ? await this.hooks.link(urlOf(file), undefined) : file;
+    await this.#evaluate(id, []);
     this.isLoading = false;
-    return this.#load(file);
+    return this.#load(id);
   }
 
-  #preload({ envFiles, requires }: Startup, parent: string): void {
+  #register(specifier: string, parent: string, data?: unknown): void {
+    const isModule = (id: string): boolean => isCode(id) && compiled(id).format !== 'commonjs';
+    this.hooks ??= new ImportHooks({
+      root: join(this.#program.folder, 'index.js'),
+      resolve: (each, from) => fileOf(each, from, 'import'),
+      sourceOf: (id) =>
+        isModule(id) ? once(`JavaScript ${id}`, () => javaScriptOf(id)) : undefined,
+      importsOf: (id) => (isCode(id) ? compiled(id).imports : []),
+      hasRun: (id) => id in this.#Module._cache,
+      import: (id) => this.#evaluate(id, []).then(() => this.#import(id, false)),
+      cannot: (what) => this.#program.cannot(what),
+    });
+    const id = fileOf(specifier, parent, 'import');
+    this.hooks.register(id, data, (error) => this.#program.crash(error));
+  }
+
+  #preload({ envFiles, requires, loaders }: Startup, parent: string): void {
     // A variable that is set stays, and in Node the last file wins.
     for (const { path, isOptional } of envFiles.toReversed())
       if (!isOptional || existsSync(path)) process.loadEnvFile(path);
@@ -126,6 +155,7 @@ export class Modules {
     )
       this.#program.cannot('NODE_OPTIONS from a file of --env-file, and not from `env`');
     for (const specifier of requires) this.requireFor(parent)(specifier);
+    for (const specifier of loaders) this.#register(specifier, parent);
   }
 
   async #evaluate(file: string, importers: readonly string[]): Promise<void> {
@@ -145,7 +175,9 @@ export class Modules {
   /** `import()` has to give a module of V8. */
   async importLater(specifier: string, parent: string): Promise<unknown> {
     await undefined;
-    const file = fileOf(specifier, parent, 'import');
+    const file = this.hooks
+      ? await this.hooks.link(specifier, parent)
+      : fileOf(specifier, parent, 'import');
     await this.#evaluate(file, []);
     const exports = this.#import(file, false);
     const names = Object.keys(exports);
@@ -192,7 +224,8 @@ export class Modules {
     const module = new this.#Module(file, file === main ? null : (parent ?? cache[main]));
     cache[file] = module;
     try {
-      module.load(file);
+      if (this.hooks?.sources.has(file)) this.#call(compiled(file), module, file);
+      else module.load(file);
     } catch (error) {
       delete cache[file];
       throw error;
@@ -211,7 +244,7 @@ export class Modules {
     }
     const meta = {
       ...{
-        url: pathToFileURL(filename).href,
+        url: urlOf(filename),
         filename,
         dirname: dirname(filename),
         main: filename === main,
@@ -229,7 +262,7 @@ export class Modules {
     const load = (specifier: string) =>
       isLoose
         ? this.#importLoosely(specifier, module)
-        : this.#import(fileOf(specifier, filename, 'import'), false);
+        : this.#import(importedFile(specifier, filename), false);
     const [own, name, folder] = isLoose ? [require, filename, meta.dirname] : [];
     run(undefined, own, module, name, folder, load, meta, topLevel);
   }
@@ -246,7 +279,7 @@ export class Modules {
     } catch {
       // The package may have an entry for `import` only.
     }
-    if (file === undefined) return this.#import(fileOf(specifier, module.filename, 'import'), true);
+    if (file === undefined) return this.#import(importedFile(specifier, module.filename), true);
     const exports = module.require(specifier) as Exports;
     return exports?.['__esModule'] ? exports : namespaceOf(exports);
   }
