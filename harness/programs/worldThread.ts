@@ -101,7 +101,7 @@ let inProcess = false;
 /** The orders of the current behaviour, with which a new world catches up. */
 let history: Order[] = [];
 
-function endWorld(): void {
+export function endWorld(): void {
   connection?.end();
   connection = undefined;
 }

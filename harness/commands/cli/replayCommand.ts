@@ -26,8 +26,9 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
   const content = withoutTlc(path, contentOf(path));
   const isTrace = isItf(content);
   const reproduction = isTrace ? reproductionIn(content) : content;
-  if (reproduction === undefined) return replayModel(path, content, options);
-  const written = failureIn(path, reproduction);
+  const written = reproduction === undefined ? undefined : failureIn(path, reproduction);
+  checkInspect(path, written, options);
+  if (written === undefined) return replayModel(path, content, options);
   const system = options.system ?? systemOf(path, written);
   const service = campaignOf(await loadSystem(system), written);
   const { failure, isRepeated, note } = repeatInThisWorld(service, written, options.full);
@@ -48,9 +49,32 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
   }
   const history = historyOf(service.name, refusal);
   const code = refusal === undefined && parting === undefined ? 0 : 1;
-  return writeResults(code, () =>
+  const exitCode = writeResults(code, () =>
     writeViews(record, options, reproductionOf(failure, system, options), history),
   );
+  const { inspect: step, inspectPort: port = INSPECT_PORT } = options;
+  if (step !== undefined) {
+    const log = (lines: string): void => void process.stderr.write(`\n${lines}\n`);
+    const inspection = { step: step === true ? undefined : step, port, log };
+    service.programs?.inspect({ config: record.config, plan: failure.plan }, inspection);
+  }
+  return exitCode;
+}
+
+/** Where debuggers look for Node. */
+const INSPECT_PORT = 9_229;
+
+function checkInspect(path: string, failure: Failure | undefined, options: ReplayOptions): void {
+  const { inspect, inspectPort } = options;
+  if (inspect === undefined && inspectPort !== undefined)
+    throw new UsageError('--inspect-port needs --inspect');
+  if (typeof inspect === 'string' && !/^\d+(?:\.\d+)?$/.test(inspect))
+    throw new UsageError(`--inspect takes a step, such as 12 or 12.1, and not "${inspect}"`);
+  if (inspect !== undefined && failure?.level !== 'program') {
+    throw new UsageError(
+      `--inspect is for failures of whole programs, and ${path} is not one; --report shows the state of its hosts at each step`,
+    );
+  }
 }
 
 /** What an exported trace needs to make the behaviour again, from the folder where it will be. */

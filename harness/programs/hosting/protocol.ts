@@ -3,7 +3,10 @@
 /** Indexes in the shared memory, after those of `world/messages.ts`: how many orders were sent, and 1 while a native job runs. */
 export const [ORDERS, AWAITS_JOB] = [6, 7];
 
-export const sharedMemory = (): Int32Array => new Int32Array(new SharedArrayBuffer(32));
+/** 1 while a debugger may hold the world, so that no step counts as hanging. */
+export const INSPECTED = 8;
+
+export const sharedMemory = (): Int32Array => new Int32Array(new SharedArrayBuffer(36));
 
 /** A world in a child process writes its messages to this descriptor synchronously, so a crash loses none. */
 export const MESSAGES_FD = 3;

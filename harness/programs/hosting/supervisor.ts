@@ -5,7 +5,7 @@ import { Watchdog } from '../../simulation/watchdog.ts';
 import { evaluateInThread } from '../../system/endlessThread.ts';
 import { ANSWERS, EVENTS, FRAMES, THREAD } from '../world/messages.ts';
 import { entryOf, THREAD_OPTIONS } from './entry.ts';
-import { AWAITS_JOB, type Failure, ORDERS } from './protocol.ts';
+import { AWAITS_JOB, type Failure, INSPECTED, ORDERS } from './protocol.ts';
 
 export interface WorldData {
   readonly port: MessagePort;
@@ -70,7 +70,7 @@ function watch(shared: Int32Array, onHang: (cause: string) => void): void {
   });
   let idleMs = 0;
   const timer = setInterval(() => {
-    if (read(ORDERS) <= read(ANSWERS)) return watchdog.reset();
+    if (read(ORDERS) <= read(ANSWERS) || read(INSPECTED) === 1) return watchdog.reset();
     const { computedMs, blockedMs } = watchdog.poll();
     const isIdle = blockedMs > 0 && read(AWAITS_JOB) === 1 && !isAnotherThreadRunnable();
     idleMs = isIdle ? idleMs + POLL_MS : 0;

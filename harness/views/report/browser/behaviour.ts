@@ -60,11 +60,13 @@ export class BehaviourView {
       value: led.near,
       input: () => this.#filter(),
     });
+    app.classList.toggle('timed', behaviour.level === 'program');
     const lanes = element('div', { id: 'lanes' });
     const heads = element(
       'div',
       { class: 'heads' },
       ...[element('span'), lanes],
+      behaviour.level === 'program' && element('span', { class: 'time' }, 'ms'),
       ...['what each step did', 'specification'].map((text) => element('span', {}, text)),
     );
     const parts = [heads, element('div', { class: 'scroller' }, this.#steps), this.#details];
@@ -143,7 +145,7 @@ export class BehaviourView {
   #textOf(at: number): string {
     const step = this.#behaviour.steps[at];
     if (step === undefined) return '';
-    return `${titleOf(this.#behaviour, at)} ${packetsOf(this.#behaviour, step)}`.toLowerCase();
+    return `${titleOf(this.#behaviour, at)} ${step.source ?? ''} ${packetsOf(this.#behaviour, step)}`.toLowerCase();
   }
 
   /** What the chosen step depended on directly. */

@@ -34,6 +34,7 @@ export function detailsOf(
   const says = notes[0]?.text?.split('\n\n')[0];
   const facts = [
     ...(clock === undefined ? [] : [isProgram ? `after ${clock} ms` : `its clock read ${clock}`]),
+    ...(step.source === undefined ? [] : [`resumes ${step.source}`]),
     ...(time === undefined ? [] : [`time ${time}`]),
     ...(note === undefined ? [] : [note]),
   ];

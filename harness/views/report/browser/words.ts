@@ -41,6 +41,7 @@ export function packetsOf(behaviour: PageBehaviour, step: PageStep): string {
 export function titleOf(behaviour: PageBehaviour, at: number): string {
   const step = behaviour.steps[at];
   if (step === undefined) return `step ${at}`;
-  const number = step.number === undefined ? '' : `step ${step.number}, `;
+  const name = step.number ?? step.label;
+  const number = name === undefined ? '' : `step ${name}, `;
   return `${number}${nameOf(behaviour, step.participant)} ${step.action ?? 'sends'}`;
 }

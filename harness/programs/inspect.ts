@@ -1,0 +1,82 @@
+/** # A behaviour of programs in the user's debugger */
+import { UsageError } from '../../impl/commandLine/usageError.ts';
+import type { Inspection } from '../search/campaign/services.ts';
+import type { Run } from './behaviour.ts';
+import { retrace, stepLimitOf, type TracedStep, tracing } from './trace.ts';
+import type { Step } from './world/messages.ts';
+import { ask, blocking, endWorld } from './worldThread.ts';
+
+/** Without a label: the violating step or, for liveness, the first of the steps after a fault that explain it. */
+function defaultIndex({ refusal, judge }: Run, traced: readonly TracedStep[]): number {
+  if (refusal === undefined)
+    throw new UsageError('every step is allowed now; name the step to stop at: --inspect=12');
+  if (refusal.boundary !== 'liveness') {
+    const { step } = refusal.place;
+    return traced.findLastIndex(
+      ({ number, isSilent, source }) => source && number <= step - Number(isSilent),
+    );
+  }
+  const fault = judge.steps.findIndex((step) => step.fault);
+  const index = traced.findIndex(
+    ({ number, isSilent, source }) =>
+      source && fault >= 0 && number >= fault && (isSilent || judge.causes.includes(number)),
+  );
+  return index >= 0 ? index : traced.findLastIndex(({ source }) => source);
+}
+
+function targetOf(run: Run, label: string | undefined) {
+  const traced = blocking(tracing(run, undefined));
+  if (!traced.some(({ source }) => source))
+    throw new UsageError('no step of this behaviour resumes code outside of node_modules');
+  const index =
+    label === undefined
+      ? defaultIndex(run, traced)
+      : traced.findIndex((step) => step.label === label);
+  const step = traced[index];
+  if (step === undefined)
+    throw new UsageError(`--inspect: there is no such step; the last is ${traced.at(-1)?.label}`);
+  if (step.source !== undefined) return { ...step, source: step.source };
+  const closest = [
+    traced.slice(0, index).findLast(({ source }) => source),
+    traced.slice(index).find(({ source }) => source),
+  ].flatMap((each) => each?.label ?? []);
+  throw new UsageError(
+    `--inspect: step ${label} (${step.program} ${step.action}) resumes none of your code; try ${closest.join(' or ')}`,
+  );
+}
+
+/** Runs the behaviour again, and returns at its end. Waits for a debugger without a timeout. */
+export function inspect(run: Run, { step: wanted, port, log }: Inspection): void {
+  const { label, program, action, source } = targetOf(run, wanted);
+  const announce = (step: Step): boolean => {
+    if (step.action !== 'inspect') return true;
+    const [url] = step.output.flatMap((each) => (each.type === 'line' ? each.text : []));
+    if (url === undefined) {
+      throw new UsageError(
+        `the inspector cannot listen on 127.0.0.1:${port}; choose another port with --inspect-port, or 0 for any`,
+      );
+    }
+    const { host } = new URL(url);
+    log(
+      [
+        `Waiting for a debugger at ${url}`,
+        `It will stop in step ${label}, ${program} ${action}, where ${source.text} resumes. Attach with one of:`,
+        `  Chrome    open chrome://inspect, with ${host} among its targets`,
+        `  VS Code   a launch configuration with "type": "node", "request": "attach", "port": ${new URL(url).port}`,
+        `  terminal  node inspect ${host}`,
+      ].join('\n'),
+    );
+    return true;
+  };
+  // The thread's modules were compiled without source maps for a debugger.
+  endWorld();
+  try {
+    // A step that hangs is run too, so that the user can pause in it.
+    const steps = Math.max(stepLimitOf(run), run.judge.steps.length);
+    blocking(retrace(run, { steps, inspect: { port, stop: source.stop } }, undefined, announce));
+    // The next behaviour ends this one, which closes the inspector.
+    blocking(ask({ begin: run.order }, run.order, undefined));
+  } finally {
+    endWorld();
+  }
+}

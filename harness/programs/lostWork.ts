@@ -1,0 +1,95 @@
+/**
+ * # The steps in which work was lost
+ *
+ * When progress never comes, the last steps are heartbeats, and explain nothing. Work is lost near a fault, or in a
+ * step of a kind that is rare in the behaviour.
+ */
+import type { Step } from './world/messages.ts';
+
+/** How many steps are chosen besides the faults, and how many of them for being rare. */
+const [MAX_STEPS, MAX_RARE] = [11, 5];
+
+/** Steps are of one kind if they differ only in numbers and identifiers. */
+function kindsOf(steps: readonly Step[]): readonly string[] {
+  const packets = steps.flatMap(({ sent }) => sent);
+  return steps.map(({ program, action, received = -1, sent, output }) =>
+    [
+      ...[program, action, packets[received]?.text],
+      ...sent.map(({ to, text }) => `${to} ${text}`),
+      ...output.map((each) => ('name' in each ? each.name : 'text' in each ? each.text : '')),
+    ]
+      .join()
+      .replace(/[\w-]*\d[\w-]*/g, '#'),
+  );
+}
+
+/** The first steps of each kind, the rarest first. Among equals, those that print or note something come first. */
+function rarest(
+  steps: readonly Step[],
+  kinds: readonly string[],
+  candidates: readonly number[],
+): readonly number[] {
+  const counts = new Map<string | undefined, number>();
+  for (const kind of kinds) counts.set(kind, (counts.get(kind) ?? 0) + 1);
+  const firsts = new Map(candidates.toReversed().map((index) => [kinds[index], index]));
+  const rank = (index: number): number =>
+    (counts.get(kinds[index]) ?? 0) + (steps[index]?.output.length ? 0 : 1.5);
+  return [...firsts.values()].sort((a, b) => rank(a) - rank(b) || a - b);
+}
+
+/** What a fault interrupted, and the first that followed from it. The most telling come first. */
+function aroundFault(
+  steps: readonly Step[],
+  index: number,
+  isWork: (index: number) => boolean,
+): readonly number[] {
+  const { program = '', peer, at = 0, for: lasts = 0 } = steps[index]?.fault ?? {};
+  const descendants = new Set([index]);
+  for (const [later, { cause = -1 }] of steps.entries())
+    if (descendants.has(cause)) descendants.add(later);
+  const [first, second] = [...descendants].slice(1).filter(isWork);
+  const interrupted = steps.findLastIndex(
+    (step, earlier) => earlier < index && step.program === program && isWork(earlier),
+  );
+  // A pause or a cut causes no step, and shows in what the programs do during it and after it.
+  const from = (time: number): number =>
+    steps.findIndex(
+      (step, later) =>
+        later > index
+        && step.time >= time
+        && [program, peer].includes(step.program)
+        && isWork(later),
+    );
+  return [first ?? from(at), interrupted, second ?? from(at + lasts)];
+}
+
+/** The indexes of the steps to show for a failure of liveness. Kinds that still repeat after `quietAt` are periodic. */
+export function lostWork(
+  steps: readonly Step[],
+  quietAt: number,
+  lastObserved: number,
+): readonly number[] {
+  const kinds = kindsOf(steps);
+  const periodic = new Set(kinds.filter((_, index) => (steps[index]?.time ?? 0) >= quietAt));
+  const isWork = (index: number): boolean =>
+    steps[index]?.fault === undefined && !periodic.has(kinds[index] ?? '');
+  const faults = steps.flatMap(({ fault }, index) => (fault ? index : []));
+  const work = [...steps.keys()].filter(isWork);
+  const suspects = work.filter(
+    (index) => index > (faults[0] ?? -1) && !steps[index]?.action.endsWith('start'),
+  );
+  const rare = rarest(steps, kinds, suspects).slice(0, MAX_RARE);
+  const around = faults.slice(-MAX_STEPS).map((index) => aroundFault(steps, index, isWork));
+  const received = new Set(steps.map((step) => step.received));
+  let packets = 0;
+  const unanswered = steps.flatMap(({ sent }, index) => {
+    const lost = sent.filter(({ text }) => !received.has(packets++) && !/^(?:FIN|RST)$/.test(text));
+    return lost.length > 0 && isWork(index) ? index : [];
+  });
+  const lastWork = new Map(work.map((index) => [steps[index]?.program, index]));
+  const chosen = [
+    ...[lastObserved, ...rare.slice(0, 2), ...around.flatMap((each) => each.slice(0, 2))],
+    ...[...unanswered.slice(0, 1), ...rare, ...around.flat(), ...lastWork.values()],
+  ];
+  return [...new Set(chosen)].filter((index) => index >= 0).slice(0, MAX_STEPS);
+}
