@@ -118,6 +118,12 @@ test.for([
   expect(linesOf(server, client)).toEqual(expected);
 });
 
+test('a server runs promises between the body of a request and its end', () => {
+  const server = `http.createServer(async (request) => { await null; log(request.complete); }).listen(80);`;
+  const client = `${CONNECT} socket.write('POST / HTTP/1.1\\r\\nHost: a\\r\\nContent-Length: 1\\r\\n\\r\\na');`;
+  expect(linesOf(server, client)).toEqual(['false']);
+});
+
 test('DNS answers every kind of query', () => {
   const client = `const { promises: d } = dns;
     const cancelled = () => { const resolver = new d.Resolver(); const result = resolver.resolve4('server'); resolver.cancel(); return result; };

@@ -136,6 +136,8 @@ function reverse({ world, machine }: Program, address: string): readonly string[
 /** How long a name server takes to respond, in milliseconds. */
 const [LOOKUP_MS, MAX_LOOKUP_MS] = [0.1, 25];
 const TTL_SECONDS = 60;
+/** Node's error number for a change of name servers during a query. */
+const PENDING_QUERIES = -1_000;
 const SERVICES: Readonly<Record<number, string>> = { 22: 'ssh', 80: 'http', 443: 'https' };
 
 export function simulateNames(): void {
@@ -200,6 +202,9 @@ function simulateResolver(prototype: object): void {
       return 0;
     });
   }
+  replace(prototype, 'setServers', ({ program, self, real }, servers: unknown) =>
+    [...(pending.get(program)?.values() ?? [])].includes(self) ? PENDING_QUERIES : real(servers),
+  );
   replace(prototype, 'cancel', ({ program, self }) => {
     const queries = pending.get(program);
     for (const [query, channel] of queries ?? [])

@@ -62,8 +62,13 @@ const UNREACHABLE_MS = 3_000;
 const [MIN_PORT, MAX_PORT] = [32_768, 60_999];
 /** A flag of `bind6`. */
 const IPV6_ONLY = 1;
+/** The flags of `fchmod`. */
+const [UV_READABLE, UV_WRITABLE] = [1, 2];
 
 const { kBuffer: USER_BUFFER } = builtIn<{ kBuffer: symbol }>('internal/stream_base_commons');
+
+/** Set while data of a socket is passed to native code, which in a real process has no JavaScript below it. */
+export const polling = { isEmittingData: false };
 
 export class Tcp extends JSStream {
   onconnection?: (status: number, accepted: Tcp) => void;
@@ -185,24 +190,30 @@ export class Tcp extends JSStream {
     }
   }
 
-  fchmod(): number {
+  fchmod(flags: number): number {
+    if (this.#file === undefined) return errno('EBADF');
+    this.#file.inode.mode |= (flags & UV_READABLE ? 0o444 : 0) | (flags & UV_WRITABLE ? 0o222 : 0);
     return 0;
   }
 
   listen(): number {
     const { listeners, ports } = this.#machine;
     const key = this.#file?.inode ?? this.#local.port;
-    const others = listeners.get(key) ?? [];
-    const overlaps = (other: Tcp): boolean =>
-      other.#listensOn(this.#local.address) || this.#listensOn(other.#local.address);
     if (this.#state === 'listening') return 0;
-    if (others.some(overlaps)) return errno('EADDRINUSE');
+    if (this.#isAddressTaken) return errno('EADDRINUSE');
     this.#state = 'listening';
     if (this.#program.isOver) return 0;
-    listeners.set(key, [...others, this]);
+    listeners.set(key, [...(listeners.get(key) ?? []), this]);
     ports.add(this.#local.port);
     this.#program.world.startReady();
     return 0;
+  }
+
+  get #isAddressTaken(): boolean {
+    const { address, port } = this.#local;
+    return (this.#machine.listeners.get(this.#file?.inode ?? port) ?? []).some(
+      (other) => other.#listensOn(address) || this.#listensOn(other.#local.address),
+    );
   }
 
   #listensOn(address: string): boolean {
@@ -217,9 +228,9 @@ export class Tcp extends JSStream {
     const address = port === undefined ? target : destinationOf(target);
     const to = port === undefined ? machine : machineAt(this.#program, address, port);
     const key = port ?? machine.disk.find(resolve(address));
-    if (key === undefined) return errno('ENOENT');
     if (this.#state === 'connecting') return errno('EALREADY');
     if (this.#state === 'open') return errno('EISCONN');
+    if (this.#isAddressTaken) return errno('EADDRINUSE');
     this.#state = 'connecting';
     this.#remote = addressOf(address, port ?? 0);
     if (port !== undefined && isWildcard(this.#local.address)) {
@@ -236,7 +247,8 @@ export class Tcp extends JSStream {
     });
     const finish = (code?: string, reason?: string, delay = 0): void =>
       void world.schedule(this.#program, delay, 'connect', () => complete(code, reason));
-    if (to === undefined) finish('EHOSTUNREACH', '', UNREACHABLE_MS);
+    if (key === undefined) finish('ENOENT');
+    else if (to === undefined) finish('EHOSTUNREACH', '', UNREACHABLE_MS);
     else if (!this.#program.isOver) this.#handshake(to, key, finish);
     return 0;
   }
@@ -377,11 +389,20 @@ export class Tcp extends JSStream {
     const result = this.#endpoint.read(userBuffer?.length || MAX_READ);
     this.#hasEnded = typeof result === 'string';
     this.#poll();
-    if (typeof result === 'object') this.readBuffer(result);
+    if (typeof result === 'object') this.#emitData(result);
     else if (result === 'end') this.emitEOF();
     else if (result !== undefined) {
       const fields = { errno: errno(result), code: result, syscall: 'read' };
       this.#owner?.destroy(Object.assign(new Error(`read ${result}`), fields));
+    }
+  }
+
+  #emitData(bytes: Buffer): void {
+    polling.isEmittingData = true;
+    try {
+      this.readBuffer(bytes);
+    } finally {
+      polling.isEmittingData = false;
     }
   }
 
