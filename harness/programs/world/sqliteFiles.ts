@@ -58,6 +58,10 @@ export class SqliteFiles {
       if (suffix === '') this.#copies.set(path, { real, inode, bytes });
       machine.disk.beforeLookup.set(basename(path) + suffix, () => this.writeBack());
     }
+    // A new file has no name yet that a listing of its folder would look up.
+    const { beforeLookup } = machine.disk;
+    if (!beforeLookup.has(basename(dirname(path))))
+      beforeLookup.set(basename(dirname(path)), () => this.writeBack('new'));
     return real;
   }
 
@@ -65,11 +69,12 @@ export class SqliteFiles {
     return [...this.#copies].find(([, copy]) => copy.real === real)?.[0] ?? real;
   }
 
-  writeBack(): void {
+  writeBack(only?: 'new'): void {
     if (this.#isBusy) return;
     this.#isBusy = true;
     try {
-      for (const [path, copy] of this.#copies) this.#writeBackFile(path, copy);
+      for (const [path, copy] of this.#copies)
+        if (!only || copy.inode === undefined) this.#writeBackFile(path, copy);
     } finally {
       this.#isBusy = false;
     }
