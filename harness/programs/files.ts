@@ -3,6 +3,7 @@ import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
+import { pnpFolders } from './hosting/pnpApi.ts';
 import type { MachineOrder, SavedFiles, WorldOrder } from './world/messages.ts';
 import { ask, begin, type Stop, type Waiting } from './worldThread.ts';
 
@@ -42,7 +43,7 @@ export function projectOf(modules: readonly string[], reads: readonly string[] =
     }
   }
   const [folder = ''] = projects;
-  return { folder, readable: [...new Set([...projects, ...installed, ...reads])] };
+  return { folder, readable: [...new Set([...projects, ...installed, ...pnpFolders(), ...reads])] };
 }
 
 /** For how long a program may prepare files, in milliseconds of virtual time. */

@@ -1,6 +1,6 @@
 /** # How the threads and the process around a world are started */
-import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
+import { pnpFile } from './pnpApi.ts';
 import { UNPATCHED_FS } from './protocol.ts';
 
 const FLAGS = [
@@ -18,8 +18,8 @@ export function entryOf(module: string): URL {
   // Threads need JavaScript, also where this module runs from its source.
   const built = import.meta.url.replace(/harness\/programs\/hosting\/\w+\.ts$/, 'dist/$&');
   const url = new URL(module, built);
-  if (process.versions['pnp'] === undefined) return url;
-  const api = createRequire(import.meta.url).resolve('pnpapi');
+  const api = pnpFile();
+  if (api === undefined) return url;
   const source = `
     import fs from 'node:fs';
     import { createRequire, register } from 'node:module';

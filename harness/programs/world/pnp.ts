@@ -6,12 +6,23 @@
  */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
+import { pnpFile } from '../hosting/pnpApi.ts';
 import { UNPATCHED_FS } from '../hosting/protocol.ts';
 import { running } from './seams.ts';
+
+/** The name of a package in Yarn's cache. */
+const ARCHIVE = /-[\da-f]{10}(?:-\w+)?\.zip$/;
 
 export function hidePlugAndPlay(): void {
   const unpatched: readonly object[] | undefined = Reflect.get(process, Symbol.for(UNPATCHED_FS));
   if (unpatched === undefined) return;
+  // For the thread that esbuild starts. Programs have their own environment.
+  process.env['NODE_OPTIONS'] = `--require ${JSON.stringify(pnpFile())}`;
+  // Yarn reports an archive as a file. A simulated disk walks paths by name, and needs a folder.
+  const { statSync } = fs;
+  Reflect.set(fs, 'statSync', (path: string, options?: fs.StatSyncOptions) =>
+    statSync(ARCHIVE.test(path) ? `${path}/node_modules` : path, options),
+  );
   for (const [index, owner] of [fs, fs.promises].entries()) {
     for (const [name, original] of Object.entries(unpatched[index] ?? {})) {
       const patched = Reflect.get(owner, name);

@@ -1,0 +1,24 @@
+/** # What Yarn's Plug'n'Play knows of a project */
+import { createRequire } from 'node:module';
+
+interface PnpApi {
+  getAllLocators(): readonly object[];
+  getPackageInformation(locator: object): { readonly packageLocation: string };
+}
+
+const require = createRequire(import.meta.url);
+
+/** The path of .pnp.cjs, if this thread runs under Plug'n'Play. */
+export const pnpFile = (): string | undefined =>
+  process.versions['pnp'] === undefined ? undefined : require.resolve('pnpapi');
+
+/** The folders in which packages are installed. For a zip file it is the cache that has it. */
+export function pnpFolders(): readonly string[] {
+  const file = pnpFile();
+  if (file === undefined) return [];
+  const api: PnpApi = require(file);
+  return api
+    .getAllLocators()
+    .map((locator) => api.getPackageInformation(locator).packageLocation)
+    .map((location) => location.replace(/[\\/](?:[^\\/]+\.zip[\\/].*)?$/, ''));
+}
