@@ -121,6 +121,13 @@ test('hooks of module.register and --loader resolve and load the imports of one 
   ]);
 });
 
+test('an ES module sees nothing of CommonJS', () => {
+  const folder = projectWith({
+    'a.js': 'export const a = 1; console.log(typeof module, typeof exports, typeof require);',
+  });
+  expect(output(folder, { a: { run: 'a.js' } })).toEqual(['a: undefined undefined undefined']);
+});
+
 test('paths and baseUrl of tsconfig.json, through extends', () => {
   const folder = projectWith({
     'base.json':
