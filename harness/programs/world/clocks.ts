@@ -18,6 +18,7 @@ interface Timer extends Linked, Handle {
 }
 
 interface Timers {
+  readonly Timeout: { readonly prototype: Handle };
   readonly timerListMap: Record<number, Linked | undefined>;
   readonly timerListQueue: { insert(list: Linked): void };
   getTimerCallbacks(runTicks: () => void): { processTimers(now: number): void };
@@ -57,15 +58,19 @@ export function simulateClocks(): void {
   replace(http, 'utcDateHeader', () => `Date: ${new Date().toUTCString()}\r\n`);
 }
 
+/** Node keeps its lists by their duration, and no timer has this one. */
+const DUE = -1;
+
 function simulateTimers(): void {
   const lists =
     builtIn<Record<'append' | 'remove', (...items: Linked[]) => void>>('internal/linkedlist');
-  const { timerListMap, timerListQueue, getTimerCallbacks } = builtIn<Timers>('internal/timers');
+  const { timerListMap, timerListQueue, getTimerCallbacks, Timeout } =
+    builtIn<Timers>('internal/timers');
   const { processTimers } = getTimerCallbacks(() => {});
   const { append, remove } = lists;
   const events = new WeakMap<Linked, Event>();
   /** The one list that ever has a timer: the one that is due. */
-  const due = { expiry: -1, id: 0, msecs: 0 } as Linked;
+  const due = { expiry: -1, id: 0, msecs: DUE } as Linked;
   due._idleNext = due._idlePrev = due;
 
   const cancel = (timer: Linked): void => {
@@ -84,10 +89,13 @@ function simulateTimers(): void {
     cancel(timer);
     if (program === undefined) return;
     timer._idleNext = timer._idlePrev = timer;
+    // The deprecated `timers.active` of Node 20 and 22 makes a timer of any object.
+    if (!('hasRef' in item))
+      Object.defineProperty(item, 'hasRef', { value: Timeout.prototype.hasRef });
     program.handles.add(timer);
     const run = (): void => {
-      if (timerListMap[0] === undefined) timerListQueue.insert(due);
-      timerListMap[0] = due;
+      if (timerListMap[DUE] === undefined) timerListQueue.insert(due);
+      timerListMap[DUE] = due;
       append(due, timer);
       processTimers(Number.MAX_SAFE_INTEGER);
     };

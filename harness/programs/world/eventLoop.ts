@@ -7,7 +7,7 @@
  */
 import { Random } from '../../simulation/random.ts';
 import type { Program } from './program.ts';
-import { builtIn } from './seams.ts';
+import { builtIn, internalBinding } from './seams.ts';
 import type { Event } from './world.ts';
 
 /** `thread` is work in the thread pool, which runs no JavaScript. */
@@ -22,6 +22,10 @@ interface Immediate extends NodeJS.Immediate {
 export const { immediateQueue } = builtIn<{
   immediateQueue: Record<'head' | 'tail', Immediate | null> & { append(item: Immediate): void };
 }>('internal/timers');
+
+const { immediateInfo } = internalBinding<{ immediateInfo: Uint32Array }>('timers');
+/** The index of the number of immediates that have a reference. */
+const REFERENCED = 1;
 
 /** The longest that a process stalls without a fault, and the longest timer that such a stall delays, in milliseconds. */
 const [MAX_STALL_MS, SHORT_TIMER_MS] = [4, 5];
@@ -125,7 +129,9 @@ export class EventLoop {
     if (this.#check === undefined) {
       const isSpinning = ++this.iterations % ITERATIONS_PER_MS === 0;
       const mayWait = this.#lagMs > 0 || (world.isDueIn(MAX_STALL_MS) && this.random.happens(0.6));
-      if (!isSpinning && !mayWait) {
+      // Immediates without a reference do not keep the loop alive for another iteration.
+      const mayEnd = this.#phase === 'check' && immediateInfo[REFERENCED] === 0;
+      if (!isSpinning && !mayWait && !mayEnd) {
         this.#phase = 'check';
         return false;
       }
