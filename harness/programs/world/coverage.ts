@@ -54,6 +54,9 @@ export function startCoverage(): void {
   post('Profiler.startPreciseCoverage', { callCount: false, detailed: false });
 }
 
+/** The name that esbuild gives it. */
+const DEFAULT_EXPORT = /^stdin_default$/;
+
 /** What is new since the last call, by `file:line:column name`: 1 for a function that has run, and otherwise 0. */
 export function takeCoverage(folder: string): Record<string, number> {
   const { result = [] }: Partial<Profiler.TakePreciseCoverageReturnType> =
@@ -67,7 +70,7 @@ export function takeCoverage(folder: string): Record<string, number> {
     for (const { functionName: name, ranges } of functions) {
       const position = ranges[0] && !name.startsWith('<') && positionOf(ranges[0]);
       if (!position) continue;
-      const key = `${relative(folder, file)}:${position} ${name || '(anonymous)'}`;
+      const key = `${relative(folder, file)}:${position} ${name.replace(DEFAULT_EXPORT, 'default') || '(anonymous)'}`;
       counts[key] = (counts[key] ?? 0) + (ranges[0]?.count ?? 0);
     }
   }
@@ -77,6 +80,8 @@ export function takeCoverage(folder: string): Record<string, number> {
 /** The helpers of esbuild and tsc, and the getters by which a module with top-level `await` exports. */
 const GENERATED_LINE = /^(?:"use strict";\{)?var __\w+ = /;
 const GENERATED_GETTER = /^get [\w$]+\(\) \{\s*return [\w$]+;\s*\}$/;
+/** V8 compiles a function in parentheses early, and then misses its first call if that comes after a report. */
+const OPENING_PARENTHESIS = /(?:[^\w$)\]\s.]|\breturn)\s*\(\s*$/;
 /** Everything before this is generated. */
 const END_OF_EXPORTS = /^module\.exports = __toCommonJS\d*\(/m;
 
@@ -95,6 +100,7 @@ function positionsIn({ code, map }: Script): (range: Profiler.CoverageRange) => 
       || GENERATED_LINE.test(code.slice(start - column, start))
       || GENERATED_GETTER.test(code.slice(start, end));
     if (isGenerated || end - start >= code.length) return undefined;
+    if (OPENING_PARENTHESIS.test(code.slice(Math.max(0, start - 20), start))) return undefined;
     if (!sourceMap) return `${line + 1}:${column + 1}`;
     const entry = sourceMap.findEntry(line, column);
     return 'originalLine' in entry && entry.generatedLine === line
