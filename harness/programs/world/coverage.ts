@@ -23,17 +23,25 @@ interface Script {
 }
 
 const scripts = new Map<string, Script>();
+/** Files that are compiled and have not run. A report now would lose their functions. */
+const unloaded = new Set<string>();
 let session: Session | undefined;
+/** What V8 has reported since the last `takeCoverage`. */
+const reported: Profiler.ScriptCoverage[] = [];
+let slices = 0;
 
 /** Keeps the code that V8 has compiled for a file, if that is one of the user's own. */
 export function registerScript(file: string, code: string, map: string | undefined): void {
-  if (!INSTALLED.test(file) && !file.startsWith(PACKAGE))
-    scripts.set(file, { code, map, isOfProgram: false });
+  if (INSTALLED.test(file) || file.startsWith(PACKAGE)) return;
+  scripts.set(file, { code, map, isOfProgram: false });
+  unloaded.add(file);
 }
 
-export function markLoadedByProgram(file: string): void {
+export function markLoaded(file: string, isByClient: boolean): void {
   const script = scripts.get(file);
-  if (script !== undefined) script.isOfProgram = true;
+  if (script === undefined) return;
+  script.isOfProgram ||= !isByClient;
+  unloaded.delete(file);
 }
 
 /** A session with its own thread responds at once. */
@@ -54,15 +62,30 @@ export function startCoverage(): void {
   post('Profiler.startPreciseCoverage', { callCount: false, detailed: false });
 }
 
+function collect(): void {
+  const { result = [] }: Partial<Profiler.TakePreciseCoverageReturnType> =
+    post('Profiler.takePreciseCoverage') ?? {};
+  for (const script of result) reported.push(script);
+}
+
+/**
+ * Called between the slices of a behaviour. V8 inlines no function that it has not reported, so it reports after 1, 2,
+ * 4, … slices of the thread: before hot code is optimized.
+ */
+export function collectEarly(): void {
+  if (session === undefined || unloaded.size > 0) return;
+  slices++;
+  if ((slices & (slices - 1)) === 0) collect();
+}
+
 /** The name that esbuild gives it. */
 const DEFAULT_EXPORT = /^stdin_default$/;
 
 /** What is new since the last call, by `file:line:column name`: 1 for a function that has run, and otherwise 0. */
 export function takeCoverage(folder: string): Record<string, number> {
-  const { result = [] }: Partial<Profiler.TakePreciseCoverageReturnType> =
-    post('Profiler.takePreciseCoverage') ?? {};
+  collect();
   const counts: Record<string, number> = {};
-  for (const { url, functions } of result) {
+  for (const { url, functions } of reported.splice(0)) {
     const file = url.startsWith('file:') ? fileURLToPath(url) : url;
     const script = scripts.get(file);
     if (!script?.isOfProgram) continue;

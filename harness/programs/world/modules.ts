@@ -8,7 +8,7 @@ import type { AnyPrograms } from '../description.ts';
 import { observe } from '../observe.ts';
 import { createModuleClass, type Exports, type Module, type ModuleClass } from './commonJs.ts';
 import { type Compiled, compile, javaScriptOf, resolveModule } from './compile.ts';
-import { markLoadedByProgram } from './coverage.ts';
+import { markLoaded } from './coverage.ts';
 import { keepShared } from './globals.ts';
 import { HARNESS, ImportHooks, urlOf } from './importHooks.ts';
 import type { Startup } from './messages.ts';
@@ -235,7 +235,7 @@ export class Modules {
 
   #call({ run, format, awaits }: Compiled, module: Module, filename: string): void {
     module.filename ??= filename;
-    if (!this.#program.machine.order.client) markLoadedByProgram(filename);
+    markLoaded(filename, this.#program.machine.order.client !== undefined);
     const require = this.#requireOf(module);
     const main = this.#program.command.file;
     if (format === 'commonjs') {
