@@ -111,7 +111,7 @@ test('functions that never ran are named with their line in the source', async (
       interface Unused { a: number }
       export function refund(): void { [1].map(() => 2); }
       await used();
-      if (Math.random() < 0.5) setTimeout(function sometimes() {}, 1);`,
+      if (crypto.getRandomValues(new Uint8Array(1))[0] < 128) setTimeout(function sometimes() {}, 1);`,
     'lib.ts': `type A = 1;
       export class Till { count = 0; open(): void {} }
       export const used = async () => new Till();`,
@@ -143,7 +143,10 @@ test('the last line of a campaign has the gaps of all threads', async () => {
 
 test('a failure of another world is looked for with other seeds, and never called repaired', async () => {
   const parts = "programs: { a: 'a.js' }, spec: { initial: 0, next: { tick: () => false } }";
-  const rare = TICKER.replace("observe('tick')", "if (Math.random() < 0.2) observe('tick')");
+  const rare = TICKER.replace(
+    "observe('tick')",
+    "if (crypto.getRandomValues(new Uint8Array(1))[0] < 50) observe('tick')",
+  );
   const system = await load(projectOf(parts, { 'a.js': rare }));
   const [service] = system.campaigns;
   const { world, ...old } = batchOf(system, 50).failure;

@@ -36,7 +36,7 @@ export function repeatInThisWorld(
   const found = differs ?? refusal;
   if (found && nameOfRefusal(found) === wanted) return { failure, isRepeated: true };
   const origin =
-    'This file was written by another version of the simulated world, in which its seed gave another order of events.';
+    'This file was written by another version of the simulated world, in which its seed led to another order of events.';
   const { config: shrunk, foundIn = shrunk } = failure;
   const signal = timeLimit(MAX_SECONDS);
   let tried = 0;
