@@ -36,8 +36,8 @@ const RANDOM_CHANGES = `${HEAD}
   const move = (path, other) => fs.renameSync(path, other);
   const flushFolder = (path) => flush(path.slice(0, -2));
   const CHANGES = [
-    ...[move, move, move, move, flush, flushFolder, flushFolder, (path) => fs.mkdirSync(path), (path) => fs.mkdirSync(path)],
-    ...[(path) => write(path, pick(['w', 'a', 'r+'])), (path) => fs.unlinkSync(path), (path) => fs.rmdirSync(path)],
+    ...[move, move, move, move, flush, flushFolder, (path) => fs.mkdirSync(path), (path) => write(path, pick(['w', 'a', 'r+']))],
+    ...[(path) => fs.unlinkSync(path), ...Array(4).fill((path) => fs.rmdirSync(path))],
   ];
   const markDurable = (folder) => {
     for (const name of NAMES) {
@@ -55,9 +55,13 @@ const RANDOM_CHANGES = `${HEAD}
     if (model.durable.some((ino) => !found.some((each) => each.ino === ino))) console.log('lost');
     console.log(JSON.stringify(found) === model.last ? 'all kept' : 'some undone');
   } else {
+    for (const path of ['a', 'b', 'b/b']) fs.mkdirSync(path);
+    for (const path of ['a/a', 'b/b/a']) write(path, 'w');
+    for (const path of ['.', 'a', 'b', 'b/b', 'a/a', 'b/b/a']) flush(path);
     let all = slots();
-    for (let step = 0; step < 40; step++) {
-      attempt(() => pick(CHANGES)(pick(all).path, pick(all).path));
+    for (let left = 7; left > 0; ) {
+      const change = left === 1 ? flushFolder : pick(CHANGES);
+      if (attempt(() => change(pick(all).path, pick(all).path)) === undefined) left--;
       all = slots();
       for (const { key, ino } of all) if (!(values[key] ??= [0]).includes(ino)) values[key].push(ino);
       for (const ino of durable) if (!all.some((each) => each.ino === ino)) durable.delete(ino);
