@@ -74,7 +74,7 @@ const RANDOM_CHANGES = `${HEAD}
 test('a power cut after random changes undoes nothing that was flushed', () => {
   const folder = projectWith({ 'a.js': RANDOM_CHANGES });
   const cut = [{ kind: 'powerCut', program: 'a', at: 100, for: 100 }];
-  const outcomes = Array.from({ length: 100 }, (_, seed) => {
+  const outcomes = Array.from({ length: 150 }, (_, seed) => {
     const { lines, refusal } = simulate(folder, { programs: { a: 'a.js' } }, cut, seed);
     return refusal?.story.join() ?? lines.join();
   });
