@@ -27,7 +27,7 @@ const { immediateInfo } = internalBinding<{ immediateInfo: Uint32Array }>('timer
 /** The index of the number of immediates that have a reference. */
 const REFERENCED = 1;
 
-/** The longest that a process stalls without a fault, and the longest timer that such a stall delays, in milliseconds. */
+/** The longest that a process stalls without a fault, and the longest timer after which it does, in milliseconds. */
 const [MAX_STALL_MS, SHORT_TIMER_MS] = [4, 5];
 
 /**
@@ -83,16 +83,16 @@ export class EventLoop {
     return ms;
   }
 
-  /** Schedules a timer. The process may stall before it sets a short one, which can then run after a longer one. */
+  /** Schedules a timer. The process may stall after it has set a short one, which then runs before what else is due. */
   setTimer(duration: number, run: () => void): Event {
     const { world, machine } = this.#program;
+    const delay = this.#lagMs + duration / machine.rate;
+    const event = world.schedule(this.#program, delay, 'timer', run);
+    [event.phase, event.duration] = ['timers', duration];
     if (duration <= SHORT_TIMER_MS && this.random.happens(0.5)) {
       this.#lagMs += this.drawDelay(MAX_STALL_MS);
       machine.busyUntil = Math.max(machine.busyUntil, world.after(this.#lagMs));
     }
-    const delay = this.#lagMs + duration / machine.rate;
-    const event = world.schedule(this.#program, delay, 'timer', run);
-    [event.phase, event.duration] = ['timers', duration];
     return event;
   }
 

@@ -1,0 +1,77 @@
+/** # Small random programs of callbacks, whose source runs in a real process and in the simulated world */
+import type { Random } from '../../simulation/random.ts';
+
+/** How each kind of task schedules its callback. */
+const SCHEDULE = {
+  timer1: (callback: string) => `setTimeout(${callback}, 1)`,
+  timer2: (callback: string) => `setTimeout(${callback}, 2)`,
+  immediate: (callback: string) => `setImmediate(${callback})`,
+  tick: (callback: string) => `process.nextTick(${callback})`,
+  promise: (callback: string) => `Promise.resolve().then(${callback})`,
+  file: (callback: string) => `fs.stat('.', ${callback})`,
+  hash: (callback: string) => `crypto.pbkdf2('a', 'b', 1, 8, 'sha1', ${callback})`,
+  socket: (callback: string) => `send(${callback})`,
+};
+
+export type Kind = keyof typeof SCHEDULE;
+const KINDS = Object.keys(SCHEDULE) as Kind[];
+
+/** A callback that prints its index, and then schedules the tasks whose parent it is. Task 0 has no parent. */
+export interface Task {
+  readonly kind: Kind;
+  readonly parent: number | undefined;
+}
+
+export function drawProgram(random: Random, size: number): readonly Task[] {
+  return Array.from({ length: size }, (_, index) =>
+    index === 0
+      ? { kind: random.pick<Kind>(['timer1', 'immediate', 'file', 'socket']), parent: undefined }
+      : { kind: random.pick(KINDS), parent: random.happens(0.6) ? 0 : random.below(index) },
+  );
+}
+
+/** The statement that schedules a task. */
+export function formatTask(tasks: readonly Task[], index = 0): string {
+  const children = tasks.flatMap(({ parent }, child) =>
+    parent === index ? [formatTask(tasks, child)] : [],
+  );
+  const body = [`log(${index});`, ...children].join(' ');
+  return `${SCHEDULE[(tasks[index] as Task).kind](`() => { ${body} }`)};`;
+}
+
+/**
+ * A module that runs the tasks as often as its first argument says, and prints each order once. With a second argument
+ * it sometimes computes for a few milliseconds, as if it had lost the processor.
+ */
+export const sourceOf = (tasks: readonly Task[]): string => `
+import crypto from 'node:crypto';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import net from 'node:net';
+
+const [, , repeats, stalls] = process.argv;
+const server = net.createServer();
+await once(server.listen(0, '127.0.0.1'), 'listening');
+const writer = net.connect({ port: server.address().port, host: '127.0.0.1', noDelay: true });
+const [[reader]] = await Promise.all([once(server, 'connection'), once(writer, 'connect')]);
+const pending = [];
+reader.on('data', ({ length }) => pending.splice(0, length).forEach((callback) => callback()));
+const send = (callback) => { pending.push(callback); writer.write('x'); };
+function stall() {
+  for (const end = performance.now() + 3 * Math.random(); performance.now() < end; );
+}
+const orders = new Set();
+for (let left = Number(repeats); left > 0; left--) {
+  const order = [];
+  await new Promise((done) => {
+    const log = (index) => {
+      if (stalls && Math.random() < 0.15) stall();
+      if (order.push(index) === ${tasks.length}) setImmediate(done);
+    };
+    ${formatTask(tasks)}
+  });
+  orders.add(order.join(' '));
+}
+console.log([...orders].join('\\n'));
+process.exit();
+`;

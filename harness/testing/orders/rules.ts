@@ -1,0 +1,41 @@
+/** # The orders of callbacks that Node documents. Written from its manual, without a look at the simulated loop. */
+import type { Kind, Task } from './program.ts';
+
+const isMicrotask = (kind: Kind | undefined): boolean => kind === 'tick' || kind === 'promise';
+const isIo = (kind: Kind | undefined): boolean =>
+  kind === 'file' || kind === 'hash' || kind === 'socket';
+
+/** Returns the first rule that this order of the tasks' indexes violates. */
+export function violatedRule(tasks: readonly Task[], order: readonly number[]): string | undefined {
+  if (new Set(order).size !== tasks.length) return 'each callback runs once';
+  const ranAt = (index: number | undefined): number => order.indexOf(index ?? -1);
+  const kindOf = (index: number | undefined): Kind | undefined => tasks[index ?? -1]?.kind;
+  for (const [a, first] of tasks.entries()) {
+    if (ranAt(a) <= ranAt(first.parent)) return 'a callback runs after it was scheduled';
+    // Bytes that were joined into one read have their callbacks in one call.
+    const between = order.slice(ranAt(first.parent) + 1, ranAt(a)).map(kindOf);
+    const isJoined = (kind?: Kind) => kind === 'socket' && kindOf(first.parent) === 'socket';
+    if (isMicrotask(first.kind) && !between.every((kind) => isMicrotask(kind) || isJoined(kind)))
+      return 'ticks and promises run before the loop continues';
+    for (const [b, second] of tasks.entries()) {
+      if (ranAt(a) <= ranAt(b)) continue;
+      const areSiblings = first.parent === second.parent;
+      const isEarlier = areSiblings ? a < b : ranAt(first.parent) < ranAt(second.parent);
+      const origin = areSiblings ? kindOf(first.parent) : undefined;
+      const rule = ruleFor(first.kind, second.kind, isEarlier, origin);
+      if (rule !== undefined) return rule;
+    }
+  }
+  return undefined;
+}
+
+/** The rule by which a task must run before another. `origin` is the kind of the task that has scheduled both, if any. */
+function ruleFor(first: Kind, second: Kind, isEarlier: boolean, origin: Kind | undefined) {
+  if (first === second && isEarlier && first !== 'file' && first !== 'hash')
+    return `callbacks of the kind ${first} run in the order in which they were scheduled`;
+  if (first === 'immediate' && second.startsWith('timer') && isIo(origin))
+    return 'after I/O an immediate runs before a timer';
+  if (first === 'tick' && second === 'promise' && origin !== undefined && origin !== 'promise')
+    return 'a tick runs before a promise';
+  return undefined;
+}
