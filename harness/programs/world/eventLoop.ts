@@ -5,6 +5,7 @@
  * a little time here and there, and that decides what falls into which iteration. This class draws those delays, and
  * keeps the order of the phases.
  */
+import timers from 'node:timers';
 import { Random } from '../../simulation/random.ts';
 import type { Program } from './program.ts';
 import { builtIn, internalBinding } from './seams.ts';
@@ -26,6 +27,7 @@ export const { immediateQueue } = builtIn<{
 const { immediateInfo } = internalBinding<{ immediateInfo: Uint32Array }>('timers');
 /** The index of the number of immediates that have a reference. */
 const REFERENCED = 1;
+const { clearImmediate } = timers;
 
 /** The longest that a process stalls without a fault, and the longest timer after which it does, in milliseconds. */
 const [MAX_STALL_MS, SHORT_TIMER_MS] = [4, 5];
