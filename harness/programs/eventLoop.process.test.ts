@@ -6,7 +6,7 @@ const HEAD = `import crypto from 'node:crypto'; import fs from 'node:fs'; import
 
 /** The different outputs of a program under many seeds. */
 function outputsOf(source, { env = {}, seeds = 40 } = {}) {
-  const folder = projectWith({ 'a.js': HEAD + source });
+  const folder = projectWith({ 'a.js': HEAD + source, 'empty.js': '' });
   const outputs = Array.from({ length: seeds }, (_, seed) => {
     const programs = { a: { run: 'a.js', env, exit: 'done' } };
     const { lines, refusal } = simulate(folder, { programs }, [], seed);
@@ -22,6 +22,7 @@ test.for([
   "promisify(crypto.scrypt)('a', 'b', 8, { N: 2 })",
   "crypto.subtle.digest('SHA-256', Buffer.from('a'))",
   'promisify(crypto.randomBytes)(4)',
+  "import('./empty.js')",
   "promisify(zlib.gzip)('a')",
   "promisify(zlib.gunzip)('no gzip').catch(() => {})",
 ])('a timer may or may not run while a program awaits %s', (job) => {

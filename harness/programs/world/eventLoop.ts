@@ -30,7 +30,7 @@ const REFERENCED = 1;
 const { clearImmediate } = timers;
 
 /** The longest that a process stalls without a fault, and the longest timer after which it does, in milliseconds. */
-const [MAX_STALL_MS, SHORT_TIMER_MS] = [4, 5];
+export const [MAX_STALL_MS, SHORT_TIMER_MS] = [4, 5];
 
 /**
  * Delays are paid from a budget that grows with a quarter of the time that passes. So a program with thousands of jobs

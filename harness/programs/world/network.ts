@@ -5,6 +5,7 @@
  * until TCP gives up.
  */
 import type { Fault } from '../scenario.ts';
+import { MAX_STALL_MS } from './eventLoop.ts';
 import { hashOf } from './hash.ts';
 import type { Sent } from './messages.ts';
 import type { Program } from './program.ts';
@@ -27,11 +28,11 @@ export function machineAt(
 }
 
 /**
- * How long a packet takes that is sent now. That depends on the link and the time only, so it stays the same when
- * other packets are left out.
+ * How long a packet takes that is sent now. Between machines that depends on the link and the time only, so it stays the
+ * same when other packets are left out.
  */
 export function latencyOf(world: World, from: Machine, to: Machine): number {
-  if (from === to) return 0.1;
+  if (from === to) return 0.1 + (from.program?.loop.drawDelay(MAX_STALL_MS) ?? 0);
   const { seed, latency } = world.order;
   const share = hashOf(`${from.order.name} ${to.order.name} ${world.time}`, seed) / 2 ** 32;
   return latency * (0.25 + 0.75 * share) + (world.faults.of(['delay'], from, to)?.by ?? 0);
