@@ -63,6 +63,14 @@ test('time passes for a program that polls with immediates', () => {
   expect(outputsOf(source, { seeds: 2 })).toEqual(['over']);
 });
 
+test('a loop that waits for the clock makes timers overdue', () => {
+  const source = `await sleep(10);
+    const start = Date.now();
+    setTimeout(() => console.log(Date.now() - start), 20);
+    while (Date.now() < start + 50);`;
+  expect(outputsOf(source, { seeds: 1 })).toEqual(['50']);
+});
+
 test('after a pause timers run before reads, and those of one duration together', () => {
   const folder = projectWith({
     'server.js': `${HEAD} net.createServer((socket) => setTimeout(() => socket.write('!'), 150)).listen(80);`,

@@ -41,6 +41,9 @@ const [MAX_BUDGET_MS, BUDGET_RATE] = [250, 0.25];
 /** Time passes for a program that keeps its loop busy with this many immediates in a row. */
 const ITERATIONS_PER_MS = 100;
 
+/** A program that waits for the clock in a loop sees a millisecond pass after this many readings in one step. */
+const READINGS_PER_MS = 10_000;
+
 export class EventLoop {
   /** Apart from the program's own random numbers, which then do not depend on its timing. */
   readonly random: Random;
@@ -54,6 +57,7 @@ export class EventLoop {
   #phase: Phase = 'check';
   /** The time that the current step has lost. */
   #lagMs = 0;
+  #readings = 0;
   /** Immediates that wait for a later step, each with whether it has a reference, and the event that runs them. */
   readonly #held = new Map<Immediate, boolean>();
   #check: Event | undefined;
@@ -91,11 +95,21 @@ export class EventLoop {
     const delay = this.#lagMs + duration / machine.rate;
     const event = world.schedule(this.#program, delay, 'timer', run);
     [event.phase, event.duration] = ['timers', duration];
-    if (duration <= SHORT_TIMER_MS && this.random.happens(0.5)) {
-      this.#lagMs += this.drawDelay(MAX_STALL_MS);
-      machine.busyUntil = Math.max(machine.busyUntil, world.after(this.#lagMs));
-    }
+    if (duration <= SHORT_TIMER_MS && this.random.happens(0.5))
+      this.#stall(this.drawDelay(MAX_STALL_MS));
     return event;
+  }
+
+  /** Returns the world's time as the program sees it. Waiting for the clock in a loop blocks the process. */
+  readClock(): number {
+    if (++this.#readings % READINGS_PER_MS === 0) this.#stall(1);
+    return this.#program.world.time + Math.floor(this.#readings / READINGS_PER_MS);
+  }
+
+  #stall(ms: number): void {
+    const { world, machine } = this.#program;
+    this.#lagMs += ms;
+    machine.busyUntil = Math.max(machine.busyUntil, world.after(this.#lagMs));
   }
 
   /** Moves an event to the end of a stall. Timers come first then, and Node runs those of one duration together. */
@@ -117,7 +131,7 @@ export class EventLoop {
     const isAfterPoll = event.phase === 'timers' && this.#phase === 'poll';
     const next = isAfterPoll ? (this.#check ?? event) : event;
     if (next.phase !== 'thread') this.#phase = next.phase;
-    this.#lagMs = 0;
+    this.#lagMs = this.#readings = 0;
     return next;
   }
 

@@ -178,6 +178,9 @@ export class Modules {
     const file = this.hooks
       ? await this.hooks.link(specifier, parent)
       : fileOf(specifier, parent, 'import');
+    // Node reads a new module in its thread pool, so other callbacks run meanwhile.
+    if (isCode(file) && !(file in this.#Module._cache))
+      await new Promise<void>((done) => this.#program.pool.submit('import', () => {}, done));
     await this.#evaluate(file, []);
     const exports = this.#import(file, false);
     const names = Object.keys(exports);

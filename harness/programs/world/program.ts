@@ -30,9 +30,6 @@ const ENDED = new Error('the program has ended');
 /** Time zero of every behaviour. */
 const EPOCH = Date.UTC(2030, 0, 1);
 
-/** A program that waits for the clock in a loop sees a millisecond pass after this many readings in one step. */
-const READINGS = 10_000;
-
 /** A supervisor starts a program again after a time that doubles, until the program has run steadily. */
 const [RESTART_MS, LONGEST_RESTART_MS, STEADY_MS] = [100, 3_200, 3_000];
 
@@ -67,8 +64,6 @@ export class Program {
   umask = 0o022;
   exitCode: number | string | undefined;
   isOver = false;
-  /** How often the clock was read in this step. */
-  readings = 0;
 
   constructor(world: World, machine: Machine, command: Command) {
     this.world = world;
@@ -83,8 +78,7 @@ export class Program {
 
   /** The monotonic clock, in milliseconds since the start. */
   uptime(): number {
-    if (++this.readings % READINGS === 0) this.machine.spun++;
-    return (this.world.time - this.startedAt) * this.machine.rate + this.machine.spun;
+    return (this.loop.readClock() - this.startedAt) * this.machine.rate;
   }
 
   /** The wall clock. */
