@@ -9,12 +9,12 @@ import { observe } from '../observe.ts';
 import { createModuleClass, type Exports, type Module, type ModuleClass } from './commonJs.ts';
 import { type Compiled, compile, javaScriptOf, resolveModule } from './compile.ts';
 import { markLoaded } from './coverage.ts';
-import { keepShared } from './globals.ts';
 import { HARNESS, ImportHooks, urlOf } from './importHooks.ts';
 import type { Startup } from './messages.ts';
 import { loadNative } from './native.ts';
 import type { Program } from './program.ts';
 import { builtIn, once, outside, perProgram, replace, running } from './seams.ts';
+import { loadShared } from './sharedObjects.ts';
 
 /** Marks the file of a package that programs share. */
 const SHARED = 'shared:';
@@ -208,7 +208,7 @@ export class Modules {
     if (file === 'node:module') return this.#Module as unknown as Exports;
     // The type of `console` has no index signature.
     if (file === 'node:console') return console as unknown as Exports;
-    if (file.startsWith('node:')) return once(file, () => keepShared(builtIn<Exports>(file)));
+    if (file.startsWith('node:')) return once(file, () => loadShared<Exports>(file));
     if (file === HARNESS) {
       const definePrograms = (description: AnyPrograms) => {
         this.descriptions.set(description.name, description);
@@ -216,7 +216,8 @@ export class Modules {
       };
       return { observe, definePrograms, redisStandIn: {} };
     }
-    if (file.startsWith(SHARED)) return once(file, () => builtIn(file.slice(SHARED.length)));
+    if (file.startsWith(SHARED))
+      return once(file, () => loadShared<Exports>(file.slice(SHARED.length)));
     if (file.endsWith('.node')) return loadNative(this.#program, file);
     return (this.#Module._cache[file] ?? this.#run(file, parent)).exports;
   }

@@ -7,6 +7,7 @@ import { hashOf } from './hash.ts';
 import type { Command, Exit, Output } from './messages.ts';
 import { Modules } from './modules.ts';
 import { unsupportedMessage } from './packageFrames.ts';
+import { dropPatches } from './patches.ts';
 import { Pool } from './pool.ts';
 import type { Machine, World } from './world.ts';
 
@@ -33,7 +34,7 @@ const EPOCH = Date.UTC(2030, 0, 1);
 /** A supervisor starts a program again after a time that doubles, until the program has run steadily. */
 const [RESTART_MS, LONGEST_RESTART_MS, STEADY_MS] = [100, 3_200, 3_000];
 
-/** How many missing variables are named. */
+/** How many missing variables, or patches, are named. */
 const NAMED = 5;
 
 export class Program {
@@ -47,8 +48,6 @@ export class Program {
   readonly modules: Modules = new Modules(this);
   readonly handles = new Set<Handle>();
   readonly files = new Map<number, OpenFile>();
-  /** What it has added to `globalThis`. */
-  readonly globals = new Map<PropertyKey, PropertyDescriptor>();
   /** Work for real threads. The current step waits for it, one job at a time. */
   readonly jobs: ((done: () => void) => void)[] = [];
   /** Variables of the environment that its own code has looked for in it, with the place. */
@@ -64,6 +63,8 @@ export class Program {
   umask = 0o022;
   exitCode: number | string | undefined;
   isOver = false;
+  /** Whether `exit` has been emitted. */
+  #isExiting = false;
 
   constructor(world: World, machine: Machine, command: Command) {
     this.world = world;
@@ -142,18 +143,45 @@ export class Program {
     throw ENDED;
   }
 
+  /** Without the listeners of `exit`. */
+  exitAtOnce(code?: number): never {
+    this.#isExiting = true;
+    return this.exit(code);
+  }
+
   #exit(wanted: number | string | undefined, detail: readonly string[]): void {
     if (this.isOver) return;
-    const code = Number(wanted ?? process.exitCode ?? 0);
-    const listeners = process.listeners('exit');
-    process.removeAllListeners('exit');
-    for (const listener of listeners) listener(code);
+    if (wanted !== undefined) process.exitCode = wanted;
+    this.#emitExit();
+    const code = Number(process.exitCode ?? 0) & 255;
     const text = `exits with code ${code}`;
     this.#end({ text, code, detail: [`It ${text}.`, ...detail] }, 'does not exit');
   }
 
-  /** An error that the program has not caught. */
-  crash(error: unknown): void {
+  #emitExit(): void {
+    if (this.#isExiting) return;
+    this.#isExiting = true;
+    process.emit('exit', Number(process.exitCode ?? 0));
+  }
+
+  /** An error of its main module is an uncaught one like any other. */
+  failToLoad(error: unknown): void {
+    this.modules.isLoading = false;
+    process.nextTick(() => {
+      throw error;
+    });
+  }
+
+  /** An error that the program has not caught. Node emits no `exit` if the error comes from a handler of such errors. */
+  crash(error: unknown, emitsExit = true): void {
+    if (this.isOver) return;
+    try {
+      process.exitCode = 1;
+      if (emitsExit) this.#emitExit();
+    } catch {
+      // Node ignores these, too.
+    }
+    const replaced = dropPatches(this).slice(0, NAMED).join(', ');
     const { name = 'value', code = name } = Object(error) as { name?: string; code?: unknown };
     const { cause } = Object(error) as { cause?: unknown };
     const [first = ''] = String(error).split('\n');
@@ -161,6 +189,11 @@ export class Program {
       ...String(error).split('\n').slice(0, 10),
       ...framesOf(error, this.world.order.folder),
       ...(cause === undefined ? [] : [`caused by ${String(cause)}`]),
+      ...(replaced
+        ? [
+            `It has replaced ${replaced}, which the simulator may call too. If that is the cause, leave the patch out in the test.`,
+          ]
+        : []),
     ];
     this.#end(
       { text: `ends with ${first}`, detail },
@@ -221,6 +254,7 @@ export class Program {
 
   /** Refuses the call that is being made. */
   refuseCall(clause: string, ...detail: readonly string[]): never {
+    dropPatches(this);
     this.refuse(clause, [...detail, ...framesOf(new Error(), this.world.order.folder)]);
     throw ENDED;
   }

@@ -62,23 +62,31 @@ export function replace<Args extends readonly unknown[], Self = unknown>(
       call(undefined as Self, args, (...all) => Reflect.construct(original, all, type)) as object,
   });
   const enumerable = Object.getOwnPropertyDescriptor(owner, name)?.enumerable ?? true;
-  Object.defineProperty(owner, name, { value, enumerable, writable: true, configurable: true });
+  outside(() =>
+    Object.defineProperty(owner, name, { value, enumerable, writable: true, configurable: true }),
+  );
 }
+
+const perProgramGetters = new WeakSet<object>();
+
+export const isPerProgram = (getter: object): boolean => perProgramGetters.has(getter);
 
 /** Gives each program its own value of a property, which is made when it is first read. */
 export function perProgram(owner: object, name: string, make: (program: Program) => unknown): void {
   const original = Object.getOwnPropertyDescriptor(owner, name);
   const values = new WeakMap<Program, unknown>();
   let shared: unknown = original?.value;
+  const get = (): unknown => {
+    const { program } = running;
+    if (program === undefined) return original?.get?.call(owner) ?? shared;
+    if (!values.has(program)) values.set(program, make(program));
+    return values.get(program);
+  };
+  perProgramGetters.add(get);
   Object.defineProperty(owner, name, {
     configurable: true,
     enumerable: original?.enumerable ?? true,
-    get() {
-      const { program } = running;
-      if (program === undefined) return original?.get?.call(owner) ?? shared;
-      if (!values.has(program)) values.set(program, make(program));
-      return values.get(program);
-    },
+    get,
     set(value) {
       if (running.program === undefined) shared = value;
       else values.set(running.program, value);

@@ -1,0 +1,211 @@
+/** # Subscribers, hooks and defaults that Node keeps for the whole thread, and each program has for itself */
+import asyncHooks, { AsyncLocalStorage, type HookCallbacks } from 'node:async_hooks';
+import diagnostics from 'node:diagnostics_channel';
+import type { PerformanceEntry } from 'node:perf_hooks';
+import { isDeepStrictEqual } from 'node:util';
+import { makeHot } from './patches.ts';
+import type { Program } from './program.ts';
+import { builtIn, outside, perProgram, replace, running } from './seams.ts';
+import { type Slot, Snapshot, valueSlot } from './slots.ts';
+
+type Functions = Record<string, (...args: unknown[]) => unknown>;
+
+/** On older versions of Node every store that is in use slows all promises down. */
+const stores = new Set<AsyncLocalStorage<unknown>>();
+
+export function disableStores(): void {
+  for (const store of stores) store.disable();
+  stores.clear();
+}
+
+export function isolateHooks(): void {
+  for (const name of ['run', 'enterWith']) {
+    replace<unknown[], AsyncLocalStorage<unknown>>(
+      AsyncLocalStorage.prototype,
+      name,
+      ({ self, real }, ...args) => {
+        stores.add(self);
+        return real(...args);
+      },
+    );
+  }
+  isolateAsyncHooks();
+  isolateChannels();
+  isolateDefaults();
+  isolateTimeline();
+  // It would copy a program's patches into the simulator's imports. Those of programs are always up to date.
+  replace(builtIn('node:module'), 'syncBuiltinESMExports', () => {});
+}
+
+/** A hook that throws would end the whole thread. */
+function onlyIn(program: Program, hook: unknown): unknown {
+  if (typeof hook !== 'function') return hook;
+  return function (this: unknown, ...args: unknown[]): void {
+    if (running.program !== program || program.isOver) return;
+    try {
+      Reflect.apply(hook, this, args);
+    } catch (error) {
+      program.crash(error);
+    }
+  };
+}
+
+function hooksOf(program: Program, callbacks: HookCallbacks): object {
+  const names = ['init', 'before', 'after', 'destroy', 'promiseResolve', 'settled'];
+  return Object.fromEntries(
+    names.map((name) => [name, onlyIn(program, Reflect.get(callbacks, name))]),
+  );
+}
+
+function isolateAsyncHooks(): void {
+  replace(asyncHooks, 'createHook', ({ program, real }, callbacks: HookCallbacks) => {
+    const hook = real({ ...callbacks, ...hooksOf(program, callbacks) }) as asyncHooks.AsyncHook;
+    program.onEnd.push(() => hook.disable());
+    return hook;
+  });
+  // Node's own hooks use the internal module, so programs get a copy.
+  const v8 = builtIn<{ promiseHooks: Functions }>('node:v8');
+  const { promiseHooks } = v8;
+  perProgram(v8, 'promiseHooks', (program) => {
+    const entries = Object.entries(promiseHooks).map(([name, add]) => [
+      name,
+      (hook: HookCallbacks) => {
+        const own = name === 'createHook' ? hooksOf(program, hook) : onlyIn(program, hook);
+        const stop = add(own) as () => void;
+        program.onEnd.push(stop);
+        return stop;
+      },
+    ]);
+    return Object.fromEntries(entries);
+  });
+}
+
+/** A channel gets another prototype and a new list with its first subscriber. Both are patches like any other. */
+function isolateChannels(): void {
+  const known = new WeakSet<object>();
+  for (const name of ['subscribe', 'bindStore']) {
+    replace<unknown[], diagnostics.Channel>(
+      diagnostics.Channel.prototype,
+      name,
+      ({ self, real }, ...args) => {
+        if (!known.has(self)) new Snapshot(self, String(self.name), false).slots.forEach(makeHot);
+        known.add(self);
+        return real(...args);
+      },
+    );
+  }
+}
+
+/** The first call of a setter makes its default a hot slot. */
+function onFirstCall(owner: object, setter: string, slotsOf: () => readonly Slot[]): void {
+  let isKnown = false;
+  replace(owner, setter, ({ real }, ...args: unknown[]) => {
+    if (!isKnown) outside(slotsOf).forEach(makeHot);
+    isKnown = true;
+    return real(...args);
+  });
+}
+
+function isolateDefault(owner: Functions, name: string, variants: readonly unknown[][] = [[]]) {
+  const { [`get${name}`]: get, [`set${name}`]: set } = owner;
+  if (get === undefined || set === undefined) return;
+  const slotOf = (args: unknown[]): Slot =>
+    valueSlot(
+      name,
+      () => get(...args),
+      (value) => set(...args, value),
+      isDeepStrictEqual,
+    );
+  onFirstCall(owner, `set${name}`, () => variants.map(slotOf));
+}
+
+function isolateDefaults(): void {
+  isolateDefault(builtIn('node:dns'), 'DefaultResultOrder');
+  isolateDefault(builtIn('node:dns/promises'), 'DefaultResultOrder');
+  isolateDefault(builtIn('node:net'), 'DefaultAutoSelectFamily');
+  isolateDefault(builtIn('node:net'), 'DefaultAutoSelectFamilyAttemptTimeout');
+  isolateDefault(builtIn('node:stream'), 'DefaultHighWaterMark', [[false], [true]]);
+  const events = builtIn<{ defaultMaxListeners: number }>('node:events');
+  replace(events, 'setMaxListeners', ({ real }, ...args: [number?, ...unknown[]]) => {
+    if (args.length === 1 && args[0] !== undefined) events.defaultMaxListeners = args[0];
+    return real(...args);
+  });
+  const { parsers } = builtIn<{ parsers: { max: number } }>('_http_common');
+  onFirstCall(builtIn('node:http'), 'setMaxIdleHTTPParsers', () => [
+    valueSlot(
+      'the number of idle parsers',
+      () => parsers.max,
+      (max) => Object.assign(parsers, { max }),
+    ),
+  ]);
+  const threads = builtIn<object>('node:worker_threads');
+  const data = new WeakMap<Program, Map<unknown, unknown>>();
+  replace(threads, 'getEnvironmentData', ({ program }, key: unknown) =>
+    data.get(program)?.get(key),
+  );
+  replace(threads, 'setEnvironmentData', ({ program }, key: unknown, value: unknown) => {
+    data.set(program, (data.get(program) ?? new Map()).set(key, value));
+  });
+}
+
+type Timeline = Record<'mark' | 'measure', Map<string, PerformanceEntry[]>>;
+
+/** Node has one timeline of marks and measures. Each program gets its own, and Node only makes the entries. */
+function isolateTimeline(): void {
+  const timelines = new WeakMap<Program, Timeline>();
+  const timelineOf = (program: Program): Timeline => {
+    if (!timelines.has(program)) timelines.set(program, { mark: new Map(), measure: new Map() });
+    return timelines.get(program) as Timeline;
+  };
+  const add = (program: Program, entry: PerformanceEntry): PerformanceEntry => {
+    const byName = timelineOf(program)[entry.entryType as keyof Timeline];
+    if (!byName.get(entry.name)?.push(entry)) byName.set(entry.name, [entry]);
+    return entry;
+  };
+  const { clearMarks, clearMeasures } = performance;
+  replace(performance, 'mark', ({ program, real }, name: string, options?: object) => {
+    const entry = real(name, { startTime: program.uptime(), ...options }) as PerformanceEntry;
+    clearMarks.call(performance);
+    return add(program, entry);
+  });
+  replace(performance, 'measure', ({ program, real }, name: string, from: unknown, to: unknown) => {
+    const timeOf = (mark: unknown): unknown =>
+      timelineOf(program)
+        .mark.get(mark as string)
+        ?.at(-1)?.startTime ?? mark;
+    const options: Record<string, unknown> =
+      typeof from === 'object' ? { ...from } : { start: from };
+    const { start, end = to, duration } = options;
+    const isOpen = duration === undefined;
+    const entry = real(name, {
+      ...options,
+      start: timeOf(start) ?? (isOpen ? 0 : undefined),
+      end: timeOf(end) ?? (isOpen || start === undefined ? program.uptime() : undefined),
+    }) as PerformanceEntry;
+    clearMeasures.call(performance);
+    return add(program, entry);
+  });
+  for (const [clear, type] of [
+    ['clearMarks', 'mark'],
+    ['clearMeasures', 'measure'],
+  ] as const) {
+    replace(performance, clear, ({ program }, name?: string) => {
+      if (name === undefined) timelineOf(program)[type].clear();
+      else timelineOf(program)[type].delete(name);
+    });
+  }
+  const find = (program: Program, name?: string, type?: string): PerformanceEntry[] =>
+    Object.values(timelineOf(program))
+      .flatMap((byName) =>
+        name === undefined ? [...byName.values()].flat() : (byName.get(name) ?? []),
+      )
+      .filter(({ entryType }) => (type ?? entryType) === entryType)
+      .sort((a, b) => a.startTime - b.startTime);
+  replace(performance, 'getEntries', ({ program }) => find(program));
+  replace(performance, 'getEntriesByType', ({ program }, type: string) =>
+    find(program, undefined, type),
+  );
+  replace(performance, 'getEntriesByName', ({ program }, ...args: string[]) =>
+    find(program, ...args),
+  );
+}
