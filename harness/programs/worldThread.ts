@@ -4,12 +4,13 @@
  * Campaigns are synchronous and programs are not. So programs run in a thread of their own, for which the campaign's
  * thread waits. That thread keeps its compiled modules from one behaviour to the next, and is ended if a program hangs.
  * Native code can crash or block a whole process, so a world moves to a child process when a program first needs some.
+ * The same happens when its heap grows large.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { Stopped } from '../simulation/endless.ts';
 import { entryOf, THREAD_OPTIONS } from './hosting/entry.ts';
-import { type Failure, ORDERS, sharedMemory } from './hosting/protocol.ts';
+import { type Failure, ORDERS, type Report, sharedMemory } from './hosting/protocol.ts';
 import type { RelayData, RelayMessage } from './hosting/relay.ts';
 import {
   ANSWERS,
@@ -83,7 +84,7 @@ class Connection {
     return receiveMessageOnPort(this.#messages.port1)?.message;
   }
 
-  failure(): Failure | undefined {
+  failure(): Report | undefined {
     return receiveMessageOnPort(this.#failures.port1)?.message;
   }
 
@@ -151,6 +152,7 @@ function* request(order: Order, world: WorldOrder, signal: Stop): Waiting<Answer
         return { ...message, steps };
       }
     }
+    if (failure?.kind === 'largeHeap') return { time: 0, events: 0, steps: [], needsProcess: true };
     if (failure !== undefined) {
       if (!current.isLoaded || !('until' in order)) giveUp(failure.detail.join('\n'));
       endWorld();

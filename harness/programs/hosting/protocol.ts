@@ -28,5 +28,16 @@ export interface Failure {
   readonly detail: readonly string[];
 }
 
+/** The world's heap has grown large. `detail` is the stack at that time. */
+export interface LargeHeap {
+  readonly kind: 'largeHeap';
+  readonly detail: readonly string[];
+}
+
+export type Report = Failure | LargeHeap;
+
+/** Under this symbol `process` has a function that returns the used size of the heap, for the debugger. */
+export const HEAP_BYTES = 'ironfleet.heapBytes';
+
 /** Under this symbol `process` has the functions of `fs` and `fs.promises` from before Yarn patched them. */
 export const UNPATCHED_FS = 'ironfleet.unpatchedFs';

@@ -13,8 +13,8 @@ import { deserialize } from 'node:v8';
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { ANSWERS, type Answer, MACHINE, type Step } from '../world/messages.ts';
 import { entryOf } from './entry.ts';
-import { type Failure, HEADER_BYTES, MESSAGES_FD, type Position } from './protocol.ts';
-import { supervise, type WorldData } from './supervisor.ts';
+import { type Failure, HEADER_BYTES, MESSAGES_FD, type Position, type Report } from './protocol.ts';
+import { OUT_OF_MEMORY, supervise, type WorldData } from './supervisor.ts';
 
 export interface RelayData extends WorldData {
   readonly failures: MessagePort;
@@ -43,8 +43,8 @@ function wakeCampaign(): void {
   Atomics.notify(shared, ANSWERS);
 }
 
-function report(failure: Failure): void {
-  failures.postMessage(failure);
+function report(message: Report): void {
+  failures.postMessage(message);
   wakeCampaign();
 }
 
@@ -61,6 +61,8 @@ function readMessages(stream: Readable, receive: (message: Message) => void): vo
 }
 
 function crashOf(how: string, stderr: string): Failure {
+  if (/JavaScript heap out of memory|Fatal JavaScript (?:invalid size|out of memory)/.test(stderr))
+    return { kind: 'crash', detail: [OUT_OF_MEMORY] };
   const lines = stderr
     .split('\n')
     .filter((line) => /\w/.test(line) && !/^\s*\d+: |^-+ /.test(line));
@@ -84,6 +86,7 @@ function runInProcess(): void {
   let stderr = '';
   let failure: Failure | undefined;
   let call: Position['call'] = [];
+  let growth: readonly string[] = [];
   end = () => void child.kill('SIGKILL');
   const fail = (cause: Failure): void => {
     failure ??= cause;
@@ -101,7 +104,10 @@ function runInProcess(): void {
       if (!('program' in message)) wakeCampaign();
     }
   });
-  child.on('message', fail);
+  child.on('message', (message: Report) => {
+    if (message.kind === 'largeHeap') growth = message.detail;
+    else fail(message);
+  });
   child.on('error', (error) => {
     failure ??= { kind: 'crash', detail: [`Its process cannot be started: ${error.message}`] };
   });
@@ -109,7 +115,7 @@ function runInProcess(): void {
     rmSync(scratch, { recursive: true, force: true });
     const { kind, detail } =
       failure ?? crashOf(signal ? `with ${signal}` : `with code ${code}`, stderr);
-    report({ kind, detail: [...detail, ...call] });
+    report({ kind, detail: [...detail, ...(detail[0] === OUT_OF_MEMORY ? growth : call)] });
     process.exit();
   });
 }

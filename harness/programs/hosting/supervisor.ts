@@ -5,7 +5,8 @@ import { Watchdog } from '../../simulation/watchdog.ts';
 import { evaluateInThread } from '../../system/endlessThread.ts';
 import { ANSWERS, EVENTS, FRAMES, THREAD } from '../world/messages.ts';
 import { entryOf, THREAD_OPTIONS } from './entry.ts';
-import { AWAITS_JOB, type Failure, INSPECTED, ORDERS } from './protocol.ts';
+import { watchHeap } from './heapWatch.ts';
+import { AWAITS_JOB, INSPECTED, ORDERS, type Report } from './protocol.ts';
 
 export interface WorldData {
   readonly port: MessagePort;
@@ -29,13 +30,13 @@ const COMPUTES = `One step has run for ${HANGS_MS / 1_000} seconds. Look for a l
 const BLOCKS = `One step has waited for ${BLOCKED_MS / 1_000} seconds of real time. Look for a lock that is never released, or a job that is too large.`;
 const IDLES =
   'A native module has begun work that does not complete: it waits for something real, or keeps a thread. Turn that off in the test, or replace the package.';
-const OUT_OF_MEMORY = `It runs out of memory: all programs together may have a heap of ${MAX_HEAP_MB} MB. Look for a collection that grows without a limit.`;
+export const OUT_OF_MEMORY = `It runs out of memory: all programs together may have a heap of ${MAX_HEAP_MB} MB. Look for a collection that grows without a limit.`;
 
 /** `folder` returns the project's folder, to which stacks are relative. Only the first failure is meaningful. */
 export function supervise(
   data: WorldData,
   folder: () => string,
-  onFailure: (failure: Failure) => void,
+  report: (report: Report) => void,
 ): void {
   const worker = new Worker(entryOf('../world/main.js'), {
     ...THREAD_OPTIONS,
@@ -43,20 +44,37 @@ export function supervise(
     transferList: [data.port],
     resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB },
   });
-  const crash = (text: string): void => onFailure({ kind: 'crash', detail: text.split('\n') });
+  const crash = (text: string): void => report({ kind: 'crash', detail: text.split('\n') });
   worker.on('error', (error: NodeJS.ErrnoException) =>
     crash(error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? OUT_OF_MEMORY : String(error.stack ?? error)),
   );
   worker.on('exit', (code) =>
     crash(`It ends the thread of all programs with code ${code}. Let it use process.exit.`),
   );
-  watch(data.shared, async (cause) => {
+  const evaluate = (expression: string) =>
+    evaluateInThread(worker.threadId, expression, DEBUGGER_MS);
+  const stack = async (): Promise<readonly string[]> => {
     // The first frame is that of the expression itself.
     const expression = `process[Symbol.for('${FRAMES}')](new Error(), ${JSON.stringify(folder())}).slice(1).join('\\n')`;
-    const frames = await evaluateInThread(worker.threadId, expression, DEBUGGER_MS);
-    onFailure({ kind: 'hang', detail: [cause, ...(frames ? frames.split('\n') : [])] });
-  });
+    return (await evaluate(expression))?.split('\n').filter(Boolean) ?? [];
+  };
+  watch(data.shared, async (cause) =>
+    report({ kind: 'hang', detail: [cause, ...(await stack())] }),
+  );
+  watchHeap(
+    () => isWatched(data.shared),
+    evaluate,
+    async () => {
+      const isInProcess = data.scratch !== undefined;
+      report({ kind: 'largeHeap', detail: isInProcess ? await stack() : [] });
+      if (!isInProcess) void worker.terminate();
+    },
+  );
 }
+
+const isWatched = (shared: Int32Array): boolean =>
+  Atomics.load(shared, ORDERS) > Atomics.load(shared, ANSWERS)
+  && Atomics.load(shared, INSPECTED) !== 1;
 
 function watch(shared: Int32Array, onHang: (cause: string) => void): void {
   const read = (index: number): number => Atomics.load(shared, index);
@@ -70,7 +88,7 @@ function watch(shared: Int32Array, onHang: (cause: string) => void): void {
   });
   let idleMs = 0;
   const timer = setInterval(() => {
-    if (read(ORDERS) <= read(ANSWERS) || read(INSPECTED) === 1) return watchdog.reset();
+    if (!isWatched(shared)) return watchdog.reset();
     const { computedMs, blockedMs } = watchdog.poll();
     const isIdle = blockedMs > 0 && read(AWAITS_JOB) === 1 && !isAnotherThreadRunnable();
     idleMs = isIdle ? idleMs + POLL_MS : 0;

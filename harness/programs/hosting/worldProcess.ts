@@ -38,5 +38,5 @@ process.on('message', (order: Order) => {
 supervise(
   { port: port2, shared, scratch },
   () => folder,
-  (failure) => process.send?.(failure, () => {}),
+  (report) => process.send?.(report, () => {}),
 );

@@ -1,9 +1,15 @@
 /** # How the world's thread answers the campaign, also if it fails while it is loaded */
 import { writeSync } from 'node:fs';
-import { serialize } from 'node:v8';
+import { getHeapStatistics, serialize } from 'node:v8';
 import { workerData } from 'node:worker_threads';
 import { currentThread } from '../../simulation/processorTime.ts';
-import { type Failure, HEADER_BYTES, MESSAGES_FD, type Position } from '../hosting/protocol.ts';
+import {
+  type Failure,
+  HEADER_BYTES,
+  HEAP_BYTES,
+  MESSAGES_FD,
+  type Position,
+} from '../hosting/protocol.ts';
 import type { WorldData } from '../hosting/supervisor.ts';
 import { ANSWERS, type Answer, type Step, THREAD } from './messages.ts';
 import { outside } from './seams.ts';
@@ -13,6 +19,7 @@ export const { port, shared, scratch } = workerData as WorldData;
 const { wait } = Atomics;
 
 Atomics.store(shared, THREAD, currentThread());
+Reflect.set(process, Symbol.for(HEAP_BYTES), () => outside(getHeapStatistics).used_heap_size);
 
 export function send(message: Partial<Answer> | Step | Position | Failure): void {
   if (scratch === undefined) port.postMessage(message);
