@@ -117,11 +117,17 @@ export class Deployment implements Programs<Scenario> {
     }
     // Without a program that is needed, others fail or make no progress, and that would explain nothing.
     if (!['B3', 'B7'].includes(smaller.refusal.boundary)) return;
-    for (const { name } of this.copies(smaller.scenario.counts).toReversed()) {
+    const copies = this.copies(smaller.scenario.counts);
+    for (const { name, group } of copies.toReversed()) {
       const { faults, leftOut } = smaller.scenario;
+      const others = copies.filter((each) => each.name !== name && !leftOut.includes(each.name));
+      // Without it the others would get errors, which may violate the same clause for another reason.
+      const isAwaited =
+        others.some(({ program }) => program.after === group)
+        && others.every((each) => each.group !== group);
       const isInvolved =
         faults.some(({ program }) => program === name) || smaller.refusal.place.host === name;
-      if (!isInvolved) smaller.try({ leftOut: [...leftOut, name] });
+      if (!isInvolved && !isAwaited) smaller.try({ leftOut: [...leftOut, name] });
     }
   }
 
