@@ -11,7 +11,7 @@ const snapshots = new Map<unknown, Snapshot>();
 const snapshotOf = snapshots.get.bind(snapshots);
 
 /** Tables and caches: Node changes some of them itself, and the others are long. */
-const SKIPPED = /^(?:_cache|_pathCache|_events|constants|config|codes|parsers|STATUS_CODES)$/;
+const SKIPPED = /^(?:_cache|_pathCache|_events|constants|config|codes|parsers)$/;
 
 /** What tracing agents, fake timers and polyfills assign, and may restore before a scan. */
 const oftenPatched = (): readonly (readonly [object, ...string[]])[] => [
@@ -197,6 +197,7 @@ export function watchSharedObjects(): void {
   // Programs reach these classes through instances, without an import.
   for (const name of ['events', 'stream', 'net', 'buffer']) watch(builtIn(name), `node:${name}`);
   watch(builtIn<{ Timeout: object }>('internal/timers').Timeout, 'Timeout');
+  watch(console.Console, 'Console');
   watch(builtIn<{ FileHandle: object }>('internal/fs/promises').FileHandle, 'FileHandle');
   for (const [owner, ...keys] of oftenPatched())
     for (const key of keys) makeHot((snapshotOf(owner) as Snapshot).slotOf(key));
