@@ -84,6 +84,7 @@ test.for([
   'process.on("uncaughtException", () => { throw Error("y"); }); setTimeout(() => { throw Error("x"); }, 5);',
   'process.on("uncaughtException", () => console.log("caught")); setTimeout(() => {}, 5); throw Error("x");',
   'process.on("exit", () => process.exit(4)); setTimeout(() => process.exit(3), 5);',
+  'const { emit } = process; process.emit = (name, ...rest) => name === "uncaughtException" ? process.exit(2) : emit.call(process, name, ...rest); setTimeout(() => { throw Error("x"); }, 5);',
   'setTimeout(() => process.reallyExit(3), 5);',
 ])('`exit` is emitted as in Node: %s', (source) => {
   const folder = projectWith({
@@ -106,4 +107,16 @@ test('every program sees the same Linux', () => {
     'a: a',
     'a: EPERM',
   ]);
+});
+
+test('the simulator loads modules without the patches of the program', () => {
+  const folder = projectWith({
+    'a.cjs': `
+      const fs = require('node:fs');
+      fs.readFileSync = fs.realpathSync = () => { throw new Error('patched'); };
+      console.log(require('./b.ts').value);`,
+    'b.ts': 'export const value: number = 1;',
+  });
+  const { lines } = simulate(folder, { programs: { a: { run: 'a.cjs', exit: 'done' } } });
+  expect(lines).toEqual(['a: 1']);
 });

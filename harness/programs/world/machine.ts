@@ -178,7 +178,6 @@ const REFUSED: Readonly<Record<string, readonly string[]>> = {
   tls: ['setDefaultCACertificates'],
   inspector: ['open', 'close', 'waitForDebugger'],
   'inspector/promises': ['open', 'close', 'waitForDebugger'],
-  trace_events: ['createTracing'],
   wasi: ['WASI'],
   cluster: ['fork'],
 };

@@ -133,6 +133,26 @@ export function withoutPatches<Result>(work: () => Result): Result {
   }
 }
 
+/** The slots of the modules with which Node and esbuild find and read files. */
+const loaderSlots: (readonly Slot[])[] = [];
+
+export const hideFromLoader = (slots: readonly Slot[]): void => void loaderSlots.push(slots);
+
+/** For work that is done once a thread: a program's wrapper of `fs` would see it only in the first behaviour. */
+export function withOriginalFs<Result>(work: () => Result): Result {
+  const patches: Patch[] = [];
+  for (const slots of loaderSlots) remove(slots, patches);
+  for (const { slot } of patches) {
+    if (!slot.isHot && candidates.size > 1) leak ??= slot.name;
+    makeHot(slot);
+  }
+  try {
+    return work();
+  } finally {
+    for (const { apply } of patches) apply();
+  }
+}
+
 /** At the end of a behaviour. Returns the name of a patch that may have reached another program. */
 export function findLeak(): string | undefined {
   if (candidates.size > 0) scan();

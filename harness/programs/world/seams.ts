@@ -6,6 +6,7 @@
  * timers are Node's own code.
  */
 import { createRequire } from 'node:module';
+import { withOriginalFs } from './patches.ts';
 import type { Program } from './program.ts';
 
 /** Loads a module of Node, also an internal one. Many of them must not be loaded before their bindings are replaced. */
@@ -33,7 +34,7 @@ export function outside<Result>(work: () => Result): Result {
 const known = new Map<string, unknown>();
 
 export function once<Result>(key: string, find: () => Result): Result {
-  if (!known.has(key)) known.set(key, outside(find));
+  if (!known.has(key)) known.set(key, outside(() => withOriginalFs(find)));
   return known.get(key) as Result;
 }
 

@@ -1,6 +1,6 @@
 /** # Which objects programs share, and the patches of them that are seen without a scan */
 import { refuseCallsOf } from './machine.ts';
-import { addToScans, makeHot, withoutPatches } from './patches.ts';
+import { addToScans, hideFromLoader, makeHot, withoutPatches } from './patches.ts';
 import { builtIn, isPerProgram, outside, running } from './seams.ts';
 import { Snapshot, valueSlot } from './slots.ts';
 
@@ -199,6 +199,10 @@ export function watchSharedObjects(): void {
   watch(builtIn<{ Timeout: object }>('internal/timers').Timeout, 'Timeout');
   watch(console.Console, 'Console');
   watch(builtIn<{ FileHandle: object }>('internal/fs/promises').FileHandle, 'FileHandle');
+  for (const name of ['node:fs', 'node:path']) {
+    watch(builtIn(name), name);
+    hideFromLoader((snapshotOf(builtIn(name)) as Snapshot).slots);
+  }
   for (const [owner, ...keys] of oftenPatched())
     for (const key of keys) makeHot((snapshotOf(owner) as Snapshot).slotOf(key));
 }
