@@ -109,12 +109,13 @@ test('every program sees the same Linux', () => {
   ]);
 });
 
-test('the simulator loads modules without the patches of the program', () => {
+test('the simulator does not use what a program has put in place of `fs` or `Promise`', () => {
   const folder = projectWith({
     'a.cjs': `
       const fs = require('node:fs');
       fs.readFileSync = fs.realpathSync = () => { throw new Error('patched'); };
-      console.log(require('./b.ts').value);`,
+      globalThis.Promise = class {};
+      fs.promises.stat('.').then(() => console.log(require('./b.ts').value));`,
     'b.ts': 'export const value: number = 1;',
   });
   const { lines } = simulate(folder, { programs: { a: { run: 'a.cjs', exit: 'done' } } });

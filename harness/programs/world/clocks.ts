@@ -4,6 +4,7 @@
  * Every timer of Node is appended to a list, also those inside it, such as the timeouts of sockets. Here it becomes an
  * event of the world instead. When it is due, Node's own code runs it.
  */
+import { setTimeout } from 'node:timers';
 import type { Handle, Program } from './program.ts';
 import { builtIn, internalBinding, outside, perProgram, replace, running } from './seams.ts';
 import type { Event } from './world.ts';

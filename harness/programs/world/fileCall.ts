@@ -2,7 +2,7 @@
 import { Errno } from './disk.ts';
 import { errorOf, validateArguments } from './fileErrors.ts';
 import type { Program } from './program.ts';
-import { internalBinding, running } from './seams.ts';
+import { internalBinding, NativePromise, running } from './seams.ts';
 
 type Operation = (...args: never[]) => unknown;
 type Callback = (error: unknown, result?: unknown) => void;
@@ -71,7 +71,7 @@ export function perform(
   const rest = args.map((arg) => (arg === form ? undefined : arg));
   if (form instanceof binding.FSReqCallback)
     return submit(name, operation, rest, flush, (...results) => form.oncomplete(...results));
-  return new Promise((fulfil, reject) =>
+  return new NativePromise((fulfil, reject) =>
     submit(name, operation, rest, flush, (error, result) =>
       error === null ? fulfil(result) : reject(error),
     ),

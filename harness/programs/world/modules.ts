@@ -13,7 +13,7 @@ import { HARNESS, ImportHooks, urlOf } from './importHooks.ts';
 import type { Startup } from './messages.ts';
 import { loadNative } from './native.ts';
 import type { Program } from './program.ts';
-import { builtIn, once, outside, perProgram, replace, running } from './seams.ts';
+import { builtIn, NativePromise, once, outside, perProgram, replace, running } from './seams.ts';
 import { loadShared } from './sharedObjects.ts';
 
 /** Marks the file of a package that programs share. */
@@ -180,7 +180,7 @@ export class Modules {
       : fileOf(specifier, parent, 'import');
     // Node reads a new module in its thread pool, so other callbacks run meanwhile.
     if (isCode(file) && !(file in this.#Module._cache))
-      await new Promise<void>((done) => this.#program.pool.submit('import', () => {}, done));
+      await new NativePromise<void>((done) => this.#program.pool.submit('import', () => {}, done));
     await this.#evaluate(file, []);
     const exports = this.#import(file, false);
     const names = Object.keys(exports);

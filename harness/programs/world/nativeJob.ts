@@ -1,8 +1,10 @@
 /** # Real work of native code, delivered in virtual time */
+
 import { AWAITS_JOB } from '../hosting/protocol.ts';
 import { shared } from './answer.ts';
 import { EXPENSIVE } from './pool.ts';
 import type { Program } from './program.ts';
+import { NativePromise } from './seams.ts';
 
 /**
  * The current step lasts until the job has really completed. Returns the function to call then, with what delivers the
@@ -33,7 +35,7 @@ export function beginJob(program: Program): (deliver: () => void) => void {
 /** The same for a job whose result is a promise. */
 export function deliverLater(program: Program, real: Promise<unknown>): Promise<unknown> {
   const complete = beginJob(program);
-  return new Promise((resolve, reject) => {
+  return new NativePromise((resolve, reject) => {
     real.then(
       (value) => complete(() => resolve(value)),
       (error) => complete(() => reject(error)),

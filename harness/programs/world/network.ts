@@ -4,6 +4,7 @@
  * Every program has a machine of its own. What meets a cut link is retransmitted until the link works again, or
  * until TCP gives up.
  */
+import { setImmediate } from 'node:timers';
 import type { Fault } from '../scenario.ts';
 import { MAX_STALL_MS } from './eventLoop.ts';
 import { hashOf } from './hash.ts';

@@ -17,6 +17,9 @@ export const { internalBinding } = builtIn<{
   internalBinding: <Binding>(name: string) => Binding;
 }>('internal/test/binding');
 
+/** A program may replace the global, and Node's own code accepts only these. */
+export const NativePromise = Promise;
+
 export const running: { program: Program | undefined } = { program: undefined };
 
 /** For the work of the simulator, which uses the real disk. */
@@ -34,7 +37,11 @@ export function outside<Result>(work: () => Result): Result {
 const known = new Map<string, unknown>();
 
 export function once<Result>(key: string, find: () => Result): Result {
-  if (!known.has(key)) known.set(key, outside(() => withOriginalFs(find)));
+  if (!known.has(key))
+    known.set(
+      key,
+      outside(() => withOriginalFs(find)),
+    );
   return known.get(key) as Result;
 }
 

@@ -4,8 +4,10 @@
  * Takes the place of Node's native handle of a socket. It is a native stream all the same, so TLS and the parsers of
  * HTTP and HTTP/2 work on it as they do on a real one. This is libuv's part; the kernel's is `Endpoint`.
  */
+
 import { AsyncResource } from 'node:async_hooks';
 import { resolve } from 'node:path';
+import { setImmediate } from 'node:timers';
 import type { FaultKind } from '../scenario.ts';
 import { simulateDescriptors } from './descriptors.ts';
 import { Errno, type Inode, SOCKET } from './disk.ts';

@@ -6,7 +6,7 @@
  */
 import { type Duration, EXPENSIVE } from './pool.ts';
 import type { Program } from './program.ts';
-import { builtIn, internalBinding, outside, replace, running } from './seams.ts';
+import { builtIn, internalBinding, NativePromise, outside, replace, running } from './seams.ts';
 
 interface Job {
   ondone?(...results: unknown[]): void;
@@ -44,7 +44,7 @@ function simulateJob(binding: Jobs, name: string): void {
     job.run = () => {
       const { ondone } = job;
       if (ondone === undefined) {
-        return new Promise((resolve, reject) =>
+        return new NativePromise((resolve, reject) =>
           submit((done) => void (run() as Promise<unknown>).then(resolve, reject).then(done)),
         );
       }
