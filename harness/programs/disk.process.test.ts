@@ -53,6 +53,14 @@ test('a rename is whole or undone, until its folder is flushed; a crash loses no
   expect(seen(source(''), [{ kind: 'crash' }], 20)).toEqual(['new']);
 });
 
+test('a file that was moved out of a folder survives the flushed deletion of that folder', () => {
+  const source = `if (isFirst) {
+      fs.mkdirSync('from'); fs.mkdirSync('to'); fs.writeFileSync('from/f', ''); flush('from'); flush('.');
+      fs.renameSync('from/f', 'to/f'); fs.rmdirSync('from'); flush('.');
+    } else console.log(fs.existsSync('to/f'));`;
+  expect(seen(source, CUT, 10)).toEqual(['true']);
+});
+
 test('a write is torn at sectors, in any order', () => {
   const source = `if (isFirst) {
       fs.writeFileSync('f', 'a'.repeat(1024)); flush('f'); flush('.');

@@ -15,7 +15,7 @@ const HEAD = `import fs from 'node:fs';
  */
 const RANDOM_CHANGES = `${HEAD}
   process.chdir('/tmp');
-  const pick = (list) => list[Math.floor(Math.random() * list.length)];
+  const pick = (list) => list[crypto.getRandomValues(new Uint32Array(1))[0] % list.length];
   const ino = (path) => fs.statSync(path, { throwIfNoEntry: false })?.ino ?? 0;
   const NAMES = ['a', 'b'];
   const slots = (folder = '.') => NAMES.flatMap((name) => {
@@ -82,7 +82,7 @@ test('a power cut after random changes undoes nothing that was flushed', () => {
 });
 
 const CALLS = `import fs from 'node:fs';
-  fs.mkdirSync('work/d/e', { recursive: true }); process.chdir('work');
+  fs.mkdirSync('work/d/e', { recursive: true }); process.chdir('work'); process.umask(0o027);
   fs.writeFileSync('f', 'text'); fs.symlinkSync('d/e', 'link'); fs.symlinkSync('loop', 'loop'); fs.symlinkSync('new', 'dangling');
   const mode = (path) => fs.statSync(path).mode.toString(8);
   for (const call of [

@@ -29,7 +29,7 @@ import { isSystemPath, STANDARD_STREAMS } from './systemFiles.ts';
 type Path = string | Uint8Array;
 type Position = number | bigint | null | undefined;
 
-const { O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_DSYNC } = fs.constants;
+const { O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC, O_DSYNC } = fs.constants;
 const { O_DIRECTORY, O_NOFOLLOW, COPYFILE_EXCL, COPYFILE_FICLONE_FORCE, X_OK } = fs.constants;
 
 const { MAX_STRING_LENGTH } = constants;
@@ -119,6 +119,14 @@ function refuseIfTooLarge({ inode, path }: OpenFile, size: number): void {
   );
 }
 
+/** A file of the project is copied first, since a power cut may bring its bytes back. */
+function resize(file: OpenFile, size: number): void {
+  const { inode } = file;
+  if (!disk().keepsHole(inode, size))
+    refuseIfTooLarge(file, inode.real === undefined ? size : Math.max(size, inode.size));
+  beforeChange(inode).resize(inode, size);
+}
+
 function open(given: Path, flags: number, mode = 0o666): number {
   const [program, wanted] = [current(), absolute(given)];
   const isExclusive = flags & O_CREAT && flags & O_EXCL;
@@ -134,10 +142,11 @@ function open(given: Path, flags: number, mode = 0o666): number {
   if (inode.type === SOCKET) fail('ENXIO');
   if (inode.entries && flags & (O_WRONLY | O_RDWR | O_CREAT)) fail('EISDIR');
   if (!inode.entries && flags & O_DIRECTORY) fail('ENOTDIR');
-  if (flags & O_TRUNC && !inode.device) beforeChange(inode).resize(inode, 0);
+  const file = { inode, path, flags, position: 0 };
+  if (flags & O_TRUNC && !inode.device) resize(file, 0);
   let fd = 3;
   while (program.files.has(fd)) fd++;
-  program.files.set(fd, { inode, path, flags, position: 0 });
+  program.files.set(fd, file);
   return fd;
 }
 
@@ -186,10 +195,7 @@ function write(fd: number, bytes: Uint8Array, position?: Position): number {
   const file = fileOf(fd);
   const { inode } = file;
   if (!(file.flags & (O_WRONLY | O_RDWR))) fail('EBADF', 'write');
-  if (inode.device) {
-    const stream = STANDARD_STREAMS.indexOf(inode.real ?? '');
-    return stream > 0 ? write(stream, bytes) : bytes.length;
-  }
+  if (inode.device) return inode.device.fd ? write(inode.device.fd, bytes) : bytes.length;
   if (bytes.length === 0) return 0;
   if (file.flags & O_APPEND) file.position = inode.size;
   return transfer(file, file.flags & O_APPEND ? null : position, (at) => {
@@ -199,7 +205,7 @@ function write(fd: number, bytes: Uint8Array, position?: Position): number {
     const part = bytes.subarray(0, room);
     refuseIfTooLarge(file, Math.max(inode.size, at + part.length));
     beforeChange(inode).write(inode, part, at);
-    if (file.flags & O_DSYNC) flushNow(fd);
+    if (file.flags & (O_SYNC | O_DSYNC)) flushNow(fd);
     return part.length;
   });
 }
@@ -207,9 +213,7 @@ function write(fd: number, bytes: Uint8Array, position?: Position): number {
 function truncate(fd: number, size: number): void {
   const file = fileOf(fd);
   if (!(file.flags & (O_WRONLY | O_RDWR)) || file.inode.device) fail('EINVAL');
-  if (size > 0 && !disk().keepsHole(file.inode, size))
-    refuseIfTooLarge(file, file.inode.real === undefined ? size : Math.max(size, file.inode.size));
-  beforeChange(file.inode).resize(file.inode, size);
+  resize(file, size);
 }
 
 function writeAll(fd: number, bytes: Uint8Array): void {

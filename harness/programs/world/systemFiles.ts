@@ -4,8 +4,10 @@ import { dirname } from 'node:path';
 import type { Program } from './program.ts';
 import { once } from './seams.ts';
 
-/** A character device. Writes to it are discarded. */
+/** A character device. */
 export interface Device {
+  /** The standard stream that gets what is written. Without one, writes are discarded. */
+  readonly fd?: number;
   /** Returns the number of bytes that were read. */
   read(into: Uint8Array, program: Program): number;
 }
@@ -37,7 +39,10 @@ const hostname = ({ machine }: Program): string => `${machine.order.name}\n`;
 const release = (): string => 'NAME="Linux"\nPRETTY_NAME="Linux"\nID=linux\n';
 
 export const SYSTEM_FILES = new Map<string, Device | ((program: Program) => string)>([
-  ...['/dev/null', ...STANDARD_STREAMS].map((path) => [path, EMPTY] as const),
+  ...STANDARD_STREAMS.flatMap((name, fd) =>
+    [name, `/dev/fd/${fd}`, `/proc/self/fd/${fd}`].map((path) => [path, { ...EMPTY, fd }] as const),
+  ),
+  ['/dev/null', EMPTY],
   ['/dev/zero', { read: (into) => into.fill(0).length }],
   ['/dev/random', random],
   ['/dev/urandom', random],
@@ -54,7 +59,7 @@ export const SYSTEM_FILES = new Map<string, Device | ((program: Program) => stri
 const parentsOf = (path: string): readonly string[] =>
   dirname(path) === '/' ? [] : [dirname(path), ...parentsOf(dirname(path))];
 
-export const SYSTEM_FOLDERS = new Set([...SYSTEM_FILES.keys()].flatMap(parentsOf));
+export const SYSTEM_FOLDERS = new Set(['/dev/shm', ...[...SYSTEM_FILES.keys()].flatMap(parentsOf)]);
 
 const SYSTEM_PATHS = [
   /^\/(?:proc|sys|dev|lib\w*|s?bin|usr\/(?:s?bin|lib\w*|share)|etc\/(?:ssl|pki))\//,
