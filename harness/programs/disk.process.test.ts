@@ -129,7 +129,8 @@ test('peers learn of a power cut only when the machine is back and they send', (
   const { lines } = simulate(folder, { programs }, [
     { kind: 'powerCut', program: 'echo', at: 100, for: 900 },
   ]);
-  expect(lines).toEqual(['user: ECONNRESET 1000']);
+  // The second retransmission is the first to find the machine running.
+  expect(lines).toEqual(['user: ECONNRESET 1100']);
 });
 
 test('RSA keys are valid, all different, and the same in every run', () => {
