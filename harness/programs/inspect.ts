@@ -17,9 +17,11 @@ function defaultIndex({ refusal, judge }: Run, traced: readonly TracedStep[]): n
     );
   }
   const fault = judge.steps.findIndex((step) => step.fault);
+  const isFault = (index: number): boolean =>
+    traced[index]?.isSilent === false && judge.steps[traced[index].number]?.fault !== undefined;
   const index = traced.findIndex(
-    ({ number, isSilent, source }) =>
-      source && fault >= 0 && number >= fault && (isSilent || judge.causes.includes(number)),
+    ({ number, isSilent, source, causes }) =>
+      source && (isSilent ? causes.some(isFault) : number > fault && judge.causes.includes(number)),
   );
   return index >= 0 ? index : traced.findLastIndex(({ source }) => source);
 }
