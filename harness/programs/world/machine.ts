@@ -59,6 +59,10 @@ function simulateResources(): void {
   same(FinalizationRegistry.prototype, { register: undefined });
   replace(os, 'hostname', ({ program }) => program.machine.order.name);
   replace(os, 'networkInterfaces', ({ program: { machine } }) => ({
+    lo: [
+      { address: '127.0.0.1', netmask: '255.0.0.0', family: 'IPv4', internal: true },
+      { address: '::1', netmask: Array(8).fill('ffff').join(':'), family: 'IPv6', internal: true },
+    ],
     eth0: [{ address: machine.address, netmask: '255.255.255.0', family: 'IPv4', internal: false }],
   }));
 }

@@ -6,6 +6,7 @@
  */
 
 import { AsyncResource } from 'node:async_hooks';
+import { constants } from 'node:fs';
 import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers';
 import type { FaultKind } from '../scenario.ts';
@@ -250,6 +251,7 @@ export class Tcp extends JSStream {
     const finish = (code?: string, reason?: string, delay = 0): void =>
       void world.schedule(this.#program, delay, 'connect', () => complete(code, reason));
     if (key === undefined) finish('ENOENT');
+    else if (typeof key === 'object' && !(key.mode & constants.S_IWUSR)) finish('EACCES');
     else if (to === undefined) finish('EHOSTUNREACH', '', UNREACHABLE_MS);
     else if (!this.#program.isOver) this.#handshake(to, key, finish);
     return 0;
