@@ -1,7 +1,6 @@
 /** # How the threads and the process around a world are started */
 import { pathToFileURL } from 'node:url';
-import { pnpFile } from './pnpApi.ts';
-import { UNPATCHED_FS } from './protocol.ts';
+import { PNP_FILE, pnpFile } from './pnpApi.ts';
 
 const FLAGS = [
   '--expose-internals',
@@ -13,7 +12,7 @@ const FLAGS = [
 /** Without the user's NODE_OPTIONS, whose agents and loaders would run in every program. */
 export const THREAD_OPTIONS = { execArgv: FLAGS, env: {} };
 
-/** The URL that starts a module, given relative to this one. Under Yarn's Plug'n'Play it first installs Yarn's loaders. */
+/** The URL that starts a module, given relative to this one. Under Yarn's Plug'n'Play it first installs Yarn's loader. */
 export function entryOf(module: string): URL {
   // Threads need JavaScript, also where this module runs from its source.
   const built = import.meta.url.replace(/harness\/programs\/hosting\/\w+\.ts$/, 'dist/$&');
@@ -21,11 +20,8 @@ export function entryOf(module: string): URL {
   const api = pnpFile();
   if (api === undefined) return url;
   const source = `
-    import fs from 'node:fs';
-    import { createRequire, register } from 'node:module';
-    process[Symbol.for('${UNPATCHED_FS}')] = [{ ...fs }, { ...fs.promises }];
-    const api = ${JSON.stringify(api)};
-    createRequire(api)(api).setup();
+    import { register } from 'node:module';
+    process[Symbol.for('${PNP_FILE}')] = ${JSON.stringify(api)};
     register('./.pnp.loader.mjs', ${JSON.stringify(pathToFileURL(api))});
     await import(${JSON.stringify(url)});`;
   return new URL(`data:text/javascript,${encodeURIComponent(source)}`);

@@ -8,9 +8,14 @@ interface PnpApi {
 
 const require = createRequire(import.meta.url);
 
+/** Under this symbol `process` has the path of .pnp.cjs, in a thread that has not loaded it. */
+export const PNP_FILE = 'ironfleet.pnpFile';
+
 /** The path of .pnp.cjs, if this thread runs under Plug'n'Play. */
 export const pnpFile = (): string | undefined =>
-  process.versions['pnp'] === undefined ? undefined : require.resolve('pnpapi');
+  process.versions['pnp'] === undefined
+    ? Reflect.get(process, Symbol.for(PNP_FILE))
+    : require.resolve('pnpapi');
 
 /** The folders in which packages are installed. For a zip file it is the cache that has it. */
 export function pnpFolders(): readonly string[] {

@@ -38,6 +38,3 @@ export type Report = Failure | LargeHeap;
 
 /** Under this symbol `process` has a function that returns the used size of the heap, for the debugger. */
 export const HEAP_BYTES = 'ironfleet.heapBytes';
-
-/** Under this symbol `process` has the functions of `fs` and `fs.promises` from before Yarn patched them. */
-export const UNPATCHED_FS = 'ironfleet.unpatchedFs';

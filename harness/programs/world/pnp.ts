@@ -7,17 +7,19 @@
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { pnpFile } from '../hosting/pnpApi.ts';
-import { UNPATCHED_FS } from '../hosting/protocol.ts';
-import { running } from './seams.ts';
+import { builtIn, running } from './seams.ts';
 
 /** The name of a package in Yarn's cache. */
 const ARCHIVE = /-[\da-f]{10}(?:-\w+)?\.zip$/;
 
-export function hidePlugAndPlay(): void {
-  const unpatched: readonly object[] | undefined = Reflect.get(process, Symbol.for(UNPATCHED_FS));
-  if (unpatched === undefined) return;
+/** Call it after the bindings are replaced: Yarn loads `crypto` and `zlib`, which keep what they find there. */
+export function setUpPlugAndPlay(): void {
+  const file = pnpFile();
+  if (file === undefined) return;
+  const unpatched = [{ ...fs }, { ...fs.promises }];
+  builtIn<{ setup(): void }>(file).setup();
   // For the thread that esbuild starts. Programs have their own environment.
-  process.env['NODE_OPTIONS'] = `--require ${JSON.stringify(pnpFile())}`;
+  process.env['NODE_OPTIONS'] = `--require ${JSON.stringify(file)}`;
   // Yarn reports an archive as a file. A simulated disk walks paths by name, and needs a folder.
   const { statSync } = fs;
   Reflect.set(fs, 'statSync', (path: string, options?: fs.StatSyncOptions) =>
