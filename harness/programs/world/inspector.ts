@@ -4,6 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { INSPECTED } from '../hosting/protocol.ts';
 import { shared } from './answer.ts';
 import type { InspectOrder, Step } from './messages.ts';
+import { outside } from './seams.ts';
 import { debugging } from './sourceMaps.ts';
 
 /** Taken before a program can replace them. */
@@ -57,7 +58,8 @@ export class Breakpoint {
     const session = new Session();
     const scripts: string[] = [];
     const breakpoints: string[] = [];
-    session.connect();
+    // Programs are refused this call.
+    outside(() => session.connect());
     session.on('Debugger.scriptParsed', ({ params }) => {
       if ([file, pathToFileURL(file).href].includes(params.url)) scripts.push(params.scriptId);
     });
