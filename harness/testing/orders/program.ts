@@ -58,14 +58,14 @@ const pending = [];
 reader.on('data', ({ length }) => pending.splice(0, length).forEach((callback) => callback()));
 const send = (callback) => { pending.push(callback); writer.write('x'); };
 function stall() {
-  for (const end = performance.now() + 3 * Math.random(); performance.now() < end; );
+  for (const end = performance.now() + crypto.randomInt(300) / 100; performance.now() < end; );
 }
 const orders = new Set();
 for (let left = Number(repeats); left > 0; left--) {
   const order = [];
   await new Promise((done) => {
     const log = (index) => {
-      if (stalls && Math.random() < 0.15) stall();
+      if (stalls && crypto.randomInt(100) < 15) stall();
       if (order.push(index) === ${tasks.length}) setImmediate(done);
     };
     ${formatTask(tasks)}
