@@ -114,6 +114,15 @@ test.runIf(process.platform === 'linux')('calls have the results and errors of L
   expect(lines.map((line) => line.slice('a: '.length))).toEqual(`${real}`.trimEnd().split('\n'));
 });
 
+test('modes forbid what they forbid their owner', () => {
+  const folder = projectWith({
+    'a.js': `${HEAD} fs.mkdirSync('d', 0o500); fs.mkdirSync('e', 0o200); fs.writeFileSync('f', 'a', { mode: 0o400 });
+      const calls = [['writeFile', 'f', 'b'], ['readFile', 'f'], ['mkdir', 'd/d'], ['readdir', 'e'], ['stat', 'e/f']];
+      console.log(calls.map(([name, ...args]) => attempt(() => fs[name + 'Sync'](...args))).join());`,
+  });
+  expect(simulate(folder, ONCE).lines).toEqual(['a: EACCES,a,EACCES,EACCES,EACCES']);
+});
+
 test('the files of the system are those of a plain Linux, and its random bytes follow the seed', () => {
   const folder = projectWith({
     'a.js': `${HEAD}

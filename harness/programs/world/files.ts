@@ -30,7 +30,7 @@ type Path = string | Uint8Array;
 type Position = number | bigint | null | undefined;
 
 const { O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC, O_DSYNC } = fs.constants;
-const { O_DIRECTORY, O_NOFOLLOW, COPYFILE_EXCL, COPYFILE_FICLONE_FORCE, X_OK } = fs.constants;
+const { O_DIRECTORY, O_NOFOLLOW, COPYFILE_EXCL, COPYFILE_FICLONE_FORCE, R_OK, W_OK } = fs.constants;
 
 const { MAX_STRING_LENGTH } = constants;
 
@@ -142,6 +142,8 @@ function open(given: Path, flags: number, mode = 0o666): number {
   if (inode.type === SOCKET) fail('ENXIO');
   if (inode.entries && flags & (O_WRONLY | O_RDWR | O_CREAT)) fail('EISDIR');
   if (!inode.entries && flags & O_DIRECTORY) fail('ENOTDIR');
+  const isWriting = flags & (O_WRONLY | O_RDWR | O_TRUNC);
+  found?.permit((flags & O_WRONLY ? 0 : R_OK) | (isWriting ? W_OK : 0));
   const file = { inode, path, flags, position: 0 };
   if (flags & O_TRUNC && !inode.device) resize(file, 0);
   let fd = 3;
@@ -291,6 +293,12 @@ const isFolder = ({ entries }: Inode): string | false => entries !== undefined &
 const realPath = (path: Path): string =>
   disk().resolve(absolute(path), false)?.[3] ?? fail('ENOENT');
 
+function listFolder(path: Path): ReturnType<Disk['list']> {
+  const folder = inodeAt(path);
+  if (folder.entries) folder.permit(R_OK);
+  return disk().list(folder);
+}
+
 function rename(from: Path, to: Path): void {
   const [inode, old] = [entryAt(from), disk().find(absolute(to), false)];
   if (old === inode) return;
@@ -333,11 +341,7 @@ export const OPERATIONS = {
   ...{ open, close, copyFile, rename, link, stat: statWith(inodeAt), lstat: statWith(entryAt) },
   ...{ fsync: flushNow, fdatasync: flushNow, ftruncate: truncate },
   ...{ ...variants('chmod', chmod), ...variants('chown', chown), ...variants('utimes', touch) },
-  /** Programs have the rights of root. */
-  access(path: Path, wanted: number) {
-    const { mode, entries } = inodeAt(path);
-    if (wanted & X_OK && !entries && !(mode & 0o111)) fail('EACCES');
-  },
+  access: (path: Path, rights?: number | null) => inodeAt(path).permit(rights ?? 0),
   openFileHandle: (path: Path, flags: number, mode: number) =>
     new FileHandle(open(path, flags, mode), { close, read }),
   read: (fd: number, into: ArrayBufferView, offset: number, length: number, at: Position) =>
@@ -416,7 +420,7 @@ export const OPERATIONS = {
     return encoded(path, encoding);
   },
   readdir(path: Path, encoding: unknown, withTypes: boolean) {
-    const entries = disk().list(inodeAt(path));
+    const entries = listFolder(path);
     const names = entries.map(([name]) => encoded(name, encoding));
     return withTypes ? [names, entries.map(([, inode]) => typeOf(inode))] : names;
   },
@@ -424,7 +428,7 @@ export const OPERATIONS = {
     const folders = [''];
     const lists: ReturnType<Disk['list']>[] = [];
     for (const folder of folders) {
-      lists.push(disk().list(inodeAt(join(textOf(path), folder))));
+      lists.push(listFolder(join(textOf(path), folder)));
       for (const [name, { entries }] of lists.at(-1) ?? [])
         if (entries) folders.push(join(folder, name));
     }
@@ -439,9 +443,10 @@ export const OPERATIONS = {
     ];
   },
   opendir(path: Path, encoding?: unknown) {
-    let rest: unknown[] = disk()
-      .list(inodeAt(path))
-      .flatMap(([name, inode]) => [encoded(name, encoding), typeOf(inode)]);
+    let rest: unknown[] = listFolder(path).flatMap(([name, inode]) => [
+      encoded(name, encoding),
+      typeOf(inode),
+    ]);
     const next = (): unknown[] | null => {
       const entries = rest;
       rest = [];
