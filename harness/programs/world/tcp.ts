@@ -487,7 +487,12 @@ export class Tcp extends JSStream {
   close(done?: () => void, isReset = false): void {
     const { path, inode } = this.#file ?? {};
     const { disk } = this.#machine;
-    if (path !== undefined && disk.find(path) === inode) disk.set(path, undefined);
+    try {
+      if (path !== undefined && disk.find(path) === inode) disk.set(path, undefined);
+    } catch (error) {
+      // libuv ignores a failure to delete the socket's file.
+      if (!(error instanceof Errno)) throw error;
+    }
     this.#stopListening();
     this.#endpoint.close(isReset);
     this.#state = 'closed';
