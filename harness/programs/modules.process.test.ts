@@ -113,12 +113,18 @@ test('hooks of module.register and --loader resolve and load the imports of one 
     c: { run: 'a.js', env: { NODE_OPTIONS: '--experimental-loader=./hooks.js' } },
     d: { run: 'late.js' },
   };
-  expect(output(folder, programs)).toEqual([
+  expect(output(folder, programs).toSorted()).toEqual([
     'a: /ROWS data',
     'b: /rows',
     'c: /ROWS default',
     'd: /ROWS data',
   ]);
+});
+
+test('a supervisor does not restart a program whose --import fails', () => {
+  const folder = projectWith({ 'a.js': '', 'agent.js': "throw new Error('no key');" });
+  const a = { run: 'a.js', exit: 'restart', execArgv: ['--import', './agent.js'] } as const;
+  expect(output(folder, { a })[0]).toMatch(/uncaught Error\n +Error: no key/);
 });
 
 test('an ES module sees nothing of CommonJS', () => {

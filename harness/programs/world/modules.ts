@@ -121,7 +121,11 @@ export class Modules {
     const { startup } = this.#program.command;
     const parent = join(this.#program.folder, '[options of Node]');
     if (startup) this.#preload(startup, parent);
-    for (const specifier of startup?.imports ?? []) await this.importLater(specifier, parent);
+    // Unlike `import()` this takes no time, so that an error in it is still a failure at the start.
+    for (const specifier of startup?.imports ?? []) {
+      const linked = await this.hooks?.link(specifier, parent);
+      await this.#evaluate(linked ?? fileOf(specifier, parent, 'import'), []);
+    }
     const id = this.hooks ? await this.hooks.link(urlOf(file), undefined) : file;
     await this.#evaluate(id, []);
     this.isLoading = false;
