@@ -73,6 +73,14 @@ function crashOf(how: string, stderr: string): Failure {
   return { kind: 'crash', detail };
 }
 
+function removeFolder(folder: string): void {
+  try {
+    rmSync(folder, { recursive: true, force: true });
+  } catch {
+    // The child still writes to it. It is removed again when the child has ended.
+  }
+}
+
 function runInProcess(): void {
   const scratch = mkdtempSync(join(tmpdir(), 'ironfleet-world-'));
   const source = `import(${JSON.stringify(entryOf('./worldProcess.js'))})`;
@@ -87,7 +95,11 @@ function runInProcess(): void {
   let failure: Failure | undefined;
   let call: Position['call'] = [];
   let growth: readonly string[] = [];
-  end = () => void child.kill('SIGKILL');
+  end = () => {
+    // In this order: the command may exit at any moment, and only a child that lives can clean up after it.
+    removeFolder(scratch);
+    child.kill('SIGKILL');
+  };
   const fail = (cause: Failure): void => {
     failure ??= cause;
     end();
@@ -112,7 +124,7 @@ function runInProcess(): void {
     failure ??= { kind: 'crash', detail: [`Its process cannot be started: ${error.message}`] };
   });
   child.on('close', (code, signal) => {
-    rmSync(scratch, { recursive: true, force: true });
+    removeFolder(scratch);
     const { kind, detail } =
       failure ?? crashOf(signal ? `with ${signal}` : `with code ${code}`, stderr);
     report({ kind, detail: [...detail, ...(detail[0] === OUT_OF_MEMORY ? growth : call)] });
