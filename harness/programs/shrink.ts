@@ -93,7 +93,9 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
     if (this.refusal.boundary !== 'B7')
       this.scenario = {
         ...this.scenario,
-        faults: this.scenario.faults.filter(({ at }) => at <= this.time),
+        faults: this.scenario.faults.filter(
+          (fault) => fault.at <= this.time || fault.afterObservations,
+        ),
       };
     this.#programs.guess?.(this);
     this.#cutFaults();

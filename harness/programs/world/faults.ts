@@ -14,12 +14,19 @@ export class Faults {
   /** Those that wait for their program to send or to write, with how often it has written. */
   readonly #armed = new Map<Fault, number>();
 
+  /** How many steps have observed something. */
+  #observations = 0;
+
   constructor(world: World) {
     this.#world = world;
     for (const fault of world.order.faults) {
       const waits = fault.afterSending || fault.atWrite !== undefined;
       const writes = fault.fromStart ? Number.NEGATIVE_INFINITY : 0;
-      world.at(fault.at, () => (waits ? this.#armed.set(fault, writes) : this.#begin(fault)));
+      world.at(fault.at, () => {
+        if (waits) this.#armed.set(fault, writes);
+        else if (this.#observations < (fault.afterObservations ?? Number.POSITIVE_INFINITY))
+          this.#begin(fault);
+      });
     }
   }
 
@@ -42,6 +49,12 @@ export class Faults {
 
   beforeStart(machine: Machine): void {
     for (const [fault] of this.#armedAt(machine)) if (fault.fromStart) this.#armed.set(fault, 0);
+  }
+
+  afterObserving(): void {
+    const [{ order, time }, count] = [this.#world, ++this.#observations];
+    for (const fault of order.faults)
+      if (fault.afterObservations === count && time < fault.at) this.#begin(fault);
   }
 
   afterSending(machine: Machine): void {
