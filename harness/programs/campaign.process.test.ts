@@ -113,7 +113,7 @@ const IDLE = 'setInterval(() => {}, 1000);';
 test.for([
   [
     'a difference between two runs',
-    `Array.prototype.runs = ([].runs ?? 0) + 1; console.log([].runs); ${IDLE}`,
+    `import http from 'node:http'; console.log(http.METHODS.push('MINE') % 10); ${IDLE}`,
     '',
     [1, /two runs part at step 0:\n +at 0.0 ms a start, prints "\d"\n.*\n +Usual causes/],
   ],

@@ -45,6 +45,11 @@ const COUNTER = `programs: { api: 'api.js' }, faults: [], clients: {
 test.for([
   ['nothing', `programs: { a: 'ticker.js' }, faults: [], ${SPEC}`, []],
   [
+    'an option of Node that is ignored',
+    `programs: { a: { run: 'ticker.js', env: { NODE_OPTIONS: '--conditions=x' } } }, faults: [], ${SPEC}`,
+    [[/^--conditions=x in NODE_OPTIONS of a was ignored/, false]],
+  ],
+  [
     'a program that never starts',
     `programs: { a: 'ticker.js', b: { run: 'idle.js', after: 'a' } }, faults: [], ${SPEC}`,
     [[/^b never started .* until a listens/, true]],

@@ -37,6 +37,9 @@ export function exercisedBy(
   countPrograms(run, firstFault, count);
   countCalls(run.judge.steps, firstFault, count);
   countFaults(deployment, run, chosen ?? faults, count);
+  for (const { group, command } of run.order.machines)
+    for (const option of command?.startup?.ignored ?? [])
+      count('expected', `${option} in NODE_OPTIONS of ${group} was ignored`, 0);
   if (spec === undefined && clients === undefined) {
     const text = 'the description has no `spec` and no `clients`, so only crashes and hangs count';
     count('expected', text, 0);

@@ -53,10 +53,7 @@ test('options of Node run in its order: files of variables, --require, --import'
 
 test.for([
   [{ execArgv: ['--frozen-intrinsics'] }, /`execArgv` of a: the option --frozen-intrinsics cannot/],
-  [
-    { env: { NODE_OPTIONS: '--conditions=x' } },
-    /NODE_OPTIONS of a: the option --conditions=x cannot/,
-  ],
+  [{ execArgv: ['--conditions=x'] }, /`execArgv` of a: the option --conditions=x cannot/],
   [{ execArgv: ['--import'] }, /--import needs a value/],
   [{ replace: { './a.js': 'a.js' } }, /names of packages/],
   [{ replace: { sharp: 'b.js' } }, /there is no file .*b.js/],

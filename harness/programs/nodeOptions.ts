@@ -32,7 +32,11 @@ const split = (text: string): readonly string[] =>
 
 type Option = readonly [name: string, value: string];
 
-function parse(words: readonly string[], source: string): readonly Option[] {
+function parse(
+  words: readonly string[],
+  source: string,
+  onUnknown: (word: string) => void,
+): readonly Option[] {
   const options: Option[] = [];
   const rest = [...words];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
@@ -44,21 +48,23 @@ function parse(words: readonly string[], source: string): readonly Option[] {
     if (takesValue && (value === '' || value.startsWith('-')))
       throw new UsageError(`${source}: ${spelled} needs a value`);
     if (NO_EFFECT.test(value === '' ? name : `${name}=${value}`)) continue;
-    if (!SIMULATED.test(name)) {
-      throw new UsageError(
-        `${source}: the option ${word} cannot be simulated; leave it out. --import, --require, --loader and --env-file work`,
-      );
-    }
-    if (!TYPESCRIPT_LOADER.test(value)) options.push([name, value]);
+    if (!SIMULATED.test(name)) onUnknown(word);
+    else if (!TYPESCRIPT_LOADER.test(value)) options.push([name, value]);
   }
   return options;
 }
 
-/** Throws a UsageError for an option that the world would have to ignore. */
+/** Throws a UsageError for an option of `execArgv` that cannot be simulated. The environment is often that of production, so it may have some. */
 export function startupOf(group: string, execArgv: readonly string[], nodeOptions = ''): Startup {
+  const ignored: string[] = [];
+  const source = `\`execArgv\` of ${group}`;
   const options = [
-    ...parse(split(nodeOptions), `NODE_OPTIONS of ${group}`),
-    ...parse(execArgv, `\`execArgv\` of ${group}`),
+    ...parse(split(nodeOptions), `NODE_OPTIONS of ${group}`, (word) => ignored.push(word)),
+    ...parse(execArgv, source, (word) => {
+      throw new UsageError(
+        `${source}: the option ${word} cannot be simulated; leave it out. --import, --require, --loader and --env-file work`,
+      );
+    }),
   ];
   const values = (wanted: string): readonly string[] =>
     options.flatMap(([name, value]) => (name === wanted ? [value] : []));
@@ -67,6 +73,7 @@ export function startupOf(group: string, execArgv: readonly string[], nodeOption
     .map(([name, path]) => ({ path, isOptional: name !== '--env-file' }));
   return {
     execArgv,
+    ignored,
     envFiles,
     requires: values('--require'),
     loaders: values('--loader'),

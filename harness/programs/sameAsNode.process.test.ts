@@ -34,6 +34,7 @@ const PROGRAMS = {
     console.log(fs.existsSync('socket'));
     fs.writeFileSync('socket', '', { flush: true });
     await tried(connect);
+    await tried(() => once(net.connect('socket/below'), 'connect'));
     const file = await fs.promises.open('socket', 'r+');
     await file.datasync().then(() => file.close());
     await tried(() => fs.fsyncSync(999));

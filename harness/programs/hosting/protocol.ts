@@ -1,6 +1,6 @@
 /** # What the threads and the process around a world exchange, beside orders and answers */
 
-/** Indexes in the shared memory, after those of `world/messages.ts`: how many orders were sent, and 1 while a native job runs. */
+/** Indexes in the shared memory, after those of `../world/messages.ts`: how many orders were sent, and 1 while a native job runs. */
 export const [ORDERS, AWAITS_JOB] = [6, 7];
 
 /** 1 while a debugger may hold the world, so that no step counts as hanging. */

@@ -230,7 +230,7 @@ export class Tcp extends JSStream {
     const { world, machine } = this.#program;
     const address = port === undefined ? target : destinationOf(target);
     const to = port === undefined ? machine : machineAt(this.#program, address, port);
-    const key = port ?? machine.disk.find(resolve(address));
+    const key = port ?? socketFileAt(machine, address);
     if (this.#state === 'connecting') return errno('EALREADY');
     if (this.#state === 'open') return errno('EISCONN');
     if (this.#isAddressTaken) return errno('EADDRINUSE');
@@ -250,7 +250,7 @@ export class Tcp extends JSStream {
     });
     const finish = (code?: string, reason?: string, delay = 0): void =>
       void world.schedule(this.#program, delay, 'connect', () => complete(code, reason));
-    if (key === undefined) finish('ENOENT');
+    if (typeof key === 'string') finish(key);
     else if (typeof key === 'object' && !(key.mode & constants.S_IWUSR)) finish('EACCES');
     else if (to === undefined) finish('EHOSTUNREACH', '', UNREACHABLE_MS);
     else if (!this.#program.isOver) this.#handshake(to, key, finish);
@@ -512,6 +512,16 @@ const addressOf = (address: string, port: number): Address => ({
   port,
   family: address.includes(':') ? 'IPv6' : 'IPv4',
 });
+
+/** Returns the file, or the error. */
+function socketFileAt({ disk }: Machine, path: string): Inode | string {
+  try {
+    return disk.get(resolve(path));
+  } catch (error) {
+    if (!(error instanceof Errno)) throw error;
+    return error.code;
+  }
+}
 
 /** Linux connects to the loopback address when it is given the wildcard. */
 function destinationOf(address: string): string {
