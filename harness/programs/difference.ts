@@ -6,8 +6,8 @@ import { formatOutput } from './record.ts';
 import type { Output, Step } from './world/messages.ts';
 
 export const CAUSES = [
-  '  Usual causes: a native module with its own clock, files or random numbers; Intl.DateTimeFormat or Temporal.Now, which',
-  '  read the real clock; WeakRef, FinalizationRegistry or figures of memory, which depend on the garbage collector; state',
+  '  Usual causes: a native module with its own clock, files or random numbers; Temporal.Now, which',
+  '  reads the real clock; WeakRef, FinalizationRegistry or figures of memory, which depend on the garbage collector; state',
   '  that outlives a behaviour; a file of the project that is being changed; `args`, `env` or `clients.request` that vary.',
 ];
 
@@ -49,7 +49,7 @@ const formatExactly = (step: Step | undefined): string | undefined =>
   step && formatStep(step).replace(/^at \S+/, `at ${step.time}`);
 
 /**
- * Returns nothing if the numbered steps of two runs are the same. Where both lists have the silent steps too, an
+ * Returns undefined if the numbered steps of two runs are the same. Where both lists have the silent steps too, an
  * earlier difference among those is reported first.
  */
 export function differenceOf(

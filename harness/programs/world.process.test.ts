@@ -70,6 +70,15 @@ test('a clock that drifts changes timers, and one that is set does not', () => {
   expect([judge.steps.at(-1)?.time, lines]).toEqual([1_000, ['a: 2029-12-31T23:59:56.200Z 1200']]);
 });
 
+test('Intl formats the virtual time', () => {
+  const folder = projectWith({
+    'a.js': `const years = new Intl.DateTimeFormat('en', { year: 'numeric', timeZone: 'UTC' });
+      console.log(years.format(), years.formatToParts()[0].value, years.format(0));`,
+  });
+  const programs = { a: { run: 'a.js', exit: 'done' } };
+  expect(simulate(folder, { programs }).lines).toEqual(['a: 2030 2030 1970']);
+});
+
 test('a program that is killed keeps its files and nothing else; programs and behaviours share nothing', () => {
   const folder = projectWith({
     'state.cjs': 'exports.count = 0;',

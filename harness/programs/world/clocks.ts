@@ -37,6 +37,7 @@ export function simulateClocks(): void {
       Reflect.construct(RealDate, args.length > 0 ? args : [now()], type),
   });
   RealDate.prototype.constructor = Date;
+  simulateFormats(now);
   replace(performance, 'now', ({ program }) => program.uptime());
   perProgram(performance, 'timeOrigin', (program) => program.now() - Math.floor(program.uptime()));
   replace(process, 'uptime', ({ program }) => program.uptime() / 1_000);
@@ -57,6 +58,19 @@ export function simulateClocks(): void {
   const http = builtIn<object>('internal/http');
   replace(http, 'utcDate', () => new Date().toUTCString());
   replace(http, 'utcDateHeader', () => `Date: ${new Date().toUTCString()}\r\n`);
+}
+
+/** Without a date, these format the time of the real clock. */
+function simulateFormats(now: () => number): void {
+  const { prototype } = Intl.DateTimeFormat;
+  const get = Object.getOwnPropertyDescriptor(prototype, 'format')?.get;
+  Object.defineProperty(prototype, 'format', {
+    get() {
+      const format = get?.call(this);
+      return (date: unknown = now()) => format(date);
+    },
+  });
+  replace(prototype, 'formatToParts', ({ real }, date: unknown = now()) => real(date));
 }
 
 /** Node keeps its lists by their duration, and no timer has this one. */

@@ -27,13 +27,13 @@ export function simulateFiles(): void {
 function openWholeFiles(): void {
   const isPath = (file: unknown): file is fs.PathLike =>
     typeof file === 'string' || file instanceof URL || Buffer.isBuffer(file);
-  for (const [name, usual, at] of [
+  for (const [name, defaultFlag, at] of [
     ['readFile', 'r', 0],
     ['writeFile', 'w', 1],
     ['appendFile', 'a', 1],
   ] as const) {
     const how = (args: readonly unknown[]) =>
-      [Object(args[at]).flag ?? usual, Object(args[at]).mode] as const;
+      [Object(args[at]).flag ?? defaultFlag, Object(args[at]).mode] as const;
     replace(fs.promises, name, async ({ real }, file: unknown, ...args: unknown[]) => {
       if (!isPath(file)) return real(file, ...args);
       const handle = await fs.promises.open(file, ...how(args));

@@ -202,9 +202,9 @@ function write(fd: number, bytes: Uint8Array, position?: Position): number {
   if (file.flags & O_APPEND) file.position = inode.size;
   return transfer(file, file.flags & O_APPEND ? null : position, (at) => {
     const isFull = faultOf('fullDisk') && !inode.isRecord;
-    const room = isFull ? Math.ceil(inode.size / BLOCK) * BLOCK - at : bytes.length;
-    if (room <= 0) fail('ENOSPC', 'write');
-    const part = bytes.subarray(0, room);
+    const capacity = isFull ? Math.ceil(inode.size / BLOCK) * BLOCK - at : bytes.length;
+    if (capacity <= 0) fail('ENOSPC', 'write');
+    const part = bytes.subarray(0, capacity);
     refuseIfTooLarge(file, Math.max(inode.size, at + part.length));
     beforeChange(inode).write(inode, part, at);
     if (file.flags & (O_SYNC | O_DSYNC)) flushNow(fd);
@@ -282,8 +282,8 @@ const statWith =
     }
   };
 
-function remove(path: Path, objection: (inode: Inode) => string | false): void {
-  const code = objection(entryAt(path));
+function remove(path: Path, errorCode: (inode: Inode) => string | false): void {
+  const code = errorCode(entryAt(path));
   if (code) fail(code);
   beforeChange().set(absolute(path), undefined);
 }
@@ -303,8 +303,8 @@ function rename(from: Path, to: Path): void {
   const [inode, old] = [entryAt(from), disk().find(absolute(to), false)];
   if (old === inode) return;
   if (realPath(to).startsWith(`${realPath(from)}/`)) fail('EINVAL');
-  const objection = old && (inode.entries ? hasEntries : isFolder)(old);
-  if (objection) fail(objection);
+  const errorCode = old && (inode.entries ? hasEntries : isFolder)(old);
+  if (errorCode) fail(errorCode);
   beforeChange().set(absolute(to), inode, absolute(from));
 }
 
