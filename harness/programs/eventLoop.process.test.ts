@@ -30,6 +30,12 @@ test.for([
   expect(outputsOf(source)).toEqual(['job,timer', 'timer,job']);
 });
 
+test('another callback can run between that of a hash and its immediate', () => {
+  const source = `for (const _ of [1, 2])
+    crypto.pbkdf2('a', 'b', 1, 8, 'sha1', () => { console.log('hash'); setImmediate(console.log, 'immediate'); });`;
+  expect(outputsOf(source)).toContain('hash,hash,immediate,immediate');
+});
+
 const TWO_WRITES = `
   const fd = fs.openSync('file', 'a');
   const done = [];

@@ -18,6 +18,9 @@ export interface Handle {
   release?(hasPower: boolean): void;
 }
 
+/** Starts work on a real thread, and calls back at its end, with a function that delivers the result. */
+export type RealJob = (done: (deliver?: () => void) => void) => void;
+
 /** What a command has printed, and how it has ended. */
 export interface Ended {
   code: number | undefined;
@@ -49,7 +52,7 @@ export class Program {
   readonly handles = new Set<Handle>();
   readonly files = new Map<number, OpenFile>();
   /** Work for real threads. The current step waits for it, one job at a time. */
-  readonly jobs: ((done: () => void) => void)[] = [];
+  readonly jobs: RealJob[] = [];
   /** Variables of the environment that its own code has looked for in it, with the place. */
   readonly missing = new Map<string, string | undefined>();
   readonly startedAt: number;

@@ -5,7 +5,7 @@
  * runs on a real thread then, while the world waits. WebAssembly is compiled at once.
  */
 import { type Duration, EXPENSIVE } from './pool.ts';
-import type { Program } from './program.ts';
+import type { Program, RealJob } from './program.ts';
 import { builtIn, internalBinding, NativePromise, outside, replace, running } from './seams.ts';
 
 interface Job {
@@ -39,23 +39,22 @@ function simulateJob(binding: Jobs, name: string): void {
     if (SECRET_JOBS.test(name)) program.world.hasSecrets = true;
     if (mode === binding['kCryptoJobSync']) return job;
     const action = `crypto.${name.replace(/Job$/, '').toLowerCase()}`;
-    const submit = (start: (done: () => void) => void): void =>
+    const submit = (start: RealJob): void =>
       program.pool.submit(action, noWork, () => program.jobs.push(start), durationOf(name));
     job.run = () => {
       const { ondone } = job;
       if (ondone === undefined) {
         return new NativePromise((resolve, reject) =>
-          submit((done) => void (run() as Promise<unknown>).then(resolve, reject).then(done)),
+          submit((done) => {
+            (run() as Promise<unknown>).then(
+              (result) => done(() => resolve(result)),
+              (error) => done(() => reject(error)),
+            );
+          }),
         );
       }
       submit((done) => {
-        job.ondone = (...results) => {
-          try {
-            ondone.apply(job, results);
-          } finally {
-            done();
-          }
-        };
+        job.ondone = (...results) => done(program.world.bind(() => ondone.apply(job, results)));
         run();
       });
       return undefined;
