@@ -72,7 +72,8 @@ export async function benchPrograms(): Promise<readonly Row[]> {
     };
     const { ours, other } = await alternate(
       { ours: perEvent, other: () => Number(real()) / (2 * ROUNDS) },
-      RUNS,
+      // The first few runs include the warm-up of the world's thread.
+      3 * RUNS,
     );
     rows.push(
       row(
