@@ -125,6 +125,7 @@ function resolver(program: Program, loader: Loader): ModuleClass['_resolveFilena
 
 export function createModuleClass(program: Program, loader: Loader): ModuleClass {
   // Not a `class`: packages inherit from it in the old way, and copy its enumerable methods.
+  // TypeScript gives a plain function no construct signature.
   const Module = function Module(this: Module, id = '', parent?: Parent) {
     const own = { id, path: dirname(id), exports: {}, filename: null, loaded: false, parent };
     Object.assign(this, own, { children: [], paths: [] });

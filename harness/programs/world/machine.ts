@@ -80,6 +80,7 @@ function isCalledByNativeLoader(): boolean {
       sites.map((site) => site.getFileName()),
     stackTraceLimit: 10,
   });
+  // With this hook `stack` is that list, though its type is a string.
   const files = new Error().stack as unknown as (string | null)[];
   Object.assign(Error, { prepareStackTrace, stackTraceLimit });
   // The simulator's own files have URLs.
