@@ -8,7 +8,11 @@ import type { CampaignOptions } from '../search/campaign/services.ts';
 import { Random } from '../simulation/random.ts';
 import { telling } from '../system/checkedFunctions.ts';
 import type { Run } from './behaviour.ts';
+import { DATABASES } from './databases/definitions.ts';
+import { preparedDatabase, settingsOf } from './databases/prepare.ts';
+import { Queries } from './databases/queries.ts';
 import {
+  type AnyProgram,
   type AnyPrograms,
   ARGS,
   type Copy,
@@ -38,7 +42,8 @@ export class Deployment implements Programs<Scenario> {
   readonly shrinking = { runs: 300, events: Number.POSITIVE_INFINITY };
   readonly settings = {};
   readonly description: AnyPrograms;
-  readonly programs: Readonly<Record<string, ProgramDescription>>;
+  readonly programs: Readonly<Record<string, AnyProgram>>;
+  readonly queries: Queries;
   readonly clients: readonly string[];
   readonly within: number;
   /** The module of the description. */
@@ -63,9 +68,10 @@ export class Deployment implements Programs<Scenario> {
         'definePrograms: clients load the module of their description, so move it out of the test',
       );
     }
+    this.queries = new Queries(description, this.programs);
     const programs = Object.values(this.programs);
     const files = [
-      ...programs.flatMap(({ run, prepare = run }) => [run, prepare]),
+      ...programs.flatMap(({ run, prepare }) => [run ?? [], prepare ?? []].flat()),
       ...[description, ...programs].flatMap(({ replace = {} }) => Object.values(replace)),
     ];
     this.#project = projectOf(
@@ -156,7 +162,7 @@ export class Deployment implements Programs<Scenario> {
 
   copies(
     counts: Scenario['counts'],
-  ): readonly (Copy & { readonly group: string; readonly program: ProgramDescription })[] {
+  ): readonly (Copy & { readonly group: string; readonly program: AnyProgram })[] {
     return Object.entries(this.programs).flatMap(([group, program]) => {
       const names =
         program.count === undefined
@@ -173,6 +179,10 @@ export class Deployment implements Programs<Scenario> {
     const namesOf: Choices['namesOf'] = (drawn) => ({
       all: this.copies(drawn).map(({ name }) => name),
       mortal: this.copies(drawn).flatMap(({ name, program }) => (program.crashes ? [name] : [])),
+      databases: Object.keys(this.programs).filter((name) => this.programs[name]?.database),
+      replicas: Object.entries(this.programs).flatMap(([name, { database }]) =>
+        database?.replicaOf === undefined ? [] : [{ name, primary: database.replicaOf }],
+      ),
     });
     const { clients, within, description } = this;
     return {
@@ -187,7 +197,7 @@ export class Deployment implements Programs<Scenario> {
 
   #machineOf(
     { group, program, ...copy }: ReturnType<Deployment['copies']>[number],
-    run = program.run,
+    run = program.run ?? '',
   ): MachineOrder {
     const given = <Value>(
       part: 'args' | 'execArgv' | 'env',
@@ -229,9 +239,11 @@ export class Deployment implements Programs<Scenario> {
   ): Waiting<WorldOrder> {
     const machines: MachineOrder[] = [];
     for (const copy of this.copies(counts)) {
-      const saved = yield* this.#prepared(copy.group, signal);
-      const isLeftOut = leftOut.includes(copy.name);
-      machines.push({ ...this.#machineOf(copy), saved, ...(isLeftOut && { command: undefined }) });
+      const machine = (yield* this.#serverOf(copy.group, signal)) ?? {
+        ...this.#machineOf(copy),
+        saved: yield* this.#prepared(copy.group, signal),
+      };
+      machines.push({ ...machine, ...(leftOut.includes(copy.name) && { command: undefined }) });
     }
     for (const name of this.clients) {
       const own = calls
@@ -256,7 +268,27 @@ export class Deployment implements Programs<Scenario> {
 
   /** Runs every `prepare`. Threads that start afterwards share what it wrote. */
   *prepare(signal: Stop): Waiting<void> {
-    for (const group of Object.keys(this.programs)) yield* this.#prepared(group, signal);
+    for (const group of Object.keys(this.programs))
+      (yield* this.#serverOf(group, signal)) ?? (yield* this.#prepared(group, signal));
+  }
+
+  /** The machine of a database server. A replica has the binaries, data and settings of its primary. */
+  *#serverOf(name: string, signal: Stop): Waiting<MachineOrder | undefined> {
+    const { database, after } = this.programs[name] ?? {};
+    if (database === undefined) return undefined;
+    const { kind, replicaOf } = database;
+    const primary = this.programs[replicaOf ?? name]?.database ?? database;
+    const [folder, project] = [dirname(this.#module), this.#project.folder];
+    const ready = yield* preparedDatabase(replicaOf ?? name, primary, { folder, project }, signal);
+    return {
+      ...{ name, group: name, after: after ?? replicaOf, exit: 'restart' },
+      command: { file: ready.file, args: [], env: {} },
+      database: {
+        ...{ ...ready, kind, replicaOf, queries: this.queries.of(replicaOf ?? name) },
+        port: database.port ?? primary.port ?? DATABASES[kind].port,
+        settings: { ...settingsOf(primary), ...settingsOf(database) },
+      },
+    };
   }
 
   *#prepared(group: string, signal: Stop): Waiting<SavedFiles | undefined> {

@@ -3,6 +3,8 @@ import { z } from 'zod';
 import { firstIssue } from '../../impl/commandLine/firstIssue.ts';
 import { closest } from '../../impl/commandLine/spelling.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
+import { DATABASE_KINDS, type Database, type DatabaseProgram } from './databases/definitions.ts';
+import { type DescribedQuery, INVARIANTS, VIEW, type View } from './databases/queries.ts';
 import { FAULT_KINDS, type FaultKind } from './scenario.ts';
 import type { HttpRequest } from './world/messages.ts';
 
@@ -43,6 +45,11 @@ export interface ProgramDescription {
   onRequest?(request: HttpRequest, copy: Copy): void;
 }
 
+/** Either kind of program as a deployment reads it. */
+export interface AnyProgram extends Partial<ProgramDescription> {
+  readonly database?: Database;
+}
+
 /** Where and when something was observed, in milliseconds of the world's time. */
 export interface Moment {
   readonly program: string;
@@ -59,16 +66,19 @@ type Sentences<Args extends readonly unknown[]> = Readonly<
 export interface ProgramsDescription<State, Request, Register> {
   readonly name: string;
   readonly about?: string;
-  readonly programs: Readonly<Record<string, string | ProgramDescription>>;
-  /** A state machine over what is observed. */
+  readonly programs: Readonly<Record<string, string | ProgramDescription | DatabaseProgram>>;
+  /** A state machine over what is observed, or over a view of the databases. */
   readonly spec?: {
-    readonly initial: State;
+    readonly initial?: State;
+    readonly view?: View<State>;
     /** For each name that is observed: the next state, or `false` if that must not happen now. */
     readonly next: Readonly<Record<string, Next<NoInfer<State>>>>;
     show?(state: NoInfer<State>): string;
   };
   /** What is true of every state of the specification, and what should be true in some behaviours. */
-  readonly invariants?: Sentences<[state: NoInfer<State>]>;
+  readonly invariants?: Readonly<
+    Record<string, ((state: NoInfer<State>) => boolean) | DescribedQuery>
+  >;
   readonly sometimes?: Sentences<[state: NoInfer<State>]>;
   /** What must come about after the last fault; `then` is the state at that time. */
   readonly eventually?: Sentences<[now: NoInfer<State>, then: NoInfer<State>]>;
@@ -120,8 +130,31 @@ const replace = z
   )
   .optional();
 
+const prepareStep = z.union([
+  z.string(),
+  z.strictObject({
+    command: z.string(),
+    env: z.record(z.string(), z.string()).optional(),
+    cwd: z.string().optional(),
+  }),
+]);
+
+const database = z.strictObject({
+  kind: z.enum(DATABASE_KINDS),
+  prepare: z
+    .union([prepareStep, z.array(prepareStep)], 'expected a path, { command }, or a list')
+    .optional(),
+  settings: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).optional(),
+  bin: z.string().optional(),
+  port: z.int().min(1).max(65_535).optional(),
+  database: z.string().min(1).optional(),
+  user: z.string().min(1).optional(),
+  replicaOf: z.string().optional(),
+});
+
 const program = z.strictObject({
-  run: z.string(),
+  run: z.string().optional(),
+  database: database.optional(),
   count: z.union([count, z.array(count).min(1)]).optional(),
   args,
   execArgv: args,
@@ -144,10 +177,15 @@ const whole = z.strictObject({
     z.preprocess((run) => (typeof run === 'string' ? { run } : run), program),
   ),
   spec: z
-    .strictObject({ initial: z.unknown(), next: z.record(z.string(), fn), show: fn.optional() })
+    .strictObject({
+      initial: z.unknown().optional(),
+      view: VIEW.optional(),
+      next: z.record(z.string(), fn),
+      show: fn.optional(),
+    })
     .optional(),
   ...{
-    invariants: sentences,
+    invariants: INVARIANTS.optional(),
     sometimes: sentences,
     eventually: sentences,
     within: time,
@@ -172,17 +210,38 @@ export function otherThan(wrong: string, names: readonly string[]): string {
   return meant === undefined ? `; there are: ${names.join(', ')}` : `; did you mean ${meant}?`;
 }
 
+function checkDatabase(
+  name: string,
+  programs: Readonly<Record<string, AnyProgram>>,
+  refuse: (what: string) => never,
+): void {
+  const { database, crashes, onLine, after, ...others } = programs[name] ?? {};
+  const [other] = Object.keys(others);
+  if (other !== undefined) refuse(`${name} is a database server, which has no \`${other}\``);
+  if (database?.replicaOf === undefined) return;
+  const { kind, replicaOf, prepare } = database;
+  const primary = programs[replicaOf]?.database;
+  if (kind === 'mariadb') refuse(`${name} cannot be a replica: only PostgreSQL and Redis have any`);
+  if (primary?.kind !== kind || primary.replicaOf !== undefined)
+    refuse(`${name} is a replica of "${replicaOf}", which must be a ${kind}() that is no replica`);
+  if (prepare !== undefined)
+    refuse(`${name} begins with the data of ${replicaOf}, so only that has a \`prepare\``);
+}
+
 /** The programs of a description, each as an object. Throws a UsageError that says what is wrong with it. */
-export function programsOf(description: AnyPrograms): Readonly<Record<string, ProgramDescription>> {
+export function programsOf(description: AnyPrograms): Readonly<Record<string, AnyProgram>> {
   const refuse = (what: string): never => {
     throw new UsageError(`definePrograms: ${what}`);
   };
   const parsed = whole.safeParse(description);
   if (!parsed.success) return refuse(firstIssue(parsed.error));
-  const programs = parsed.data.programs as Readonly<Record<string, ProgramDescription>>;
+  const programs = parsed.data.programs as Readonly<Record<string, AnyProgram>>;
   const names = Object.keys(programs);
   if (names.length === 0) refuse('`programs` is empty');
-  for (const [name, { after }] of Object.entries(programs)) {
+  for (const [name, { after, run, database }] of Object.entries(programs)) {
+    if (run === undefined && database === undefined)
+      refuse(`${name} needs \`run\`, its main module`);
+    if (database !== undefined) checkDatabase(name, programs, refuse);
     if (!/^[a-z][\w.-]*$/i.test(name))
       refuse(`"${name}" is no host name; use letters, digits, dots and hyphens`);
     if (after !== undefined && !names.includes(after))
@@ -190,8 +249,9 @@ export function programsOf(description: AnyPrograms): Readonly<Record<string, Pr
     const first = names.reduce<string | undefined>((each) => each && programs[each]?.after, name);
     if (first !== undefined) refuse(`${name} would never start: \`after\` leads in a circle`);
   }
-  const { spec, invariants, sometimes, eventually } = description;
-  if (!spec && (invariants || sometimes || eventually))
+  const { spec, invariants = {}, sometimes, eventually } = description;
+  const readsState = Object.values(invariants).some((each) => typeof each === 'function');
+  if (!spec && (readsState || sometimes || eventually))
     refuse('`invariants`, `sometimes` and `eventually` need a `spec`');
   return programs;
 }

@@ -4,6 +4,7 @@ import { isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import vm from 'node:vm';
+import { mariadb, postgres, redis } from '../databases/definitions.ts';
 import type { AnyPrograms } from '../description.ts';
 import { observe } from '../observe.ts';
 import { createModuleClass, type Exports, type Module, type ModuleClass } from './commonJs.ts';
@@ -218,7 +219,7 @@ export class Modules {
         this.descriptions.set(description.name, description);
         return { description };
       };
-      return { observe, definePrograms, redisStandIn: {} };
+      return { observe, definePrograms, redisStandIn: {}, postgres, redis, mariadb };
     }
     if (file.startsWith(SHARED))
       return once(file, () => loadShared<Exports>(file.slice(SHARED.length)));

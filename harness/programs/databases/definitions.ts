@@ -1,0 +1,84 @@
+/**
+ * # Real database servers as programs
+ *
+ *     programs: { db: postgres({ prepare: './schema.sql' }), cache: redis(), api: './api.ts' }
+ *
+ * These functions only describe. A campaign looks for the binaries when it begins.
+ */
+import type { ProgramDescription } from '../description.ts';
+
+export const DATABASE_KINDS = ['postgres', 'redis', 'mariadb'] as const;
+export type DatabaseKind = (typeof DATABASE_KINDS)[number];
+
+/** The name of each kind in messages, and its default port. */
+export const DATABASES: Readonly<Record<DatabaseKind, { title: string; port: number }>> = {
+  postgres: { title: 'PostgreSQL', port: 5432 },
+  redis: { title: 'Redis', port: 6379 },
+  mariadb: { title: 'MariaDB', port: 3306 },
+};
+
+/** A file of SQL or of Redis commands, a folder of such files, a module, or a command of the shell. */
+export type PrepareStep =
+  | string
+  | {
+      readonly command: string;
+      readonly env?: Readonly<Record<string, string>>;
+      /** Its working folder, from the folder of the description. */
+      readonly cwd?: string;
+    };
+
+interface ServerOptions {
+  /** Runs once, outside of the simulation. Every behaviour begins with the data that it leaves. */
+  readonly prepare?: PrepareStep | readonly PrepareStep[];
+  /** As in the server's configuration file. */
+  readonly settings?: Readonly<Record<string, string | number | boolean>>;
+  /** The folder of the server's binaries, if they are not to be looked for. */
+  readonly bin?: string;
+  readonly port?: number;
+}
+
+interface SqlOptions {
+  /** The database that is created, and its owner. Any password is accepted. */
+  readonly database?: string;
+  readonly user?: string;
+}
+
+interface ReplicaOptions {
+  /** It begins with the data of that program, follows it, and takes its place at a `failover`. */
+  readonly replicaOf?: string;
+}
+
+export interface Database extends ServerOptions, SqlOptions, ReplicaOptions {
+  readonly kind: DatabaseKind;
+}
+
+type Supervision = Pick<ProgramDescription, 'crashes' | 'onLine'>;
+
+export interface DatabaseProgram extends Supervision {
+  readonly database: Database;
+}
+
+function programOf(
+  kind: DatabaseKind,
+  { crashes, onLine, ...options }: Omit<Database, 'kind'> & Supervision,
+): DatabaseProgram {
+  return {
+    database: { ...options, kind },
+    ...(crashes !== undefined && { crashes }),
+    ...(onLine !== undefined && { onLine }),
+  };
+}
+
+/** The installed PostgreSQL, at `postgres://postgres@NAME/postgres`. */
+export const postgres = (
+  options: ServerOptions & SqlOptions & ReplicaOptions & Supervision = {},
+): DatabaseProgram => programOf('postgres', options);
+
+/** The installed Redis or Valkey, at `redis://NAME`. */
+export const redis = (
+  options: ServerOptions & ReplicaOptions & Supervision = {},
+): DatabaseProgram => programOf('redis', options);
+
+/** The installed MariaDB, at `mysql://root@NAME/app`. */
+export const mariadb = (options: ServerOptions & SqlOptions & Supervision = {}): DatabaseProgram =>
+  programOf('mariadb', options);
