@@ -1,7 +1,8 @@
 /** # What one behaviour of described programs has exercised, for the gaps of its campaign */
-import { type Exercised, errorKey } from '../search/campaign/gaps.ts';
+import { type Count, type Exercised, errorKey } from '../search/campaign/gaps.ts';
 import type { Run } from './behaviour.ts';
 import type { Deployment } from './deployment.ts';
+import type { AnyProgram } from './description.ts';
 import { FAULTS, type FaultKind } from './scenario.ts';
 import type { MachineOrder, Step } from './world/messages.ts';
 
@@ -12,13 +13,14 @@ const MAX_TEXT = 200;
 /** An error that no fault has caused explains more, and counts this many times. */
 const WITHOUT_FAULT = 100;
 
-/** These faults change nothing unless a packet, a lookup or a write meets them. */
+/** These faults change nothing unless a packet, a lookup, a write or a session meets them. */
 const PASSIVE: readonly FaultKind[] = [
   ...(['cut', 'partition', 'delay', 'split', 'refuse', 'dns'] as const),
-  ...(['slowDisk', 'fullDisk'] as const),
+  ...(['slowDisk', 'fullDisk', 'disconnect', 'lag'] as const),
 ];
 
-type Count = (table: keyof Exercised, subject: string, amount: number | boolean) => void;
+/** The parts of a description that say what must hold, besides invariants that are queries. */
+const CHECKS = ['spec', 'clients', 'requests'];
 
 /** `chosen` are the faults of the command line, if it names any. */
 export function exercisedBy(
@@ -32,20 +34,26 @@ export function exercisedBy(
     counts[subject] = (counts[subject] ?? 0) + Number(amount);
     exercised[table] = counts;
   };
-  const { spec, clients, faults } = deployment.description;
+  const { faults } = deployment.description;
   const firstFault = run.judge.steps.find(({ fault }) => fault)?.time ?? Number.POSITIVE_INFINITY;
   countPrograms(run, firstFault, count);
+  countServers(deployment, run, count);
   countCalls(run.judge.steps, firstFault, count);
+  run.judge.countExercised(count);
   countFaults(deployment, run, chosen ?? faults, count);
   for (const { group, command } of run.order.machines)
     for (const option of command?.startup?.ignored ?? [])
       count('expected', `${option} in NODE_OPTIONS of ${group} was ignored`, 0);
-  if (spec === undefined && clients === undefined) {
+  if (!hasChecks(deployment)) {
     const text = 'the description has no `spec` and no `clients`, so only crashes and hangs count';
     count('expected', text, 0);
   }
   return exercised;
 }
+
+const hasChecks = ({ description, queries }: Deployment): boolean =>
+  queries.invariants.length > 0
+  || Object.entries(description).some(([part, value]) => CHECKS.includes(part) && value);
 
 /** What the processes of one machine did. */
 interface Lives {
@@ -94,6 +102,22 @@ function countPrograms({ order, judge }: Run, firstFault: number, count: Count):
 const neverStarted = ({ group, after }: MachineOrder): string =>
   `${group} never started${after === undefined ? '' : ` (\`after\` makes it wait until ${after} listens on a port)`}`;
 
+/** Queries on data that no program has touched hold for no reason. A replica may be there only to take over. */
+function countServers({ programs, queries }: Deployment, { judge }: Run, count: Count): void {
+  const used = new Set<string>();
+  for (const { program, output } of judge.steps) {
+    if (output.some((each) => each.type === 'wire' && each.event.type === 'statement'))
+      used.add(programs[program]?.database?.replicaOf ?? program);
+  }
+  for (const [name, { database }] of Object.entries(programs)) {
+    if (database === undefined) continue;
+    count('servers', name, 1);
+    if (database.replicaOf !== undefined) continue;
+    const text = `no program sent a statement to ${name} (its host name is ${name})`;
+    count(queries.on(name).length > 0 ? 'required' : 'expected', text, used.has(name));
+  }
+}
+
 function countCalls(steps: readonly Step[], firstFault: number, count: Count): void {
   const kinds = new Map<string, string>();
   for (const { program, time, output } of steps) {
@@ -133,6 +157,17 @@ function kindOf(value: unknown, depth = 0): string {
   return `{${fields.join(', ')}}`;
 }
 
+/** Why a kind of fault cannot happen to these programs. */
+function obstacleTo(kind: FaultKind, programs: readonly AnyProgram[]): string | undefined {
+  const { ends, needs } = FAULTS[kind];
+  if (ends && !programs.some(({ crashes }) => crashes)) return 'no program has `crashes: true`';
+  if (needs === 'databases' && !programs.some(({ database }) => database))
+    return 'no program is a postgres(), redis() or mariadb()';
+  if (needs === 'replicas' && !programs.some(({ database }) => database?.replicaOf))
+    return 'no database has `replicaOf`';
+  return undefined;
+}
+
 function countFaults(
   { programs }: Deployment,
   { judge: { steps }, coverage }: Run,
@@ -151,10 +186,11 @@ function countFaults(
     count('expected', 'no fault took effect', effective.length);
     return;
   }
-  const canCrash = Object.values(programs).some(({ crashes }) => crashes);
-  const impossible = chosen.filter((kind) => FAULTS[kind].ends && !canCrash);
-  if (impossible.length > 0) {
-    const text = `${impossible.join(', ')} cannot happen (no program has \`crashes: true\`)`;
+  const obstacles = chosen.map((kind) => obstacleTo(kind, Object.values(programs)));
+  const impossible = chosen.filter((_, index) => obstacles[index] !== undefined);
+  for (const obstacle of new Set(obstacles.flatMap((each) => each ?? []))) {
+    const kinds = chosen.filter((_, index) => obstacles[index] === obstacle);
+    const text = `${kinds.join(', ')} cannot happen (${obstacle})`;
     count(impossible.length === chosen.length ? 'required' : 'expected', text, 0);
   }
   for (const kind of chosen.filter((each) => !impossible.includes(each)))

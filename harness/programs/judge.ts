@@ -2,6 +2,7 @@
 import { type Place, RuntimeRefusal } from '../../refinement/framework/refusal.ts';
 import { show } from '../../spec/framework/difference.ts';
 import type { Outcome } from '../search/campaign/behaviour.ts';
+import type { Count } from '../search/campaign/gaps.ts';
 import type { Testimony } from '../simulation/historyRecorder.ts';
 import type { Moment } from './description.ts';
 import { type Calls, type Encoded, explanations, historyOf, type Made } from './history.ts';
@@ -48,6 +49,9 @@ export abstract class Judge {
   tellState(_state: unknown): string {
     return '';
   }
+
+  /** Counts what only this judge knows of the gaps of a campaign. */
+  countExercised(_count: Count): void {}
 
   take(step: Step): void {
     const number = this.steps.push(step) - 1;

@@ -1,9 +1,14 @@
 import { expect, test } from 'vitest';
+import { Queries } from './databases/queries.ts';
 import { SpecJudge } from './specJudge.ts';
 
 /** Judges a behaviour in which one program observes these numbers. */
 function judge(description, numbers = [2, 1]): void {
-  const deployment = { description: { name: 'orders', ...description }, copies: () => [] };
+  const deployment = {
+    description: { name: 'orders', ...description },
+    copies: () => [],
+    queries: new Queries(description, {}),
+  };
   const spec = new SpecJudge(deployment as never, { counts: {} } as never);
   for (const value of numbers) {
     spec.take({

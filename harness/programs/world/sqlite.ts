@@ -1,5 +1,6 @@
 /** # `node:sqlite` and better-sqlite3, on copies of their files and with the program's clock */
 import { fileURLToPath } from 'node:url';
+import { markEmbedded } from './embedded.ts';
 import { deliverLater } from './nativeJob.ts';
 import type { Program } from './program.ts';
 import { type Call, internalBinding, once, outside, replace, running } from './seams.ts';
@@ -84,6 +85,7 @@ function opened(
   connection: Connection,
   evaluate: Evaluate,
 ): readonly SqlFunction[] {
+  markEmbedded(program, 'SQLite');
   closeAbandoned();
   connections.set(connection, program);
   filesOf(program).writeBack();

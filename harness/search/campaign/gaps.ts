@@ -25,10 +25,18 @@ type ExercisedTable =
   | 'threwWithoutFaults'
   /** By chosen kind of fault: in how many behaviours it took effect. */
   | 'faults'
+  /** By program, for database servers only: 1 or more. */
+  | 'servers'
+  /** By query: how often it had a new result, and how often it could not be evaluated. */
+  | 'results'
+  | 'skipped'
   /** By {@link errorKey}. */
   | 'errors'
   /** By `file:line:column name`: 0 for a function that never ran. */
   | 'functions';
+
+/** Adds to the count of a subject. An amount of 0 makes the subject known. */
+export type Count = (table: ExercisedTable, subject: string, amount: number | boolean) => void;
 
 export interface Gap {
   readonly text: string;
@@ -36,7 +44,7 @@ export interface Gap {
   readonly isFatal: boolean;
 }
 
-/** `subject` is a program or a kind of request. */
+/** `subject` is a program, a query or a kind of request. */
 export const errorKey = (subject: string, error: string): string => `${subject}\n${error}`;
 
 /** Further subjects of a table are dropped. */
@@ -65,7 +73,7 @@ const zeros = (counts: Readonly<Record<string, number>> = {}): string[] =>
 
 const fatalFirst = (a: Gap, b: Gap): number => Number(b.isFatal) - Number(a.isFatal);
 
-/** How many programs that die, and how many kinds of requests, are named. */
+/** How many programs that die, how many kinds of requests, and how many queries are named. */
 const MAX_NAMED = 3;
 
 function firstOf(gaps: readonly Gap[], what: string): readonly Gap[] {
@@ -86,6 +94,7 @@ export const gapsIn = (exercised: Exercised = {}): readonly Gap[] =>
     ...zeros(exercised.required).map((text) => ({ text, isFatal: true })),
     ...firstOf(dyingPrograms(exercised), 'died'),
     ...firstOf(failingCalls(exercised), 'got no reply'),
+    ...firstOf(failingQueries(exercised), 'could not be evaluated'),
     ...idleFaults(exercised),
     ...zeros(exercised.expected).map((text) => ({ text, isFatal: false })),
   ].sort(fatalFirst);
@@ -102,14 +111,18 @@ function commonestError({ errors = {} }: Exercised, subject: string): string | u
 const NEARLY_ALL = 0.9;
 
 function dyingPrograms(exercised: Exercised): readonly Gap[] {
-  const { ran = {}, died = {}, ranWithoutFaults, diedWithoutFaults, worked } = exercised;
+  const { ran = {}, died = {}, ranWithoutFaults, diedWithoutFaults, worked, servers } = exercised;
   return Object.entries(ran).flatMap(([program, runs]) => {
     const [deaths = 0, faultless = 0] = [died[program], ranWithoutFaults?.[program]];
     const needsNoFault = faultless > 0 && diedWithoutFaults?.[program] === faultless;
     if (deaths < NEARLY_ALL * runs && !needsNoFault) return [];
     const how = `${showCount(deaths)} of ${plural(runs, 'behaviour')}${needsNoFault ? ', also without faults' : ''}`;
     const text = `${program} died in ${how} (it ${commonestError(exercised, program) ?? 'fails'})`;
-    return { text, isFatal: deaths === runs && !worked?.[program] };
+    // A program may be meant to die and start again. A database server never is.
+    return {
+      text,
+      isFatal: Boolean(servers?.[program]) || (deaths === runs && !worked?.[program]),
+    };
   });
 }
 
@@ -124,6 +137,18 @@ function failingCalls(exercised: Exercised): readonly Gap[] {
     const why = error === undefined ? 'no reply came in time' : `\`call\` threw ${error}`;
     const text = `the request ${kind} got no reply in ${plural(calls[kind] ?? 0, 'call')} (${why})`;
     return { text, isFatal: (threwWithoutFaults[kind] ?? 0) >= MIN_THROWN };
+  });
+}
+
+function failingQueries(exercised: Exercised): readonly Gap[] {
+  const { results = {}, skipped } = exercised;
+  return Object.entries(results).flatMap(([query, count]): Gap[] => {
+    const times = skipped?.[query] ?? 0;
+    if (count > 0 && times === 0) return [];
+    const why = commonestError(exercised, query) ?? 'its server never listened';
+    if (count === 0) return [{ text: `${query} was never evaluated (${why})`, isFatal: true }];
+    const text = `${query} was skipped ${plural(times, 'time')} (${why}), so some states and changes were not checked`;
+    return [{ text, isFatal: false }];
   });
 }
 

@@ -1,0 +1,241 @@
+import { fileURLToPath } from 'node:url';
+import { describe, expect, test } from 'vitest';
+import { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
+import { addExercised, gapsIn } from '../../search/campaign/gaps.ts';
+import { Deployment } from '../deployment.ts';
+import { exercisedBy } from '../exercised.ts';
+import { mariadb, postgres, redis } from './definitions.ts';
+
+const deploymentOf = (description) =>
+  new Deployment(
+    { name: 'shop', programs: { db: postgres() }, faults: [], ...description },
+    fileURLToPath(import.meta.url),
+  );
+
+const SCENARIO = { counts: {}, healsAt: 100, endsAt: 200 };
+const STATEMENT = { type: 'wire', event: { type: 'statement', text: 'commit', parameters: [] } };
+const LOCKED = { failure: 'locked', message: 'canceling statement due to lock timeout' };
+const MISSING = { failure: 'error', message: 'relation "orders" does not exist' };
+
+const step = (program: string, action: string, ...output) =>
+  ({ program, action, time: 0, sent: [], output }) as never;
+
+/** A step in which a server reports these results. */
+const commit = (results, of = 'db') =>
+  step(of, 'flush', STATEMENT, {
+    type: 'committed',
+    of,
+    results: results.map((value) => (value?.failure ? value : { value })),
+  });
+
+/** Judges a behaviour in which the only query has these results, one in each step from 1 on. */
+function judged(description, ...results) {
+  const deployment = deploymentOf(description);
+  const judge = deployment.judge(SCENARIO as never);
+  judge.take(step('db', 'start'));
+  let refusal: BoundaryRefusal | undefined;
+  try {
+    for (const result of results) judge.take(commit([result]));
+    for (let time: number | undefined = 0; time !== undefined; ) time = judge.reach(time);
+  } catch (error) {
+    if (!(error instanceof BoundaryRefusal)) throw error;
+    refusal = error;
+  }
+  const run = { judge, order: { machines: [] } } as never;
+  return { judge, refusal, exercised: exercisedBy(deployment, run, []) };
+}
+
+const gapsOf = (...runs) =>
+  gapsIn(runs.reduce((sum, { exercised }) => addExercised(sum, exercised), {})).map(
+    ({ text, isFatal }) => `${isFatal ? 'fatal: ' : ''}${text}`,
+  );
+
+describe('the server of a query', () => {
+  const programs = { db: postgres(), copy: postgres({ replicaOf: 'db' }), cache: redis() };
+
+  test('follows from its form, and replicas do not count', () => {
+    const view = {
+      orders: 'select 1',
+      stock: ['GET', 'a'],
+      query: { on: 'db', query: 'select 2' },
+    };
+    const { queries } = deploymentOf({ programs, spec: { view }, invariants: { a: 'select 3' } });
+    expect([queries.of('db'), queries.of('cache')]).toEqual([
+      ['select 1', 'select 2', 'select 3'],
+      [['GET', 'a']],
+    ]);
+  });
+
+  test.for([
+    [{ programs: { a: postgres(), b: mariadb() }, invariants: { x: 's' } }, /any of a, b; write/],
+    [{ programs: { cache: redis() }, invariants: { x: 'GET a' } }, /"x" is SQL, which needs/],
+    [{ invariants: { x: ['GET', 'a'] } }, /needs a redis\(\)/],
+    [{ programs, spec: { view: { on: 'copy', query: 's' } } }, /replica copy; write on: 'db'/],
+    [{ programs, spec: { view: { on: 'cache', query: 's' } } }, /for Redis is a list/],
+    [{ spec: { view: { on: 'bd', query: 's' } } }, /"bd", which is no database server.*: db/],
+    [{ spec: { view: { on: 'db', qeury: 's' } } }, /spec.view.*expected SQL/],
+    [{ spec: { view: () => 1 } }, /spec.view.*expected SQL/],
+    [{ spec: { view: {} } }, /spec.view.*expected SQL/],
+    [{ invariants: { x: ' ' } }, /invariants.x.*expected a function, SQL/],
+    [{ spec: { view: 's', initial: 0 } }, /has no `initial`/],
+    [{ spec: { initial: 0 } }, /needs `next`.*or a `view`/],
+  ])('a mistake is explained: %j', ([description, message]) => {
+    expect(() => deploymentOf(description)).toThrow(message);
+  });
+});
+
+describe('an invariant that is a query', () => {
+  const invariants = { 'no debts': 'select balance >= 0 as ok, id\n  from accounts' };
+  const row = (ok, id = 1) => ({ ok, id });
+
+  test('needs no spec, and its violation shows the failing rows', () => {
+    const good = judged({ invariants }, [row(true)]);
+    expect([good.refusal, gapsOf(good)]).toEqual([undefined, []]);
+    const { refusal } = judged({ invariants }, [row(true)], [row(true), row(false, 2)]);
+    expect([refusal.boundary, refusal.clause, refusal.place.step]).toEqual(['B3', 'no debts', 2]);
+    expect(refusal.story).toEqual([
+      '    query     select balance >= 0 as ok, id from accounts',
+      '    returns   {ok: false, id: 2}',
+    ]);
+  });
+
+  test.for([
+    [postgres(), 's', [row(null)], 'violated'],
+    [postgres(), 's', [row(1)], /returns {ok: 1, id: 1} on db:\n {2}s\n.*must be a boolean/],
+    [postgres(), 's', [{}], /must be a boolean/],
+    [mariadb(), 's', [row(1)], 'holds'],
+    [mariadb(), 's', [row(0)], 'violated'],
+    [mariadb(), 's', [row(100)], /must be 1 or 0/],
+    [redis(), ['X'], 1, 'holds'],
+    [redis(), ['X'], null, 'violated'],
+    [redis(), ['X'], [1, 0], 'violated'],
+    [redis(), ['X'], '1', /must be the integer 1 or 0/],
+    [redis(), ['X'], [[1, 0]], /must be the integer 1 or 0/],
+  ])('only a truth value counts: %j %j %j', ([db, query, result, expected]) => {
+    const judge = () => judged({ programs: { db }, invariants: { a: query } }, result);
+    if (expected instanceof RegExp) expect(judge).toThrow(expected);
+    else expect(judge().refusal ? 'violated' : 'holds').toBe(expected);
+  });
+
+  test.for([
+    ['writes', /"no debts" writes on db:\n {2}select .*\n {2}why\n.*must change nothing/],
+    ['timeout', /does not return .*do not sleep/s],
+    ['error', /fails .*Correct the query/s],
+  ])('the failure %s is a usage error', ([failure, message]) => {
+    expect(() => judged({ invariants }, { failure, message: 'why' })).toThrow(message);
+  });
+
+  test('is named if no behaviour gave it a row, or a result', () => {
+    const [empty, missing] = [judged({ invariants }, []), judged({ invariants }, MISSING)];
+    expect(gapsOf(empty, missing)).toEqual([expect.stringMatching(/^the .* never returned a row/)]);
+    expect(gapsOf(empty, missing, judged({ invariants }, MISSING, [row(true)]))).toEqual([]);
+    expect(gapsOf(missing)).toEqual([
+      'fatal: the invariant "no debts" was never evaluated (relation "orders" does not exist)',
+    ]);
+  });
+
+  test('checks nothing if no program uses its server', () => {
+    expect(gapsOf(judged({ invariants }))).toContainEqual(
+      expect.stringMatching(/^fatal: no program sent a statement to db/),
+    );
+  });
+});
+
+describe('a view', () => {
+  const STAGES = ['new', 'paid', 'shipped'];
+  const orders = (...stages: number[]) => stages.map((at, id) => ({ id, status: STAGES[at] }));
+  const stageOf = (row) => STAGES.indexOf(row?.status);
+  const next = {
+    'no order is lost': (before, after) => after.length >= before.length,
+    'an order takes one step forward': (before, after) =>
+      after.every((row, id) => [0, 1].includes(stageOf(row) - stageOf(before[id]))),
+  };
+  const spec = { view: 'select id, status from orders', next };
+
+  test('a change must satisfy every sentence, and its cause is the change before', () => {
+    const { refusal, judge } = judged({ spec }, orders(0), orders(1), orders(2), orders(1));
+    expect([refusal.clause, judge.causes]).toEqual(['an order takes one step forward', [3]]);
+    expect(refusal.story).toEqual([
+      '    before    [{id: 0, status: "shipped"}]',
+      '    after     [{id: 0, status: "paid"}]',
+    ]);
+  });
+
+  test('of many rows, those that differ are shown', () => {
+    const many = Array(20).fill(1);
+    const { refusal } = judged({ spec }, orders(...many), orders(...many.with(12, 0)));
+    expect(refusal.story).toEqual([
+      '    before    {id: 12, status: "paid"}',
+      '    after     {id: 12, status: "new"}',
+      '    unchanged 19 rows',
+    ]);
+  });
+
+  test.for([
+    ['select * from orders', false],
+    ["select rank() over (order by a), 'order by' from (select 1 order by 1) t -- order by", false],
+    ['select * from (select 1) t ORDER\nBY a', true],
+    [['smembers', 'a'], false],
+    [['LRANGE', 'a', '0', '-1'], true],
+  ])('another order of the rows of %j is a change: %s', ([view, isChange]) => {
+    const programs = { db: Array.isArray(view) ? redis() : postgres() };
+    const rows = Array.isArray(view) ? ['a', 'b'] : orders(0, 1);
+    const frozen = { view, next: { 'nothing changes': () => false } };
+    const { refusal } = judged({ programs, spec: frozen }, rows, rows.toReversed());
+    expect(refusal !== undefined).toBe(isChange);
+  });
+
+  test('a change across skipped states is not judged, and the verdict counts them', () => {
+    const run = judged({ spec }, MISSING, orders(0), LOCKED, orders(2), orders(2, 0));
+    expect([run.refusal, gapsOf(run, run)]).toEqual([
+      undefined,
+      [expect.stringMatching(/^the view was skipped 2 times \(a program held a lock/)],
+    ]);
+    expect(judged({ spec }, orders(2), LOCKED, orders(2), orders(1)).refusal).toBeDefined();
+  });
+
+  test('that never changes is named', () => {
+    expect(gapsOf(judged({ spec }, orders(0)))).toEqual([
+      expect.stringMatching(/^fatal: no change of the view/),
+    ]);
+    expect(gapsOf(judged({ spec: { view: 's' } }, orders(0)))).toEqual(['the view never changed']);
+  });
+
+  test('functions get its result, and none is called before there is one', () => {
+    const description = {
+      spec: { view: 's', show: (rows) => `${rows.length} orders` },
+      invariants: { few: (rows) => rows.length < 3 },
+      sometimes: { two: (rows) => rows.length === 2 },
+      eventually: { shipped: (rows, then) => then.length > 0 && stageOf(rows[0]) === 2 },
+    };
+    const { judge, refusal } = judged(description, MISSING, orders(0), orders(2, 0));
+    expect([refusal, judge.summary().sometimes]).toEqual([undefined, { two: true }]);
+    expect(judged(description, orders(0, 0, 0)).refusal.message).toMatch(/few\n.*3 orders/);
+    expect(judged(description, orders(1)).refusal.boundary).toBe('liveness');
+    expect(judged(description, MISSING).refusal.message).toMatch(/not known yet \(relation/);
+    expect(judged(description, orders(1), LOCKED).judge.summary().promise).toBe('undecided');
+  });
+
+  test('of several servers is known once each has reported', () => {
+    const judge = deploymentOf({
+      programs: { db: postgres(), cache: redis() },
+      spec: {
+        view: { orders: 's', stock: ['HGETALL', 'stock'] },
+        next: { 'stock only falls': (before, after) => after.stock.tea <= before.stock.tea },
+      },
+    }).judge(SCENARIO as never);
+    judge.take(commit([[]]));
+    judge.take(commit([['tea', '2']], 'cache'));
+    expect(judge.states).toEqual([undefined, { orders: [], stock: { tea: '2' } }]);
+    expect(() => judge.take(commit([['tea', '3']], 'cache'))).toThrow(
+      /stock only falls\n {4}in {8}stock\n {4}before {4}{tea: "2"}\n {4}after {5}{tea: "3"}$/,
+    );
+  });
+
+  test('has no use for `observe`', () => {
+    const judge = deploymentOf({ spec }).judge(SCENARIO as never);
+    expect(() => judge.take(step('api', 'timer', { type: 'observed', name: 'paid' }))).toThrow(
+      'api observes "paid", but the state of this `spec` is its `view`',
+    );
+  });
+});

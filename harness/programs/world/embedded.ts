@@ -1,0 +1,20 @@
+/** # The databases that programs run in their own process. The verdict names what these hide. */
+import type { Program } from './program.ts';
+
+export type Embedded = 'PGlite' | 'SQLite';
+
+const PGLITE = /[\\/]@electric-sql[\\/]pglite[\\/]/;
+
+const used = new WeakMap<Program['machine'], Set<Embedded>>();
+
+export function markEmbedded({ machine }: Program, database: Embedded): void {
+  used.set(machine, (used.get(machine) ?? new Set<Embedded>()).add(database));
+}
+
+export function markIfEmbedded(program: Program, module: string): void {
+  if (PGLITE.test(module)) markEmbedded(program, 'PGlite');
+}
+
+export const embeddedIn = (machine: Program['machine']): readonly Embedded[] => [
+  ...(used.get(machine) ?? []),
+];
