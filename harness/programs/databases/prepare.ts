@@ -1,17 +1,126 @@
-/** # The data that a database server begins with */
+/**
+ * # The data that a database server begins with
+ *
+ * A child process finds the server, compiles the libraries and runs `prepare`: see `preparation/main.ts`. The caller
+ * may be synchronous, so it receives no events from that process, and polls for its files.
+ */
+import { spawn } from 'node:child_process';
+import { existsSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { isatty } from 'node:tty';
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { Stopped } from '../../simulation/endless.ts';
+import { entryOf } from '../hosting/entry.ts';
 import type { PreparedDatabase } from '../world/messages.ts';
 import type { Stop, Waiting } from '../worldThread.ts';
-import type { Database } from './definitions.ts';
+import { DATABASES, type Database } from './definitions.ts';
+import { checkPlatform } from './platform.ts';
+import { FILES, type Job, type Outcome } from './preparation/job.ts';
+import { checkSetting } from './refusedSettings.ts';
+import { temporaryFolder } from './temporaryFolder.ts';
 
-export const settingsOf = ({ settings = {} }: Database): Record<string, string> =>
-  Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, String(value)]));
+const POLL_MS = 10;
+const PROGRESS_AFTER_MS = 3_000;
 
-/** `folder` is that of the description, and `project` that of its package.json. */
+/** The shell outlives the child, and kills whatever it has left in their process group. */
+const WRAPPER = `"$@" 2>${FILES.errors}; kill -9 0`;
+
+/** The user's settings as the server reads them. Throws for one that cannot be simulated. */
+export function settingsOf({ kind, settings = {} }: Database): Record<string, string> {
+  const [yes, no] = kind === 'redis' ? ['yes', 'no'] : ['on', 'off'];
+  return Object.fromEntries(
+    Object.entries(settings).map(([given, value]) => {
+      // One spelling, so that a setting replaces the default of the same name.
+      const name = kind === 'redis' ? given.toLowerCase() : given.toLowerCase().replaceAll('-', '_');
+      const text = typeof value === 'boolean' ? (value ? yes : no) : String(value);
+      checkSetting(kind, name, text);
+      return [name, text];
+    }),
+  );
+}
+
+/**
+ * Prepares once; threads that start afterwards share the result. `folder` is that of the description, and `project`
+ * that of its package.json.
+ */
 export function* preparedDatabase(
-  _name: string,
-  _database: Database,
-  _folders: { readonly folder: string; readonly project: string },
-  _signal: Stop,
+  name: string,
+  database: Database,
+  folders: { readonly folder: string; readonly project: string },
+  signal: Stop,
 ): Waiting<PreparedDatabase> {
-  throw new Error('not built yet');
+  const { kind, user, bin, port = DATABASES[kind].port } = database;
+  const steps = [database.prepare ?? []].flat();
+  const server = {
+    ...{ kind, user, database: database.database, settings: settingsOf(database) },
+    bin: bin === undefined ? undefined : resolve(folders.folder, bin),
+  };
+  const context = { name, port, steps, ...folders };
+  const key = `ironfleet has prepared ${JSON.stringify([server, steps.length > 0 && context])}`;
+  // Only this function writes the key.
+  const known = getEnvironmentData(key) as PreparedDatabase | undefined;
+  if (known !== undefined) return known;
+  checkPlatform(`${name} is a real ${DATABASES[kind].title} server`);
+  const prepared = yield* runJob({ ...server, ...context, work: temporaryFolder() }, signal);
+  setEnvironmentData(key, prepared);
+  return prepared;
+}
+
+function* runJob(job: Job, signal: Stop): Waiting<PreparedDatabase> {
+  const { work } = job;
+  writeFileSync(join(work, FILES.job), JSON.stringify({ job, env: process.env }), { mode: 0o600 });
+  const entry = entryOf('../databases/preparation/main.js').href;
+  const node = [process.execPath, '--eval', 'import(process.argv[1])', entry];
+  // In its own process group. It ends when its standard input closes, so also when this process is killed.
+  const child = spawn('/bin/sh', ['-c', WRAPPER, 'ironfleet-prepare', ...node], {
+    ...{ cwd: work, env: {}, detached: true },
+    stdio: ['pipe', 'ignore', 'ignore'],
+  });
+  child.on('error', () => {}).unref();
+  if (child.pid === undefined) throw new UsageError(`cannot start a process to prepare ${job.name}`);
+  try {
+    yield* untilEnded(job, child.pid, signal);
+  } finally {
+    child.stdin.destroy();
+  }
+  const errors = read(job, FILES.errors);
+  const outcome: Outcome | null = JSON.parse(read(job, FILES.outcome) || 'null');
+  if (outcome !== null && 'prepared' in outcome) return outcome.prepared;
+  rmSync(work, { recursive: true, force: true, maxRetries: 5 });
+  if (outcome !== null) throw new UsageError(outcome.refusal);
+  throw new Error(`the process that prepares ${job.name} ended unexpectedly\n${errors}`.trim());
+}
+
+function* untilEnded(job: Job, pid: number, signal: Stop): Waiting<void> {
+  const sleeper = new Int32Array(new SharedArrayBuffer(4));
+  const showsAt = isatty(2) ? performance.now() + PROGRESS_AFTER_MS : Number.POSITIVE_INFINITY;
+  let shown = '';
+  const show = (line: string): void => {
+    // Line wrapping is off meanwhile, so that a long line can be erased.
+    if (line !== shown) writeSync(2, `\r\x1b[K\x1b[?7l${line}\x1b[?7h`);
+    shown = line;
+  };
+  try {
+    while (isRunning(pid)) {
+      if (signal?.aborted) throw new Stopped();
+      if (performance.now() > showsAt) show(`Preparing ${job.name}: ${read(job, FILES.progress)}`);
+      yield (ms) => void Atomics.wait(sleeper, 0, 0, Math.min(ms, POLL_MS));
+    }
+  } finally {
+    show('');
+  }
+}
+
+/** A child that has ended is a zombie until the event loop runs. */
+function isRunning(pid: number): boolean {
+  try {
+    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  } catch {
+    return false;
+  }
+}
+
+function read({ work }: Job, file: string): string {
+  return existsSync(join(work, file)) ? readFileSync(join(work, file), 'utf8') : '';
 }

@@ -1,0 +1,112 @@
+/** # Compiling a library that is preloaded, on first use */
+import { createHash } from 'node:crypto';
+import * as fs from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, isAbsolute, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { isOnPath, } from './installation.ts';
+import { refusal, run } from './child.ts';
+
+const FLAGS = ['-shared', '-fPIC', '-O2', '-U_FORTIFY_SOURCE', '-fno-builtin'];
+const LIBRARIES = ['-ldl', '-lpthread'];
+
+/** The build does not copy C files to dist. */
+const SOURCES = fileURLToPath(new URL('..', import.meta.url)).replace(
+  /dist\/(harness\/programs\/databases\/)$/,
+  '$1',
+);
+
+const INSTALL_COMPILER = [
+  'Debian, Ubuntu:  sudo apt-get install gcc libc6-dev',
+  'Fedora, RHEL:    sudo dnf install gcc',
+  'without root:    micromamba create -p ~/gcc -c conda-forge gcc, and set CC=~/gcc/bin/gcc',
+];
+
+type Sources = readonly (readonly [name: string, text: string])[];
+
+function sourcesOf(library: string): Sources {
+  const folder = join(SOURCES, library);
+  return (fs.existsSync(folder) ? fs.readdirSync(folder) : [])
+    .filter((name) => /\.[ch]$/.test(name))
+    .sort()
+    .map((name) => [name, fs.readFileSync(join(folder, name), 'utf8')]);
+}
+
+/** Whether only this account and root can change what the path leads to. */
+function isPrivate(path: string, isParent = false): boolean {
+  const { uid, gid, mode } = fs.statSync(path);
+  const isSticky = isParent && (mode & 0o1000) !== 0;
+  // Many systems give each account a group of its own, with the same number, and let it write.
+  const writers = isParent && gid === uid ? 0o002 : 0o022;
+  if ((uid !== 0 && uid !== process.getuid?.()) || (mode & writers && !isSticky)) return false;
+  return path === dirname(path) || isPrivate(dirname(path), true);
+}
+
+function cacheFolder(): string | undefined {
+  try {
+    const given = process.env['XDG_CACHE_HOME'] ?? '';
+    const folder = join(isAbsolute(given) ? given : join(homedir(), '.cache'), 'ironfleet');
+    fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
+    const real = fs.realpathSync(folder);
+    return isPrivate(real) ? real : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Atomic, so that concurrent commands see all of the file or nothing. */
+function store(file: string, cached: string): void {
+  const partial = `${cached}.${crypto.randomUUID()}`;
+  try {
+    fs.writeFileSync(partial, fs.readFileSync(file), { mode: 0o755, flush: true });
+    fs.renameSync(partial, cached);
+  } catch {
+    // A cache that is full or read-only costs only time.
+    if (fs.existsSync(partial)) fs.rmSync(partial);
+  }
+}
+
+async function compile(sources: Sources, output: string): Promise<void> {
+  const given = process.env['CC']?.trim();
+  const [file, ...options] = given ? given.split(/\s+/) : ['cc', 'gcc', 'clang'].filter(isOnPath).slice(0, 1);
+  if (file === undefined || !(isOnPath(file) || fs.existsSync(file))) {
+    throw refusal(
+      `real servers need a C compiler once, and ${given ? `CC=${given}` : 'cc'} was not found. Install one:`,
+      INSTALL_COMPILER,
+    );
+  }
+  // The compiler reads copies, because the package may be inside an archive.
+  const cwd = fs.mkdtempSync(`${output}-`);
+  for (const [name, text] of sources) fs.writeFileSync(join(cwd, name), text);
+  const files = sources.map(([name]) => name).filter((name) => name.endsWith('.c'));
+  if (files.length === 0) files.push("-xc", "/dev/null");
+  const args = [...options, ...FLAGS, '-o', output, ...files, ...LIBRARIES];
+  await run(`the C compiler (${file}; it needs the headers of libc, and CC chooses another)`, {
+    ...{ file, args, cwd },
+    env: { ...process.env, TMPDIR: cwd },
+  });
+  fs.rmSync(cwd, { recursive: true });
+}
+
+/**
+ * Returns the library of the C files in a folder of `databases/`. It is a copy in `work`, because a server that runs as
+ * another account cannot read the cache.
+ */
+export async function compiledLibrary(library: string, work: string): Promise<string> {
+  const sources = sourcesOf(library);
+  // A home folder may be shared by systems with different versions of glibc.
+  const system = fs.readFileSync('/proc/self/maps', 'utf8').match(/\/\S+\/libc[.-]\S+/)?.[0] ?? '';
+  const libc = fs.statSync(system, { throwIfNoEntry: false })?.size;
+  const inputs = JSON.stringify([sources, FLAGS, LIBRARIES, process.env['CC'], libc]);
+  const hash = createHash('sha256').update(inputs).digest('hex').slice(0, 24);
+  const cache = cacheFolder();
+  const cached = cache && join(cache, `${library}-${hash}.so`);
+  const output = join(work, `${library}.so`);
+  if (cached && fs.existsSync(cached) && isPrivate(cached)) fs.copyFileSync(cached, output);
+  else {
+    await compile(sources, output);
+    if (cached) store(output, cached);
+  }
+  fs.chmodSync(output, 0o755);
+  return output;
+}

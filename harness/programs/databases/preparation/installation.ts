@@ -1,0 +1,169 @@
+/** # Finding the installed binaries of a database server */
+import { accessSync, constants, readdirSync, realpathSync, statSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { basename, dirname, isAbsolute, join } from 'node:path';
+import { DATABASES, type DatabaseKind } from '../definitions.ts';
+import { refusal, run } from './child.ts';
+
+const UNTESTED_VARIABLE = 'IRONFLEET_UNTESTED_SERVERS';
+
+interface Packaging {
+  readonly servers: readonly string[];
+  /** The tested products, each with the prefixes of its tested versions. */
+  readonly tested: Readonly<Record<string, readonly string[]>>;
+  readonly apt: string;
+  readonly dnf: string;
+  readonly conda?: string;
+}
+
+const PACKAGING: Readonly<Record<DatabaseKind, Packaging>> = {
+  postgres: {
+    servers: ['postgres'],
+    tested: { PostgreSQL: ['15', '16', '17', '18'] },
+    ...{ apt: 'postgresql', dnf: 'postgresql-server postgresql-contrib', conda: 'postgresql=18' },
+  },
+  redis: {
+    servers: ['redis-server', 'valkey-server'],
+    tested: { Redis: ['7', '8'], Valkey: ['8', '9'] },
+    ...{ apt: 'redis-server', dnf: 'valkey', conda: 'redis-server=8' },
+  },
+  mariadb: {
+    servers: ['mariadbd', 'mysqld'],
+    tested: { MariaDB: ['10.11'] },
+    ...{ apt: 'mariadb-server', dnf: 'mariadb-server' },
+  },
+};
+
+export interface Installation {
+  readonly kind: DatabaseKind;
+  readonly file: string;
+  /** Such as `PostgreSQL` and `15.18`. */
+  readonly product: string;
+  readonly version: string;
+  /** What the binaries need of the environment. */
+  readonly env: Readonly<Record<string, string>>;
+}
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+const executables = (folders: readonly string[], names: readonly string[]): string[] =>
+  folders.flatMap((folder) => names.map((name) => join(folder, name))).filter(isExecutable);
+
+const pathFolders = (): string[] => (process.env['PATH'] ?? '').split(':').filter(isAbsolute);
+
+export const isOnPath = (name: string): boolean => executables(pathFolders(), [name]).length > 0;
+
+/** The `bin` of each subfolder that matches, highest version first. */
+function binsIn(parent: string, pattern: RegExp): string[] {
+  try {
+    return readdirSync(parent)
+      .filter((name) => pattern.test(name))
+      .sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))
+      .map((name) => join(parent, name, 'bin'));
+  } catch {
+    return [];
+  }
+}
+
+const CONDA_FOLDER = '.local/share/ironfleet';
+
+function standardFolders(): string[] {
+  const conda = process.env['CONDA_PREFIX'];
+  return [
+    ...(conda ? [join(conda, 'bin')] : []),
+    ...binsIn(join(homedir(), CONDA_FOLDER), /./),
+    ...binsIn('/usr/lib/postgresql', /^\d/),
+    ...binsIn('/usr', /^pgsql-\d/),
+    ...['/usr/bin', '/usr/sbin', '/usr/libexec', '/usr/local/bin', '/usr/local/sbin'],
+    ...binsIn('/usr/local', /^(?:pgsql|mysql|mariadb|redis|valkey)/),
+  ];
+}
+
+function installCommands(kind: DatabaseKind): string[] {
+  const { apt, dnf, conda } = PACKAGING[kind];
+  const micromamba = `micromamba create -p ~/${CONDA_FOLDER}/${kind} -c conda-forge ${conda}`;
+  return [
+    `Debian, Ubuntu:  sudo apt-get install ${apt}`,
+    `Fedora, RHEL:    sudo dnf install ${dnf}`,
+    ...(conda === undefined ? [] : [`without root:    ${micromamba}`]),
+  ];
+}
+
+function productOf(kind: DatabaseKind, file: string, banner: string): string {
+  if (kind === 'mariadb') return /MariaDB/.test(banner) ? 'MariaDB' : 'MySQL';
+  // Valkey 7 calls itself "Server".
+  const isValkey = /^Valkey/.test(banner) || basename(realpathSync(file)).startsWith('valkey');
+  return isValkey ? 'Valkey' : DATABASES[kind].title;
+}
+
+async function identify(kind: DatabaseKind, found: string): Promise<Installation> {
+  const libraries = process.env['LD_LIBRARY_PATH'];
+  const env = libraries ? { LD_LIBRARY_PATH: libraries } : {};
+  const args = kind === 'mariadb' ? ['--no-defaults', '--version'] : ['--version'];
+  const banner = (await run(`${found} --version`, { file: found, args, env })).join(' ');
+  const [, version = 'of an unknown version'] =
+    /(?:\(PostgreSQL\) |\bv=|\bVer )(\d+(?:\.\d+)*)/.exec(banner) ?? [];
+  // Redis chooses what to do by the name of its file, and Debian's is a link to redis-check-rdb.
+  const file = kind === 'redis' ? found : realpathSync(found);
+  return { kind, file, product: productOf(kind, found, banner), version, env };
+}
+
+function isAccepted({ kind, product, version }: Installation): boolean {
+  const tested = PACKAGING[kind].tested[product];
+  if (tested === undefined) return false;
+  if (process.env[UNTESTED_VARIABLE] === '1') return true;
+  return tested.some((prefix) => `${version}.`.startsWith(`${prefix}.`));
+}
+
+function whyRefused({ kind, file, product, version }: Installation): string {
+  const tested = PACKAGING[kind].tested[product];
+  const found = `${file} is ${product} ${version}`;
+  if (tested === undefined) return `${found}, which cannot be simulated. Install MariaDB:`;
+  return (
+    `${found}, and the simulator was tested only with ${tested.join(', ')}. `
+    + `Set ${UNTESTED_VARIABLE}=1 to try it anyway, or install a tested version and name its folder in \`bin\`:`
+  );
+}
+
+/** The first server of a tested version: in `bin`, or else on the PATH or where packages put it. */
+export async function findServer(kind: DatabaseKind, bin?: string): Promise<Installation> {
+  const { servers } = PACKAGING[kind];
+  const folders = bin === undefined ? [...pathFolders(), ...standardFolders()] : [bin];
+  let firstError: unknown;
+  for (const file of new Set(executables(folders, servers))) {
+    try {
+      const installation = await identify(kind, file);
+      if (isAccepted(installation)) return installation;
+      firstError ??= refusal(whyRefused(installation), installCommands(kind));
+    } catch (error) {
+      firstError ??= error;
+    }
+  }
+  if (firstError !== undefined) throw firstError;
+  const names = servers.join(' or ');
+  if (bin !== undefined)
+    throw refusal(`there is no ${names} in ${bin}. Correct \`bin\`, or remove it to search the PATH.`);
+  throw refusal(
+    `${DATABASES[kind].title} is not installed: ${names} is neither on the PATH nor in the standard folders. `
+      + 'Install it, or name its folder in `bin`:',
+    installCommands(kind),
+  );
+}
+
+/** A program that comes with the server, by any of its names. */
+export function findTool({ kind, file }: Installation, ...names: readonly string[]): string {
+  const beside = [dirname(file), join(dirname(file), '../bin')];
+  const [tool] = executables([...beside, ...pathFolders()], names);
+  if (tool !== undefined) return tool;
+  throw refusal(
+    `${names[0]} is neither beside ${file} nor on the PATH. Install the whole server:`,
+    installCommands(kind),
+  );
+}

@@ -1,0 +1,83 @@
+/** # Preparing MariaDB */
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { argumentsOf } from '../commandLine.ts';
+import { refusal } from './child.ts';
+import { type Command, type Engine, type Site, urlOf } from './engine.ts';
+import { findTool } from './installation.ts';
+
+/** What mariadb-install-db runs, without the help texts and the `sys` schema, which every behaviour would copy. */
+const SCRIPTS = ['system_tables', 'performance_tables', 'system_tables_data'];
+
+const quoted = (name: string): string => `\`${name.replaceAll('`', '``')}\``;
+
+function systemTables(server: string): string {
+  const share = join(dirname(server), '../share');
+  const files = ['mariadb', 'mysql', '.']
+    .flatMap((folder) => ['mariadb', 'mysql'].map((prefix) => join(share, folder, prefix)))
+    .map((prefix) => SCRIPTS.map((script) => `${prefix}_${script}.sql`))
+    .find((paths) => paths.every((path) => existsSync(path)));
+  if (files === undefined)
+    throw refusal(`mysql_system_tables.sql is not under ${share}. Install the whole of MariaDB.`);
+  return files.map((file) => readFileSync(file, 'utf8')).join('\n');
+}
+
+const client = ({ installation, socket }: Site, input: string | Uint8Array, ...args: string[]): Command => ({
+  file: findTool(installation, 'mariadb', 'mysql'),
+  args: [
+    ...['--no-defaults', '--protocol=socket', `--socket=${socket}`, '--batch'],
+    ...['--default-character-set=utf8mb4', ...args],
+  ],
+  input,
+});
+
+export const MARIADB: Engine = {
+  login: ({ user = 'root', database = 'app' }) => ({ user, database }),
+  socketName: () => 'mariadb.sock',
+
+  async initialize({ job, installation: { file } }, _data, run) {
+    const own = { enforce_storage_engine: '', log_warnings: '0' };
+    await run({
+      file,
+      args: [...argumentsOf('mariadb', job.settings, own), '--bootstrap'],
+      input: [
+        'CREATE DATABASE mysql;',
+        'USE mysql;',
+        'SET @auth_root_socket = NULL;',
+        systemTables(file),
+        // Only root@localhost remains, so that nothing depends on the name of this machine.
+        "DELETE FROM global_priv WHERE Host <> 'localhost';",
+        "DELETE FROM proxies_priv WHERE Host <> 'localhost';\n",
+      ].join('\n'),
+    });
+  },
+
+  settings: ({ socket }) => ({ socket, skip_networking: '1', max_statement_time: '0' }),
+  ready: /ready for connections/,
+  stopSignal: 'SIGTERM',
+
+  setup(site) {
+    const users = [...new Set(['root', site.login.user])].map((user) => `${quoted(user)}@'%'`);
+    const statements = [
+      ...(hasGrantTables(site) ? users : []).flatMap((user) => [
+        `CREATE USER ${user}`,
+        `GRANT ALL ON *.* TO ${user} WITH GRANT OPTION`,
+      ]),
+      `CREATE DATABASE IF NOT EXISTS ${quoted(site.login.database)}`,
+    ];
+    return client(site, `${statements.join(';\n')};\n`, '--user=root');
+  },
+
+  extensions: ['.sql'],
+  client: (site, file) =>
+    client(site, readFileSync(file), `--user=${site.login.user}`, `--database=${site.login.database}`),
+
+  variables: (site) => ({
+    DATABASE_URL: urlOf('mysql', site),
+    ...{ MYSQL_HOST: site.host, MYSQL_TCP_PORT: String(site.job.port), MYSQL_UNIX_PORT: site.socket },
+    ...{ MYSQL_USER: site.login.user, MYSQL_DATABASE: site.login.database },
+  }),
+};
+
+const hasGrantTables = ({ job }: Site): boolean =>
+  !/^(?:on|1|true)$/i.test(job.settings['skip_grant_tables'] ?? '');
