@@ -27,7 +27,10 @@ const listenerOf = (kind: DatabaseKind, data: string): Record<string, string> =>
   })[kind];
 
 /** Starts a server on a copy of the prepared data. Paths in `prepare` are relative to `folder`. */
-export async function plainServer(database: Database, folder = process.cwd()): Promise<PlainServer> {
+export async function plainServer(
+  database: Database,
+  folder = process.cwd(),
+): Promise<PlainServer> {
   const { kind } = database;
   const { file, env, snapshot, owner, login } = await awaiting(
     preparedDatabase('db', database, { folder, project: folder }, undefined),

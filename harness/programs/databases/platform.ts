@@ -20,7 +20,8 @@ const CURRENT: Platform = {
 };
 
 function unsupported({ platform, arch, hasGlibc }: Platform): string | undefined {
-  if (platform !== 'linux') return { darwin: 'macOS', win32: 'Windows' }[String(platform)] ?? platform;
+  if (platform !== 'linux')
+    return { darwin: 'macOS', win32: 'Windows' }[String(platform)] ?? platform;
   if (arch !== 'x64') return `Linux on ${arch}`;
   return hasGlibc() ? undefined : 'Linux without glibc';
 }

@@ -32,7 +32,8 @@ export function settingsOf({ kind, settings = {} }: Database): Record<string, st
   return Object.fromEntries(
     Object.entries(settings).map(([given, value]) => {
       // One spelling, so that a setting replaces the default of the same name.
-      const name = kind === 'redis' ? given.toLowerCase() : given.toLowerCase().replaceAll('-', '_');
+      const name =
+        kind === 'redis' ? given.toLowerCase() : given.toLowerCase().replaceAll('-', '_');
       const text = typeof value === 'boolean' ? (value ? yes : no) : String(value);
       checkSetting(kind, name, text);
       return [name, text];
@@ -78,7 +79,8 @@ function* runJob(job: Job, signal: Stop): Waiting<PreparedDatabase> {
     stdio: ['pipe', 'ignore', 'ignore'],
   });
   child.on('error', () => {}).unref();
-  if (child.pid === undefined) throw new UsageError(`cannot start a process to prepare ${job.name}`);
+  if (child.pid === undefined)
+    throw new UsageError(`cannot start a process to prepare ${job.name}`);
   try {
     yield* untilEnded(job, child.pid, signal);
   } finally {

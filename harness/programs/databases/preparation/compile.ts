@@ -4,8 +4,8 @@ import * as fs from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isOnPath, } from './installation.ts';
 import { refusal, run } from './child.ts';
+import { isOnPath } from './installation.ts';
 
 const FLAGS = ['-shared', '-fPIC', '-O2', '-U_FORTIFY_SOURCE', '-fno-builtin'];
 const LIBRARIES = ['-ldl', '-lpthread'];
@@ -68,7 +68,9 @@ function store(file: string, cached: string): void {
 
 async function compile(sources: Sources, output: string): Promise<void> {
   const given = process.env['CC']?.trim();
-  const [file, ...options] = given ? given.split(/\s+/) : ['cc', 'gcc', 'clang'].filter(isOnPath).slice(0, 1);
+  const [file, ...options] = given
+    ? given.split(/\s+/)
+    : ['cc', 'gcc', 'clang'].filter(isOnPath).slice(0, 1);
   if (file === undefined || !(isOnPath(file) || fs.existsSync(file))) {
     throw refusal(
       `real servers need a C compiler once, and ${given ? `CC=${given}` : 'cc'} was not found. Install one:`,
@@ -79,7 +81,7 @@ async function compile(sources: Sources, output: string): Promise<void> {
   const cwd = fs.mkdtempSync(`${output}-`);
   for (const [name, text] of sources) fs.writeFileSync(join(cwd, name), text);
   const files = sources.map(([name]) => name).filter((name) => name.endsWith('.c'));
-  if (files.length === 0) files.push("-xc", "/dev/null");
+  if (files.length === 0) files.push('-xc', '/dev/null');
   const args = [...options, ...FLAGS, '-o', output, ...files, ...LIBRARIES];
   await run(`the C compiler (${file}; it needs the headers of libc, and CC chooses another)`, {
     ...{ file, args, cwd },

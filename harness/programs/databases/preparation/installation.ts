@@ -149,7 +149,9 @@ export async function findServer(kind: DatabaseKind, bin?: string): Promise<Inst
   if (firstError !== undefined) throw firstError;
   const names = servers.join(' or ');
   if (bin !== undefined)
-    throw refusal(`there is no ${names} in ${bin}. Correct \`bin\`, or remove it to search the PATH.`);
+    throw refusal(
+      `there is no ${names} in ${bin}. Correct \`bin\`, or remove it to search the PATH.`,
+    );
   throw refusal(
     `${DATABASES[kind].title} is not installed: ${names} is neither on the PATH nor in the standard folders. `
       + 'Install it, or name its folder in `bin`:',

@@ -16,7 +16,11 @@ import { REDIS } from './redis.ts';
 import { withServer } from './server.ts';
 import { stepsOf } from './steps.ts';
 
-const ENGINES: Readonly<Record<DatabaseKind, Engine>> = { postgres: POSTGRES, redis: REDIS, mariadb: MARIADB };
+const ENGINES: Readonly<Record<DatabaseKind, Engine>> = {
+  postgres: POSTGRES,
+  redis: REDIS,
+  mariadb: MARIADB,
+};
 
 async function prepare(job: Job): Promise<PreparedDatabase> {
   const { kind, work } = job;
@@ -32,7 +36,13 @@ async function prepare(job: Job): Promise<PreparedDatabase> {
     if (owner) chownSync(folder, owner.uid, owner.gid);
   }
   const login = engine.login(job);
-  const site: Site = { job, installation, login, host: sockets, socket: join(sockets, engine.socketName(job.port)) };
+  const site: Site = {
+    job,
+    installation,
+    login,
+    host: sockets,
+    socket: join(sockets, engine.socketName(job.port)),
+  };
   const steps = stepsOf(engine, site).filter((step) => step.type === 'file');
   const options = { cwd: data, env, owner };
   await engine.initialize?.(site, data, (command) => run(command.file, { ...options, ...command }));
@@ -45,16 +55,28 @@ async function prepare(job: Job): Promise<PreparedDatabase> {
       if (failure !== undefined) throw refusal(`${step.title} ${failure}:`, child.lines);
     }
   });
-  return { file, version: `${product} ${version}`, env, library, snapshot: data, temporary: dirname(work), owner, login };
+  return {
+    file,
+    version: `${product} ${version}`,
+    env,
+    library,
+    snapshot: data,
+    temporary: dirname(work),
+    owner,
+    login,
+  };
 }
 
-const { job, env }: { job: Job; env: NodeJS.ProcessEnv } = JSON.parse(readFileSync(FILES.job, 'utf8'));
+const { job, env }: { job: Job; env: NodeJS.ProcessEnv } = JSON.parse(
+  readFileSync(FILES.job, 'utf8'),
+);
 Object.assign(process.env, env);
 process.stdin.on('close', () => process.exit(1)).resume();
 const outcome: Outcome = await prepare(job).then(
   (prepared) => ({ prepared }),
   (error) => {
-    if (error instanceof UsageError) return { refusal: `cannot prepare ${job.name}: ${error.message}` };
+    if (error instanceof UsageError)
+      return { refusal: `cannot prepare ${job.name}: ${error.message}` };
     throw error;
   },
 );

@@ -22,10 +22,14 @@ function systemTables(server: string): string {
   return files.map((file) => readFileSync(file, 'utf8')).join('\n');
 }
 
-const client = ({ installation, socket }: Site, input: string | Uint8Array, ...args: string[]): Command => ({
+const client = (
+  { installation, socket }: Site,
+  input: string | Uint8Array,
+  ...args: string[]
+): Command => ({
   file: findTool(installation, 'mariadb', 'mysql'),
   args: [
-    ...['--no-defaults', '--protocol=socket', `--socket=${socket}`, '--batch'],
+    ...['--no-defaults', '--host=localhost', '--protocol=socket', `--socket=${socket}`, '--batch'],
     ...['--default-character-set=utf8mb4', ...args],
   ],
   input,
@@ -70,11 +74,20 @@ export const MARIADB: Engine = {
 
   extensions: ['.sql'],
   client: (site, file) =>
-    client(site, readFileSync(file), `--user=${site.login.user}`, `--database=${site.login.database}`),
+    client(
+      site,
+      readFileSync(file),
+      `--user=${site.login.user}`,
+      `--database=${site.login.database}`,
+    ),
 
   variables: (site) => ({
     DATABASE_URL: urlOf('mysql', site),
-    ...{ MYSQL_HOST: site.host, MYSQL_TCP_PORT: String(site.job.port), MYSQL_UNIX_PORT: site.socket },
+    ...{
+      MYSQL_HOST: site.host,
+      MYSQL_TCP_PORT: String(site.job.port),
+      MYSQL_UNIX_PORT: site.socket,
+    },
     ...{ MYSQL_USER: site.login.user, MYSQL_DATABASE: site.login.database },
   }),
 };

@@ -27,7 +27,13 @@ export const POSTGRES: Engine = {
     await run({
       file: findTool(installation, 'initdb'),
       args: [
-        ...['--pgdata=.', `--username=${SUPERUSER}`, '--auth=trust', '--no-sync', '--wal-segsize=1'],
+        ...[
+          '--pgdata=.',
+          `--username=${SUPERUSER}`,
+          '--auth=trust',
+          '--no-sync',
+          '--wal-segsize=1',
+        ],
         ...['--encoding=UTF8', '--locale=C', ...(hasUnicode ? ['--lc-ctype=C.UTF-8'] : [])],
       ],
     });
@@ -40,7 +46,11 @@ export const POSTGRES: Engine = {
     // No standby confirms a commit here, and autovacuum would change the data at a random moment.
     ...{ synchronous_commit: 'local', autovacuum: 'off', fsync: 'off' },
     // Limits that are meant for programs would depend on the speed of this machine here.
-    ...{ statement_timeout: '0', idle_in_transaction_session_timeout: '0', log_min_messages: 'log' },
+    ...{
+      statement_timeout: '0',
+      idle_in_transaction_session_timeout: '0',
+      log_min_messages: 'log',
+    },
   }),
   ready: /database system is ready to accept connections/,
   stopSignal: 'SIGINT',

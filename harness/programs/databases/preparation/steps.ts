@@ -35,7 +35,11 @@ function binFolders(folder: string): string[] {
 
 function environment(engine: Engine, site: Site, cwd: string): NodeJS.ProcessEnv {
   const inherited = Object.entries(process.env).filter(([name]) => !INHERITED.test(name));
-  const path = [...binFolders(cwd), dirname(process.execPath), process.env['PATH'] ?? '/usr/bin:/bin'];
+  const path = [
+    ...binFolders(cwd),
+    dirname(process.execPath),
+    process.env['PATH'] ?? '/usr/bin:/bin',
+  ];
   return {
     ...Object.fromEntries(inherited),
     // Prisma and npm would look for updates.
@@ -50,13 +54,16 @@ function expand(engine: Engine, site: Site, step: PrepareStep): Step[] {
   if (typeof step !== 'string') {
     const cwd = step.cwd === undefined ? project : resolve(folder, step.cwd);
     const title = `\`${step.command}\``;
-    if (!existsSync(cwd)) throw refusal(`${title} cannot run in ${cwd}: no such folder. Correct \`cwd\`.`);
+    if (!existsSync(cwd))
+      throw refusal(`${title} cannot run in ${cwd}: no such folder. Correct \`cwd\`.`);
     const env = { ...environment(engine, site, cwd), ...step.env };
     return [{ title, type: 'command', file: '/bin/sh', args: ['-c', step.command], cwd, env }];
   }
   const path = resolve(folder, step);
   if (!existsSync(path))
-    throw refusal(`${path} does not exist. Correct \`prepare\`; a command is written as { command: '…' }.`);
+    throw refusal(
+      `${path} does not exist. Correct \`prepare\`; a command is written as { command: '…' }.`,
+    );
   const isFolder = statSync(path).isDirectory();
   if (!isFolder && MODULE.test(path)) {
     const args = [...(path.endsWith('ts') ? ['--import', import.meta.resolve('tsx')] : []), path];
@@ -69,7 +76,12 @@ function expand(engine: Engine, site: Site, step: PrepareStep): Step[] {
   const files = isFolder ? filesIn(path, engine.extensions) : [path];
   if (files.length === 0)
     throw refusal(`${step} has no ${kinds} files. Run other migrations with { command: '…' }.`);
-  const env = { ...site.installation.env, ...engine.variables(site), PATH: process.env['PATH'], PGCLIENTENCODING: 'UTF8' };
+  const env = {
+    ...site.installation.env,
+    ...engine.variables(site),
+    PATH: process.env['PATH'],
+    PGCLIENTENCODING: 'UTF8',
+  };
   return files.map((file) => ({
     ...{ title: relative(folder, file), type: 'file', cwd: folder, env },
     ...engine.client(site, file),
