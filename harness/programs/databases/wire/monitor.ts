@@ -1,0 +1,115 @@
+/** # What the monitors of all protocols share */
+import { NO_BYTES } from './bytes.ts';
+import type { Exchange, QueryResult } from './wire.ts';
+
+export const MAX_RESULT_ROWS = 100_000;
+export const MAX_RESULT_BYTES = 32 * 1024 * 1024;
+export const QUERY_TIMEOUT_MS = 1000;
+export const MONITOR_NAME = 'ironfleet';
+
+export type Failure = Extract<QueryResult, { failure: string }>;
+
+export const TOO_LARGE: Failure = {
+  failure: 'error',
+  message: `the result has more than ${MAX_RESULT_ROWS} rows or ${MAX_RESULT_BYTES >> 20} MB; select less`,
+};
+
+export const NOT_SQL: Failure = {
+  failure: 'error',
+  message: 'a query of this server is a string of SQL without zero bytes',
+};
+
+export const NOT_A_QUERY: Failure = {
+  failure: 'writes',
+  message: 'only SELECT, WITH, VALUES, TABLE and SHOW are evaluated',
+};
+
+/** Comments that nest, or that MariaDB executes, do not match. */
+const SPACE_OR_COMMENT = /[\s(]+|(?:--|#)[^\r\n]*|\/\*(?!!|M!)(?:(?!\/\*|\*\/).)*\*\//sy;
+
+/** Returns the first word of a statement, in lower case. */
+export function firstKeyword(sql: string): string {
+  let offset = 0;
+  SPACE_OR_COMMENT.lastIndex = 0;
+  while (SPACE_OR_COMMENT.test(sql)) offset = SPACE_OR_COMMENT.lastIndex;
+  return /^\w*/.exec(sql.slice(offset, offset + 20))?.[0].toLowerCase() ?? '';
+}
+
+/** A read-only transaction does not stop the other statements from ending it, or from changing the session. */
+export const isSqlQuery = (sql: string): boolean =>
+  ['select', 'with', 'values', 'table', 'show'].includes(firstKeyword(sql));
+
+/** Returns a number if that prints as the same decimal, and otherwise the text. */
+export function exactNumber(decimal: string): number | string {
+  const value = Number(decimal);
+  if (!(Math.abs(value) <= Number.MAX_SAFE_INTEGER)) return decimal;
+  const digitsOf = (text: string) => text.replace(/e.*|\D/g, '').replace(/^0+|0+$/g, '');
+  return digitsOf(String(value)) === digitsOf(decimal) ? value : decimal;
+}
+
+/** Collects the rows of a result as objects. */
+export class RowCollector {
+  readonly #names: readonly string[];
+  readonly #rows: Record<string, unknown>[] = [];
+  #bytes = 0;
+
+  constructor(columns: readonly { readonly name: string }[]) {
+    this.#names = columns.map(({ name }) => name);
+  }
+
+  get #isTooLarge(): boolean {
+    return this.#bytes > MAX_RESULT_BYTES || this.#rows.length > MAX_RESULT_ROWS;
+  }
+
+  add(bytes: number, valuesOf: () => readonly unknown[]): void {
+    this.#bytes += bytes;
+    if (this.#isTooLarge) return;
+    const values = valuesOf();
+    this.#rows.push(Object.fromEntries(this.#names.map((name, i) => [name, values[i]])));
+  }
+
+  get result(): QueryResult {
+    // In an object one of the two would hide the other.
+    const repeated = this.#names.find((name, i) => this.#names.indexOf(name) !== i);
+    if (repeated !== undefined) {
+      return { failure: 'error', message: `two columns are named ${repeated}; rename one with AS` };
+    }
+    return this.#isTooLarge ? TOO_LARGE : { value: this.#rows };
+  }
+}
+
+/** Returns the value of a query that must work. */
+export function required(result: QueryResult | undefined, refusal: string): unknown {
+  if (result !== undefined && 'value' in result) return result.value;
+  throw new Error(`${refusal}: ${result?.message ?? 'no response'}`);
+}
+
+/** Reads rows with the columns `waiter` and `holder`. */
+export const lockWaitsOf = (rows: unknown): (readonly [number, number])[] =>
+  Array.isArray(rows) ? rows.map(({ waiter, holder }) => [Number(waiter), Number(holder)]) : [];
+
+/** The two directions of a monitor's connection. What is sent waits until a response is needed, to share a packet. */
+export class Channel<Message> {
+  readonly #parse: (bytes: Buffer, onMessage: (message: Message) => void) => void;
+  #unsent: Buffer[] = [];
+  #received: Message[] = [];
+
+  constructor(parse: (bytes: Buffer, onMessage: (message: Message) => void) => void) {
+    this.#parse = parse;
+  }
+
+  send(...messages: readonly Buffer[]): void {
+    this.#unsent.push(...messages);
+  }
+
+  *receive(): Exchange<Message> {
+    for (;;) {
+      const message = this.#received.pop();
+      if (message !== undefined) return message;
+      const unsent = this.#unsent.splice(0);
+      const bytes = yield unsent.length === 0 ? NO_BYTES : Buffer.concat(unsent);
+      this.#parse(bytes, (each) => this.#received.push(each));
+      this.#received.reverse();
+    }
+  }
+}

@@ -1,0 +1,162 @@
+/**
+ * # The simulator's own session in PostgreSQL
+ *
+ * The queries of one evaluation share a read-only transaction. Each is followed by a rollback to a savepoint, which
+ * ends the effects of an error, and of functions such as `set_config`.
+ */
+import { Cursor, FrameReader } from './bytes.ts';
+import {
+  Channel,
+  type Failure,
+  isSqlQuery,
+  lockWaitsOf,
+  MAX_RESULT_BYTES,
+  MAX_RESULT_ROWS,
+  MONITOR_NAME,
+  NOT_A_QUERY,
+  NOT_SQL,
+  QUERY_TIMEOUT_MS,
+  RowCollector,
+  required,
+} from './monitor.ts';
+import {
+  type Column,
+  HEADER_BYTES,
+  integer,
+  MESSAGES,
+  message,
+  readColumns,
+  readError,
+  readValues,
+  typeOf,
+} from './postgresMessages.ts';
+import { dataOf } from './postgresValues.ts';
+import type { Exchange, Login, Monitor, Query, QueryResult, Session } from './wire.ts';
+
+/** Those of a login override the settings of the server, the database and the role. */
+const SETTINGS = {
+  application_name: MONITOR_NAME,
+  client_encoding: 'UTF8',
+  DateStyle: 'ISO',
+  extra_float_digits: '1',
+  // A replica refuses serializable transactions.
+  default_transaction_isolation: 'repeatable read',
+  default_transaction_read_only: 'on',
+  lock_timeout: '1',
+  statement_timeout: String(QUERY_TIMEOUT_MS),
+  idle_session_timeout: '0',
+  idle_in_transaction_session_timeout: '0',
+  exit_on_error: 'off',
+  // Workers and logs would show in the behaviour.
+  max_parallel_workers_per_gather: '0',
+  jit: 'off',
+  log_min_messages: 'fatal',
+  log_statement: 'none',
+  log_duration: 'off',
+  log_min_duration_statement: '-1',
+  client_min_messages: 'error',
+};
+
+/** Versions before 17 refuse a login that names this setting. */
+const NO_TRANSACTION_TIMEOUT = `select set_config('transaction_timeout', '0', false)
+  where current_setting('transaction_timeout', true) is not null`;
+
+const LOCK_WAITS = `select distinct pid as waiter, unnest(pg_blocking_pids(pid)) as holder
+  from pg_locks where not granted order by 1, 2`;
+
+const FAILURES: Readonly<Record<string, Failure['failure']>> = {
+  '25006': 'writes',
+  '55P03': 'locked',
+  '57014': 'timeout',
+};
+
+const VERSION_3_0 = integer(3 << 16, 4);
+const NONE = integer(0, 2);
+const BEGIN = message('Q', 'begin; savepoint query');
+const UNDO = message('Q', 'rollback to query');
+const END = message('Q', 'rollback; select pg_catalog.pg_advisory_unlock_all()');
+const SYNC = message('S');
+const EXECUTE = Buffer.concat([
+  message('B', '', '', NONE, NONE, NONE),
+  message('D', 'P'),
+  message('E', '', integer(MAX_RESULT_ROWS + 1, 4)),
+]);
+
+const isSql = (query: Query): query is string => typeof query === 'string' && !query.includes('\0');
+
+export class PostgresMonitor implements Monitor {
+  readonly #frames = new FrameReader(MESSAGES, MAX_RESULT_BYTES + 1);
+  readonly #channel = new Channel<Buffer>((bytes, onFrame) => this.#frames.read(bytes, onFrame));
+
+  *open({ user, database }: Login): Exchange<void> {
+    const options = Object.entries({ user, database, ...SETTINGS }).flat();
+    this.#channel.send(message('', VERSION_3_0, ...options, ''));
+    yield* this.#result();
+    yield* this.#run(NO_TRANSACTION_TIMEOUT, 'to turn off transaction_timeout');
+  }
+
+  *evaluate(queries: readonly Query[]): Exchange<readonly QueryResult[]> {
+    this.#channel.send(BEGIN);
+    for (const sql of queries.filter(isSql)) {
+      // Parse refuses several statements in one. What is no query is only parsed, to report a typo as one.
+      this.#channel.send(message('P', '', sql, NONE), ...(isSqlQuery(sql) ? [EXECUTE] : []));
+      this.#channel.send(SYNC, UNDO);
+    }
+    this.#channel.send(END);
+    required(yield* this.#result(), 'PostgreSQL refused to begin a transaction');
+    const results: QueryResult[] = [];
+    for (const query of queries) {
+      if (isSql(query)) {
+        const result = yield* this.#result();
+        results.push('value' in result && !isSqlQuery(query) ? NOT_A_QUERY : result);
+        required(yield* this.#result(), 'PostgreSQL refused to roll back a query');
+      } else results.push(NOT_SQL);
+    }
+    required(yield* this.#result(), 'PostgreSQL refused to end a transaction');
+    return results;
+  }
+
+  *lockWaits(): Exchange<readonly (readonly [number, number])[]> {
+    return lockWaitsOf(yield* this.#run(LOCK_WAITS, 'to list its locks'));
+  }
+
+  *terminate({ id }: Session): Exchange<void> {
+    if (id !== undefined)
+      yield* this.#run(`select pg_terminate_backend(${id})`, 'to end a session');
+  }
+
+  *promote(): Exchange<void> {
+    yield* this.#run('select pg_promote(false) where pg_is_in_recovery()', 'to become the primary');
+  }
+
+  *#run(sql: string, purpose: string): Exchange<unknown> {
+    this.#channel.send(message('Q', sql));
+    return required(yield* this.#result(), `PostgreSQL refused ${purpose}`);
+  }
+
+  /** Reads until ReadyForQuery. */
+  *#result(): Exchange<QueryResult> {
+    let columns: readonly Column[] = [];
+    let rows = new RowCollector(columns);
+    let failure: Failure | undefined;
+    for (;;) {
+      const frame = yield* this.#channel.receive();
+      const [type, body] = [typeOf(frame), new Cursor(frame, HEADER_BYTES)];
+      if (type === 'Z') return failure ?? rows.result;
+      if (type === 'T') {
+        columns = readColumns(body);
+        rows = new RowCollector(columns);
+      } else if (type === 'D') {
+        rows.add(frame.length, () =>
+          readValues(body, body.uintBE(2)).map((value, i) => dataOf(value, columns[i]?.type ?? 0)),
+        );
+      } else if (type === 'E') {
+        const { code, message, endsSession } = readError(body);
+        if (endsSession) throw new Error(`PostgreSQL ended the simulator's session: ${message}`);
+        failure = { failure: FAILURES[code] ?? 'error', message };
+      } else if (type === 'R' && body.uintBE(4) !== 0) {
+        throw new Error("PostgreSQL requires a password for the simulator's session");
+      }
+    }
+  }
+}
