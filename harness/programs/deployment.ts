@@ -4,6 +4,8 @@ import { dirname, resolve } from 'node:path';
 import type { z } from 'zod';
 import { firstIssue } from '../../impl/commandLine/firstIssue.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
+import type { BoundaryRefusal } from '../../refinement/framework/refusal.ts';
+import { addExercised, type Exercised } from '../search/campaign/gaps.ts';
 import type { CampaignOptions } from '../search/campaign/services.ts';
 import { Random } from '../simulation/random.ts';
 import { telling } from '../system/checkedFunctions.ts';
@@ -25,13 +27,26 @@ import { isFolder, type Project, prepared, projectOf } from './files.ts';
 import { startupOf } from './nodeOptions.ts';
 import { kindsIn, type Programs, type Smaller } from './programs.ts';
 import {
+  type Call,
   type Choices,
+  drawCounts,
   drawScenario,
   FAULT_KINDS,
   type FaultKind,
   type Scenario,
   scenario as schema,
 } from './scenario.ts';
+import { NO_FAULTS_WITH_REQUESTS, serverOf } from './serial/checkRequests.ts';
+import { exercisedByRequests } from './serial/requestGaps.ts';
+import { RequestJudge } from './serial/requestJudge.ts';
+import {
+  drawRequests,
+  type PlannedRequest,
+  planOf,
+  REQUEST_CLIENTS,
+} from './serial/requestPlan.ts';
+import type { Requests } from './serial/requests.ts';
+import { SerialCheck } from './serial/serialCheck.ts';
 import { SpecJudge } from './specJudge.ts';
 import type { Command, MachineOrder, SavedFiles, WorldOrder } from './world/messages.ts';
 import type { Stop, Waiting } from './worldThread.ts';
@@ -49,21 +64,22 @@ export class Deployment implements Programs<Scenario> {
   /** The module of the description. */
   readonly #module: string;
   readonly #project: Project;
+  #serialCheck: SerialCheck | undefined;
 
   /** Throws a UsageError that says what is wrong with the description. */
   constructor(description: AnyPrograms, module: string) {
-    const { clients, reads = [], within = 10_000 } = description;
+    const { clients, requests, reads = [], within = 10_000 } = description;
     [this.description, this.programs, this.within, this.#module] = [
       description,
       programsOf(description),
       within,
       module,
     ];
-    this.clients = Array.from(
-      { length: clients ? (clients.count ?? 2) : 0 },
-      (_, at) => `client${at + 1}`,
-    );
-    if (clients && /\.(?:test|spec)\.\w+$/.test(module)) {
+    const length = clients ? (clients.count ?? 2) : 0;
+    this.clients = requests
+      ? REQUEST_CLIENTS
+      : Array.from({ length }, (_, at) => `client${at + 1}`);
+    if (this.clients.length > 0 && /\.(?:test|spec)\.\w+$/.test(module)) {
       throw new UsageError(
         'definePrograms: clients load the module of their description, so move it out of the test',
       );
@@ -94,18 +110,57 @@ export class Deployment implements Programs<Scenario> {
     return this.description.name;
   }
 
-  objections = ({ hosts, steps }: CampaignOptions): readonly string[] => [
+  objections = ({ hosts, steps, ...options }: CampaignOptions): readonly string[] => [
     ...(hosts === undefined ? [] : ['--hosts is not for programs; give them a `count`']),
     ...(steps === undefined ? [] : ['--steps is not for programs; give them a `duration`']),
+    ...(this.description.requests && kindsIn(options)?.length ? [NO_FAULTS_WITH_REQUESTS] : []),
   ];
 
   draw(random: Random, kinds: readonly FaultKind[] | undefined): Scenario {
-    return drawScenario(random, this.#choices(kinds ?? this.description.faults ?? FAULT_KINDS));
+    const { requests, faults = FAULT_KINDS } = this.description;
+    const choices = this.#choices(kinds ?? faults);
+    if (requests === undefined) return drawScenario(random, choices);
+    const counts = drawCounts(random, choices.counts);
+    return drawRequests(random, requests, counts, this.#hostsOf(requests, counts).length);
   }
 
-  judge = (scenario: Scenario): SpecJudge => new SpecJudge(this, scenario);
+  judge(scenario: Scenario): SpecJudge {
+    const plan = this.#planOf(scenario);
+    return plan ? new RequestJudge(this, scenario, plan) : new SpecJudge(this, scenario);
+  }
 
-  exercised = (run: Run, options: CampaignOptions) => exercisedBy(this, run, kindsIn(options));
+  *review(
+    { judge }: Run,
+    scenario: Scenario,
+    seed: number,
+    signal: Stop,
+  ): Waiting<BoundaryRefusal | undefined> {
+    const { name, programs, requests, reads = [], replace = {} } = this.description;
+    if (requests === undefined || !(judge instanceof RequestJudge)) return undefined;
+    // A serial run only shows responses: a specification must not end it, nor make it longer.
+    const plain = { name, programs, requests, reads, replace, within: this.within };
+    this.#serialCheck ??= new SerialCheck(requests, new Deployment(plain, this.#module));
+    return yield* this.#serialCheck.check(judge, scenario, seed, signal);
+  }
+
+  exercised(run: Run, options: CampaignOptions): Exercised {
+    const { requests } = this.description;
+    if (requests === undefined || !(run.judge instanceof RequestJudge))
+      return exercisedBy(this, run, kindsIn(options));
+    return addExercised(exercisedBy(this, run, []), exercisedByRequests(requests, run.judge));
+  }
+
+  #hostsOf(requests: Requests, counts: Scenario['counts']): readonly string[] {
+    const server = serverOf(requests);
+    return this.copies(counts).flatMap(({ name, group }) => (group === server ? name : []));
+  }
+
+  #planOf(scenario: Scenario): readonly PlannedRequest[] | undefined {
+    const { requests } = this.description;
+    return (
+      requests && planOf(requests, scenario, this.#hostsOf(requests, scenario.counts), this.within)
+    );
+  }
 
   tell({ counts, leftOut }: Scenario): string {
     const names = this.copies(counts).flatMap(({ name }) => (leftOut.includes(name) ? [] : [name]));
@@ -232,11 +287,8 @@ export class Deployment implements Programs<Scenario> {
     };
   }
 
-  *order(
-    { counts, leftOut, latency, healsAt, faults, calls }: Scenario,
-    seed: number,
-    signal: Stop,
-  ): Waiting<WorldOrder> {
+  *order(scenario: Scenario, seed: number, signal: Stop): Waiting<WorldOrder> {
+    const { counts, leftOut, latency, stragglers, healsAt, faults } = scenario;
     const machines: MachineOrder[] = [];
     for (const copy of this.copies(counts)) {
       const machine = (yield* this.#serverOf(copy.group, signal)) ?? {
@@ -245,25 +297,33 @@ export class Deployment implements Programs<Scenario> {
       };
       machines.push({ ...machine, ...(leftOut.includes(copy.name) && { command: undefined }) });
     }
-    for (const name of this.clients) {
-      const own = calls
+    machines.push(...this.#clientsOf(scenario));
+    const network = { latency, stragglers };
+    return { ...this.#project, ...network, seed, healsAt, machines, faults };
+  }
+
+  #clientsOf(scenario: Scenario): readonly MachineOrder[] {
+    const { name: system, clients, requests } = this.description;
+    const requestOf = ({ id, seed }: Call): unknown => {
+      const random = new Random(seed);
+      return telling('`clients.request`', () =>
+        structuredClone(clients?.request({ id, choose: (options) => random.pick(options) })),
+      );
+    };
+    const all =
+      this.#planOf(scenario)
+      ?? scenario.calls.map((call) => ({ ...call, request: requestOf(call) }));
+    const after = requests ? serverOf(requests) : clients?.after;
+    return this.clients.map((name) => {
+      const calls = all
         .filter(({ client }) => client === name)
-        .map(({ id, seed: from, wait }) => {
-          const random = new Random(from);
-          const draw = () =>
-            structuredClone(
-              this.description.clients?.request({ id, choose: (options) => random.pick(options) }),
-            );
-          return { wait, request: telling('`clients.request`', draw) };
-        });
-      const client = { system: this.description.name, calls: own };
+        .map(({ wait, round, request }) => ({ wait, round, request }));
       const command =
-        own.length === 0
+        calls.length === 0
           ? undefined
           : { file: this.#module, args: [], env: {}, ...this.#replacements() };
-      machines.push({ name, group: 'client', command, exit: 'done', client });
-    }
-    return { ...this.#project, seed, latency, healsAt, machines, faults };
+      return { name, group: 'client', command, after, exit: 'done', client: { system, calls } };
+    });
   }
 
   /** Runs every `prepare`. Threads that start afterwards share what it wrote. */

@@ -6,6 +6,13 @@ import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { DATABASE_KINDS, type Database, type DatabaseProgram } from './databases/definitions.ts';
 import { type DescribedQuery, INVARIANTS, VIEW, type View } from './databases/queries.ts';
 import { FAULT_KINDS, type FaultKind } from './scenario.ts';
+import {
+  checkRequests,
+  NO_FAULTS_WITH_REQUESTS,
+  REQUESTS,
+  serverOf,
+} from './serial/checkRequests.ts';
+import type { Requests } from './serial/requests.ts';
 import type { HttpRequest } from './world/messages.ts';
 
 /** One of the copies of a program. Its name is its host name, too. */
@@ -92,7 +99,11 @@ export interface ProgramsDescription<State, Request, Register> {
   readonly reads?: readonly string[];
   /** Modules that programs load in place of packages or of Node's modules, such as `{ sharp: './fake.ts' }`. */
   readonly replace?: Readonly<Record<string, string>>;
+  /** HTTP requests that need no specification: when they overlap, clients must see what they see in some serial order. */
+  readonly requests?: Requests;
   readonly clients?: {
+    /** They start when that program listens. */
+    readonly after?: string;
     /** How many; 2 by default. */
     readonly count?: number;
     /** What a client asks next. `id` is a new number for each request. */
@@ -194,8 +205,10 @@ const whole = z.strictObject({
   faults: z.array(z.enum(FAULT_KINDS)).optional(),
   reads: z.array(z.string()).optional(),
   replace,
+  requests: REQUESTS.optional(),
   clients: z
     .strictObject({
+      after: z.string().optional(),
       count: count.optional(),
       request: fn,
       call: fn,
@@ -228,6 +241,29 @@ function checkDatabase(
     refuse(`${name} begins with the data of ${replicaOf}, so only that has a \`prepare\``);
 }
 
+function checkClients(
+  { clients, requests, faults = [] }: AnyPrograms,
+  programs: Readonly<Record<string, AnyProgram>>,
+  refuse: (what: string) => never,
+): void {
+  const names = Object.keys(programs);
+  const after = clients?.after;
+  if (after !== undefined && !names.includes(after))
+    refuse(`clients start after "${after}", which is no program${otherThan(after, names)}`);
+  if (requests === undefined) return;
+  if (clients) refuse('`requests` has its own clients; move `clients` to another description');
+  if (faults.length > 0) refuse(NO_FAULTS_WITH_REQUESTS);
+  const servers = names.filter((name) => programs[name]?.database === undefined);
+  const server =
+    serverOf(requests)
+    ?? refuse(`\`requests.to\` must be such as 'http://${servers[0] ?? 'api'}:3000'`);
+  if (!servers.includes(server))
+    refuse(
+      `\`requests.to\` has the host "${server}", which is no program with \`run\`${otherThan(server, servers)}`,
+    );
+  checkRequests(requests, refuse);
+}
+
 /** The programs of a description, each as an object. Throws a UsageError that says what is wrong with it. */
 export function programsOf(description: AnyPrograms): Readonly<Record<string, AnyProgram>> {
   const refuse = (what: string): never => {
@@ -249,6 +285,7 @@ export function programsOf(description: AnyPrograms): Readonly<Record<string, An
     const first = names.reduce<string | undefined>((each) => each && programs[each]?.after, name);
     if (first !== undefined) refuse(`${name} would never start: \`after\` leads in a circle`);
   }
+  checkClients(description, programs, refuse);
   const { spec, invariants = {}, sometimes, eventually } = description;
   const readsState = Object.values(invariants).some((each) => typeof each === 'function');
   if (!spec && (readsState || sometimes || eventually))

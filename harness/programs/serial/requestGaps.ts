@@ -1,0 +1,42 @@
+/** # What a behaviour of `requests` has exercised. Requests that all fail in the same way have a serial order, too. */
+import { addExercised, type Exercised, errorKey } from '../../search/campaign/gaps.ts';
+import { overlap } from './orders.ts';
+import type { Exchange, RequestJudge } from './requestJudge.ts';
+import { formatIndex, formatRequest, parseRequest, type Requests } from './requests.ts';
+
+const PAUSES =
+  'some responses match only a serial order without pauses, so a race in work that continues after a response may be hidden';
+
+/** Why a response says nothing of what the request does, if it does not. */
+function problemOf({ reply, failure }: Exchange): string | undefined {
+  if (reply === undefined) return `no response: ${failure}`;
+  if (reply.status >= 400) return `status ${reply.status}`;
+  return reply.error === undefined ? undefined : `\`compare\` failed: ${reply.error}`;
+}
+
+export function exercisedByRequests(requests: Requests, judge: RequestJudge): Exercised {
+  const exercised: Exercised = {};
+  const count = (table: keyof Exercised, subject: string, amount: number): void =>
+    void addExercised(exercised, { [table]: { [subject]: amount } });
+  const countSuccesses = (table: keyof Exercised, gap: string, all: readonly Exchange[]): void => {
+    const problems = all.flatMap((each) => problemOf(each) ?? []);
+    count(table, gap, all.length - problems.length);
+    for (const problem of problems) count('errors', errorKey(gap, problem), 1);
+  };
+  const concurrent = judge.exchanges('concurrent');
+  countSuccesses('required', 'no concurrent request succeeded', concurrent);
+  const hasOverlap = concurrent.some((a) => concurrent.some((b) => a !== b && overlap(a, b)));
+  count('required', 'no requests overlapped', Number(hasOverlap));
+  for (const part of ['setup', 'concurrent', 'after'] as const) {
+    for (const [index, described] of (requests[part] ?? []).entries()) {
+      const name =
+        typeof described === 'function'
+          ? formatIndex({ part, index })
+          : `${formatRequest(parseRequest(described))} in \`${part}\``;
+      const own = judge.exchanges(part).filter(({ planned }) => planned.request.index === index);
+      countSuccesses('expected', `${name} never succeeded`, own);
+    }
+  }
+  if (judge.dependsOnPauses) count('expected', PAUSES, 0);
+  return exercised;
+}

@@ -1,0 +1,146 @@
+/** # A client sends one of the `requests`. This runs in the world's thread, as code of the client's program. */
+import type { IncomingMessage } from 'node:http';
+import { show } from '../../../spec/framework/difference.ts';
+import type { Program } from '../world/program.ts';
+import { builtIn } from '../world/seams.ts';
+import type { World } from '../world/world.ts';
+import {
+  type Compare,
+  excerpt,
+  formatRequest,
+  type ParsedRequest,
+  parseRequest,
+  type ReceivedResponse,
+  type RequestIndex,
+  type Requests,
+} from './requests.ts';
+
+export interface Sending extends RequestIndex {
+  /** The copy of the program that receives it. */
+  readonly host: string;
+  readonly timeoutMs: number;
+}
+
+/** The value of the output `reply`. */
+export interface Reply {
+  readonly status: number;
+  /** Two replies are equal if this is. */
+  readonly compared: unknown;
+  /** That in a few words. */
+  readonly text: string;
+  /** What the function `compare` threw. */
+  readonly error?: string;
+}
+
+/** The rest of a longer body is dropped. */
+const MAX_BODY_BYTES = 16_000_000;
+
+/** The responses to `setup`, which all clients of a world share. */
+const setups = new WeakMap<World, ReceivedResponse[]>();
+
+/** Reports the call and its end. A request that cannot be made is a failure without a call. */
+export async function send(
+  program: Program,
+  requests: Requests,
+  call: number,
+  sending: Sending,
+): Promise<void> {
+  const { part, index } = sending;
+  const setup = setups.get(program.world) ?? [];
+  setups.set(program.world, setup);
+  try {
+    const described = requests[part]?.[index] ?? '';
+    const request = parseRequest(
+      typeof described === 'function' ? described(structuredClone(setup)) : described,
+    );
+    const pending = exchange(requests.to, sending, request, cookiesIn(setup));
+    const name = formatRequest(request);
+    program.tell({ type: 'call', call, value: name, text: name });
+    const { response, text } = await pending;
+    if (part === 'setup') setup[index] = response;
+    const compare = request.compare ?? requests.compare ?? (part === 'after' ? 'body' : 'status');
+    const value = replyOf(response, text, part === 'setup' ? 'status' : compare);
+    const shown = `gets ${response.status} ${excerpt(text)}`.trim();
+    program.tell({ type: 'reply', call, value, text: shown });
+  } catch (error) {
+    program.tell({ type: 'failure', call, text: firstLineOf(error) });
+  }
+}
+
+const firstLineOf = (error: unknown): string =>
+  (error instanceof Error ? error.message : String(error)).split('\n')[0] ?? '';
+
+/** The latest value of each cookie. Attributes are ignored, so that a secure cookie works without TLS. */
+function cookiesIn(responses: readonly ReceivedResponse[]): string {
+  const pairs = responses
+    .flatMap(({ headers }) => headers['set-cookie'] ?? [])
+    .map((cookie) => cookie.split(';')[0] ?? '');
+  return [...new Map(pairs.map((pair) => [pair.split('=')[0], pair])).values()].join('; ');
+}
+
+/** Throws at once if Node refuses the method or a header. */
+function exchange(
+  to: string,
+  { host, timeoutMs }: Sending,
+  { method, path, headers, body }: ParsedRequest,
+  cookie: string,
+): Promise<{ readonly response: ReceivedResponse; readonly text: string }> {
+  const url = new URL(to);
+  // Unlike `fetch`, this module is not evaluated anew for each client.
+  const outgoing = builtIn<typeof import('node:http')>('node:http').request({
+    ...{ host, port: url.port || 80, method, agent: false },
+    path: url.pathname.replace(/\/$/, '') + path,
+    headers: {
+      host: url.host,
+      ...(cookie && { cookie }),
+      ...(body !== undefined && { 'content-length': Buffer.byteLength(body) }),
+      ...headers,
+    },
+  });
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => {
+      reject(new Error(`timeout after ${timeoutMs} ms`));
+      outgoing.destroy();
+    }, timeoutMs);
+    outgoing.on('close', () => clearTimeout(timer)).on('error', reject);
+    outgoing.on('response', (incoming) => receive(incoming).then(resolve, reject)).end(body);
+  });
+}
+
+async function receive(incoming: IncomingMessage) {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of incoming) {
+    chunks.push(chunk);
+    length += chunk.length;
+    if (length > MAX_BODY_BYTES) break;
+  }
+  const text = Buffer.concat(chunks).toString();
+  const { statusCode: status = 0, headers } = incoming;
+  const body = /json/i.test(headers['content-type'] ?? '') ? jsonIn(text) : text;
+  return { response: { status, headers: { ...headers }, body }, text };
+}
+
+function jsonIn(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
+}
+
+function replyOf(response: ReceivedResponse, text: string, compare: Compare): Reply {
+  const { status, body } = response;
+  if (compare === 'status') return { status, compared: status, text: `${status}` };
+  if (compare === 'body')
+    return { status, compared: { status, body }, text: `${status} ${excerpt(text)}`.trim() };
+  try {
+    const compared = structuredClone(compare(response));
+    if (compared === undefined) throw new Error('it returned undefined');
+    return { status, compared, text: show(compared, 60) };
+  } catch (thrown) {
+    // A function that reads the body of a success may fail on that of an error.
+    const error = firstLineOf(thrown);
+    return { status, compared: { status, error }, text: `${status}`, error };
+  }
+}
