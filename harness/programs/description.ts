@@ -4,7 +4,14 @@ import { firstIssue } from '../../impl/commandLine/firstIssue.ts';
 import { closest } from '../../impl/commandLine/spelling.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { DATABASE_KINDS, type Database, type DatabaseProgram } from './databases/definitions.ts';
-import { type DescribedQuery, INVARIANTS, VIEW, type View } from './databases/queries.ts';
+import {
+  type DescribedQuery,
+  INVARIANTS,
+  type NextOf,
+  type StateOf,
+  VIEW,
+  type View,
+} from './databases/queries.ts';
 import { FAULT_KINDS, type FaultKind } from './scenario.ts';
 import {
   checkRequests,
@@ -70,25 +77,36 @@ type Sentences<Args extends readonly unknown[]> = Readonly<
   Record<string, (...args: Args) => boolean>
 >;
 
-export interface ProgramsDescription<State, Request, Register> {
+export interface ProgramsDescription<
+  State,
+  Request,
+  Register,
+  Viewed extends View | undefined = undefined,
+> {
   readonly name: string;
   readonly about?: string;
   readonly programs: Readonly<Record<string, string | ProgramDescription | DatabaseProgram>>;
   /** A state machine over what is observed, or over a view of the databases. */
   readonly spec?: {
     readonly initial?: State;
-    readonly view?: View<State>;
-    /** For each name that is observed: the next state, or `false` if that must not happen now. */
-    readonly next: Readonly<Record<string, Next<NoInfer<State>>>>;
-    show?(state: NoInfer<State>): string;
+    /** A query, or several by name. Its result on the committed data is the state. */
+    readonly view?: Viewed;
+    /**
+     * For each name that is observed: the next state, or `false` if that must not happen now. With a view: sentences
+     * about `(before, after)` that are true of every change.
+     */
+    readonly next?: Readonly<Record<string, NoInfer<NextOf<Viewed, Next<State>>>>>;
+    show?(state: NoInfer<StateOf<Viewed, State>>): string;
   };
   /** What is true of every state of the specification, and what should be true in some behaviours. */
   readonly invariants?: Readonly<
-    Record<string, ((state: NoInfer<State>) => boolean) | DescribedQuery>
+    Record<string, ((state: NoInfer<StateOf<Viewed, State>>) => boolean) | DescribedQuery>
   >;
-  readonly sometimes?: Sentences<[state: NoInfer<State>]>;
+  readonly sometimes?: Sentences<[state: NoInfer<StateOf<Viewed, State>>]>;
   /** What must come about after the last fault; `then` is the state at that time. */
-  readonly eventually?: Sentences<[now: NoInfer<State>, then: NoInfer<State>]>;
+  readonly eventually?: Sentences<
+    [now: NoInfer<StateOf<Viewed, State>>, then: NoInfer<StateOf<Viewed, State>>]
+  >;
   /** In how many milliseconds; 10,000 by default. */
   readonly within?: number;
   /** For how long faults happen at most, in milliseconds; 5,000 by default. */
@@ -124,7 +142,7 @@ export interface ProgramsDescription<State, Request, Register> {
   };
 }
 
-export type AnyPrograms = ProgramsDescription<unknown, unknown, unknown>;
+export type AnyPrograms = ProgramsDescription<unknown, unknown, unknown, View | undefined>;
 
 const fn = z.custom((value) => typeof value === 'function', 'expected a function');
 const sentences = z.record(z.string(), fn).optional();
@@ -191,7 +209,7 @@ const whole = z.strictObject({
     .strictObject({
       initial: z.unknown().optional(),
       view: VIEW.optional(),
-      next: z.record(z.string(), fn),
+      next: sentences,
       show: fn.optional(),
     })
     .optional(),
