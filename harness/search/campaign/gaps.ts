@@ -44,7 +44,7 @@ export interface Gap {
   readonly isFatal: boolean;
 }
 
-/** `subject` is a program, a query or a kind of request. */
+/** `subject` is a program, a query, a kind of request, or a sentence of `required` or `expected`. */
 export const errorKey = (subject: string, error: string): string => `${subject}\n${error}`;
 
 /** Further subjects of a table are dropped. */
@@ -88,15 +88,22 @@ function idleFaults({ faults }: Exercised): readonly Gap[] {
   return kinds.length === 0 ? [] : [{ text, isFatal: false }];
 }
 
+const sentences = (exercised: Exercised, table: 'required' | 'expected'): readonly Gap[] =>
+  zeros(exercised[table]).map((sentence) => {
+    const error = commonestError(exercised, sentence);
+    const text = error === undefined ? sentence : `${sentence} (${error})`;
+    return { text, isFatal: table === 'required' };
+  });
+
 /** The fatal ones come first. */
 export const gapsIn = (exercised: Exercised = {}): readonly Gap[] =>
   [
-    ...zeros(exercised.required).map((text) => ({ text, isFatal: true })),
+    ...sentences(exercised, 'required'),
     ...firstOf(dyingPrograms(exercised), 'died'),
     ...firstOf(failingCalls(exercised), 'got no reply'),
     ...firstOf(failingQueries(exercised), 'could not be evaluated'),
     ...idleFaults(exercised),
-    ...zeros(exercised.expected).map((text) => ({ text, isFatal: false })),
+    ...sentences(exercised, 'expected'),
   ].sort(fatalFirst);
 
 function commonestError({ errors = {} }: Exercised, subject: string): string | undefined {
