@@ -22,6 +22,7 @@ import { register as createCerts } from './createCerts.ts';
 import { register as data } from './data.ts';
 import { register as explore } from './explore.ts';
 import { register as induction } from './induction.ts';
+import { register as init } from './init.ts';
 import { register as local } from './local.ts';
 import { register as lockServer } from './lockServer.ts';
 import { register as monitor } from './monitor.ts';
@@ -41,7 +42,7 @@ import { register as users } from './users.ts';
 import { register as worker } from './worker.ts';
 
 const COMMANDS = {
-  'Check systems:': [campaign, worker, explore, induction, crash],
+  'Check systems:': [init, campaign, worker, explore, induction, crash],
   'Look at results:': [replay, checkTrace, checkHistory, data],
   'Run services:': [
     local,
@@ -122,7 +123,8 @@ Try one of these:
   npx ironfleet local store   start a replicated key-value store on this machine
 `;
 
-const MORE = `To check a system of your own, describe it in a file such as ring.ts, and run
+const MORE = `To look for races in a Node backend, run npx ironfleet init in its folder.
+To check a system of your own, describe it in a file such as ring.ts, and run
 npx ironfleet campaign ./ring.ts. Its guide is harness/README.md in the package.
 
 What each command does:  npx ironfleet --help

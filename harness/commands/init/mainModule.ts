@@ -1,0 +1,103 @@
+/** # The module that starts a project's server */
+import { join, posix } from 'node:path';
+import { parseTsconfig, type TsConfigJsonResolved } from 'get-tsconfig';
+import type { Notes, Project } from './project.ts';
+
+export interface MainModule {
+  readonly path: string;
+  readonly execArgv: readonly string[];
+}
+
+interface Candidate extends MainModule {
+  readonly origin: string;
+}
+
+const SCRIPTS = ['start', 'start:prod', 'dev', 'start:dev', 'serve'];
+const RUNNER = /^(?:node|nodemon|tsx|ts-node(?:-dev|-esm)?|tsnd|node-dev|babel-node)$/;
+const PRELOAD = /^(?:-r|--require|--import)$/;
+/** The world does the work of these itself. */
+const COMPILER = /^(?:tsx|ts-node|tsconfig-paths|@swc|@babel|esbuild-register)\b/;
+/** Options whose value could be taken for the module. */
+const WITH_VALUE = /^(?:--(?:loader|env-file|ignore|ext|project|tsconfig|config)|-[eiP])$/;
+const CONVENTIONAL = ['src/', ''].flatMap((folder) =>
+  ['server', 'main', 'index', 'app'].map((name) => folder + name),
+);
+
+/** A description that names this file fails, and its message says what is missing. */
+const BLANK = 'FILL-IN-THE-MAIN-MODULE';
+
+function tsconfigOf({ folder, isFile }: Project): TsConfigJsonResolved {
+  const name = ['tsconfig.build.json', 'tsconfig.json'].find(isFile);
+  try {
+    return name === undefined ? {} : parseTsconfig(join(folder, name));
+  } catch {
+    // It may extend a package that is not installed yet.
+    return {};
+  }
+}
+
+/** The last command of a script that runs a module, since earlier ones build or migrate. */
+function commandIn(
+  script: string,
+  scripts: Readonly<Record<string, string>>,
+): MainModule | undefined {
+  const words = script
+    .replace(/\b(?:npm|pnpm|yarn)(?: run)? ([\w:-]+)/g, (all, name) => scripts[name] ?? all)
+    .split(/&&|;|\|\|?/)
+    .map((command) => command.split(/[\s='"]+/).filter(Boolean))
+    .findLast((each) => each.some((word) => RUNNER.test(word)));
+  const rest = words?.slice(words.findLastIndex((word) => RUNNER.test(word)) + 1) ?? [];
+  const execArgv: string[] = [];
+  for (const [index, word] of rest.entries()) {
+    const before = rest[index - 1] ?? '';
+    if (PRELOAD.test(before)) execArgv.push(...(COMPILER.test(word) ? [] : [before, word]));
+    else if (
+      !WITH_VALUE.test(before)
+      && /^(?!-).*(?:\.[cm]?[jt]s$|\/\w)|^(?:\.|index|server|app)$/.test(word)
+    )
+      return { path: word, execArgv };
+  }
+  return undefined;
+}
+
+function* candidatesOf(project: Project, outDir: string): Generator<Candidate> {
+  const { scripts, main } = project.manifest;
+  for (const name of SCRIPTS) {
+    const [script = '', origin] = [scripts[name], `the script "${name}"`];
+    const command = commandIn(script, scripts);
+    if (command) yield { ...command, origin, ...(command.path === '.' && main && { path: main }) };
+    if (/\bnest start\b/.test(script)) yield { path: `${outDir}/main`, execArgv: [], origin };
+  }
+  if (main) yield { path: main, execArgv: [], origin: '"main" of package.json' };
+  for (const path of CONVENTIONAL) yield { path, execArgv: [], origin: 'its name' };
+}
+
+/** Prefers TypeScript to what is built from it, which may be missing or stale. */
+export function mainModuleOf(project: Project, { guessed, left }: Notes): MainModule {
+  const { compilerOptions = {}, include, files } = tsconfigOf(project);
+  const { outDir = 'dist', rootDir = 'src', emitDecoratorMetadata } = compilerOptions;
+  if (compilerOptions.outDir && !include && !files)
+    left.push('Add the description to "exclude" of your tsconfig, or tsc will build it too.');
+  for (const { path, execArgv, origin } of candidatesOf(project, outDir)) {
+    const inOutDir = posix.relative(posix.join('/', outDir), posix.join('/', path));
+    const source = inOutDir.startsWith('..')
+      ? undefined
+      : (project.moduleAt(posix.join(rootDir, inOutDir)) ?? project.moduleAt(inOutDir));
+    const found = source ?? project.moduleAt(path);
+    if (found === undefined) continue;
+    // The world's compiler writes no decorator metadata.
+    const isBuilt = emitDecoratorMetadata && found.endsWith('ts');
+    const inRootDir = source ? inOutDir : posix.relative(rootDir, found);
+    const run = isBuilt
+      ? posix.join(outDir, inRootDir.replace(/(?:\.([cm]?)[jt]s)?$/, '.$1js'))
+      : found;
+    guessed.push(`api runs ${run}, from ${origin}`);
+    if (isBuilt)
+      left.push(`Build ${run} before each campaign: decorators need the metadata that tsc writes.`);
+    return { path: run, execArgv };
+  }
+  left.push(
+    'Set `run` to the module that starts your server. No script of package.json names one.',
+  );
+  return { path: BLANK, execArgv: [] };
+}
