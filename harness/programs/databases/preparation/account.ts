@@ -1,5 +1,5 @@
 /** # The account that servers run as: PostgreSQL and MariaDB refuse to run as root */
-import { readFileSync } from 'node:fs';
+import { chownSync, readFileSync } from 'node:fs';
 import { type Account, Child, refusal } from './child.ts';
 
 const NOBODY = 65_534;
@@ -12,8 +12,17 @@ export function serverAccount(): Account | undefined {
   return { uid: Number(uid), gid: Number(gid) };
 }
 
+export function assign(path: string, owner: Account | undefined): void {
+  if (owner !== undefined) chownSync(path, owner.uid, owner.gid);
+}
+
 /** Throws unless the account can execute the file, or enter the folder. */
-export async function checkAccess(owner: Account, path: string, remedy: string): Promise<void> {
+export async function checkAccess(
+  owner: Account | undefined,
+  path: string,
+  remedy: string,
+): Promise<void> {
+  if (owner === undefined) return;
   const test = new Child({ file: '/bin/sh', args: ['-c', 'test -x "$0"', path], cwd: '/', owner });
   if ((await test.ended) === undefined) return;
   throw refusal(

@@ -1,0 +1,77 @@
+/** # The library of `databases/redirect/`, which keeps `prepare` away from every other database */
+import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { assign } from './account.ts';
+import { type Account, Child, refusal } from './child.ts';
+import { compiledLibrary } from './compile.ts';
+import type { Site } from './engine.ts';
+
+const SHARED_BYTES = 4_096;
+
+export interface Connections {
+  readonly reachedServer: boolean;
+  /** Host names, `address:port`, and paths of Unix sockets. */
+  readonly refused: readonly string[];
+}
+
+export interface Redirect {
+  /** The variables that load it. */
+  readonly serverEnv: Readonly<Record<string, string>>;
+  readonly stepEnv: Readonly<Record<string, string>>;
+  /** Returns those since the last call. */
+  takeConnections(): Connections;
+}
+
+/** The loader only warns if it cannot preload a library, and the step would then run unguarded. */
+async function checkLoads(library: string, work: string): Promise<void> {
+  const script =
+    'while read -r line; do case $line in *"$0") exit 0;; esac; done </proc/$$/maps; exit 1';
+  const probe = new Child({
+    file: '/bin/sh',
+    args: ['-c', script, library],
+    env: { LD_PRELOAD: library },
+  });
+  if ((await probe.ended) === undefined) return;
+  throw refusal(
+    `a library cannot be loaded from ${work}. Set TMPDIR to a folder that is not mounted noexec, `
+      + 'and has no space or colon in its path.',
+    probe.lines,
+  );
+}
+
+/** Steps may use Unix sockets in `temporary`, which is their TMPDIR. */
+export async function redirectTo(
+  { job, socket, host }: Site,
+  temporary: string,
+  owner: Account | undefined,
+): Promise<Redirect> {
+  const library = await compiledLibrary('redirect', job.work);
+  await checkLoads(library, job.work);
+  const [shared, report] = [join(job.work, 'shared'), join(job.work, 'connections')];
+  writeFileSync(shared, new Uint8Array(SHARED_BYTES), { mode: 0o600 });
+  writeFileSync(report, '', { mode: 0o600 });
+  for (const file of [shared, report]) assign(file, owner);
+  const env = {
+    LD_PRELOAD: library,
+    // Equal descriptions without steps share their data, whatever their names.
+    IRONFLEET_REDIRECT_NAME: job.steps.length > 0 ? job.name : '',
+    IRONFLEET_REDIRECT_HOST: host,
+    IRONFLEET_REDIRECT_PORT: String(job.port),
+    IRONFLEET_REDIRECT_SOCKET: socket,
+    IRONFLEET_REDIRECT_TEMPORARY: `${temporary}/`,
+    IRONFLEET_REDIRECT_SHARED: shared,
+    IRONFLEET_REDIRECT_REPORT: report,
+  };
+  return {
+    serverEnv: { ...env, IRONFLEET_REDIRECT_SERVER: '1' },
+    stepEnv: { ...env, TMPDIR: temporary, npm_config_logs_dir: temporary },
+    takeConnections() {
+      const lines = [...new Set(readFileSync(report, 'utf8').split('\n'))];
+      truncateSync(report);
+      return {
+        reachedServer: lines.some((line) => line.startsWith('connected ')),
+        refused: lines.flatMap((line) => /^refused (.+)/.exec(line)?.[1] ?? []),
+      };
+    },
+  };
+}

@@ -1,0 +1,70 @@
+/** # Running one step of `prepare`, and explaining its failure */
+import { Child, refusal, stepSeconds, TIMEOUT_VARIABLE, timeout } from './child.ts';
+import type { Engine, Site } from './engine.ts';
+import type { Connections, Redirect } from './redirect.ts';
+import type { Step } from './steps.ts';
+
+const MAX_TARGETS = 3;
+
+const WHY_ENDLESS: Readonly<Record<Step['type'], string>> = {
+  file: 'It may wait for a lock.',
+  module:
+    'A module must close its connections, as with `await pool.end()`, or call process.exit().',
+  command: 'A command must close its connections and exit, and cannot ask questions.',
+};
+
+function connectionHints(
+  engine: Engine,
+  site: Site,
+  step: Step,
+  { refused, reachedServer }: Connections,
+): string[] {
+  const { name, port } = site.job;
+  const [variable] = Object.keys(engine.variables(site));
+  if (refused.length > 0) {
+    return [
+      `Its connection to ${refused.slice(0, MAX_TARGETS).join(', ')} was refused: \`prepare\` reaches only its own server. `
+        + `Connect to process.env.${variable}, ${name}:${port} or localhost:${port}.`,
+    ];
+  }
+  if (reachedServer || step.type !== 'command') return [];
+  return [
+    'It never connected to the server. A statically linked tool, a container, or a command whose environment '
+      + 'was cleared cannot connect; name its files in `prepare` instead.',
+  ];
+}
+
+/** Throws if the step fails. The caller then exits, which ends the step's processes. */
+export async function runStep(
+  engine: Engine,
+  site: Site,
+  redirect: Redirect,
+  step: Step,
+): Promise<void> {
+  const errors: string[] = [];
+  const onLine = (line: string): void => {
+    if (step.type === 'file' && errors.length === 0 && engine.clientError?.test(line))
+      errors.push(line);
+  };
+  redirect.takeConnections();
+  const child = new Child({ ...step, env: { ...step.env, ...redirect.stepEnv }, onLine });
+  let isEndless = false;
+  const limit = timeout(stepSeconds()).finally(() => {
+    isEndless = true;
+  });
+  const failure = await Promise.race([child.ended, limit]);
+  const connections = redirect.takeConnections();
+  const hints = connectionHints(engine, site, step, connections);
+  if (isEndless)
+    hints.push(`${WHY_ENDLESS[step.type]} If it needs more time, set ${TIMEOUT_VARIABLE}.`);
+  const output = child.lines.map((line) => `| ${line}`);
+  if (failure !== undefined) throw refusal(`${step.title} ${failure}.`, [...output, ...hints]);
+  if (errors.length > 0)
+    throw refusal(
+      `a command in ${step.title} failed.`,
+      errors.map((line) => `| ${line}`),
+    );
+  // A script that only logs its errors would otherwise leave an empty database.
+  if (connections.refused.length > 0 && !connections.reachedServer)
+    throw refusal(`${step.title} ended without reaching the server.`, [...output, ...hints]);
+}

@@ -1,0 +1,75 @@
+// The start and the end of a process.
+#include "redirect.h"
+#include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/shm.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+// Above every real process id.
+#define BOOTSTRAP_PID 0x7ffff000
+
+static struct shared unshared;
+struct shared *shared = &unshared;
+bool is_server;
+struct config config;
+static bool is_bootstrap;
+static pid_t forking_pid;
+
+static const char *variable(const char *name) { return getenv(name) ?: ""; }
+
+#define COPY(field, name) snprintf(config.field, sizeof config.field, "%s", variable(name))
+
+// PostgreSQL's children leave their process group, so a kill of the group does not reach them.
+static void die_with_parent(void) { prctl(PR_SET_PDEATHSIG, SIGKILL); }
+static void before_fork(void) { forking_pid = syscall(SYS_getpid); }
+static void after_fork(void) {
+  die_with_parent();
+  if (getppid() != forking_pid) _exit(1);
+}
+
+__attribute__((constructor(101))) static void start(int argc, char **argv) {
+  COPY(name, "IRONFLEET_REDIRECT_NAME");
+  COPY(host, "IRONFLEET_REDIRECT_HOST");
+  COPY(socket, "IRONFLEET_REDIRECT_SOCKET");
+  COPY(temporary, "IRONFLEET_REDIRECT_TEMPORARY");
+  COPY(report, "IRONFLEET_REDIRECT_REPORT");
+  config.port = atoi(variable("IRONFLEET_REDIRECT_PORT"));
+  int file = open(variable("IRONFLEET_REDIRECT_SHARED"), O_RDWR | O_CLOEXEC);
+  if (file >= 0) {
+    void *mapped = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    if (mapped != MAP_FAILED) shared = mapped;
+    close(file);
+  }
+  is_server = *variable("IRONFLEET_REDIRECT_SERVER");
+  if (!is_server) return;
+  is_bootstrap = argc > 1 && strcmp(argv[1], "--boot") == 0;
+  die_with_parent();
+  pthread_atfork(before_fork, NULL, after_fork);
+}
+
+// initdb makes the system identifier, which replicas receive, from the clock and this number.
+pid_t getpid(void) { return is_bootstrap ? BOOTSTRAP_PID : syscall(SYS_getpid); }
+
+// PostgreSQL's System V segment would outlive a kill. Once it is removed, it ends with its last process.
+static int removed_segment = -1;
+
+void *shmat(int id, const void *address, int flags) {
+  void *attached = REAL(shmat)(id, address, flags);
+  struct shmid_ds status;
+  // PostgreSQL also attaches the segments of other servers, to see whether they are in use.
+  bool is_own = is_server && REAL(shmctl)(id, IPC_STAT, &status) == 0 &&
+                status.shm_cpid == syscall(SYS_getpid);
+  if (is_own && REAL(shmctl)(id, IPC_RMID, NULL) == 0) removed_segment = id;
+  return attached;
+}
+
+int shmctl(int id, int command, struct shmid_ds *status) {
+  return id == removed_segment && command == IPC_RMID ? 0 : REAL(shmctl)(id, command, status);
+}
