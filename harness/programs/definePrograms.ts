@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import type { PortableArbitrary } from '../search/campaign/arbitrary.ts';
 import { behaviours, type CheckOptions, check, type DrawnBehaviour } from '../system/checking.ts';
 import type { System } from '../system/system.ts';
+import type { View } from './databases/queries.ts';
 import { Deployment } from './deployment.ts';
 import type { AnyPrograms, ProgramDescription, ProgramsDescription } from './description.ts';
 import { campaignOf } from './programs.ts';
@@ -21,8 +22,13 @@ export interface DescribedPrograms<Description> extends System {
 }
 
 /** Describes ordinary Node programs and what must hold of them, so that campaigns can check them. */
-export function definePrograms<State = undefined, Request = undefined, Register = undefined>(
-  description: ProgramsDescription<State, Request, Register>,
+export function definePrograms<
+  State = undefined,
+  Request = undefined,
+  Register = undefined,
+  Viewed extends View | undefined = undefined,
+>(
+  description: ProgramsDescription<State, Request, Register, Viewed>,
 ): DescribedPrograms<typeof description> {
   const deployment = new Deployment(description as AnyPrograms, callingModule());
   const { name, about = name } = description;

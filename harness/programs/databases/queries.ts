@@ -14,7 +14,7 @@ import type { Query } from './wire/wire.ts';
 export type DescribedQuery = Query | { readonly on: string; readonly query: Query };
 
 /** One query, or several by name. */
-export type View<_Unused = never> = DescribedQuery | Readonly<Record<string, DescribedQuery>>;
+export type View = DescribedQuery | Readonly<Record<string, DescribedQuery>>;
 
 // biome-ignore lint/suspicious/noExplicitAny: only the server knows the columns, and a parameter's type may name them
 type Untyped = any;
