@@ -47,6 +47,13 @@ export function exactNumber(decimal: string): number | string {
   return digitsOf(String(value)) === digitsOf(decimal) ? value : decimal;
 }
 
+/** Bytes that are not UTF-8 become `0x…`, so that different values stay different. */
+export function textOrHex(bytes: Buffer): string {
+  const text = bytes.toString();
+  const isText = !text.includes('\ufffd') || bytes.equals(Buffer.from(text));
+  return isText ? text : `0x${bytes.toString('hex')}`;
+}
+
 /** Collects the rows of a result as objects. */
 export class RowCollector {
   readonly #names: readonly string[];

@@ -1,7 +1,7 @@
 /** # Statements, values and rows as short texts */
 
 const MAX_STATEMENT_LENGTH = 2000;
-const MAX_VALUE_LENGTH = 100;
+export const MAX_VALUE_LENGTH = 100;
 const MAX_ROW_LENGTH = 400;
 const MAX_SUMMARY_PARTS = 8;
 export const MAX_PARAMETERS = 100;

@@ -2,6 +2,8 @@
 import type { DatabaseKind } from '../definitions.ts';
 import { PostgresDecoder } from './postgresDecoder.ts';
 import { PostgresMonitor } from './postgresMonitor.ts';
+import { RedisDecoder } from './redisDecoder.ts';
+import { RedisMonitor } from './redisMonitor.ts';
 import type { Wire } from './wire.ts';
 
 const missing = (): never => {
@@ -10,6 +12,6 @@ const missing = (): never => {
 
 export const WIRES: Readonly<Record<DatabaseKind, Wire>> = {
   postgres: { newDecoder: () => new PostgresDecoder(), newMonitor: () => new PostgresMonitor() },
-  redis: { newDecoder: missing, newMonitor: missing },
+  redis: { newDecoder: () => new RedisDecoder(), newMonitor: () => new RedisMonitor() },
   mariadb: { newDecoder: missing, newMonitor: missing },
 };

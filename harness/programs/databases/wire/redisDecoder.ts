@@ -1,0 +1,205 @@
+/**
+ * # Decodes a connection to Redis or Valkey
+ *
+ * Each command has one reply, in order. The exceptions are subscriptions, which have one for each channel, and the
+ * commands after `CLIENT REPLY OFF` or `SKIP`, which have none.
+ */
+import { BaseDecoder, Pending, type Result, remember } from './decoder.ts';
+import { commandText, MAX_ITEMS_SHOWN, replyText, scriptText } from './redisText.ts';
+import { isError, keywordOf, pairsOf, RespReader, type RespValue } from './resp.ts';
+import { sha1 } from './sha1.ts';
+import { MAX_PARAMETERS, ResultSummary } from './text.ts';
+
+const MAX_SCRIPT_BYTES = 256 * 1024;
+const COMMANDS = {
+  values: MAX_PARAMETERS,
+  itemsPerAggregate: MAX_PARAMETERS,
+  bytes: MAX_SCRIPT_BYTES,
+};
+const REPLIES = { values: 200, itemsPerAggregate: 2 * MAX_ITEMS_SHOWN, bytes: 0 };
+
+const VOLATILE = /^(INFO|MEMORY|CLIENT LIST|CLIENT INFO)$/;
+const NO_REPLY: Result = { type: 'result', text: 'no reply requested', outcome: 'ok' };
+
+interface Command {
+  /** With the subcommand for `CLIENT` and `SCRIPT`. */
+  readonly name: string;
+  readonly isSilent: boolean;
+  readonly isVolatile: boolean;
+  /** For a subscription: how many channels are not confirmed yet. It begins at 0 for "all". */
+  unconfirmed: number;
+}
+
+export class RedisDecoder extends BaseDecoder {
+  readonly #client = new RespReader('commands', COMMANDS);
+  readonly #server = new RespReader('replies', REPLIES);
+  readonly #pending = new Pending<Command>();
+  /** The starts of the scripts that this connection has sent, by their hashes. */
+  readonly #scripts = new Map<string, string>();
+  readonly #subscriptions = { channels: 0, patterns: 0, shards: 0 };
+  #confirmations = new ResultSummary();
+  #replyMode: 'ON' | 'OFF' | 'SKIP' = 'ON';
+  #hasQueuedVolatile = false;
+  #isResp3 = false;
+  #isMonitoring = false;
+  #isReplication = false;
+
+  protected readClient(bytes: Buffer): void {
+    if (this.#isReplication) return;
+    const ends: number[] = [];
+    this.commandEnds = ends;
+    this.#client.read(bytes, (command, end) => {
+      // The server ignores empty lines and arrays.
+      if (command.length === 0 || this.#isReplication) return;
+      this.#onCommand(command);
+      if (!this.#isReplication) ends.push(end);
+    });
+  }
+
+  protected readServer(bytes: Buffer): void {
+    // The snapshot that a replica receives holds the primary's use of memory.
+    this.isVolatile = this.#isReplication;
+    if (this.#isReplication) return;
+    this.#server.read(bytes, (reply) => this.#onReply(reply));
+    if (this.#server.isWithinMessage && this.#expectsVolatile) this.isVolatile = true;
+  }
+
+  get #expectsVolatile(): boolean {
+    const command = this.#pending.at(0);
+    if (this.isInTransaction) return command?.name === 'EXEC' && this.#hasQueuedVolatile;
+    return command?.isVolatile ?? false;
+  }
+
+  #onCommand(command: RespValue): void {
+    const [first, second, third] = command.items;
+    const word = keywordOf(first);
+    const name = word === 'CLIENT' || word === 'SCRIPT' ? `${word} ${keywordOf(second)}` : word;
+    if (name === 'REPLCONF' || name === 'PSYNC' || name === 'SYNC') {
+      this.#isReplication = true;
+      while (this.#pending.shift()) this.emit({ ...NO_REPLY, text: 'not decoded' });
+      this.note('replication');
+      return;
+    }
+    const text = commandText(command, this.#scriptIn(name, command.items));
+    this.emit({ type: 'statement', text, parameters: [] });
+    this.#pending.push({
+      name,
+      isSilent: this.#isSilent(name, command.length === 3 ? keywordOf(third) : ''),
+      isVolatile: VOLATILE.test(name),
+      unconfirmed: command.length - 1,
+    });
+    this.#endSilentCommands();
+  }
+
+  #scriptIn(name: string, words: readonly RespValue[]) {
+    const index = name === 'SCRIPT LOAD' ? 2 : 1;
+    const word = words[index];
+    if (word === undefined) return undefined;
+    if (name === 'EVALSHA' || name === 'EVALSHA_RO') {
+      const text = this.#scripts.get(keywordOf(word).toLowerCase());
+      return text === undefined ? undefined : { index, text };
+    }
+    if (name !== 'EVAL' && name !== 'EVAL_RO' && name !== 'SCRIPT LOAD') return undefined;
+    const text = scriptText(word.bytes);
+    remember(this.#scripts, sha1(word.bytes), text);
+    return { index, text };
+  }
+
+  #isSilent(name: string, argument: string): boolean {
+    const before = this.#replyMode;
+    const mode = name === 'CLIENT REPLY' ? argument : '';
+    if (before === 'SKIP' || name === 'RESET' || mode === 'ON') this.#replyMode = 'ON';
+    if (mode === 'OFF' || (mode === 'SKIP' && before !== 'OFF')) this.#replyMode = mode;
+    return this.#replyMode !== 'ON' || (before === 'SKIP' && mode !== 'ON');
+  }
+
+  #endSilentCommands(): void {
+    while (this.#pending.at(0)?.isSilent) {
+      this.#pending.shift();
+      this.emit(NO_REPLY);
+    }
+  }
+
+  #end(text: string, outcome: Result['outcome']): void {
+    this.#pending.shift();
+    this.emit({ type: 'result', text, outcome });
+    this.#endSilentCommands();
+  }
+
+  #onReply(reply: RespValue): void {
+    const command = this.#pending.at(0);
+    const kind = keywordOf(reply.items[0]);
+    const { channels, patterns, shards } = this.#subscriptions;
+    // In RESP2 a push is an array like any other, but a subscriber can send few commands.
+    const mayBePush =
+      reply.type === '>'
+      || (!this.#isResp3 && (channels + patterns + shards > 0 || command?.name === kind));
+    const isConfirmation = mayBePush && /^[PS]?(UN)?SUBSCRIBE$/.test(kind);
+    const remaining = isConfirmation ? this.#countSubscriptions(kind, reply) : 0;
+    if (isConfirmation && command?.name === kind) {
+      this.#confirmations.add(replyText(reply));
+      if (--command.unconfirmed > 0 || (command.unconfirmed < 0 && remaining > 0)) return;
+      this.#end(this.#confirmations.text, 'ok');
+      this.#confirmations = new ResultSummary();
+    } else if (
+      command === undefined
+      || reply.type === '>'
+      || isConfirmation
+      || (mayBePush && /^[PS]?MESSAGE$/.test(kind))
+      || (this.#isMonitoring && reply.type === '+' && /^\d+\.\d+ \[/.test(keywordOf(reply)))
+    ) {
+      this.emit({ type: 'push', text: replyText(reply) });
+    } else this.#onResult(command, reply);
+  }
+
+  /** Returns how many subscriptions of this kind remain. The server counts channels and patterns together. */
+  #countSubscriptions(kind: string, confirmation: RespValue): number {
+    const counts = this.#subscriptions;
+    const count = Number(keywordOf(confirmation.items[2]));
+    if (/^S(UN)?SUB/.test(kind)) {
+      counts.shards = count;
+      return count;
+    }
+    const [own, other] = kind.startsWith('P')
+      ? (['patterns', 'channels'] as const)
+      : (['channels', 'patterns'] as const);
+    counts[own] = count - counts[other];
+    return counts[own];
+  }
+
+  #onResult(command: Command, reply: RespValue): void {
+    const { name } = command;
+    const isVolatile = this.#expectsVolatile;
+    const endsTransaction = this.isInTransaction && ['EXEC', 'DISCARD', 'RESET'].includes(name);
+    if (isVolatile) this.isVolatile = true;
+    if (endsTransaction) this.isInTransaction = false;
+    this.#hasQueuedVolatile =
+      this.isInTransaction && (this.#hasQueuedVolatile || command.isVolatile);
+    if (isError(reply)) {
+      this.#end(replyText(reply), 'error');
+      return;
+    }
+    if (!this.isInTransaction) this.#follow(name, reply);
+    const text = isVolatile ? 'statistics of the server' : replyText(reply);
+    if (!endsTransaction) this.#end(text, 'ok');
+    else if (name !== 'EXEC') this.#end(text, 'rollback');
+    else if (reply.type === '_') this.#end('null (a watched key has changed)', 'rollback');
+    else this.#end(text, 'commit');
+  }
+
+  /** Follows the state of the connection after a command has succeeded. */
+  #follow(name: string, reply: RespValue): void {
+    if (name === 'MULTI') this.isInTransaction = true;
+    else if (name === 'MONITOR') this.#isMonitoring = true;
+    else if (name === 'CLIENT ID') this.session = Number(keywordOf(reply));
+    else if (name === 'HELLO') {
+      this.#isResp3 = reply.type === '%';
+      const id = pairsOf(reply.items).find(([key]) => keywordOf(key) === 'ID');
+      if (id !== undefined) this.session = Number(keywordOf(id[1]));
+    } else if (name === 'RESET') {
+      this.#isResp3 = false;
+      this.#isMonitoring = false;
+      Object.assign(this.#subscriptions, { channels: 0, patterns: 0, shards: 0 });
+    }
+  }
+}

@@ -1,0 +1,167 @@
+/** # The simulator's own connection to Redis or Valkey */
+import {
+  Channel,
+  exactNumber,
+  type Failure,
+  MAX_RESULT_BYTES,
+  MAX_RESULT_ROWS,
+  MONITOR_NAME,
+  required,
+  TOO_LARGE,
+  textOrHex,
+} from './monitor.ts';
+import {
+  contentOf,
+  encodedCommand,
+  inlineWords,
+  isError,
+  keywordOf,
+  pairsOf,
+  type RespMessage,
+  RespReader,
+  type RespValue,
+} from './resp.ts';
+import type { Exchange, Login, Monitor, Query, QueryResult, Session } from './wire.ts';
+
+const LIMITS = {
+  values: 10 * MAX_RESULT_ROWS,
+  itemsPerAggregate: 2 * MAX_RESULT_ROWS,
+  bytes: MAX_RESULT_BYTES,
+};
+
+/** Indexes in a reply of `COMMAND INFO`. */
+const [NAME, FLAGS, SUBCOMMANDS] = [0, 2, 9];
+
+type Words = readonly (string | Buffer)[];
+
+const wordsOf = (query: Query): Words =>
+  typeof query === 'string' ? inlineWords(Buffer.from(query)) : query;
+
+const nameOf = (word: string | Buffer | undefined): string => String(word ?? '').toUpperCase();
+
+const sortKeyOf = (data: unknown): string =>
+  typeof data === 'string' ? data : JSON.stringify(data);
+
+function dataOf(reply: RespValue): unknown {
+  const text = textOrHex(contentOf(reply));
+  const items = reply.items.map(dataOf);
+  switch (reply.type) {
+    case '_':
+      return null;
+    case '#':
+      return text === 't';
+    case ':':
+    case '(':
+      return exactNumber(text);
+    case ',':
+      return Number(text.replace('inf', 'Infinity'));
+    case '*':
+      return items;
+    case '~':
+      return items.sort((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1));
+    case '%':
+      return Object.fromEntries(pairsOf(items));
+    default:
+      return text;
+  }
+}
+
+function resultOf(reply: RespValue, isWhole: boolean): QueryResult {
+  if (!isError(reply)) return isWhole ? { value: dataOf(reply) } : TOO_LARGE;
+  const message = reply.bytes.toString();
+  if (message.startsWith('BUSY ')) return { failure: 'locked', message };
+  return { failure: message.includes('read-only script') ? 'writes' : 'error', message };
+}
+
+export class RedisMonitor implements Monitor {
+  readonly #reader = new RespReader('replies', LIMITS);
+  readonly #channel = new Channel<RespMessage>((bytes, onReply) => {
+    this.#reader.read(bytes, (reply) => reply.type === '>' || onReply(reply));
+  });
+  /** By names such as `GET` and `XINFO|STREAM`. Null for a command that does not exist. */
+  readonly #flags = new Map<string, readonly string[] | null>();
+
+  *open({ user, password, database }: Login): Exchange<void> {
+    const auth = password ? ['AUTH', user || 'default', password] : [];
+    yield* this.#run(['HELLO', '3', ...auth, 'SETNAME', MONITOR_NAME], 'the login');
+    if (/^[1-9]\d*$/.test(database)) yield* this.#run(['SELECT', database], 'the database');
+    // The setting `timeout` spares subscribers. Each of these may fail: NO-TOUCH is new in 7.2.
+    this.#channel.send(
+      encodedCommand('SSUBSCRIBE', MONITOR_NAME),
+      encodedCommand('CLIENT', 'NO-EVICT', 'ON'),
+      encodedCommand('CLIENT', 'NO-TOUCH', 'ON'),
+      encodedCommand('ECHO', MONITOR_NAME),
+    );
+    while ((yield* this.#channel.receive()).type !== '$');
+  }
+
+  *evaluate(queries: readonly Query[]): Exchange<readonly QueryResult[]> {
+    const commands = queries.map(wordsOf);
+    for (const [name] of commands) yield* this.#lookUp(nameOf(name));
+    const refusals = commands.map((words) => this.#refusalOf(words));
+    const results = yield* this.#read(commands.filter((_, i) => refusals[i] === undefined));
+    return refusals.map((refusal) => refusal ?? results.shift() ?? TOO_LARGE);
+  }
+
+  /** Redis has no locks. */
+  *lockWaits(): Exchange<readonly (readonly [number, number])[]> {
+    yield* [];
+    return [];
+  }
+
+  *terminate({ address }: Session): Exchange<void> {
+    yield* this.#run(['CLIENT', 'KILL', 'ADDR', address], 'to end a connection');
+  }
+
+  *promote(): Exchange<void> {
+    yield* this.#run(['REPLICAOF', 'NO', 'ONE'], 'to become the primary');
+  }
+
+  *#run(words: Words, purpose: string): Exchange<RespValue> {
+    this.#channel.send(encodedCommand(...words));
+    const reply = yield* this.#channel.receive();
+    if (isError(reply)) required(resultOf(reply, true), `Redis refused ${purpose}`);
+    return reply;
+  }
+
+  *#lookUp(name: string): Exchange<void> {
+    if (this.#flags.has(name)) return;
+    const [info] = (yield* this.#run(['COMMAND', 'INFO', name], 'to describe a command')).items;
+    this.#flags.set(name, null);
+    if (info === undefined || info.type === '_') return;
+    for (const { items } of [info, ...(info.items[SUBCOMMANDS]?.items ?? [])]) {
+      this.#flags.set(keywordOf(items[NAME]), items[FLAGS]?.items.map(keywordOf) ?? []);
+    }
+  }
+
+  #refusalOf([first, second]: Words): Failure | undefined {
+    const name = nameOf(first);
+    const flags = this.#flags.get(`${name}|${nameOf(second)}`) ?? this.#flags.get(name);
+    if (!flags) return { failure: 'error', message: `unknown command '${name}'` };
+    if (!flags.includes('READONLY')) {
+      const hint = /^(EVAL|EVALSHA|FCALL)$/.test(name) ? `; use ${name}_RO` : '';
+      return { failure: 'writes', message: `${name} is not a read-only command${hint}` };
+    }
+    if (flags.includes('BLOCKING')) return { failure: 'timeout', message: `${name} may block` };
+    return undefined;
+  }
+
+  /** Within a transaction the clock stands still, so no key expires between two commands. */
+  *#read(commands: readonly Words[]): Exchange<QueryResult[]> {
+    const encoded = commands.map((words) => encodedCommand(...words));
+    if (commands.length > 1) {
+      this.#channel.send(encodedCommand('MULTI'), ...encoded, encodedCommand('EXEC'));
+      for (let i = 0; i <= commands.length; i++) yield* this.#channel.receive();
+      const { type, items, isWhole } = yield* this.#channel.receive();
+      if (type === '*' && isWhole) return items.map((reply) => resultOf(reply, true));
+    }
+    // One malformed command aborts a transaction, and so does a full memory.
+    this.#channel.send(...encoded);
+    const results: QueryResult[] = [];
+    while (results.length < commands.length) {
+      const reply = yield* this.#channel.receive();
+      results.push(resultOf(reply, reply.isWhole));
+    }
+    return results;
+  }
+}

@@ -1,0 +1,212 @@
+/**
+ * # The protocol of Redis: RESP2, RESP3 and inline commands
+ *
+ * The reader of `impl/resp` does not fit here: it reads requests only, and refuses long ones where this one skips.
+ */
+import { NO_BYTES, Prefix } from './bytes.ts';
+import { MAX_VALUE_BYTES } from './text.ts';
+
+export interface RespValue {
+  /** Its first character, such as `$` or `*`. Null is `_` in both versions. */
+  readonly type: string;
+  /** The start of a scalar. */
+  readonly bytes: Buffer;
+  /** The first items of an aggregate. In a map, keys and values alternate. */
+  readonly items: RespValue[];
+  /** How many bytes or items there were. */
+  readonly length: number;
+}
+
+export interface RespMessage extends RespValue {
+  /** Whether nothing of it was skipped. */
+  readonly isWhole: boolean;
+}
+
+/** What is kept of one message. Beyond `bytes`, each string keeps enough to be shown. */
+export interface RespLimits {
+  readonly values: number;
+  readonly itemsPerAggregate: number;
+  readonly bytes: number;
+}
+
+const MAX_LINE_BYTES = 64 * 1024;
+const MAX_DEPTH = 200;
+const [CR, LF] = [13, 10];
+
+const scalar = (type: string, bytes: Buffer, length = bytes.length): RespValue => ({
+  type,
+  bytes,
+  items: [],
+  length,
+});
+
+export const isAggregate = ({ type }: RespValue): boolean => '*%~>'.includes(type);
+export const isError = ({ type }: RespValue): boolean => type === '-' || type === '!';
+
+/** A verbatim string begins with its format, such as `txt:`. */
+export const contentOf = ({ type, bytes }: RespValue): Buffer =>
+  type === '=' ? bytes.subarray(4) : bytes;
+
+/** For the names of commands and the like. */
+export const keywordOf = (value: RespValue | undefined): string =>
+  value?.bytes.toString('latin1', 0, 40).toUpperCase() ?? '';
+
+export const pairsOf = <Item>(items: readonly Item[]): [Item, Item][] =>
+  items.flatMap((key, i) => {
+    const value = i % 2 === 0 ? items[i + 1] : undefined;
+    return value === undefined ? [] : [[key, value]];
+  });
+
+const CONTROLS: Readonly<Record<string, string>> = {
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  a: '\x07',
+  b: '\b',
+};
+
+function unescaped(_: string, code: string): string {
+  if (code.length === 1) return CONTROLS[code] ?? code;
+  return String.fromCharCode(Number.parseInt(code.slice(1), 16));
+}
+
+/** Splits a command as people type it. */
+export function inlineWords(line: Buffer): Buffer[] {
+  const words = line
+    .toString('latin1')
+    .matchAll(/"((?:[^"\\]|\\.)*)"|'((?:\\'|[^'])*)'|[^ \t\r\n]+/g);
+  return Array.from(words, ([bare, inDouble, inSingle]) => {
+    const word = inDouble?.replace(/\\(x[\da-fA-F]{2}|.)/g, unescaped);
+    return Buffer.from(word ?? inSingle?.replaceAll("\\'", "'") ?? bare, 'latin1');
+  });
+}
+
+export const encodedCommand = (...words: readonly (string | Buffer)[]): Buffer =>
+  Buffer.concat([
+    Buffer.from(`*${words.length}\r\n`),
+    ...words.flatMap((word) => [`$${Buffer.byteLength(word)}\r\n`, word, '\r\n']).map(bytesOf),
+  ]);
+
+const bytesOf = (part: string | Buffer): Buffer =>
+  typeof part === 'string' ? Buffer.from(part) : part;
+
+function lengthIn(line: Buffer): number {
+  const digits = line.toString('latin1', 1, 20);
+  if (!/^(-1|\d{1,15})$/.test(digits)) throw new Error('a message with an impossible length');
+  return Number(digits);
+}
+
+/** Cuts a stream into messages. It throws on bytes that are none. */
+export class RespReader {
+  readonly #limits: RespLimits;
+  readonly #readsCommands: boolean;
+  readonly #line = new Prefix(MAX_LINE_BYTES);
+  /** The string whose content comes next. */
+  #string: { readonly type: string; readonly length: number; readonly start: Prefix } | undefined;
+  /** The aggregates that have begun, outermost first. */
+  readonly #open: { readonly value: RespValue; readonly isKept: boolean; missing: number }[] = [];
+  #keptValues = 0;
+  #keptBytes = 0;
+  #isWhole = true;
+
+  constructor(reads: 'commands' | 'replies', limits: RespLimits) {
+    this.#readsCommands = reads === 'commands';
+    this.#limits = limits;
+  }
+
+  get isWithinMessage(): boolean {
+    return this.#open.length > 0 || this.#string !== undefined || this.#line.length > 0;
+  }
+
+  /** Calls back with each message that `chunk` completes, and the offset of its end. */
+  read(chunk: Buffer, onMessage: (message: RespMessage, end: number) => void): void {
+    for (let offset = 0; offset < chunk.length; ) {
+      const start = offset;
+      let value: RespValue | undefined;
+      if (this.#string === undefined) {
+        const lineFeed = chunk.indexOf(LF, start);
+        offset = lineFeed < 0 ? chunk.length : lineFeed + 1;
+        this.#line.append(chunk, start, lineFeed < 0 ? offset : lineFeed);
+        if (lineFeed >= 0) value = this.#onLine();
+      } else {
+        const { type, length, start: content } = this.#string;
+        offset = Math.min(chunk.length, start + length + 2 - content.length);
+        content.append(chunk, start, offset);
+        if (content.length < length + 2) return;
+        this.#string = undefined;
+        value = scalar(type, content.take(), length);
+      }
+      const message = value && this.#onValue(value);
+      if (message !== undefined) onMessage(message, offset);
+    }
+  }
+
+  /** Returns the value, if the line is all of it. */
+  #onLine(): RespValue | undefined {
+    if (this.#line.length > MAX_LINE_BYTES) this.#isWhole = false;
+    const kept = this.#line.take();
+    const line = kept.at(-1) === CR ? kept.subarray(0, -1) : kept;
+    const type = String.fromCharCode(line[0] ?? 0);
+    if (this.#readsCommands && this.#open.length === 0 && type !== '*') {
+      const items = inlineWords(line).map((word) => scalar('$', word));
+      return { type: '*', bytes: NO_BYTES, items, length: items.length };
+    }
+    if (this.#readsCommands && this.#open.length > 0 && type !== '$') {
+      throw new Error('not a command of Redis');
+    }
+    if ('+-:,(#_'.includes(type)) return scalar(type, line.subarray(1));
+    if (!'$=!*%~>|'.includes(type)) throw new Error('not a reply of Redis');
+    const length = lengthIn(line);
+    if (length < 0) return scalar('_', NO_BYTES);
+    if (!'$=!'.includes(type)) return this.#begin(type, '%|'.includes(type) ? 2 * length : length);
+    const maxBytes = Math.max(MAX_VALUE_BYTES, this.#limits.bytes - this.#keptBytes);
+    this.#string = { type, length, start: new Prefix(Math.min(length, maxBytes)) };
+    this.#keptBytes += length;
+    if (length > maxBytes) this.#isWhole = false;
+    return undefined;
+  }
+
+  #begin(type: string, length: number): RespValue | undefined {
+    const value = { type, bytes: NO_BYTES, items: [], length };
+    if (length === 0) return value;
+    if (this.#open.length === MAX_DEPTH) throw new Error('a reply that is nested too deeply');
+    this.#open.push({ value, isKept: this.#add(value), missing: length });
+    return undefined;
+  }
+
+  /** Adds a value to the innermost aggregate, and returns whether it is kept. Attributes are not. */
+  #add(value: RespValue): boolean {
+    const parent = this.#open.at(-1);
+    if (value.type === '|' || parent?.isKept === false) return false;
+    if (parent === undefined) return true;
+    const { items } = parent.value;
+    const { values, itemsPerAggregate } = this.#limits;
+    const fits = this.#keptValues < values && items.length < itemsPerAggregate;
+    if (fits) {
+      items.push(value);
+      this.#keptValues++;
+    } else this.#isWhole = false;
+    return fits;
+  }
+
+  /** Returns the message, if this value was its last. */
+  #onValue(last: RespValue): RespMessage | undefined {
+    this.#add(last);
+    let value = last;
+    while (value.type !== '|') {
+      const parent = this.#open.at(-1);
+      if (parent === undefined) {
+        const { type, bytes, items, length } = value;
+        const message = { type, bytes, items, length, isWhole: this.#isWhole };
+        this.#keptValues = 0;
+        this.#keptBytes = 0;
+        this.#isWhole = true;
+        return message;
+      }
+      if (--parent.missing > 0) break;
+      this.#open.pop();
+      value = parent.value;
+    }
+    return undefined;
+  }
+}
