@@ -5,7 +5,6 @@ import type { z } from 'zod';
 import { firstIssue } from '../../impl/commandLine/firstIssue.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { BoundaryRefusal } from '../../refinement/framework/refusal.ts';
-import { addExercised, type Exercised } from '../search/campaign/gaps.ts';
 import type { CampaignOptions } from '../search/campaign/services.ts';
 import { Random } from '../simulation/random.ts';
 import { telling } from '../system/checkedFunctions.ts';
@@ -37,7 +36,6 @@ import {
   scenario as schema,
 } from './scenario.ts';
 import { NO_FAULTS_WITH_REQUESTS, serverOf } from './serial/checkRequests.ts';
-import { exercisedByRequests } from './serial/requestGaps.ts';
 import { RequestJudge } from './serial/requestJudge.ts';
 import {
   drawRequests,
@@ -143,12 +141,8 @@ export class Deployment implements Programs<Scenario> {
     return yield* this.#serialCheck.check(judge, scenario, seed, signal);
   }
 
-  exercised(run: Run, options: CampaignOptions): Exercised {
-    const { requests } = this.description;
-    if (requests === undefined || !(run.judge instanceof RequestJudge))
-      return exercisedBy(this, run, kindsIn(options));
-    return addExercised(exercisedBy(this, run, []), exercisedByRequests(requests, run.judge));
-  }
+  exercised = (run: Run, options: CampaignOptions) =>
+    exercisedBy(this, run, this.description.requests ? [] : kindsIn(options));
 
   #hostsOf(requests: Requests, counts: Scenario['counts']): readonly string[] {
     const server = serverOf(requests);

@@ -1,5 +1,6 @@
 /** # What a behaviour of `requests` has exercised. Requests that all fail in the same way have a serial order, too. */
-import { addExercised, type Exercised, errorKey } from '../../search/campaign/gaps.ts';
+import { type Count, type Exercised, errorKey } from '../../search/campaign/gaps.ts';
+
 import { overlap } from './orders.ts';
 import type { Exchange, RequestJudge } from './requestJudge.ts';
 import { formatIndex, formatRequest, parseRequest, type Requests } from './requests.ts';
@@ -14,10 +15,7 @@ function problemOf({ reply, failure }: Exchange): string | undefined {
   return reply.error === undefined ? undefined : `\`compare\` failed: ${reply.error}`;
 }
 
-export function exercisedByRequests(requests: Requests, judge: RequestJudge): Exercised {
-  const exercised: Exercised = {};
-  const count = (table: keyof Exercised, subject: string, amount: number): void =>
-    void addExercised(exercised, { [table]: { [subject]: amount } });
+export function countRequests(requests: Requests, judge: RequestJudge, count: Count): void {
   const countSuccesses = (table: keyof Exercised, gap: string, all: readonly Exchange[]): void => {
     const problems = all.flatMap((each) => problemOf(each) ?? []);
     count(table, gap, all.length - problems.length);
@@ -26,7 +24,7 @@ export function exercisedByRequests(requests: Requests, judge: RequestJudge): Ex
   const concurrent = judge.exchanges('concurrent');
   countSuccesses('required', 'no concurrent request succeeded', concurrent);
   const hasOverlap = concurrent.some((a) => concurrent.some((b) => a !== b && overlap(a, b)));
-  count('required', 'no requests overlapped', Number(hasOverlap));
+  count('required', 'no requests overlapped', hasOverlap);
   for (const part of ['setup', 'concurrent', 'after'] as const) {
     for (const [index, described] of (requests[part] ?? []).entries()) {
       const name =
@@ -38,5 +36,4 @@ export function exercisedByRequests(requests: Requests, judge: RequestJudge): Ex
     }
   }
   if (judge.dependsOnPauses) count('expected', PAUSES, 0);
-  return exercised;
 }

@@ -1,0 +1,232 @@
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { addExercised, formatGaps, gapsIn } from '../../search/campaign/gaps.ts';
+import { Random } from '../../simulation/random.ts';
+import { ROOT } from '../../testing/pages.ts';
+import { projectWith } from '../../testing/programs.ts';
+import { run } from '../behaviour.ts';
+import { Deployment } from '../deployment.ts';
+
+/** `routes` is the source of an object of handlers by path. Each returns a status, a body and headers. */
+const serverWith = (routes: string) => `import http from 'node:http';
+  const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
+  const routes = ${routes};
+  http.createServer(async (request, response) => {
+    const [status, body = {}, headers] = (await routes[request.url]?.(request)) ?? [404];
+    response.writeHead(status, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(body));
+  }).listen(80);`;
+
+const SERVER = `let [balance, isTaken, isLocked, latest] = [0, false, false, 0];
+  const token = crypto.randomUUID();
+  const deposit = async () => { const old = balance; await sleep(5); balance = old + 1; return [200]; };
+  ${serverWith(`{
+    async '/signup'() { if (isTaken) return [409]; await sleep(5); isTaken = true; return [201, { id: crypto.randomUUID() }]; },
+    '/deposit': deposit,
+    '/balance': () => [200, { balance }],
+    '/login': () => [200, { token }, { 'set-cookie': 'session=' + token + '; Secure' }],
+    '/private': ({ headers }) => headers.cookie === 'session=' + token && headers.authorization === token ? deposit() : [401],
+    async '/optimistic'() { const old = balance; await sleep(5); return old === balance ? [200, ++balance] : [409]; },
+    async '/halfDone'() { const old = balance++; await sleep(5); return old + 1 === balance ? [200] : [409]; },
+    async '/stuck'() { if (isLocked) await new Promise(() => {}); isLocked = true; await sleep(5); isLocked = false; return [200]; },
+    '/later'() { setTimeout(() => balance++, 200); return [202]; },
+    '/limited'() { const before = latest; latest = Date.now(); return [latest - before < 500 ? 429 : 200]; },
+    '/clock': () => [200, { balance, notes: 'x'.repeat(80), now: Date.now() }],
+  }`)}`;
+
+const filesFor = (server: string, parts: string) => ({
+  'api.js': server,
+  'parts.js': `export default { name: 'mine', programs: { api: './api.js' }, ${parts} };`,
+  'system.js': `import { definePrograms } from 'ironfleet/harness';
+    import parts from './parts.js';
+    export default definePrograms(parts);`,
+});
+
+async function deploymentOf(server: string, parts: string): Promise<() => Deployment> {
+  const folder = projectWith(filesFor(server, parts));
+  const { default: description } = await import(join(folder, 'parts.js'));
+  return () => new Deployment(description, join(folder, 'system.js'));
+}
+
+const runSeed = (deployment: Deployment, seed: number) =>
+  run(deployment, deployment.draw(new Random(seed), undefined), seed, undefined);
+
+/** The first refusal or error of a few behaviours, or else their gaps. */
+async function verdictOf(requests: string): Promise<string> {
+  const deployment = (await deploymentOf(SERVER, `requests: { to: 'http://api', ${requests} }`))();
+  const exercised = {};
+  try {
+    for (let seed = 1; seed <= 6; seed++) {
+      const made = runSeed(deployment, seed);
+      if (made.refusal) return made.refusal.story.map((line) => line.trim()).join(' ');
+      addExercised(exercised, deployment.exercised(made, {}));
+    }
+  } catch (error) {
+    return `error: ${error.message}`;
+  }
+  const gaps = gapsIn(exercised);
+  return `${gaps.some(({ isFatal }) => isFatal) ? 'not green' : 'green'}: ${formatGaps(gaps)}`;
+}
+
+const BALANCE = "after: ['GET /balance']";
+const PRIVATE = `([{ body }]) => ({ method: 'POST', path: '/private', headers: { authorization: body.token } })`;
+
+test.for([
+  [
+    'a lost update',
+    `concurrent: ['POST /deposit'], ${BALANCE}`,
+    /Then GET \/balance got 200 {"balance":\d}. One after the other, GET \/balance gets 200 {"balance":[234]}/,
+  ],
+  [
+    'a token and a cookie',
+    `setup: ['POST /login'], concurrent: [${PRIVATE}], ${BALANCE}`,
+    /POST \/private got 200. Then GET/,
+  ],
+  [
+    'a request that never ends',
+    "concurrent: ['POST /stuck']",
+    /got 200.* no response \(timeout after 10000 ms\).*the \w+ gets 200/,
+  ],
+  ['a conflict', `concurrent: ['POST /optimistic'], ${BALANCE}`, /got 200.* 409/],
+  [
+    'a retryable conflict',
+    `concurrent: ['POST /optimistic'], ${BALANCE}, retryable: [409]`,
+    /^green: $/,
+  ],
+  [
+    'a retryable conflict with an effect',
+    `concurrent: ['POST /halfDone'], ${BALANCE}, retryable: [409]`,
+    /must have no effect/,
+  ],
+  ['work after the response', `concurrent: ['POST /later'], ${BALANCE}`, /^green: $/],
+  [
+    'a rate limit',
+    "concurrent: ['GET /limited']",
+    /^green: some responses match only a serial order without pauses/,
+  ],
+  [
+    'ids',
+    "concurrent: ['POST /signup'], compare: 'body'",
+    /^error: .*differ even if no requests overlap/,
+  ],
+  [
+    'times',
+    "concurrent: ['POST /later'], after: ['GET /clock']",
+    /^error: .*requests.after\[0\].*\(.body.now is \d+, not \d+\)/s,
+  ],
+  [
+    'times that are left out',
+    "concurrent: ['POST /deposit'], after: [{ path: '/clock', compare: ({ body }) => body.balance }]",
+    /Then GET \/clock got \d\./,
+  ],
+  ['a wrong path', "concurrent: ['POST /none']", /^not green: no concurrent request succeeded/],
+  [
+    'a wrong port',
+    "to: 'http://api:81', concurrent: ['POST /deposit']",
+    /^not green: .*ECONNREFUSED/,
+  ],
+  [
+    'one wrong path',
+    "concurrent: ['POST /later', 'POST /private']",
+    /^green: POST \/private in `concurrent` never succeeded/,
+  ],
+  [
+    'a comparison of nothing',
+    "concurrent: ['POST /deposit'], compare: ({ body }) => body.none",
+    /^not green/,
+  ],
+  [
+    'a function that throws',
+    "setup: ['POST /none'], concurrent: [([{ body }]) => body.user.path]",
+    /^error: `requests.concurrent\[0\]` cannot be sent: .*POST \/none got 404/s,
+  ],
+])('the verdict on %s', async ([, requests, verdict]) => {
+  expect(await verdictOf(requests)).toMatch(verdict);
+});
+
+test('a race is shrunk to two requests, and replayed', () => {
+  const requests = "requests: { to: 'http://api', concurrent: ['POST /signup', 'GET /balance'] }";
+  const cwd = projectWith(filesFor(SERVER, requests));
+  const ironfleet = (...args: string[]) =>
+    spawnSync(process.execPath, [join(ROOT, 'dist/harness/cli.js'), ...args], {
+      cwd,
+      encoding: 'utf8',
+    });
+  const found = ironfleet('campaign', 'system.js', '--seed', '1', '--jobs', '1');
+  expect(found.stdout).toMatch(
+    /Both POST \/signup got 201.\n +One after the other, the second gets 409./,
+  );
+  const again = ironfleet('replay', 'system.failure.json');
+  expect([found.status, again.status]).toEqual([1, 1]);
+  expect(found.stdout).toContain(again.stdout);
+});
+
+test('clients wait for the program of `after`', async () => {
+  const clients = `clients: { after: 'api', request: () => 0, call: async () => (await fetch('http://api')).status,
+    machine: { initial: 0, handle: (state) => ({ state, reply: 404 }) } }, faults: [], duration: 100`;
+  const late = `await new Promise((done) => setTimeout(done, 500)); ${serverWith('{}')}`;
+  const { judge } = runSeed((await deploymentOf(late, clients))(), 1);
+  const types = judge.steps.flatMap(({ output }) => output.map(({ type }) => type));
+  expect([types.includes('reply'), types.includes('failure')]).toEqual([true, false]);
+});
+
+/** Statements over the shared `x` and `y`, and a request's own `own`. */
+const STATEMENTS = ['own = x', 'own += y', 'x = own + 1', 'y = own + 2', 'x++', 'own = ++y'];
+
+/** Computes every permutation with plain functions, without the simulator. */
+function hasSerialOrder(routes: readonly string[][], calls, last: number[]): boolean {
+  const search = (left, [x, y]: number[]): boolean =>
+    left.length === 0
+      ? x === last[0] && y === last[1]
+      : left.some((call) => {
+          const body = `let own = 0; ${routes[call.route].join(';')}; return [own, x, y];`;
+          const [own, ...state] = new Function('x', 'y', body)(x, y);
+          const rest = left.filter((other) => other !== call);
+          return (
+            own === call.own && rest.every(({ ended }) => ended > call.began) && search(rest, state)
+          );
+        });
+  return search(calls, [0, 0]);
+}
+
+function callsIn(steps) {
+  const calls = new Map();
+  for (const { program, time, output } of steps) {
+    for (const { type, value } of output) {
+      if (type === 'call') calls.set(program, { route: Number(value.at(-1)), began: time });
+      if (type === 'reply')
+        Object.assign(calls.get(program), { own: value.compared.body, ended: time });
+    }
+  }
+  const last = calls.get('client0').own;
+  calls.delete('client0');
+  return [[...calls.values()], last] as const;
+}
+
+test('on generated servers the verdict is that of a brute-force search, whatever is cached', async () => {
+  const verdicts = new Set<boolean>();
+  for (let server = 0; server < 4; server++) {
+    const random = new Random(server);
+    const routes = [0, 1].map(() => [0, 1, 2].map(() => random.pick(STATEMENTS)));
+    const handlers = routes.map((statements, index) => {
+      const body = statements.map(
+        (each) => `${random.happens(0.5) ? 'await sleep(2);' : ''}${each};`,
+      );
+      return `async '/${index}'() { let own = 0; ${body.join('')} return [200, own]; }`;
+    });
+    const make = await deploymentOf(
+      `let [x, y] = [0, 0]; ${serverWith(`{ ${handlers}, '/all': () => [200, [x, y]] }`)}`,
+      "requests: { to: 'http://api', concurrent: ['POST /0', 'POST /1'], after: ['GET /all'], compare: 'body' }",
+    );
+    const deployment = make();
+    for (let seed = 8 * server; seed < 8 * server + 8; seed++) {
+      const { judge, refusal } = runSeed(deployment, seed);
+      expect(refusal === undefined, `seed ${seed}`).toBe(
+        hasSerialOrder(routes, ...callsIn(judge.steps)),
+      );
+      verdicts.add(refusal === undefined);
+      if (seed % 8 === 7) expect(runSeed(make(), seed).refusal?.message).toBe(refusal?.message);
+    }
+  }
+  expect(verdicts.size).toBe(2);
+});
