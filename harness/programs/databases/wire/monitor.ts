@@ -1,9 +1,10 @@
 /** # What the monitors of all protocols share */
 import { NO_BYTES } from './bytes.ts';
-import type { Exchange, QueryResult } from './wire.ts';
+import type { Exchange, Query, QueryResult } from './wire.ts';
 
 export const MAX_RESULT_ROWS = 100_000;
-export const MAX_RESULT_BYTES = 32 * 1024 * 1024;
+/** Less than MariaDB's longest packet, so that a row which was cut is always too large. */
+export const MAX_RESULT_BYTES = 15 * 1024 * 1024;
 export const QUERY_TIMEOUT_MS = 1000;
 export const MONITOR_NAME = 'ironfleet';
 
@@ -14,6 +15,9 @@ export const TOO_LARGE: Failure = {
   message: `the result has more than ${MAX_RESULT_ROWS} rows or ${MAX_RESULT_BYTES >> 20} MB; select less`,
 };
 
+export const isSql = (query: Query): query is string =>
+  typeof query === 'string' && !query.includes('\0');
+
 export const NOT_SQL: Failure = {
   failure: 'error',
   message: 'a query of this server is a string of SQL without zero bytes',
@@ -21,11 +25,11 @@ export const NOT_SQL: Failure = {
 
 export const NOT_A_QUERY: Failure = {
   failure: 'writes',
-  message: 'only SELECT, WITH, VALUES, TABLE and SHOW are evaluated',
+  message: 'not a query that only reads: write a SELECT without INTO',
 };
 
 /** Comments that nest, or that MariaDB executes, do not match. */
-const SPACE_OR_COMMENT = /[\s(]+|(?:--|#)[^\r\n]*|\/\*(?!!|M!)(?:(?!\/\*|\*\/).)*\*\//sy;
+const SPACE_OR_COMMENT = /[\s(]+|(?:--|#)[^\r\n]*\r?\n|\/\*(?!!|M!)(?:(?!\/\*|\*\/).)*\*\//sy;
 
 /** Returns the first word of a statement, in lower case. */
 export function firstKeyword(sql: string): string {

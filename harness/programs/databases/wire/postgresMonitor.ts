@@ -8,6 +8,7 @@ import { Cursor, FrameReader } from './bytes.ts';
 import {
   Channel,
   type Failure,
+  isSql,
   isSqlQuery,
   lockWaitsOf,
   MAX_RESULT_BYTES,
@@ -81,8 +82,6 @@ const EXECUTE = Buffer.concat([
   message('D', 'P'),
   message('E', '', integer(MAX_RESULT_ROWS + 1, 4)),
 ]);
-
-const isSql = (query: Query): query is string => typeof query === 'string' && !query.includes('\0');
 
 export class PostgresMonitor implements Monitor {
   readonly #frames = new FrameReader(MESSAGES, MAX_RESULT_BYTES + 1);

@@ -1,17 +1,15 @@
 /** # The protocol of each kind of server */
 import type { DatabaseKind } from '../definitions.ts';
+import { MariadbDecoder } from './mariadbDecoder.ts';
+import { MariadbMonitor } from './mariadbMonitor.ts';
 import { PostgresDecoder } from './postgresDecoder.ts';
 import { PostgresMonitor } from './postgresMonitor.ts';
 import { RedisDecoder } from './redisDecoder.ts';
 import { RedisMonitor } from './redisMonitor.ts';
 import type { Wire } from './wire.ts';
 
-const missing = (): never => {
-  throw new Error('not built yet');
-};
-
 export const WIRES: Readonly<Record<DatabaseKind, Wire>> = {
   postgres: { newDecoder: () => new PostgresDecoder(), newMonitor: () => new PostgresMonitor() },
   redis: { newDecoder: () => new RedisDecoder(), newMonitor: () => new RedisMonitor() },
-  mariadb: { newDecoder: missing, newMonitor: missing },
+  mariadb: { newDecoder: () => new MariadbDecoder(), newMonitor: () => new MariadbMonitor() },
 };
