@@ -2,6 +2,7 @@
 import { show } from '../../spec/framework/difference.ts';
 import { refuseWith } from '../search/campaign/determinism.ts';
 import type { Failure } from '../search/campaign/failure.ts';
+import type { WireEvent } from './databases/wire/wire.ts';
 import { formatOutput } from './record.ts';
 import type { Output, Step } from './world/messages.ts';
 
@@ -14,21 +15,39 @@ export const CAUSES = [
 /** How many characters of a line or a value are compared. */
 const COMPARED = 10_000;
 
-function formatEffect(output: Output): readonly string[] {
-  if (output.type === 'observed')
-    return [`observes ${output.name} ${show(output.value, COMPARED)}`];
-  return formatOutput(output, COMPARED);
+/** `isVolatile` if the step's reply has figures that no seed decides, such as those of memory. */
+function formatEffect(output: Output, isVolatile: boolean): readonly string[] {
+  switch (output.type) {
+    case 'observed':
+      return [`observes ${output.name} ${show(output.value, COMPARED)}`];
+    case 'wire':
+      return [formatEvent(output.event, isVolatile).slice(0, COMPARED)];
+    case 'lockWait':
+      return [`waits for a lock of ${output.holders.map((number) => `#${number}`).join(' ')}`];
+    case 'committed':
+      return [`${output.of} has committed ${show(output.results, COMPARED)}`];
+    default:
+      return formatOutput(output, COMPARED);
+  }
+}
+
+function formatEvent(event: WireEvent, isVolatile: boolean): string {
+  if (event.type === 'statement') return ['statement', event.text, ...event.parameters].join(' ');
+  return isVolatile ? event.type : `${event.type} ${event.text}`;
 }
 
 /** All of a step that the seed decides. */
-export const formatStep = ({ time, program, action, sent, output }: Step): string =>
-  [
+export function formatStep({ time, program, action, connection, sent, output }: Step): string {
+  const isVolatile = sent.some(({ text, hash }) => hash === undefined && /^\d+ byte/.test(text));
+  return [
     `at ${time.toFixed(1)} ms ${program} ${action}`,
+    ...(connection ? [`connection #${connection.number} of ${connection.peer}`] : []),
     ...sent.map(({ to, text, hash }) =>
       hash === undefined ? `sends to ${to}` : `sends ${text} to ${to} (hash ${hash.toString(16)})`,
     ),
-    ...output.flatMap(formatEffect),
+    ...output.flatMap((each) => formatEffect(each, isVolatile)),
   ].join(', ');
+}
 
 /** The index of the first item in which two sequences differ, or at which one of them ends. */
 function firstDifference<Item>(a: ArrayLike<Item>, b: ArrayLike<Item>): number | undefined {

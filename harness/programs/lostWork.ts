@@ -4,10 +4,15 @@
  * When progress never comes, the last steps are heartbeats, and explain nothing. Work is lost near a fault, or in a
  * step of a kind that is rare in the behaviour.
  */
-import type { Step } from './world/messages.ts';
+import type { Output, Step } from './world/messages.ts';
 
 /** How many steps are chosen besides the faults, and how many of them for being rare. */
 const [MAX_STEPS, MAX_RARE] = [11, 5];
+
+function textOf(output: Output): string {
+  if (output.type === 'wire') return output.event.text;
+  return 'name' in output ? output.name : 'text' in output ? output.text : '';
+}
 
 /** Steps are of one kind if they differ only in numbers and identifiers. */
 function kindsOf(steps: readonly Step[]): readonly string[] {
@@ -16,7 +21,7 @@ function kindsOf(steps: readonly Step[]): readonly string[] {
     [
       ...[program, action, packets[received]?.text],
       ...sent.map(({ to, text }) => `${to} ${text}`),
-      ...output.map((each) => ('name' in each ? each.name : 'text' in each ? each.text : '')),
+      ...output.map(textOf),
     ]
       .join()
       .replace(/[\w-]*\d[\w-]*/g, '#'),

@@ -4,8 +4,9 @@
  * They come from one more run, in a world that records stacks. The verdict and the numbers of steps are always those
  * of the first run.
  */
-import type { BehaviourRecord, Dependency, RecordedStep } from '../evidence/record/record.ts';
+import type { BehaviourRecord, Dependency, RecordedStatement, RecordedStep } from '../evidence/record/record.ts';
 import type { Run } from './behaviour.ts';
+import { type StatementSource, sourcesOf } from './statementSources.ts';
 import type { Step, StepTrace, TraceOrder } from './world/messages.ts';
 import { ask, type Stop, type Waiting } from './worldThread.ts';
 
@@ -14,6 +15,8 @@ export interface TracedStep extends Pick<Step, 'program' | 'time' | 'action'>, S
   readonly number: number;
   /** Such as `12`, and `12.1` for the first silent step after that. */
   readonly label: string;
+  /** For each statement that it receives, if it is a step of a database server. */
+  readonly statements?: readonly StatementSource[] | undefined;
 }
 
 /** How many silent steps that follow directly from a fault are shown with a failure of liveness. */
@@ -21,6 +24,9 @@ const AFTER_FAULTS = 2;
 
 /** Silent steps may follow the last step, and the time of a step that hangs is known only roughly. */
 const AFTER_LAST_MS = 250;
+
+/** The line of a statement may be known only when its result arrives, which can be this many steps after the last. */
+const STEPS_FOR_RESULTS = 40;
 
 /** Runs a behaviour again, and passes each step on until `take` returns false. */
 export function* retrace(
@@ -51,23 +57,59 @@ const traces = new WeakMap<Run, readonly TracedStep[]>();
 export function* tracing(run: Run, signal: Stop): Waiting<readonly TracedStep[]> {
   const known = traces.get(run);
   if (known !== undefined) return known;
-  const { steps } = run.judge;
-  const traced: TracedStep[] = [];
-  let [number, silent] = [-1, 0];
-  const take = ({ program, time, action, trace }: Step): boolean => {
+  const [{ steps }, limit] = [run.judge, stepLimitOf(run)];
+  const [traced, numbered]: [TracedStep[], Step[]] = [[], []];
+  let silent = 0;
+  const take = (step: Step): boolean => {
+    const { program, time, action, trace } = step;
     if (trace === undefined) return false;
     if (trace.isSilent) silent++;
     else {
-      [number, silent] = [number + 1, 0];
-      if (steps[number]?.program !== program || steps[number]?.action !== action) return false;
+      const expected = steps[numbered.length] ?? step;
+      if (expected.program !== program || expected.action !== action) return false;
+      numbered.push(step);
+      silent = 0;
     }
+    const number = numbered.length - 1;
     const label = trace.isSilent ? `${number}.${silent}` : `${number}`;
-    traced.push({ program, time, action, ...trace, number, label });
+    const isBeyond = numbered.length + Number(trace.isSilent) > limit;
+    if (!isBeyond && number < steps.length)
+      traced.push({ program, time, action, ...trace, number, label });
     return true;
   };
-  yield* retrace(run, { steps: stepLimitOf(run) }, signal, take);
-  traces.set(run, traced);
-  return traced;
+  const hasDatabase = run.order.machines.some(({ database }) => database !== undefined);
+  const more = hasDatabase && limit === steps.length ? STEPS_FOR_RESULTS : 0;
+  yield* retrace(run, { steps: limit + more }, signal, take);
+  const sources = sourcesOf(numbered);
+  const result = traced.map((step) =>
+    sources.has(step.number) && !step.isSilent ? { ...step, statements: sources.get(step.number) } : step,
+  );
+  traces.set(run, result);
+  return result;
+}
+
+/** The statements with their source lines and clients, and with the indexes that their steps have in the trace. */
+function tracedStatements(
+  { statements, participants }: BehaviourRecord,
+  traced: readonly TracedStep[],
+  indexOf: (number: number) => number,
+): readonly RecordedStatement[] | undefined {
+  let position = 0;
+  return statements?.map((statement, index) => {
+    const { step, sentBy, waits, result } = statement;
+    position = statements[index - 1]?.step === step ? position + 1 : 0;
+    const { line, requester } = traced[indexOf(step)]?.statements?.[position] ?? {};
+    const client = participants.findIndex(({ name, kind }) => name === requester && kind === 'client');
+    return {
+      ...statement,
+      source: line,
+      client: statement.client ?? (client < 0 ? undefined : client),
+      step: indexOf(step),
+      sentBy: sentBy === undefined ? undefined : indexOf(sentBy),
+      waits: waits.map((wait) => ({ ...wait, step: indexOf(wait.step) })),
+      result: result && { ...result, step: indexOf(result.step) },
+    };
+  });
 }
 
 /** The same record with source lines, and with the silent steps between the others. */
@@ -112,6 +154,7 @@ export function withTrace(record: BehaviourRecord, traced: readonly TracedStep[]
       before: indexOf(fault.before),
       until: optional(fault.until),
     })),
+    ...(record.statements && { statements: tracedStatements(record, traced, indexOf) }),
     healed: optional(record.healed),
     refusal: refusal && {
       ...refusal,

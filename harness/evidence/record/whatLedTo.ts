@@ -1,5 +1,6 @@
 /** # What led to a refusal */
 import type { BehaviourRecord } from './record.ts';
+import { relevantStatements, stepsOf } from './relevantStatements.ts';
 
 /** How many steps a reader can be shown. */
 const FEW = 20;
@@ -22,7 +23,7 @@ export interface WhatLed {
  * If something did not come about in a network that works, the few steps before that are all needed: a restart
  * changes nothing that a later step uses, but without it the others would have had their effect.
  */
-export function whatLedTo({ steps, refusal, healed = 0, level }: BehaviourRecord): WhatLed {
+export function byDependencies({ steps, refusal, healed = 0, level }: BehaviourRecord): WhatLed {
   const arePrograms = level === 'program';
   const distances = new Map<number, number>();
   const { step, dependsOn = [] } = refusal ?? {};
@@ -47,6 +48,22 @@ export function whatLedTo({ steps, refusal, healed = 0, level }: BehaviourRecord
   const next = sorted[arePrograms ? FEW_OF_PROGRAMS : FEW];
   const near = next === undefined ? sorted.at(-1) : Math.max(sorted[1] ?? 0, next - 1);
   return { distances, near: near ?? 0 };
+}
+
+/** As `byDependencies`; but where statements matter, the near steps are those of the table of sessions. */
+export function whatLedTo(record: BehaviourRecord): WhatLed {
+  const led = byDependencies(record);
+  const relevant = record.statements && relevantStatements(record, led.distances);
+  if (relevant === undefined) return led;
+  const near = relevant.statements
+    .flatMap((statement) => [statement.sentBy ?? statement.step, ...stepsOf(statement)])
+    .concat(relevant.steps)
+    .filter((step) => step <= relevant.end);
+  const distances = new Map([
+    ...Array.from(led.distances, ([step, distance]) => [step, distance && distance + 1] as const),
+    ...near.map((step) => [step, Math.min(1, led.distances.get(step) ?? 1)] as const),
+  ]);
+  return { distances, near: 1 };
 }
 
 /** The few steps of these that are closest, in their order. */

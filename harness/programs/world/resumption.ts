@@ -5,10 +5,10 @@
  * at its first effect: it makes or settles a promise, starts asynchronous work, writes or prints.
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks';
-import { isAbsolute, sep } from 'node:path';
 import { promiseHooks } from 'node:v8';
-import { builtIn, running } from './seams.ts';
+import { running } from './seams.ts';
 import type { Position } from './sourceMaps.ts';
+import { fileOf, isInUsersFile, stack } from './stackFrames.ts';
 
 export interface Resumption {
   /** The `await`, or the head of the callback. */
@@ -30,33 +30,11 @@ const [AWAIT_FRAMES, CALLBACK_FRAMES] = [6, 100];
 /** A stack costs about 20 microseconds. Later steps have no source line. */
 const MAX_STACKS = 1_000_000;
 
-/** Unlike `Error.prepareStackTrace`, programs cannot see it. */
-const { overrideStackTrace } = builtIn<{
-  overrideStackTrace: WeakMap<object, (error: object, frames: NodeJS.CallSite[]) => unknown>;
-}>('internal/errors');
-const [RealError, { captureStackTrace }] = [Error, Error];
-
-function stack(limit: number): readonly NodeJS.CallSite[] {
-  const holder: { stack?: unknown } = {};
-  const { stackTraceLimit } = RealError;
-  overrideStackTrace.set(holder, (_, frames) => frames);
-  Reflect.set(RealError, 'stackTraceLimit', limit);
-  captureStackTrace(holder, stack);
-  Reflect.set(RealError, 'stackTraceLimit', stackTraceLimit);
-  const frames = holder.stack;
-  return Array.isArray(frames) ? frames : [];
-}
-
-const fileOf = (frame: NodeJS.CallSite): string => frame.getFileName() ?? '';
-
 /** The simulator, Node's hooks, and built-in functions such as `then`. */
 const isMachinery = (frame: NodeJS.CallSite): boolean =>
   /^(?:file:|node:internal\/(?:promise|async)_hooks|$)/.test(fileOf(frame));
 
-function isUsers(frame: NodeJS.CallSite): boolean {
-  const file = fileOf(frame);
-  return isAbsolute(file) && !file.includes(`${sep}node_modules${sep}`) && !frame.isAsync();
-}
+const isUsers = (frame: NodeJS.CallSite): boolean => isInUsersFile(frame) && !frame.isAsync();
 
 function resumptionAt(frame: NodeJS.CallSite, since?: StepRef): Resumption {
   const functionLine = (frame.getEnclosingLineNumber() ?? 1) - 1;

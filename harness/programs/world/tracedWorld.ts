@@ -5,6 +5,7 @@
  * steps: those that resume the user's code and show nothing else.
  */
 import { relative } from 'node:path';
+import { CallSites } from './callSites.ts';
 import { Breakpoint } from './inspector.ts';
 import type { Step, TraceOrder, WorldOrder } from './messages.ts';
 import { type Resumption, Resumptions, type StepRef } from './resumption.ts';
@@ -22,17 +23,26 @@ export class TracedWorld extends World {
   readonly #trace: TraceOrder;
   readonly #report: (step: Step) => void;
   readonly #breakpoint: Breakpoint | undefined;
+  readonly #callSites: CallSites | undefined;
   readonly #faults = new Set<number | undefined>();
   #reported = 0;
 
   constructor(order: WorldOrder, trace: TraceOrder, report: (step: Step) => void) {
     resumptions = trace.inspect ? undefined : new Resumptions();
     super(order, () => {});
-    const add = this.unsent.add.bind(this.unsent);
+    const hasDatabase = order.machines.some(({ database }) => database !== undefined);
+    this.#callSites = hasDatabase && !trace.inspect ? new CallSites(this) : undefined;
+    const { unsent } = this;
+    const [add, remove] = [unsent.add.bind(unsent), unsent.delete.bind(unsent)];
     // A write to a socket may have no other effect.
-    this.unsent.add = (socket) => {
+    unsent.add = (socket) => {
       resumptions?.sample();
+      this.#callSites?.onWrite(socket);
       return add(socket);
+    };
+    unsent.delete = (socket) => {
+      this.#callSites?.onFlush(socket);
+      return remove(socket);
     };
     this.#trace = trace;
     this.#report = report;
@@ -71,6 +81,7 @@ export class TracedWorld extends World {
     const { step } = this;
     const shown = super.endStep(...args);
     const resumed = resumptions?.take();
+    const sites = this.#callSites?.take();
     const isKept = shown !== undefined || (resumed && this.#reported < this.steps + MAX_SILENT);
     if (step === undefined || !isKept) return shown;
     const ref: StepRef = resumptions?.step ?? { index: undefined };
@@ -82,7 +93,7 @@ export class TracedWorld extends World {
     const source = resumed && outside(() => this.#sourceOf(resumed));
     ref.index = this.#reported++;
     if (step.fault) this.#faults.add(ref.index);
-    this.#report({ ...step, trace: { isSilent: shown === undefined, causes, source } });
+    this.#report({ ...step, trace: { isSilent: shown === undefined, causes, source, ...sites } });
     return shown;
   }
 
@@ -96,6 +107,7 @@ export class TracedWorld extends World {
 
   override end(): void {
     this.#breakpoint?.close();
+    this.#callSites?.stop();
     resumptions?.stop();
     resumptions = undefined;
     super.end();

@@ -1,0 +1,58 @@
+/** # Connections to database servers, by name and as lanes */
+import type { BehaviourRecord, RecordedStep } from './record.ts';
+
+/** Such as `db ← api1 #2`. */
+export function connectionName(
+  { connections = [], participants }: BehaviourRecord,
+  index: number,
+): string {
+  const { server = -1, peer = -1, number } = connections[index] ?? {};
+  return `${participants[server]?.name} ← ${participants[peer]?.name} #${number}`;
+}
+
+export const formatWait = (holders: readonly string[]): string =>
+  `waits for a lock${holders.length > 0 ? ` held by ${holders.join(' and ')}` : ''}`;
+
+/** What a step of a program did besides receiving and sending, with its wait for a lock. */
+export function outputOf(
+  record: BehaviourRecord,
+  { output, waitsFor }: RecordedStep,
+): RecordedStep['output'] {
+  if (waitsFor === undefined) return output;
+  return [formatWait(waitsFor.map((holder) => connectionName(record, holder))), ...(output ?? [])];
+}
+
+/** The same behaviour, in which each connection is a participant that takes its server's steps. */
+export function withConnectionLanes(record: BehaviourRecord): BehaviourRecord {
+  const { connections, participants, steps, packets, faults } = record;
+  if (connections === undefined) return record;
+  const laneOf = (step: number | undefined): number | undefined => {
+    const connection = steps[step ?? -1]?.connection;
+    return connection === undefined ? undefined : participants.length + connection;
+  };
+  const lanesOf = (who: number | undefined): readonly number[] =>
+    connections.flatMap(({ server }, index) => (server === who ? participants.length + index : []));
+  return {
+    ...record,
+    participants: [
+      ...participants,
+      ...connections.map((_, index) => ({
+        name: connectionName(record, index),
+        kind: 'connection' as const,
+      })),
+    ],
+    steps: steps.map((step, index) => ({ ...step, participant: laneOf(index) ?? step.participant })),
+    packets: packets.map((packet) => ({
+      ...packet,
+      from: laneOf(packet.sentBy) ?? packet.from,
+      to: laneOf(packet.receivedBy[0]) ?? packet.to,
+    })),
+    faults: faults.flatMap((fault) => [
+      fault,
+      // A server that is down or paused is so for all of its connections.
+      ...(fault.kind === 'host crashed' || fault.kind === 'host paused'
+        ? lanesOf(fault.participants[0]).map((lane) => ({ ...fault, participants: [lane] }))
+        : []),
+    ]),
+  };
+}

@@ -1,0 +1,92 @@
+/** # What a record has of database servers: connections, statements, and labels for their packets */
+import { terminalLine } from '../../impl/commandLine/terminalText.ts';
+import type {
+  BehaviourRecord,
+  RecordedPacket,
+  RecordedStatement,
+} from '../evidence/record/record.ts';
+import type { WireEvent } from './databases/wire/wire.ts';
+import { isSetup, summarize } from './statementSummary.ts';
+import { trafficOf } from './statements.ts';
+import type { MachineOrder, Step } from './world/messages.ts';
+
+/** How many characters the label of a packet has. */
+const MAX_LABEL = 160;
+
+/** Unlike `FIN` or `RST`, it says nothing. */
+const isUnlabelled = (packet: RecordedPacket | undefined): boolean =>
+  /^\d+ byte/.test(packet?.text ?? '');
+
+function labelOf(texts: readonly string[]): string {
+  const text = texts.join('; ');
+  return terminalLine(text.length > MAX_LABEL ? `${text.slice(0, MAX_LABEL)}…` : text);
+}
+
+/** The labels of the packets on connections to databases, by packet. */
+function labelsOf(
+  record: BehaviourRecord,
+  steps: readonly Step[],
+  statements: readonly RecordedStatement[],
+): ReadonlyMap<number, string> {
+  const summaries = new Map<number, string[]>();
+  for (const { step, summary } of statements)
+    summaries.set(step, [...(summaries.get(step) ?? []), summary]);
+  const labels = new Map<number, string>();
+  for (const [index, { received = -1, sent }] of record.steps.entries()) {
+    const textsOf = (...types: readonly WireEvent['type'][]): readonly string[] =>
+      (steps[index]?.output ?? []).flatMap((each) =>
+        each.type === 'wire' && types.includes(each.event.type) ? each.event.text : [],
+      );
+    const [replies, protocol] = [textsOf('result', 'push'), textsOf('protocol')];
+    // An event of the protocol does not say who sent it, but a request comes before its reply.
+    const hasRequest = isUnlabelled(record.packets[received]);
+    const request = summaries.get(index) ?? protocol.slice(0, Number(hasRequest));
+    const others = summaries.has(index) ? protocol : protocol.slice(request.length);
+    const reply = replies.length > 0 ? replies : others.slice(-1);
+    const last = sent.findLast((packet) => isUnlabelled(record.packets[packet]));
+    if (hasRequest && request.length > 0) labels.set(received, labelOf(request));
+    if (last !== undefined && reply.length > 0) labels.set(last, labelOf(reply));
+  }
+  return labels;
+}
+
+/** The same record, with what the servers among `machines` have reported in `steps`. */
+export function withStatements(
+  record: BehaviourRecord,
+  machines: readonly MachineOrder[],
+  steps: readonly Step[],
+): BehaviourRecord {
+  const kinds = new Map(machines.flatMap(({ name, database }) => (database ? [[name, database.kind]] : [])));
+  if (kinds.size === 0) return record;
+  const { participants, packets } = record;
+  const indexOf = (name: string): number => participants.findIndex((each) => each.name === name);
+  const traffic = trafficOf(steps);
+  const statements = traffic.statements.map((statement): RecordedStatement => {
+    const { server = '', peer = '' } = traffic.connections[statement.connection] ?? {};
+    const kind = kinds.get(server) ?? 'postgres';
+    const summary = summarize(kind, statement.text, statement.parameters);
+    return {
+      ...{ ...statement, summary, isSetup: isSetup(kind, summary) },
+      sentBy: packets[steps[statement.step]?.received ?? -1]?.sentBy,
+      client: participants[indexOf(peer)]?.kind === 'client' ? indexOf(peer) : undefined,
+    };
+  });
+  const labels = labelsOf(record, steps, statements);
+  const waits = new Map(statements.flatMap((each) => each.waits).map(({ step, holders }) => [step, holders]));
+  return {
+    ...record,
+    statements,
+    connections: traffic.connections.map(({ server, peer, number }) => ({
+      ...{ server: indexOf(server), peer: indexOf(peer), number },
+    })),
+    steps: record.steps.map((step, index) => ({
+      ...step,
+      connection: traffic.connectionAt[index],
+      waitsFor: waits.get(index),
+    })),
+    packets: packets.map((packet, index) => {
+      const text = labels.get(index);
+      return text === undefined ? packet : { ...packet, text, message: text };
+    }),
+  };
+}

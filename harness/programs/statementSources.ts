@@ -1,0 +1,108 @@
+/**
+ * # The user's line that sent each statement
+ *
+ * There are two clues: the call site of the write, and that of the promise which the driver settled with the
+ * result. The second is right also when a pool or a queue has sent the statement later, so it is preferred. Where the
+ * evidence is ambiguous a statement has no line.
+ */
+import { packetsReadBy, type Statement, trafficOf } from './statements.ts';
+import type { CallSite, MaybeSite, Step } from './world/messages.ts';
+
+export interface StatementSource {
+  /** As `file:line`. */
+  readonly line: string | undefined;
+  /** The program whose packet began the work that the statement is part of. */
+  readonly requester: string | undefined;
+}
+
+const isSame = (a: MaybeSite, b: MaybeSite): boolean =>
+  a?.trigger === b?.trigger && a?.lines.join() === b?.lines.join();
+
+const areAllSame = (sites: readonly MaybeSite[]): boolean =>
+  sites.every((site) => isSame(site, sites[0]));
+
+function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Item[]> {
+  const groups = new Map<Key, Item[]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    const group = groups.get(key) ?? [];
+    groups.set(key, group);
+    group.push(item);
+  }
+  return groups;
+}
+
+/** For each packet: its sender, the writes that it has bytes of, and the step that read it. */
+function packetsIn(steps: readonly Step[]) {
+  const packets: { sender: Step; sites: readonly MaybeSite[] | undefined; reader?: Step }[] = [];
+  for (const step of steps) {
+    for (const number of packetsReadBy(step)) Object.assign(packets[number] ?? {}, { reader: step });
+    for (const _ of step.sent) {
+      const writes = step.trace?.writes?.findLast(({ packet }) => packet <= packets.length);
+      packets.push({ sender: step, sites: writes?.sites });
+    }
+  }
+  return packets;
+}
+
+type Packets = ReturnType<typeof packetsIn>;
+
+/** One write with several statements may be a batch from several callers. */
+function sitesOfWrites(steps: readonly Step[], packets: Packets, statements: readonly Statement[]) {
+  const found = new Map<Statement, MaybeSite>();
+  for (const [reader, group] of groupBy(statements, ({ step }) => steps[step])) {
+    const read = reader ? packetsReadBy(reader) : [];
+    const sites = [...new Set(read.map((packet) => packets[packet]?.sites ?? []))].flat();
+    if (sites.length === group.length || (group.length === 1 && areAllSame(sites)))
+      for (const [at, statement] of group.entries()) found.set(statement, sites[at]);
+  }
+  return found;
+}
+
+/** `steps` are the numbered steps of a traced run. Returns, by step, an item for each statement that it received. */
+export function sourcesOf(steps: readonly Step[]): ReadonlyMap<number, readonly StatementSource[]> {
+  const { statements } = trafficOf(steps);
+  const packets = packetsIn(steps);
+  const sites = sitesOfWrites(steps, packets, statements);
+  // The last packet of a step completes its results.
+  const readers = new Map(packets.map(({ sender, reader }) => [sender, reader]));
+  const readerOf = ({ result }: Statement): Step | undefined => {
+    const sender = steps[result?.step ?? -1];
+    return sender && readers.get(sender);
+  };
+  for (const [reader, group] of groupBy(statements, readerOf)) {
+    const settled = reader?.trace?.settled ?? [];
+    if (settled.length === 0) continue;
+    for (const [index, statement] of group.entries()) {
+      if (settled.length === group.length) sites.set(statement, settled[index]);
+      else if (areAllSame(settled)) sites.set(statement, settled[0]);
+      else if (!settled.some((site) => isSame(site, sites.get(statement)))) sites.delete(statement);
+    }
+  }
+  const calls = [...sites].flatMap(([{ text }, site]) => (site ? { ...site, text } : []));
+  const wrappers = wrappersIn(calls);
+  const sourceOf = (statement: Statement): StatementSource => {
+    const { lines = [], trigger = -1 } = sites.get(statement) ?? {};
+    return {
+      line: lines.find((line) => !wrappers.has(line)) ?? lines.at(-1),
+      requester: packets[trigger]?.sender.program,
+    };
+  };
+  const byStep = groupBy(statements, ({ step }) => step);
+  return new Map(Array.from(byStep, ([step, group]) => [step, group.map(sourceOf)]));
+}
+
+/** The lines, such as `const sql = (text) => db.query(text)`, at which the caller decides what is sent. */
+function wrappersIn(calls: readonly (CallSite & { readonly text: string })[]): ReadonlySet<string> {
+  const edges = calls.flatMap(({ lines, text }) =>
+    lines.slice(1).map((caller, depth) => ({ line: lines[depth] ?? '', caller, text })),
+  );
+  const wrappers = new Set<string>();
+  for (const [line, all] of groupBy(edges, (edge) => edge.line)) {
+    const firsts = [...groupBy(all, ({ caller }) => caller).values()].map(([first]) =>
+      first?.text.replace(/'[^']*'|\d+/g, ''),
+    );
+    if (new Set(firsts).size > 1) wrappers.add(line);
+  }
+  return wrappers;
+}

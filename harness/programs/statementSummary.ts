@@ -1,0 +1,127 @@
+/**
+ * # A statement in one short line
+ *
+ * An ORM writes 600 characters for what a person writes in 60. A summary has the parameters filled in, and loses first
+ * what carries no meaning here: comments, quotes, qualifiers, aliases, and the ends of long lists.
+ */
+import type { DatabaseKind } from './databases/definitions.ts';
+
+/** SQL that is no longer than this keeps its lists. */
+const SHORT = 80;
+/** How many characters of a literal are kept, and how many items of a list. */
+const [MAX_LITERAL, MAX_ITEMS] = [32, 3];
+/** The rest of a longer statement is not looked at. */
+const MAX_INPUT = 20_000;
+
+const COMMON_TOKENS = String.raw`\s+|--.*|/\*[^]*?(?:\*/|$)|"(?:[^"]|"")*"?|[\p{L}\p{N}_]+`;
+const TOKENS = {
+  postgres: new RegExp(String.raw`${COMMON_TOKENS}|'(?:[^']|'')*'?|\$\d+|\$(\w*)\$[^]*?(?:\$\1\$|$)|[^]`, 'gu'),
+  mariadb: new RegExp(String.raw`${COMMON_TOKENS}|'(?:[^'\\]|''|\\[^])*'?|\x60[^\x60]*\x60?|[^]`, 'gu'),
+};
+
+const isName = (token = ''): boolean => /^[\p{L}_][\p{L}\p{N}_]*$/u.test(token);
+
+function cutLiteral(literal: string): string {
+  const characters = Array.from(literal);
+  if (characters.length <= MAX_LITERAL + 8) return literal;
+  return `${characters.slice(0, MAX_LITERAL).join('')}…${/['"]$/.exec(literal)?.[0] ?? ''}`;
+}
+
+/** Each run of white space and comments is one space. */
+function tokensOf(text: string, parameters: readonly string[], kind: 'postgres' | 'mariadb') {
+  const tokens: string[] = [];
+  let unnumbered = 0;
+  for (const [token] of text.slice(0, MAX_INPUT).matchAll(TOKENS[kind])) {
+    const unquoted = token.slice(1, -1);
+    if (/^(?:\s|--|\/\*)/.test(token)) {
+      if (tokens.length > 0 && tokens.at(-1) !== ' ') tokens.push(' ');
+    } else if (token[0] === (kind === 'mariadb' ? '`' : '"') && isName(unquoted)) {
+      tokens.push(unquoted);
+    } else {
+      const index = kind === 'mariadb' && token === '?' ? unnumbered++ : parameterIndex(token);
+      const value = parameters[index] ?? token;
+      tokens.push(isName(value) ? value : cutLiteral(value));
+    }
+  }
+  while ([' ', ';'].includes(tokens.at(-1) ?? '')) tokens.pop();
+  return tokens;
+}
+
+const parameterIndex = (token: string): number =>
+  /^\$\d+$/.test(token) ? Number(token.slice(1)) - 1 : -1;
+
+/** Drops the schema `public`, and the table before each column if there is only one table. */
+function withoutQualifiers(all: readonly string[]): readonly string[] {
+  const without = (tokens: readonly string[], name: string | undefined): readonly string[] =>
+    tokens.filter((token, at) =>
+      token === '.' ? tokens[at - 1] !== name : token !== name || tokens[at + 1] !== '.',
+    );
+  const tokens = without(all, 'public');
+  const qualifiers = new Set(tokens.filter((token, at) => isName(token) && tokens[at + 1] === '.'));
+  const [only] = qualifiers;
+  const tables = tokens.filter((token) => /^(?:from|join|update|into|using)$/i.test(token));
+  const isLocking = tokens.some((token, at) => /^for$/i.test(token) && /^update$/i.test(tokens[at + 2] ?? ''));
+  return qualifiers.size === 1 && tables.length - Number(isLocking) === 1
+    ? without(tokens, only)
+    : tokens;
+}
+
+/** The list that begins at `start`: the indexes of its commas, and of its end. */
+function listAt(tokens: readonly string[], start: number) {
+  const commas: number[] = [];
+  let [end, depth] = [start, 0];
+  for (; end < tokens.length; end++) {
+    const token = tokens[end] ?? '';
+    depth += Number(token === '(') - Number(token === ')');
+    if (depth < 0 || (depth === 0 && /^(?:from|into|where|union|;)$/i.test(token))) break;
+    if (depth === 0 && token === ',') commas.push(end);
+  }
+  return { commas, end: tokens[end - 1] === ' ' ? end - 1 : end };
+}
+
+/** Shortens the columns after SELECT and RETURNING. The result shows them anyway. */
+function withShortLists(all: readonly string[]): readonly string[] {
+  const tokens = [...all];
+  for (let at = 0; at < tokens.length; at++) {
+    if (!/^(?:select|returning)$/i.test(tokens[at] ?? '')) continue;
+    const { commas, end } = listAt(tokens, at + 1);
+    const items = [at, ...commas].map((before, index) =>
+      tokens.slice(before + 1, commas[index] ?? end),
+    );
+    // A call may do something, such as take a lock.
+    if (items.some((item) => item.includes('('))) continue;
+    const kept = items
+      .slice(0, items.length > MAX_ITEMS ? MAX_ITEMS - 1 : MAX_ITEMS)
+      .map((item) => item.join('').replace(/ as [\p{L}\p{N}_]+ ?$/iu, ''));
+    tokens.splice(at + 1, end - at - 1, `${kept.join()}${kept.length < items.length ? ', …' : ''}`);
+  }
+  return tokens;
+}
+
+function summarizeSql(...args: Parameters<typeof tokensOf>): string {
+  const tokens = tokensOf(...args);
+  const whole = tokens.join('');
+  if (whole.length <= SHORT) return whole;
+  // Prisma adds these to every query.
+  return withShortLists(withoutQualifiers(tokens))
+    .join('')
+    .replace(/ AND 1=1(?=\))| OFFSET '?0'?$/g, '');
+}
+
+function summarizeCommand(text: string): string {
+  return text;
+}
+
+export const summarize = (
+  kind: DatabaseKind,
+  text: string,
+  parameters: readonly string[],
+): string => (kind === 'redis' ? summarizeCommand(text) : summarizeSql(text, parameters, kind));
+
+const SQL_SETUP =
+  /^(?:(?:set|show|use|reset|discard|deallocate)\b(?!.*\b(?:isolation|autocommit|\w*timeout|synchronous_commit)\b)|select (?:1(?: ?\+ ?1)?(?: as \w+)?|(?:\* from )?(?:version|current_schema|current_database|database)\(\)(?: as \w+)?|@@.*)$|select\b.*\b(?:pg_type|pg_class|pg_namespace|pg_range|information_schema)\b|$)/i;
+const REDIS_SETUP = /^(?:auth|client|command|config|hello|info|ping|quit|readonly|script|select)\b/i;
+
+/** Whether a statement, by its summary, only sets a session up, tests it, or reads the catalogue. */
+export const isSetup = (kind: DatabaseKind, summary: string): boolean =>
+  (kind === 'redis' ? REDIS_SETUP : SQL_SETUP).test(summary);
