@@ -56,7 +56,9 @@ export function withStatements(
   machines: readonly MachineOrder[],
   steps: readonly Step[],
 ): BehaviourRecord {
-  const kinds = new Map(machines.flatMap(({ name, database }) => (database ? [[name, database.kind]] : [])));
+  const kinds = new Map(
+    machines.flatMap(({ name, database }) => (database ? [[name, database.kind]] : [])),
+  );
   if (kinds.size === 0) return record;
   const { participants, packets } = record;
   const indexOf = (name: string): number => participants.findIndex((each) => each.name === name);
@@ -72,7 +74,9 @@ export function withStatements(
     };
   });
   const labels = labelsOf(record, steps, statements);
-  const waits = new Map(statements.flatMap((each) => each.waits).map(({ step, holders }) => [step, holders]));
+  const waits = new Map(
+    statements.flatMap((each) => each.waits).map(({ step, holders }) => [step, holders]),
+  );
   return {
     ...record,
     statements,

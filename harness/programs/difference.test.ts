@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { Sessions } from '../testing/sessions.ts';
 import { differenceOf } from './difference.ts';
 
 const step = (time: number, text?: string) => ({
@@ -21,4 +22,17 @@ test('the end of a long step is shown if only one run has it', () => {
   const short = step(1, 'x'.repeat(500));
   const long = { ...short, output: [...short.output, { type: 'line', text: 'more' }] };
   expect(differenceOf([short], [long]).message).toContain('prints "more"');
+});
+
+test('statements, results and lock waits are compared, but not the text of a volatile reply', () => {
+  const run = (parameter: string, result: string, holder = 2) =>
+    new Sessions().run(1, 'SELECT $1', [holder], [parameter]).reply(1, result).steps;
+  for (const other of [run('2', 'a'), run('1', 'b'), run('1', 'a', 3)])
+    expect(differenceOf(run('1', 'a'), other)).toBeDefined();
+  const volatile = (result: string) =>
+    run('1', result).map((each) => ({
+      ...each,
+      sent: each.sent.map(({ to, text }) => ({ to, text })),
+    }));
+  expect(differenceOf(volatile('a'), volatile('b'))).toBeUndefined();
 });

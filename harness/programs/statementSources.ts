@@ -36,7 +36,8 @@ function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): 
 function packetsIn(steps: readonly Step[]) {
   const packets: { sender: Step; sites: readonly MaybeSite[] | undefined; reader?: Step }[] = [];
   for (const step of steps) {
-    for (const number of packetsReadBy(step)) Object.assign(packets[number] ?? {}, { reader: step });
+    for (const number of packetsReadBy(step))
+      Object.assign(packets[number] ?? {}, { reader: step });
     for (const _ of step.sent) {
       const writes = step.trace?.writes?.findLast(({ packet }) => packet <= packets.length);
       packets.push({ sender: step, sites: writes?.sites });

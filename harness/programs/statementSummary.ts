@@ -10,13 +10,21 @@ import type { DatabaseKind } from './databases/definitions.ts';
 const SHORT = 80;
 /** How many characters of a literal are kept, and how many items of a list. */
 const [MAX_LITERAL, MAX_ITEMS] = [32, 3];
+/** How many characters stand for a script of Lua. */
+const MAX_TITLE = 48;
 /** The rest of a longer statement is not looked at. */
 const MAX_INPUT = 20_000;
 
-const COMMON_TOKENS = String.raw`\s+|--.*|/\*[^]*?(?:\*/|$)|"(?:[^"]|"")*"?|[\p{L}\p{N}_]+`;
+const COMMON_TOKENS = String.raw`\s+|--.*\n|/\*[^]*?(?:\*/|$)|"(?:[^"]|"")*"?|[\p{L}\p{N}_]+`;
 const TOKENS = {
-  postgres: new RegExp(String.raw`${COMMON_TOKENS}|'(?:[^']|'')*'?|\$\d+|\$(\w*)\$[^]*?(?:\$\1\$|$)|[^]`, 'gu'),
-  mariadb: new RegExp(String.raw`${COMMON_TOKENS}|'(?:[^'\\]|''|\\[^])*'?|\x60[^\x60]*\x60?|[^]`, 'gu'),
+  postgres: new RegExp(
+    String.raw`${COMMON_TOKENS}|'(?:[^']|'')*'?|\$\d+|\$(\w*)\$[^]*?(?:\$\1\$|$)|[^]`,
+    'gu',
+  ),
+  mariadb: new RegExp(
+    String.raw`${COMMON_TOKENS}|'(?:[^'\\]|''|\\[^])*'?|\x60[^\x60]*\x60?|[^]`,
+    'gu',
+  ),
 };
 
 const isName = (token = ''): boolean => /^[\p{L}_][\p{L}\p{N}_]*$/u.test(token);
@@ -60,7 +68,9 @@ function withoutQualifiers(all: readonly string[]): readonly string[] {
   const qualifiers = new Set(tokens.filter((token, at) => isName(token) && tokens[at + 1] === '.'));
   const [only] = qualifiers;
   const tables = tokens.filter((token) => /^(?:from|join|update|into|using)$/i.test(token));
-  const isLocking = tokens.some((token, at) => /^for$/i.test(token) && /^update$/i.test(tokens[at + 2] ?? ''));
+  const isLocking = tokens.some(
+    (token, at) => /^for$/i.test(token) && /^update$/i.test(tokens[at + 2] ?? ''),
+  );
   return qualifiers.size === 1 && tables.length - Number(isLocking) === 1
     ? without(tokens, only)
     : tokens;
@@ -108,8 +118,39 @@ function summarizeSql(...args: Parameters<typeof tokensOf>): string {
     .replace(/ AND 1=1(?=\))| OFFSET '?0'?$/g, '');
 }
 
+/** The first sentence of a script's opening comment, or else the start of its code. */
+function titleOf(script: string): string {
+  const comment = /^"--(?:\[\[)? ?(.+?)(?:[.,] | Input:|\]\]|"$)/.exec(script)?.[1];
+  const title = comment ?? script.slice(1, -1);
+  return `"${title.length > MAX_TITLE ? `${title.slice(0, MAX_TITLE).trimEnd()}…` : title}"`;
+}
+
+/** Many keys with a common prefix, such as those of a queue, as one pattern. */
+function foldKeys(keys: readonly string[]): readonly string[] {
+  if (keys.length < MAX_ITEMS) return keys;
+  const named = keys.filter((key) => key !== '""');
+  const parts = named[0]?.split(':') ?? [];
+  const prefix = parts
+    .map((_, index) => `${parts.slice(0, index + 1).join(':')}:`)
+    .findLast((each) => named.every((key) => key.startsWith(each)));
+  return prefix === undefined ? [...keys.slice(0, MAX_ITEMS - 1), '…'] : [`${prefix}*`];
+}
+
+/** `EVALSHA` of a known script reads as `EVAL`, since a client uses both for the same call. */
 function summarizeCommand(text: string): string {
-  return text;
+  const words = text.slice(0, MAX_INPUT).match(/"(?:[^"\\]|\\.)*"?|\S+/g) ?? [];
+  const [name = '', script = '', count, ...rest] = words;
+  if (!/^EVAL(?:SHA)?(?:_RO)?$/.test(name)) return words.map(cutLiteral).join(' ');
+  const head = script.startsWith('"')
+    ? [name.replace('SHA', ''), titleOf(script)]
+    : [name, `${script.slice(0, 8)}…`];
+  const keys = foldKeys(rest.slice(0, Number(count)));
+  const args = rest.slice(Number(count));
+  const legible = args
+    .filter((word) => !/^(?:0x|""$)/.test(word) && `${word}*` !== keys[0])
+    .slice(0, MAX_ITEMS + 1);
+  const more = legible.length < args.length ? ['…'] : [];
+  return [...head, ...[...keys, ...legible].map(cutLiteral), ...more].join(' ');
 }
 
 export const summarize = (
@@ -120,7 +161,8 @@ export const summarize = (
 
 const SQL_SETUP =
   /^(?:(?:set|show|use|reset|discard|deallocate)\b(?!.*\b(?:isolation|autocommit|\w*timeout|synchronous_commit)\b)|select (?:1(?: ?\+ ?1)?(?: as \w+)?|(?:\* from )?(?:version|current_schema|current_database|database)\(\)(?: as \w+)?|@@.*)$|select\b.*\b(?:pg_type|pg_class|pg_namespace|pg_range|information_schema)\b|$)/i;
-const REDIS_SETUP = /^(?:auth|client|command|config|hello|info|ping|quit|readonly|script|select)\b/i;
+const REDIS_SETUP =
+  /^(?:auth|client|command|config|hello|info|ping|quit|readonly|script|select)\b/i;
 
 /** Whether a statement, by its summary, only sets a session up, tests it, or reads the catalogue. */
 export const isSetup = (kind: DatabaseKind, summary: string): boolean =>

@@ -4,7 +4,12 @@
  * They come from one more run, in a world that records stacks. The verdict and the numbers of steps are always those
  * of the first run.
  */
-import type { BehaviourRecord, Dependency, RecordedStatement, RecordedStep } from '../evidence/record/record.ts';
+import type {
+  BehaviourRecord,
+  Dependency,
+  RecordedStatement,
+  RecordedStep,
+} from '../evidence/record/record.ts';
 import type { Run } from './behaviour.ts';
 import { type StatementSource, sourcesOf } from './statementSources.ts';
 import type { Step, StepTrace, TraceOrder } from './world/messages.ts';
@@ -82,7 +87,9 @@ export function* tracing(run: Run, signal: Stop): Waiting<readonly TracedStep[]>
   yield* retrace(run, { steps: limit + more }, signal, take);
   const sources = sourcesOf(numbered);
   const result = traced.map((step) =>
-    sources.has(step.number) && !step.isSilent ? { ...step, statements: sources.get(step.number) } : step,
+    sources.has(step.number) && !step.isSilent
+      ? { ...step, statements: sources.get(step.number) }
+      : step,
   );
   traces.set(run, result);
   return result;
@@ -99,7 +106,9 @@ function tracedStatements(
     const { step, sentBy, waits, result } = statement;
     position = statements[index - 1]?.step === step ? position + 1 : 0;
     const { line, requester } = traced[indexOf(step)]?.statements?.[position] ?? {};
-    const client = participants.findIndex(({ name, kind }) => name === requester && kind === 'client');
+    const client = participants.findIndex(
+      ({ name, kind }) => name === requester && kind === 'client',
+    );
     return {
       ...statement,
       source: line,

@@ -41,7 +41,10 @@ export function withConnectionLanes(record: BehaviourRecord): BehaviourRecord {
         kind: 'connection' as const,
       })),
     ],
-    steps: steps.map((step, index) => ({ ...step, participant: laneOf(index) ?? step.participant })),
+    steps: steps.map((step, index) => ({
+      ...step,
+      participant: laneOf(index) ?? step.participant,
+    })),
     packets: packets.map((packet) => ({
       ...packet,
       from: laneOf(packet.sentBy) ?? packet.from,

@@ -24,8 +24,14 @@ function elide(text: string, max: number): string {
   const characters = Array.from(text);
   if (characters.length <= max) return text;
   const half = Math.floor(max / 2) - 1;
-  const head = characters.slice(0, half).join('').replace(/ \S{0,15}$/, '');
-  const tail = characters.slice(-half).join('').replace(/^\S{0,15} /, '');
+  const head = characters
+    .slice(0, half)
+    .join('')
+    .replace(/ \S{0,15}$/, '');
+  const tail = characters
+    .slice(-half)
+    .join('')
+    .replace(/^\S{0,15} /, '');
   return `${head} … ${tail}`;
 }
 
@@ -102,11 +108,20 @@ export function formatSessions(
   const widths = widthsOf(needed, available);
   const span = widths.reduce((sum, each) => sum + each + BAR.length, -BAR.length);
   const line = (cells: readonly string[], [step, time]: readonly [string, string], source = '') =>
-    [`${step.padStart(stepWidth)} ${time.padStart(timeWidth)}`, ...cells, ...(sourceWidth ? [source] : [])]
+    [
+      `${step.padStart(stepWidth)} ${time.padStart(timeWidth)}`,
+      ...cells,
+      ...(sourceWidth ? [source] : []),
+    ]
       .join(BAR)
       .trimEnd();
   /** The lines of a row whose cells have these texts and widths. */
-  const linesOf = (cells: readonly string[], sizes: readonly number[], moment: readonly [string, string], source = '') => {
+  const linesOf = (
+    cells: readonly string[],
+    sizes: readonly number[],
+    moment: readonly [string, string],
+    source = '',
+  ) => {
     const wrapped = sizes.map((size, column) => wrap(cells[column] ?? '', size));
     return Array.from({ length: Math.max(...wrapped.map(({ length }) => length)) }, (_, at) => {
       const parts = sizes.map((size, column) => pad(wrapped[column]?.[at] ?? '', size));
@@ -120,7 +135,12 @@ export function formatSessions(
     ...rows.flatMap(({ column }, index) => {
       const [text = '', moment = ['', ''] as const] = [texts[index], moments[index]];
       if (column === undefined) return linesOf([text], [span], moment, sources[index]);
-      return linesOf(widths.map((_, at) => (at === column ? text : '')), widths, moment, sources[index]);
+      return linesOf(
+        widths.map((_, at) => (at === column ? text : '')),
+        widths,
+        moment,
+        sources[index],
+      );
     }),
     ...wrap(`${note} The page of --report has all ${record.steps.length} steps.`, width),
   ].join('\n');

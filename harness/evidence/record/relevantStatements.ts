@@ -63,11 +63,13 @@ export const stepsOf = ({ step, waits, result }: RecordedStatement): readonly nu
 function holdersIn(transactions: readonly Transaction[]): ReadonlySet<Transaction | undefined> {
   const waits = transactions.flat().flatMap((statement) => statement.waits);
   return new Set(
-    waits.slice(-MAX_STATEMENTS).flatMap(({ step, holders }) =>
-      holders.map((holder) =>
-        transactions.findLast(([first]) => first?.connection === holder && first.step <= step),
+    waits
+      .slice(-MAX_STATEMENTS)
+      .flatMap(({ step, holders }) =>
+        holders.map((holder) =>
+          transactions.findLast(([first]) => first?.connection === holder && first.step <= step),
+        ),
       ),
-    ),
   );
 }
 
@@ -115,7 +117,9 @@ function choose(all: readonly Ranked[]): ReadonlySet<RecordedStatement> {
   for (const wanted of ['violation', 'foreground', 'background']) {
     const limit = wanted === 'background' ? MAX_WITH_BACKGROUND : MAX_STATEMENTS;
     for (const { transaction } of all.filter(({ rank }) => rank === wanted).reverse()) {
-      const part = transaction.filter((_, at) => at === 0 || transaction.length - at < MAX_STATEMENTS / 2);
+      const part = transaction.filter(
+        (_, at) => at === 0 || transaction.length - at < MAX_STATEMENTS / 2,
+      );
       if (chosen.size + part.length > limit) break;
       for (const statement of part) chosen.add(statement);
     }

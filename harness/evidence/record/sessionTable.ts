@@ -96,7 +96,10 @@ class Columns {
     );
     if (latest === undefined) return connectionName(this.#record, connection);
     const name = this.#nameOf(latest);
-    const parts = [name === 'statements' ? undefined : name.replace(/^.* ← /, ''), this.labelOf(latest)];
+    const parts = [
+      name === 'statements' ? undefined : name.replace(/^.* ← /, ''),
+      this.labelOf(latest),
+    ];
     return parts.filter(Boolean).join(' ') || connectionName(this.#record, connection);
   }
 }
@@ -165,7 +168,9 @@ function violationRow({ refusal }: BehaviourRecord): readonly SessionRow[] {
 function isEcho({ kind, text, statement }: SessionRow, previous: SessionRow | undefined): boolean {
   if (kind !== 'result' || previous?.kind !== 'statement' || previous.statement !== statement)
     return false;
-  const isControl = /^(?:begin|start|commit|rollback|savepoint|release|multi|watch)\b/i.test(previous.text);
+  const isControl = /^(?:begin|start|commit|rollback|savepoint|release|multi|watch)\b/i.test(
+    previous.text,
+  );
   const echoes = previous.text.toUpperCase().startsWith(text.slice('→ '.length));
   return text === '→ QUEUED' || (isControl && (echoes || text === '→ OK'));
 }
@@ -187,7 +192,8 @@ export function sessionTableOf(
   record: BehaviourRecord,
   maxColumns: number,
 ): SessionTable | undefined {
-  const relevant = record.statements && relevantStatements(record, byDependencies(record).distances);
+  const relevant =
+    record.statements && relevantStatements(record, byDependencies(record).distances);
   if (relevant === undefined) return undefined;
   const columns = new Columns(record, relevant.statements, maxColumns);
   const rows = [

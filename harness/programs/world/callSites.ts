@@ -47,7 +47,10 @@ const isRunningUsersCode = (frames: readonly NodeJS.CallSite[]): boolean =>
 export class CallSites {
   readonly #world: World;
   /** For each promise, tick and immediate: its call site, and the number of the event in which it was made. */
-  readonly #made = new WeakMap<object, { readonly site: Site | undefined; readonly event: number }>();
+  readonly #made = new WeakMap<
+    object,
+    { readonly site: Site | undefined; readonly event: number }
+  >();
   readonly #unflushed = new Map<Endpoint, (Site | undefined)[]>();
   #writes: { readonly packet: number; readonly sites: readonly (Site | undefined)[] }[] = [];
   #settled: (Site | undefined)[] = [];

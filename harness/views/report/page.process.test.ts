@@ -8,6 +8,7 @@ import type {
   RecordedStep,
 } from '../../evidence/record/record.ts';
 import { browserBundle } from '../../testing/browserBundle.ts';
+import { lostUpdate, Sessions } from '../../testing/sessions.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 import { behaviourData } from './behaviourData.ts';
 import type { showBehaviour } from './browser/view.ts';
@@ -240,4 +241,28 @@ test('other pages show several behaviours, and keep their address, keys and colo
     place.getByRole('listbox').evaluate((list) => getComputedStyle(list).color);
   expect(await colourOf(short)).not.toBe(await colourOf(long));
   await page.close();
+});
+
+test('statements stand side by side and on the lanes of their connections, as text', async () => {
+  const sessions = new Sessions().run(2, `SELECT '${MARKUP}', $1`, `{a: ${MARKUP}}`, [MARKUP]);
+  const behaviour = lostUpdate(sessions).violating('no money is lost');
+  for (const hasScripts of [false, true]) {
+    const [page, events] = await open({ behaviour }, hasScripts);
+    const table = page.getByRole('region', { name: 'Statements' });
+    expect(await table.locator('th').allTextContents()).toContain('db ← api #2');
+    expect(await table.textContent()).toContain(`SELECT '${MARKUP}', $1\nparameters: ${MARKUP}`);
+    expect(await table.textContent()).toContain(`→ {a: ${MARKUP}}`);
+    if (hasScripts) {
+      await table.getByRole('link', { name: '1', exact: true }).click();
+      const details = page.getByRole('region', { name: 'The chosen step' });
+      await expect.poll(() => details.textContent()).toContain(`parameters ${MARKUP}`);
+      const lanes = await page.locator('#lanes span').allTextContents();
+      expect(lanes).toEqual(['api', 'db ← api #2', 'db ← api #1']);
+      await page.keyboard.press('x');
+      const labels = await page.locator('#steps text').allTextContents();
+      expect(labels).toEqual(expect.arrayContaining(['COMMIT', 'UPDATE 1', 'waits for #1']));
+    }
+    expect(await page.locator('img').count()).toBe(0);
+    expect(events).toEqual([]);
+  }
 });

@@ -4,6 +4,7 @@ import { detailsOf } from './details.ts';
 import { Diagram } from './diagram.ts';
 import { drawing, element } from './dom.ts';
 import { arrow, line, lost, type StepMark, stepMark } from './marks.ts';
+import { sourceOf } from './statements.ts';
 import { packetsOf, titleOf } from './words.ts';
 
 export interface ViewOptions {
@@ -61,6 +62,7 @@ export class BehaviourView {
       input: () => this.#filter(),
     });
     app.classList.toggle('timed', behaviour.level === 'program');
+    app.classList.toggle('connected', behaviour.statements !== undefined);
     const lanes = element('div', { id: 'lanes' });
     const heads = element(
       'div',
@@ -145,7 +147,7 @@ export class BehaviourView {
   #textOf(at: number): string {
     const step = this.#behaviour.steps[at];
     if (step === undefined) return '';
-    return `${titleOf(this.#behaviour, at)} ${step.source ?? ''} ${packetsOf(this.#behaviour, step)}`.toLowerCase();
+    return `${titleOf(this.#behaviour, at)} ${sourceOf(this.#behaviour, at) ?? ''} ${packetsOf(this.#behaviour, step)}`.toLowerCase();
   }
 
   /** What the chosen step depended on directly. */

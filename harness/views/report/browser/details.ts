@@ -15,6 +15,7 @@ import type {
   Shown,
 } from '../pageData.ts';
 import { element } from './dom.ts';
+import { statementDetails, statementsAt } from './statements.ts';
 import { nameOf, sentBy, titleOf } from './words.ts';
 
 type Choose = (step: number) => void;
@@ -44,6 +45,9 @@ export function detailsOf(
   // Of a model without hosts, it is not known what a step depends on.
   const areDependenciesKnown = behaviour.steps.some(({ dependsOn = [] }) => dependsOn.length > 0);
   const isRefusedHere = behaviour.refusal?.step === at && isOfHost(behaviour.refusal.boundary);
+  const statements = statementsAt(behaviour, at).map((statement) =>
+    statementDetails(behaviour, statement, (to) => stepLink(behaviour, to, choose)),
+  );
   return [
     element(
       'header',
@@ -55,6 +59,7 @@ export function detailsOf(
     element(
       'div',
       { class: 'levels' },
+      statements.length > 0 && level('Statement', ...statements),
       areDependenciesKnown && level('Depends on', ...dependencies(behaviour, at, choose)),
       isHost
         && !isProgram

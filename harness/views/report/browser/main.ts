@@ -5,15 +5,21 @@ import { byId, element } from './dom.ts';
 import { HistoryView } from './history.ts';
 import { whenRoomChanges } from './paper.ts';
 
-const TITLES = { behaviour: 'Behaviour', history: 'Calls of clients', campaign: 'Campaign' };
+const TITLES = {
+  sessions: 'Statements',
+  behaviour: 'Behaviour',
+  history: 'Calls of clients',
+  campaign: 'Campaign',
+};
 
 const data: PageData = JSON.parse(byId('data').textContent);
 const root = document.documentElement.classList;
 root.add('scripted');
 try {
+  const isLinked = data.behaviour !== undefined && stepInAddress(data.behaviour) !== undefined;
   if (data.behaviour !== undefined) showInPage(data.behaviour);
   if (data.history !== undefined) new HistoryView(data.history);
-  addSections();
+  addSections(isLinked);
 } catch (error) {
   root.remove('scripted'); // The text and the table are still there.
   throw error;
@@ -22,11 +28,14 @@ try {
 /** Shows the behaviour with the address and the keys of the page. */
 function showInPage(behaviour: PageBehaviour): void {
   const section = byId('behaviour');
+  // A page that opens with its statements has no step in its address yet.
+  let isAddressed = document.getElementById('sessions') === null;
   const view = new BehaviourView(behaviour, byId('diagram'), {
     chosen: stepInAddress(behaviour),
-    onChoose: (step) => history.replaceState(null, '', `#${step}`),
+    onChoose: (step) => isAddressed && history.replaceState(null, '', `#${step}`),
     hasFilters: true,
   });
+  isAddressed = true;
   view.focus();
   whenRoomChanges(() => view.layOut());
   addEventListener('keydown', (event) => section.hidden || view.press(event));
@@ -42,8 +51,8 @@ function stepInAddress({ steps }: PageBehaviour): number | undefined {
   return step !== undefined && Number(step) < steps.length ? Number(step) : undefined;
 }
 
-/** Parts of a report are shown one at a time. */
-function addSections(): void {
+/** Parts of a report are shown one at a time. A link to a step leads to the diagram. */
+function addSections(isLinked: boolean): void {
   const sections = Object.entries(TITLES).flatMap(([id, title]) => {
     const section = document.getElementById(id);
     return section === null
@@ -62,7 +71,10 @@ function addSections(): void {
       dispatchEvent(new Event('resize')); // It had no room until now.
     });
   }
-  show(sections[0]?.section);
+  const diagram = sections.find(({ section }) => section.id === 'behaviour');
+  for (const link of document.querySelectorAll('#sessions a'))
+    link.addEventListener('click', () => diagram?.button.click());
+  show((isLinked ? diagram : sections[0])?.section);
   if (sections.length > 1) {
     byId('sections').append(
       element('span', { class: 'choice' }, ...sections.map(({ button }) => button)),

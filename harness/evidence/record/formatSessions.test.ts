@@ -1,0 +1,64 @@
+import { expect, test } from 'vitest';
+import { lostUpdate, Sessions } from '../../testing/sessions.ts';
+import { formatSessions } from './formatSessions.ts';
+
+const format = (sessions: Sessions, columns = 100): string =>
+  formatSessions(sessions.violating('no money is lost'), columns) ?? '';
+
+test('a lost update reads as in a textbook', () => {
+  expect(`\n${format(lostUpdate(), 80)}`).toMatchInlineSnapshot(`
+    "
+    step ms │ db ← api #1                       │ db ← api #2
+    ────────┼───────────────────────────────────┼──────────────────────────────────
+       1  1 │ BEGIN                             │
+       4  4 │                                   │ BEGIN
+       7  7 │ SELECT balance FROM accounts      │
+            │   WHERE owner = 'ann'             │
+            │ → {balance: 100}                  │
+      10 10 │                                   │ SELECT balance FROM accounts
+            │                                   │   WHERE owner = 'ann'
+            │                                   │ → {balance: 100}
+      13 13 │ UPDATE accounts SET balance = 90  │
+            │ → UPDATE 1                        │
+      16 16 │                                   │ UPDATE accounts SET balance = 80
+            │                                   │ … waits for a lock held by api #1
+      18 18 │ COMMIT                            │
+      20 20 │                                   │ → UPDATE 1
+      23 23 │                                   │ COMMIT
+      23 23 │ ✗ violated: no money is lost
+    These are all 8 statements. The page of --report has all 24 steps."
+  `);
+});
+
+test('setup and polling are left out and counted, and so is old work', () => {
+  const sessions = new Sessions().run(3, 'SET NAMES utf8', 'SET');
+  for (let n = 0; n < 30; n++) {
+    sessions.run(3, 'SELECT id FROM jobs WHERE due < $1', '0 rows', [`${1_700_000_000_000 + n}`]);
+    sessions.run(3, 'INSERT INTO log VALUES ($1)', 'INSERT 0 1', [`${n}`]);
+  }
+  const text = format(lostUpdate(sessions), 120);
+  expect(text).not.toMatch(/jobs|NAMES|VALUES \(0\)/);
+  expect(text.match(/SELECT balance/g)).toHaveLength(2);
+  expect(text).toContain('16 of 69 statements. Left out: 1 of session setup, 30 of polling, 22 ');
+});
+
+test('sessions that do not fit side by side are labelled, and no line is too wide', () => {
+  const sessions = new Sessions();
+  for (const number of [1, 2, 3, 4, 5])
+    sessions.run(number, `SELECT ${'f(x) + '.repeat(90)}${number} FOR UPDATE`, 'x'.repeat(400));
+  for (const columns of [80, 120]) {
+    const text = format(sessions, columns);
+    expect(text).toMatch(/\[#5\] SELECT[^→]+5\s[│\s]*FOR\s[│\s]*UPDATE/);
+    expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(columns);
+  }
+});
+
+test('control characters are shown by their codes', () => {
+  const text = format(new Sessions().run(1, 'SELECT \x1b[2J, $1', '\x07', ["'\u202e'"]));
+  expect(text).toContain(String.raw`SELECT \u001b[2J, '\u202e'`);
+  expect(text).toContain(String.raw`→ \u0007`);
+});
+
+test('there is no table if no statement matters', () => {
+  expect(format(new Sessions().run(1, 'SELECT 1', '{n: 1}'))).toBe('');
+});

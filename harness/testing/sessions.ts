@@ -1,0 +1,70 @@
+/** # Made-up behaviours with statements, for the tests of their views */
+import { SystemRefusal } from '../../refinement/framework/refusal.ts';
+import type { BehaviourRecord, RecordedResult } from '../evidence/record/record.ts';
+import type { Judge } from '../programs/judge.ts';
+import { recordOf } from '../programs/record.ts';
+import type { Output, Step, WorldOrder } from '../programs/world/messages.ts';
+
+/** The program `api` sends statements to the server `db`, on numbered connections. */
+export class Sessions {
+  readonly steps: Step[] = [];
+  #packets = 0;
+
+  #add(program: string, step: Partial<Step>): this {
+    const defaults = { action: 'receive', cause: undefined, sent: [], output: [] };
+    this.steps.push({ program, time: this.steps.length, ...defaults, ...step });
+    this.#packets += step.sent?.length ?? 0;
+    return this;
+  }
+
+  /** The server receives a statement, and returns its result or waits for the locks of these connections. */
+  run(number: number, text: string, result: string | number[], parameters: string[] = []): this {
+    this.#add('api', { action: 'timer', sent: [{ to: 'db', text: '50 bytes', hash: 1 }] });
+    const output: Output[] = [{ type: 'wire', event: { type: 'statement', text, parameters } }];
+    const step = { received: this.#packets - 1, cause: this.steps.length - 1, output };
+    if (typeof result === 'string') return this.reply(number, result, step);
+    output.push({ type: 'lockWait', holders: result });
+    return this.#add('db', { ...step, connection: { number, peer: 'api' } });
+  }
+
+  reply(number: number, text: string, step: Partial<Step> = { action: 'reply' }): this {
+    const outcome: RecordedResult['outcome'] = text.startsWith('ERROR') ? 'error' : 'ok';
+    this.#add('db', {
+      ...{ ...step, connection: { number, peer: 'api' } },
+      output: [...(step.output ?? []), { type: 'wire', event: { type: 'result', text, outcome } }],
+      sent: [{ to: 'api', text: '20 bytes', hash: 2 }],
+    });
+    return this.#add('api', { received: this.#packets - 1, cause: this.steps.length - 1 });
+  }
+
+  /** The record in which the server's last step violates this sentence. */
+  violating(sentence: string): BehaviourRecord {
+    const step = this.steps.findLastIndex(({ program }) => program === 'db');
+    const refusal = new SystemRefusal(
+      { host: 'db', step, action: 'receive' },
+      { failed: sentence },
+    );
+    const machines = [
+      { name: 'db', group: 'db', database: { kind: 'postgres' } },
+      { name: 'api', group: 'api' },
+    ];
+    const steps = this.steps.slice(0, step + 1);
+    const judge = { steps, observations: [], states: [], causes: [], tellState: () => '' };
+    // A record reads no more of an order and a judge than this.
+    const [order, judged] = [{ machines } as unknown as WorldOrder, judge as unknown as Judge];
+    return recordOf('bank', order, judged, refusal);
+  }
+}
+
+/** Two sessions read a balance, and each writes what it has computed from that. */
+export const lostUpdate = (sessions = new Sessions(), owner = "'ann'"): Sessions =>
+  sessions
+    .run(1, 'BEGIN', 'BEGIN')
+    .run(2, 'BEGIN', 'BEGIN')
+    .run(1, 'SELECT balance FROM accounts WHERE owner = $1', '{balance: 100}', [owner])
+    .run(2, 'SELECT balance FROM accounts WHERE owner = $1', '{balance: 100}', [owner])
+    .run(1, 'UPDATE accounts SET balance = $1', 'UPDATE 1', ['90'])
+    .run(2, 'UPDATE accounts SET balance = $1', [1], ['80'])
+    .run(1, 'COMMIT', 'COMMIT')
+    .reply(2, 'UPDATE 1')
+    .run(2, 'COMMIT', 'COMMIT');

@@ -1,0 +1,42 @@
+/** # The table of sessions in a page, which needs no script */
+import type { BehaviourRecord, RecordedStatement } from '../../evidence/record/record.ts';
+import { type SessionRow, sessionTableOf } from '../../evidence/record/sessionTable.ts';
+import { html, type Markup } from './markup.ts';
+
+const MAX_COLUMNS = 5;
+
+/** The summary, which opens to the whole statement if that says more. */
+function statementOf({ summary, text, parameters }: RecordedStatement): Markup {
+  if (summary === text) return html`<code>${text}</code>`;
+  const values = parameters.length > 0 ? `\nparameters: ${parameters.join(', ')}` : '';
+  return html`<details><summary><code>${summary}</code></summary><pre>${text}${values}</pre></details>`;
+}
+
+function cellOf({ kind, text, label, statement }: SessionRow): Markup {
+  const connection = label === undefined ? undefined : html`<span class="label">${label}</span>`;
+  if (statement === undefined || kind === 'wait') return html`${connection}${text}`;
+  return html`${connection}${kind === 'statement' ? statementOf(statement) : html`<code>${text}</code>`}`;
+}
+
+/** Undefined if no statement of the behaviour matters. */
+export function sessionSection(record: BehaviourRecord): Markup | undefined {
+  const table = sessionTableOf(record, MAX_COLUMNS);
+  if (table === undefined) return undefined;
+  const { heads, note } = table;
+  const rows = table.rows.map((row, index) => {
+    const { step = -1, column, kind, source } = row;
+    const isRepeated = step === table.rows[index - 1]?.step && kind !== 'violation';
+    const { label, number = label, clock } = (!isRepeated && record.steps[step]) || {};
+    const link = number === undefined ? undefined : html`<a href="#${step}">${number}</a>`;
+    const cells =
+      column === undefined
+        ? html`<td colspan="${heads.length}">${cellOf(row)}</td>`
+        : heads.map((_, each) => html`<td>${each === column ? cellOf(row) : undefined}</td>`);
+    return html`<tr class="${kind}"><td class="number">${link}</td><td class="number">${clock}</td>${cells}<td class="line"><code>${source}</code></td></tr>
+`;
+  });
+  return html`<table><thead><tr><th class="number">step</th><th class="number">ms</th>${heads.map((head) => html`<th class="session">${head}</th>`)}<th>line</th></tr></thead>
+<tbody>${rows}</tbody></table>
+<p class="quiet">${note}</p>
+${record.refusal && html`<pre>${record.refusal.message}</pre>`}`;
+}
