@@ -7,7 +7,7 @@ export type Statement = Extract<WireEvent, { type: 'statement' }>;
 export const SKIPPED: Result = { type: 'result', text: 'not executed', outcome: 'skipped' };
 
 const MAX_PENDING_REQUESTS = 200_000;
-const MAX_NAMES = 20_000;
+const MAX_NAMES = 5000;
 
 /** The requests that have no response yet, oldest first. */
 export class Pending<Request> {

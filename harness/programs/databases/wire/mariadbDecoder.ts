@@ -51,7 +51,7 @@ const LAST_PREPARED = 0xffff_ffff;
 
 const QUOTED_OR_COMMENT =
   /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|`[^`]*`|\/\*.*?\*\/|(?:-- |#)[^\n]*/gs;
-const ROLLBACK = /(^|;|\*\/) ?rollback\b(?! (work )?to\b)/i;
+const ROLLBACK = /(^|;|\*\/)[ \t]*rollback\b(?!\s+(work\s+)?to\b)/im;
 
 /** A prepared statement, or a query. */
 interface Sql extends Parameters {
@@ -282,7 +282,7 @@ export class MariadbDecoder extends BaseDecoder {
   }
 
   *#readFetch(sql: Sql, capabilities: Capabilities): Reading {
-    this.emit({ type: 'statement', text: oneLine(`FETCH FROM ${sql.text}`), parameters: [] });
+    this.emit({ type: 'statement', text: sqlText(`FETCH FROM ${sql.text}`), parameters: [] });
     const response = new Response(sql, 'binary', this);
     response.onColumns(undefined);
     const end = yield* readRows(capabilities, response);

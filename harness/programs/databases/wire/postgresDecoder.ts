@@ -82,7 +82,7 @@ const errorText = ({ severity, code, message }: ServerError): string =>
   oneLine(`${severity} ${code}: ${message}`);
 
 /** Its tag is `ROLLBACK` too, but the transaction goes on. */
-const TO_SAVEPOINT = /\brollback (work |transaction )?to\b/i;
+const TO_SAVEPOINT = /\brollback\s+((work|transaction)\s+)?to\b/i;
 
 /** What the server has returned for the oldest statement. */
 class Response {

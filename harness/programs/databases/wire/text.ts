@@ -1,6 +1,8 @@
 /** # Statements, values and rows as short texts */
 
-const MAX_STATEMENT_LENGTH = 2000;
+const MAX_TEXT_LENGTH = 2000;
+/** An ORM's WHERE comes after a long list of columns. */
+const MAX_SQL_LENGTH = 8000;
 export const MAX_VALUE_LENGTH = 100;
 const MAX_ROW_LENGTH = 400;
 const MAX_SUMMARY_PARTS = 8;
@@ -14,7 +16,7 @@ export const MAX_VALUE_BYTES = 4 * MAX_VALUE_LENGTH + 4;
 export const OMITTED = '…';
 export const HIDDEN_PASSWORD = '***';
 
-export function shortened(text: string, maxLength = MAX_STATEMENT_LENGTH): string {
+export function shortened(text: string, maxLength = MAX_TEXT_LENGTH): string {
   if (text.length <= maxLength) return text;
   const start = text.slice(0, maxLength - 1).replace(/[\ud800-\udbff]$/, '');
   // A slice would keep the whole of a long string alive.
@@ -27,9 +29,9 @@ export const oneLine = (text: string, maxLength?: number): string =>
 const PASSWORD =
   /\b(password\s*\(\s*|password\s+e?|identified\s+by\s+|set\s+password\b[^='"]{0,100}=\s*)('(?:[^'\\]|\\.|'')*'?)/gi;
 
-/** Hides the passwords in statements such as `CREATE ROLE` and `CREATE USER`. */
+/** Hides passwords, as in `CREATE USER`. Line breaks stay, since they end comments. */
 export const sqlText = (sql: string): string =>
-  oneLine(sql.replace(PASSWORD, `$1'${HIDDEN_PASSWORD}'`));
+  shortened(sql.replace(PASSWORD, `$1'${HIDDEN_PASSWORD}'`).trim(), MAX_SQL_LENGTH);
 
 export const valueText = (text: string): string => oneLine(text, MAX_VALUE_LENGTH);
 

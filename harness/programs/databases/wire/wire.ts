@@ -24,14 +24,14 @@ export type WireEvent =
   /** The rest of the protocol, such as `login as app`, `ready`, `prepare select …` or `replication`. */
   | { readonly type: 'protocol'; readonly text: string };
 
-/** It never throws, and keeps a bounded number of bytes. After bytes that it cannot read it returns no more events. */
+/** It never throws, and keeps a bounded number of bytes. Bytes that it cannot read cause a last `protocol` event. */
 export interface Decoder {
   /** Returns the events that these bytes complete. */
   fromClient(bytes: Buffer): readonly WireEvent[];
   fromServer(bytes: Buffer): readonly WireEvent[];
   /** The server's number for the session, if the protocol has shown it. */
   readonly session: number | undefined;
-  /** Whether a statement has no result yet. */
+  /** Whether a statement has no result yet, or is being prepared: that may wait for a lock too. */
   readonly isBusy: boolean;
   /** Whether the server has said that a transaction is open. False if that is not known. */
   readonly isInTransaction: boolean;
