@@ -34,6 +34,8 @@ export interface Engine {
   client(site: Site, file: string): Command;
   /** Matches a line of the client's output that reports an error, if its exit code does not. */
   readonly clientError?: RegExp;
+  /** Explains a step's output, if it shows a known mistake. */
+  explain?(output: string): string | undefined;
   /** The variables that lead a step to it. The first is its URL. */
   variables(site: Site): Record<string, string>;
 }

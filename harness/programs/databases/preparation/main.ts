@@ -3,7 +3,7 @@
  *
  * It reads its job from its working folder, and writes the outcome there. Its process group is killed when it exits.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { FILES, type Job, type Outcome } from './job.ts';
 import { makeSnapshot } from './snapshot.ts';
@@ -16,6 +16,7 @@ const { job, env }: { job: Job; env: NodeJS.ProcessEnv } = JSON.parse(
   readFileSync(FILES.job, 'utf8'),
 );
 Object.assign(process.env, env);
+rmSync(FILES.job);
 
 const outcome: Outcome = await makeSnapshot(job).then(
   (prepared) => ({ prepared }),

@@ -81,6 +81,11 @@ export const MARIADB: Engine = {
       `--database=${site.login.database}`,
     ),
 
+  explain: (output) =>
+    output.includes('(using password: YES)')
+      ? 'Its users have no password. Connect without one, or accept any with settings: { skip_grant_tables: true }.'
+      : undefined,
+
   variables: (site) => ({
     DATABASE_URL: urlOf('mysql', site),
     ...{

@@ -77,6 +77,6 @@ export const POSTGRES: Engine = {
   variables: (site) => ({
     DATABASE_URL: urlOf('postgres', site),
     ...{ PGHOST: site.host, PGPORT: String(site.job.port) },
-    ...{ PGUSER: site.login.user, PGDATABASE: site.login.database },
+    ...{ PGUSER: site.login.user, PGDATABASE: site.login.database, PGCLIENTENCODING: 'UTF8' },
   }),
 };

@@ -1,10 +1,11 @@
 /** # The library of `databases/redirect/`, which keeps `prepare` away from every other database */
-import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assign } from './account.ts';
 import { type Account, Child, refusal } from './child.ts';
 import { compiledLibrary } from './compile.ts';
 import type { Site } from './engine.ts';
+import { SEED_NODE } from './seedNode.ts';
 
 const SHARED_BYTES = 4_096;
 
@@ -17,7 +18,7 @@ export interface Connections {
 export interface Redirect {
   /** The variables that load it. */
   readonly serverEnv: Readonly<Record<string, string>>;
-  readonly stepEnv: Readonly<Record<string, string>>;
+  stepEnv(own: NodeJS.ProcessEnv): NodeJS.ProcessEnv;
   /** Returns those since the last call. */
   takeConnections(): Connections;
 }
@@ -39,6 +40,17 @@ async function checkLoads(library: string, work: string): Promise<void> {
   );
 }
 
+/** Kills the processes of this job that have left its process group, as `timeout` and daemons do. */
+function killProcessesWith(variable: string): void {
+  for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
+    try {
+      if (readFileSync(`/proc/${pid}/environ`).includes(`${variable}\0`)) process.kill(Number(pid), 'SIGKILL');
+    } catch {
+      // It has ended, or belongs to another account.
+    }
+  }
+}
+
 /** Steps may use Unix sockets in `temporary`, which is their TMPDIR. */
 export async function redirectTo(
   { job, socket, host }: Site,
@@ -51,6 +63,8 @@ export async function redirectTo(
   writeFileSync(shared, new Uint8Array(SHARED_BYTES), { mode: 0o600 });
   writeFileSync(report, '', { mode: 0o600 });
   for (const file of [shared, report]) assign(file, owner);
+  const seedNode = join(job.work, 'seed.cjs');
+  writeFileSync(seedNode, SEED_NODE);
   const env = {
     LD_PRELOAD: library,
     // Equal descriptions without steps share their data, whatever their names.
@@ -62,9 +76,15 @@ export async function redirectTo(
     IRONFLEET_REDIRECT_SHARED: shared,
     IRONFLEET_REDIRECT_REPORT: report,
   };
+  process.on('exit', () => killProcessesWith(`IRONFLEET_REDIRECT_SHARED=${shared}`));
   return {
     serverEnv: { ...env, IRONFLEET_REDIRECT_SERVER: '1' },
-    stepEnv: { ...env, TMPDIR: temporary, npm_config_logs_dir: temporary },
+    stepEnv: (own) => ({
+      ...{ ...own, ...env, TMPDIR: temporary },
+      // npm keeps only its newest logs, and these would be from the future.
+      npm_config_logs_dir: temporary,
+      NODE_OPTIONS: `--require ${JSON.stringify(seedNode)} ${own['NODE_OPTIONS'] ?? ''}`,
+    }),
     takeConnections() {
       const lines = [...new Set(readFileSync(report, 'utf8').split('\n'))];
       truncateSync(report);

@@ -24,13 +24,13 @@ function connectionHints(
   if (refused.length > 0) {
     return [
       `Its connection to ${refused.slice(0, MAX_TARGETS).join(', ')} was refused: \`prepare\` reaches only its own server. `
-        + `Connect to process.env.${variable}, ${name}:${port} or localhost:${port}.`,
+        + `Connect to process.env.${variable}, ${name}:${port} or localhost:${port}, and install beforehand what it downloads.`,
     ];
   }
   if (reachedServer || step.type !== 'command') return [];
   return [
-    'It never connected to the server. A statically linked tool, a container, or a command whose environment '
-      + 'was cleared cannot connect; name its files in `prepare` instead.',
+    'It did not connect to the server. Note that a statically linked tool, a container, or a command whose '
+      + 'environment was cleared cannot; name its SQL files in `prepare` instead.',
   ];
 }
 
@@ -47,7 +47,7 @@ export async function runStep(
       errors.push(line);
   };
   redirect.takeConnections();
-  const child = new Child({ ...step, env: { ...step.env, ...redirect.stepEnv }, onLine });
+  const child = new Child({ ...step, env: redirect.stepEnv(step.env), onLine });
   let isEndless = false;
   const limit = timeout(stepSeconds()).finally(() => {
     isEndless = true;
@@ -55,6 +55,8 @@ export async function runStep(
   const failure = await Promise.race([child.ended, limit]);
   const connections = redirect.takeConnections();
   const hints = connectionHints(engine, site, step, connections);
+  const explanation = engine.explain?.(child.lines.join('\n'));
+  if (explanation !== undefined) hints.push(explanation);
   if (isEndless)
     hints.push(`${WHY_ENDLESS[step.type]} If it needs more time, set ${TIMEOUT_VARIABLE}.`);
   const output = child.lines.map((line) => `| ${line}`);

@@ -65,7 +65,7 @@ export async function makeSnapshot(job: Job): Promise<PreparedDatabase> {
   );
   await withServer(engine, site, options, async () => {
     const setup = engine.setup?.(site);
-    const setupEnv = { ...env, ...engine.variables(site), ...redirect.stepEnv };
+    const setupEnv = redirect.stepEnv({ ...env, ...engine.variables(site) });
     if (setup)
       await run('the client that creates the user and the database', { ...setup, env: setupEnv });
     for (const step of steps) {
@@ -77,9 +77,8 @@ export async function makeSnapshot(job: Job): Promise<PreparedDatabase> {
       await runStep(engine, site, redirect, step);
     }
   });
-  // These hold the user's variables, or paths that differ from one command to the next.
-  for (const path of [temporary, join(work, FILES.job), join(snapshot, 'postmaster.opts')])
-    rmSync(path, { recursive: true, force: true });
+  // It holds paths that differ from one command to the next.
+  rmSync(join(snapshot, 'postmaster.opts'), { force: true });
   return {
     file,
     version,

@@ -20,8 +20,9 @@
 #define START_NS ((1893456000L - 2) * SECOND)
 // So many responses take a millisecond each, and the rest a microsecond, so that a million fit before the epoch.
 #define SLOW_RESPONSES 1000
-// A step may load its modules for a long time before its first request.
-#define PAUSE_NS (is_server ? SECOND : 30 * SECOND)
+// After so long a pause, real time counts. Steps and background processes rarely wait for the wall clock.
+#define SESSION_PAUSE_NS SECOND
+#define OTHER_PAUSE_NS (30 * SECOND)
 
 static int (*real_clock)(clockid_t, struct timespec *);
 static int64_t started_ns;
@@ -52,7 +53,8 @@ static int64_t wall_ns(void) {
   int64_t responses = shared->responses, active_ns = shared->active_ns;
   int64_t slow = responses < SLOW_RESPONSES ? responses : SLOW_RESPONSES;
   int64_t since_ns = request_ns ?: active_ns > started_ns ? active_ns : started_ns;
-  int64_t paused_ns = since_ns ? real_ns(CLOCK_MONOTONIC) - since_ns - PAUSE_NS : 0;
+  int64_t pause_ns = request_ns ? SESSION_PAUSE_NS : OTHER_PAUSE_NS;
+  int64_t paused_ns = since_ns ? real_ns(CLOCK_MONOTONIC) - since_ns - pause_ns : 0;
   return START_NS + slow * MILLISECOND + (responses - slow) * MICROSECOND + (paused_ns > 0 ? paused_ns : 0);
 }
 

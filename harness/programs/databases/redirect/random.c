@@ -12,6 +12,8 @@
 
 // Servers read only a seed from a random device.
 #define DEVICE_BYTES 4096
+// See preparation/seedNode.ts. A step may read any amount of /dev/urandom, so it gets the real one.
+#define NODE_DEVICE "/dev/ironfleet-seed"
 
 static enum stream server_stream = MAIN_STREAM;
 static bool has_accepted;
@@ -23,8 +25,7 @@ static uint64_t mix(uint64_t value) {
   return value ^ value >> 31;
 }
 
-static void fill(void *bytes, size_t size) {
-  enum stream stream = is_server ? server_stream : STEP_STREAM;
+static void fill_from(enum stream stream, void *bytes, size_t size) {
   uint64_t seed = stream + 1;
   // Two databases must not hold the same UUIDs.
   for (const char *letter = config.name; *letter; letter++) seed = mix(seed) + *letter;
@@ -33,6 +34,10 @@ static void fill(void *bytes, size_t size) {
     uint64_t value = mix(state += 0x9e3779b97f4a7c15);
     memcpy((char *)bytes + offset, &value, size - offset < sizeof value ? size - offset : sizeof value);
   }
+}
+
+static void fill(void *bytes, size_t size) {
+  fill_from(is_server ? server_stream : STEP_STREAM, bytes, size);
 }
 
 // PostgreSQL forks a session after each accept, and its background processes at any time.
@@ -64,12 +69,13 @@ int getentropy(void *bytes, size_t size) {
 }
 
 static bool is_device(const char *path) {
-  return is_server && (!strcmp(path, "/dev/urandom") || !strcmp(path, "/dev/random"));
+  if (!is_server) return !strcmp(path, NODE_DEVICE);
+  return !strcmp(path, "/dev/urandom") || !strcmp(path, "/dev/random");
 }
 
 static int open_device(void) {
   char bytes[DEVICE_BYTES];
-  fill(bytes, sizeof bytes);
+  fill_from(is_server ? server_stream : NODE_STREAM, bytes, sizeof bytes);
   int fd = memfd_create("random", MFD_CLOEXEC);
   if (fd < 0 || pwrite(fd, bytes, sizeof bytes, 0) == sizeof bytes) return fd;
   close(fd);

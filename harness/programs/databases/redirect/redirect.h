@@ -17,7 +17,7 @@
   })
 
 // Each has its own sequence of random bytes, so that the timing of one does not change another.
-enum stream { MAIN_STREAM, SESSION_STREAM, BACKGROUND_STREAM, STEP_STREAM, STREAMS };
+enum stream { MAIN_STREAM, SESSION_STREAM, BACKGROUND_STREAM, STEP_STREAM, NODE_STREAM, STREAMS };
 
 // Mapped from one file by all processes.
 struct shared {
