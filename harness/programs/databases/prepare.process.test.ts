@@ -21,7 +21,8 @@ afterEach(() => void vi.unstubAllEnvs());
 const preparing = (database: Database, folder: string, signal?: Stop) =>
   preparedDatabase('db', database, { folder, project: folder }, signal);
 
-const prepare = (database: Database, folder = projectWith({})) => awaiting(preparing(database, folder));
+const prepare = (database: Database, folder = projectWith({})) =>
+  awaiting(preparing(database, folder));
 
 async function start(database: Database, folder: string) {
   const server = await plainServer(database, folder);
@@ -56,15 +57,26 @@ drop table t;`,
         await client.end();`,
     };
     const command = `psql -X "$DATABASE_URL" -c "insert into t values (current_user)"`;
-    const database = { kind: 'postgres', user: 'o"ne', database: 'shop', prepare: ['sql', 'seed.ts', { command }] } as const;
+    const database = {
+      kind: 'postgres',
+      user: 'o"ne',
+      database: 'shop',
+      prepare: ['sql', 'seed.ts', { command }],
+    } as const;
     const rowsOf = async (folder: string) => {
       const { socket, login } = await start(database, folder);
       const client = new pg.Client({ ...login, host: dirname(socket), options: '-c jit=off' });
       await client.connect();
       return (await client.query('table t').finally(() => client.end())).rows;
     };
-    const [rows = [], again] = await Promise.all([projectWith(files), projectWith(files)].map(rowsOf));
-    expect(rows.map(({ note }) => note)).toEqual(['é', expect.stringMatching(/^[\w-]{36},0\.\d+,1893455998\d{3}$/), 'o"ne']);
+    const [rows = [], again] = await Promise.all(
+      [projectWith(files), projectWith(files)].map(rowsOf),
+    );
+    expect(rows.map(({ note }) => note)).toEqual([
+      'é',
+      expect.stringMatching(/^[\w-]{36},0\.\d+,1893455998\d{3}$/),
+      'o"ne',
+    ]);
     expect(new Set(rows.map(({ id }) => id)).size).toBe(3);
     expect(new Set(rows.map(({ at }) => at.toISOString())).size).toBe(3);
     expect(rows[0].at.toISOString()).toMatch(/^2029-12-31T23:59:58/);
@@ -76,10 +88,20 @@ drop table t;`,
       'a.sql': `create table t (at datetime default now(), note text); insert into t (note) values ('é');
         do sleep(0.01); create user reader; grant select on t to reader;`,
     });
-    const { socket, login } = await start({ kind: 'mariadb', user: 'shop', prepare: 'a.sql' }, folder);
+    const { socket, login } = await start(
+      { kind: 'mariadb', user: 'shop', prepare: 'a.sql' },
+      folder,
+    );
     expect(login).toEqual({ user: 'shop', database: 'app' });
-    const client = await createConnection({ socketPath: socket, user: 'reader', database: 'app', dateStrings: true });
-    expect((await client.query('select * from t'))[0]).toEqual([{ at: '2029-12-31 23:59:58', note: 'é' }]);
+    const client = await createConnection({
+      socketPath: socket,
+      user: 'reader',
+      database: 'app',
+      dateStrings: true,
+    });
+    expect((await client.query('select * from t'))[0]).toEqual([
+      { at: '2029-12-31 23:59:58', note: 'é' },
+    ]);
     await expect(client.query('delete from t')).rejects.toThrow('denied');
     await client.end();
   });
@@ -106,7 +128,14 @@ describe("a database of the user's", () => {
   test('is replaced by the private server if it has the same port', async () => {
     const { port, connections } = await bystander(LOOPBACK);
     const folder = projectWith({});
-    await prepare({ kind: 'redis', port, prepare: { command: `redis-cli -h localhost -p ${port} ping > reply` } }, folder);
+    await prepare(
+      {
+        kind: 'redis',
+        port,
+        prepare: { command: `redis-cli -h localhost -p ${port} ping > reply` },
+      },
+      folder,
+    );
     expect(readFileSync(join(folder, 'reply'), 'utf8')).toBe('PONG\n');
     expect(connections).not.toHaveBeenCalled();
   });
@@ -125,21 +154,51 @@ describe("a database of the user's", () => {
   test('is out of reach of a program that does not load the library', async () => {
     const { port, connections } = await bystander(LOOPBACK);
     const command = `env -u LD_PRELOAD redis-cli -p ${port} ping`;
-    await expect(prepare({ kind: 'redis', port, prepare: { command } })).rejects.toThrow(/Permission denied\n.*statically linked/);
+    await expect(prepare({ kind: 'redis', port, prepare: { command } })).rejects.toThrow(
+      /Permission denied\n.*statically linked/,
+    );
     expect(connections).not.toHaveBeenCalled();
   });
 });
 
 describe('bad input', () => {
   test.each<[string, Database, RegExp]>([
-    ['failing SQL', { kind: 'postgres', prepare: 'bad.sql' }, /bad\.sql exited.*\n.*bad\.sql:2: ERROR: +syntax error/],
-    ['a failing command of Redis', { kind: 'redis', prepare: 'bad.redis' }, /bad\.redis failed.\n.*unknown command 'NOPE'/],
-    ['an unknown setting', { kind: 'redis', settings: { nope: 1 } }, /check `settings`.*nope.*Bad directive/s],
+    [
+      'failing SQL',
+      { kind: 'postgres', prepare: 'bad.sql' },
+      /bad\.sql exited.*\n.*bad\.sql:2: ERROR: +syntax error/,
+    ],
+    [
+      'a failing command of Redis',
+      { kind: 'redis', prepare: 'bad.redis' },
+      /bad\.redis failed.\n.*unknown command 'NOPE'/,
+    ],
+    [
+      'an unknown setting',
+      { kind: 'redis', settings: { nope: 1 } },
+      /check `settings`.*nope.*Bad directive/s,
+    ],
     ['a missing file', { kind: 'redis', prepare: 'npm run seed' }, /does not exist.*\{ command/],
-    ['a file of another kind', { kind: 'redis', prepare: 'bad.sql' }, /neither a \.redis or \.txt file/],
-    ['a wrong bin', { kind: 'postgres', bin: '.' }, /there is no postgres in .*project\. Correct `bin`/],
-    ['an untested version', { kind: 'postgres', bin: 'old' }, /is PostgreSQL 14\.2.*IRONFLEET_UNTESTED_SERVERS=1.*apt-get install postgresql/s],
-    ['MySQL', { kind: 'mariadb', bin: 'old' }, /is MySQL 8\.0\.36, which cannot.*apt-get install mariadb-server/s],
+    [
+      'a file of another kind',
+      { kind: 'redis', prepare: 'bad.sql' },
+      /neither a \.redis or \.txt file/,
+    ],
+    [
+      'a wrong bin',
+      { kind: 'postgres', bin: '.' },
+      /there is no postgres in .*project\. Correct `bin`/,
+    ],
+    [
+      'an untested version',
+      { kind: 'postgres', bin: 'old' },
+      /is PostgreSQL 14\.2.*IRONFLEET_UNTESTED_SERVERS=1.*apt-get install postgresql/s,
+    ],
+    [
+      'MySQL',
+      { kind: 'mariadb', bin: 'old' },
+      /is MySQL 8\.0\.36, which cannot.*apt-get install mariadb-server/s,
+    ],
   ])('%s is explained', async (_, database, message) => {
     const folder = projectWith({
       'bad.sql': 'select 1;\nnope;\nselect 2;',
@@ -153,7 +212,9 @@ describe('bad input', () => {
 
   test('a module that stays connected is stopped', async () => {
     vi.stubEnv('IRONFLEET_PREPARE_SECONDS', '0.5');
-    const folder = projectWith({ 'open.js': "import net from 'node:net'; net.connect(6379, 'db');" });
+    const folder = projectWith({
+      'open.js': "import net from 'node:net'; net.connect(6379, 'db');",
+    });
     await expect(prepare({ kind: 'redis', prepare: 'open.js' }, folder)).rejects.toThrow(
       /open\.js did not end within 0\.5 s.*pool\.end.*IRONFLEET_PREPARE_SECONDS/s,
     );
@@ -196,7 +257,9 @@ describe('nothing is left', () => {
       },
     };
     const command = 'echo $$ > next; mv next pid; exec sleep 600';
-    await expect(awaiting(preparing({ kind: 'redis', prepare: { command } }, folder, signal))).rejects.toThrow(Stopped);
+    await expect(
+      awaiting(preparing({ kind: 'redis', prepare: { command } }, folder, signal)),
+    ).rejects.toThrow(Stopped);
     await vi.waitFor(() => expect(isAlive(readFileSync(pid, 'utf8').trim())).toBe(false), PATIENCE);
   });
 
@@ -214,14 +277,24 @@ describe('nothing is left', () => {
     const TMPDIR = join(temporary, 'tmp');
     mkdirSync(TMPDIR);
     for (const path of [temporary, TMPDIR]) chmodSync(path, 0o755);
-    const command = spawn(process.execPath, ['main.js'], { cwd: folder, env: { ...process.env, TMPDIR } });
+    const command = spawn(process.execPath, ['main.js'], {
+      cwd: folder,
+      env: { ...process.env, TMPDIR },
+    });
     onTestFinished(() => void command.kill('SIGKILL'));
-    const pids = await vi.waitFor(() => readFileSync(join(folder, 'pids'), 'utf8').match(/\d+/g) ?? [], PATIENCE);
+    const pids = await vi.waitFor(
+      () => readFileSync(join(folder, 'pids'), 'utf8').match(/\d+/g) ?? [],
+      PATIENCE,
+    );
     const segments = () =>
       readFileSync('/proc/sysvipc/shm', 'utf8')
         .split('\n')
         .filter((line) => line.trim().split(/\s+/)[4] === pids[1]);
-    const counts = () => [pids.filter(isAlive).length, segments().length, readdirSync(TMPDIR).length];
+    const counts = () => [
+      pids.filter(isAlive).length,
+      segments().length,
+      readdirSync(TMPDIR).length,
+    ];
     expect(counts()).toEqual([3, 1, 1]);
     command.kill('SIGKILL');
     await vi.waitFor(() => expect(counts()).toEqual([0, 0, 0]), PATIENCE);

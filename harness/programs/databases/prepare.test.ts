@@ -7,9 +7,16 @@ import { migrationsIn, upSection } from './preparation/migrationFiles.ts';
 import { settingsOf } from './prepare.ts';
 
 test('settings are spelled as the server reads them', () => {
-  expect(settingsOf({ kind: 'postgres', settings: { TimeZone: 'CET', fsync: false } })).toEqual({ timezone: 'CET', fsync: 'off' });
-  expect(settingsOf({ kind: 'redis', settings: { appendonly: true, 'min-replicas-to-write': 1 } })).toEqual({ appendonly: 'yes', 'min-replicas-to-write': '1' });
-  expect(settingsOf({ kind: 'mariadb', settings: { 'log-bin': 'binlog' } })).toEqual({ log_bin: 'binlog' });
+  expect(settingsOf({ kind: 'postgres', settings: { TimeZone: 'CET', fsync: false } })).toEqual({
+    timezone: 'CET',
+    fsync: 'off',
+  });
+  expect(
+    settingsOf({ kind: 'redis', settings: { appendonly: true, 'min-replicas-to-write': 1 } }),
+  ).toEqual({ appendonly: 'yes', 'min-replicas-to-write': '1' });
+  expect(settingsOf({ kind: 'mariadb', settings: { 'log-bin': 'binlog' } })).toEqual({
+    log_bin: 'binlog',
+  });
 });
 
 test.each<[Database['kind'], string, string, string]>([
@@ -38,13 +45,25 @@ test.each([
 });
 
 test('migrations run in order, without those that undo them', () => {
-  const kept = ['2_drill_down.sql', '3-a-up.sql', '10_b.up.sql', '20240101120000_c/migration.sql', '20240601_d/up.sql'];
+  const kept = [
+    '2_drill_down.sql',
+    '3-a-up.sql',
+    '10_b.up.sql',
+    '20240101120000_c/migration.sql',
+    '20240601_d/up.sql',
+  ];
   const skipped = ['3-a-down.sql', '10_b.down.sql', '20240601_d/down.sql', 'U1__e.sql', 'notes.md'];
-  const folder = projectWith(Object.fromEntries([...kept, ...skipped].map((name) => [`sql/${name}`, ''])));
-  expect(migrationsIn(`${folder}/sql`, ['.sql']).map((path) => relative(`${folder}/sql`, path))).toEqual(kept);
+  const folder = projectWith(
+    Object.fromEntries([...kept, ...skipped].map((name) => [`sql/${name}`, ''])),
+  );
+  expect(
+    migrationsIn(`${folder}/sql`, ['.sql']).map((path) => relative(`${folder}/sql`, path)),
+  ).toEqual(kept);
 });
 
 test('the section that undoes a migration is cut off', () => {
-  expect(upSection(Buffer.from('-- migrate:up\né;\n-- migrate:down\nb;'))?.toString()).toBe('-- migrate:up\né;\n');
+  expect(upSection(Buffer.from('-- migrate:up\né;\n-- migrate:down\nb;'))?.toString()).toBe(
+    '-- migrate:up\né;\n',
+  );
   expect(upSection(Buffer.from('-- down the list\na;'))).toBeUndefined();
 });

@@ -15,7 +15,8 @@ function isDown(path: string, all: readonly string[]): boolean {
   return up !== path && all.includes(up);
 }
 
-const sortKey = (path: string): string => path.replace(/\d+/g, (digits) => digits.padStart(DATE_DIGITS, '0'));
+const sortKey = (path: string): string =>
+  path.replace(/\d+/g, (digits) => digits.padStart(DATE_DIGITS, '0'));
 
 /** In the order of their paths, where 2 is before 10, and without those that undo a migration. */
 export function migrationsIn(folder: string, extensions: readonly string[]): string[] {

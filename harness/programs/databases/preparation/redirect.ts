@@ -44,7 +44,8 @@ async function checkLoads(library: string, work: string): Promise<void> {
 function killProcessesWith(variable: string): void {
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
     try {
-      if (readFileSync(`/proc/${pid}/environ`).includes(`${variable}\0`)) process.kill(Number(pid), 'SIGKILL');
+      if (readFileSync(`/proc/${pid}/environ`).includes(`${variable}\0`))
+        process.kill(Number(pid), 'SIGKILL');
     } catch {
       // It has ended, or belongs to another account.
     }

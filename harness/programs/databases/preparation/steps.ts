@@ -31,7 +31,12 @@ function environment(engine: Engine, site: Site, cwd: string): NodeJS.ProcessEnv
     // Prisma and npm would look for updates.
     ...{ CHECKPOINT_DISABLE: '1', npm_config_update_notifier: 'false' },
     TZ: 'UTC',
-    PATH: [...binFolders(cwd), dirname(process.execPath), PATH, dirname(site.installation.file)].join(':'),
+    PATH: [
+      ...binFolders(cwd),
+      dirname(process.execPath),
+      PATH,
+      dirname(site.installation.file),
+    ].join(':'),
     ...engine.variables(site),
   };
 }
@@ -39,7 +44,8 @@ function environment(engine: Engine, site: Site, cwd: string): NodeJS.ProcessEnv
 function commandStep(engine: Engine, site: Site, step: Exclude<PrepareStep, string>): Step {
   const cwd = step.cwd === undefined ? site.job.project : resolve(site.job.folder, step.cwd);
   const title = `\`${step.command}\``;
-  if (!existsSync(cwd)) throw refusal(`${title} cannot run in ${cwd}: no such folder. Correct \`cwd\`.`);
+  if (!existsSync(cwd))
+    throw refusal(`${title} cannot run in ${cwd}: no such folder. Correct \`cwd\`.`);
   const env = { ...environment(engine, site, cwd), ...step.env };
   return { title, type: 'command', file: '/bin/sh', args: ['-c', step.command], cwd, env };
 }
@@ -49,7 +55,14 @@ function moduleStep(engine: Engine, site: Site, path: string): Step {
   // Also for JavaScript, which may import TypeScript as programs can.
   const args = ['--import', import.meta.resolve('tsx'), path];
   const env = environment(engine, site, project);
-  return { title: relative(folder, path), type: 'module', file: process.execPath, args, cwd: project, env };
+  return {
+    title: relative(folder, path),
+    type: 'module',
+    file: process.execPath,
+    args,
+    cwd: project,
+    env,
+  };
 }
 
 function fileStep(engine: Engine, site: Site, path: string): Step {
@@ -58,7 +71,13 @@ function fileStep(engine: Engine, site: Site, path: string): Step {
   const file = up === undefined ? path : join(mkdtempSync(join(work, 'up-')), basename(path));
   if (up !== undefined) writeFileSync(file, up);
   const env = { ...site.installation.env, ...engine.variables(site), PATH: process.env['PATH'] };
-  return { title: relative(folder, path), type: 'file', cwd: folder, env, ...engine.client(site, file) };
+  return {
+    title: relative(folder, path),
+    type: 'file',
+    cwd: folder,
+    env,
+    ...engine.client(site, file),
+  };
 }
 
 function expand(engine: Engine, site: Site, step: PrepareStep): Step[] {
@@ -66,7 +85,9 @@ function expand(engine: Engine, site: Site, step: PrepareStep): Step[] {
   const path = resolve(site.job.folder, step);
   const kinds = engine.extensions.join(' or ');
   if (!existsSync(path))
-    throw refusal(`${path} does not exist. Correct \`prepare\`; a command is written as { command: '…' }.`);
+    throw refusal(
+      `${path} does not exist. Correct \`prepare\`; a command is written as { command: '…' }.`,
+    );
   if (statSync(path).isDirectory()) {
     const files = migrationsIn(path, engine.extensions);
     if (files.length > 0) return files.map((file) => fileStep(engine, site, file));

@@ -23,6 +23,9 @@
 // After so long a pause, real time counts. Steps and background processes rarely wait for the wall clock.
 #define SESSION_PAUSE_NS SECOND
 #define OTHER_PAUSE_NS (30 * SECOND)
+// Between these numbers of readings, the clock of a server that is starting moves with each.
+#define MIN_SPINS 1000
+#define MAX_SPINS 50000
 
 static int (*real_clock)(clockid_t, struct timespec *);
 static int64_t started_ns;
@@ -49,13 +52,22 @@ __attribute__((constructor)) static void start_clock(void) {
   started_ns = real_ns(CLOCK_MONOTONIC);
 }
 
+// MariaDB measures its timers at its start, by reading the clock until it has moved.
+static int64_t spin_ns(void) {
+  static __thread int64_t reads;
+  if (!is_server || shared->active_ns) return 0;
+  if (reads < MAX_SPINS) reads++;
+  return reads > MIN_SPINS ? (reads - MIN_SPINS) * 10 * MICROSECOND : 0;
+}
+
 static int64_t wall_ns(void) {
   int64_t responses = shared->responses, active_ns = shared->active_ns;
   int64_t slow = responses < SLOW_RESPONSES ? responses : SLOW_RESPONSES;
   int64_t since_ns = request_ns ?: active_ns > started_ns ? active_ns : started_ns;
   int64_t pause_ns = request_ns ? SESSION_PAUSE_NS : OTHER_PAUSE_NS;
   int64_t paused_ns = since_ns ? real_ns(CLOCK_MONOTONIC) - since_ns - pause_ns : 0;
-  return START_NS + slow * MILLISECOND + (responses - slow) * MICROSECOND + (paused_ns > 0 ? paused_ns : 0);
+  int64_t counted_ns = slow * MILLISECOND + (responses - slow) * MICROSECOND + spin_ns();
+  return START_NS + counted_ns + (paused_ns > 0 ? paused_ns : 0);
 }
 
 int clock_gettime(clockid_t clock, struct timespec *time) {

@@ -40,8 +40,8 @@ __attribute__((constructor)) static void refuse_direct_connections(void) {
   struct sock_fprog filter = {sizeof rules / sizeof *rules, rules};
   int saved = errno;
   bool is_inherited = syscall(SYS_connect, -1, NULL, 0, 0) < 0 && errno == EACCES;
-  if (!is_inherited && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0)
-    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter);
+  if (!is_inherited && prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0)
+    prctl(PR_SET_SECCOMP, (long)SECCOMP_MODE_FILTER, &filter, 0L, 0L);
   errno = saved;
 }
 

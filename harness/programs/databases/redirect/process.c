@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,6 +53,17 @@ __attribute__((constructor(101))) static void start(int argc, char **argv) {
   is_bootstrap = argc > 1 && strcmp(argv[1], "--boot") == 0;
   die_with_parent();
   pthread_atfork(before_fork, NULL, after_fork);
+}
+
+// PostgreSQL chooses a signal that a busy session ignores.
+int prctl(int option, ...) {
+  va_list rest;
+  va_start(rest, option);
+  unsigned long args[4];
+  for (int i = 0; i < 4; i++) args[i] = va_arg(rest, unsigned long);
+  va_end(rest);
+  if (is_server && option == PR_SET_PDEATHSIG) args[0] = SIGKILL;
+  return syscall(SYS_prctl, option, args[0], args[1], args[2], args[3]);
 }
 
 // initdb makes the system identifier, which replicas receive, from the clock and this number.
