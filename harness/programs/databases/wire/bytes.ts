@@ -17,14 +17,15 @@ export class Prefix {
   }
 
   get bytes(): Buffer {
-    return this.#buffer.subarray(0, Math.min(this.length, this.#maxBytes));
+    const length = Math.min(this.length, this.#maxBytes);
+    return length === this.#buffer.length ? this.#buffer : this.#buffer.subarray(0, length);
   }
 
   append(chunk: Buffer, start: number, end: number): void {
     const needed = Math.min(this.length + end - start, this.#maxBytes);
     if (needed > this.#buffer.length) {
       const larger = Buffer.allocUnsafe(Math.min(2 * needed, this.#maxBytes));
-      this.#buffer.copy(larger);
+      if (this.length > 0) this.#buffer.copy(larger);
       this.#buffer = larger;
     }
     if (needed > this.length) chunk.copy(this.#buffer, this.length, start, end);

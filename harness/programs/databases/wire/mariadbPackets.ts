@@ -28,7 +28,8 @@ export const EXTENSION = { extendedMetadata: 1 << 3, cacheMetadata: 1 << 4 } as 
 export const STATUS = { inTransaction: 1, moreResults: 1 << 3, cursorExists: 1 << 6 } as const;
 
 /** The first byte of a response. */
-export const [OK, LOCAL_FILE, EOF, ERROR] = [0x00, 0xfb, 0xfe, 0xff];
+export const [OK, ERROR] = [0x00, 0xff];
+const [LOCAL_FILE, EOF] = [0xfb, 0xfe];
 
 export const COMMAND = {
   quit: 0x01,
@@ -77,7 +78,7 @@ export function packet(sequence: number, ...parts: readonly (string | Buffer)[])
 }
 
 /** Reads a length-encoded integer. */
-export function readLength(body: Cursor): number {
+function readLength(body: Cursor): number {
   const first = body.uintLE(1);
   if (first < 0xfc) return first;
   if (first < 0xfe) return body.uintLE(first - 0xfa);

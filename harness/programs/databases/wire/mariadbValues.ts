@@ -4,7 +4,7 @@ import { type Column, readString } from './mariadbPackets.ts';
 import { exactNumber, textOrHex } from './monitor.ts';
 import { floatText, MAX_PARAMETERS, OMITTED, quotedOrHex, utf8Of, valueText } from './text.ts';
 
-export type ValueType = Pick<Column, 'type' | 'isUnsigned'>;
+type ValueType = Pick<Column, 'type' | 'isUnsigned'>;
 
 const TYPE = {
   oldDecimal: 0,

@@ -23,7 +23,7 @@ export interface RespMessage extends RespValue {
 }
 
 /** What is kept of one message. Beyond `bytes`, each string keeps enough to be shown. */
-export interface RespLimits {
+interface RespLimits {
   readonly values: number;
   readonly itemsPerAggregate: number;
   readonly bytes: number;
@@ -31,7 +31,7 @@ export interface RespLimits {
 
 const MAX_LINE_BYTES = 64 * 1024;
 const MAX_DEPTH = 200;
-const [CR, LF] = [13, 10];
+const [LF, CR, MINUS, ZERO] = [0x0a, 0x0d, 0x2d, 0x30];
 
 const scalar = (type: string, bytes: Buffer, length = bytes.length): RespValue => ({
   type,
@@ -90,10 +90,16 @@ export const encodedCommand = (...words: readonly (string | Buffer)[]): Buffer =
 const bytesOf = (part: string | Buffer): Buffer =>
   typeof part === 'string' ? Buffer.from(part) : part;
 
-function lengthIn(line: Buffer): number {
-  const digits = line.toString('latin1', 1, 20);
-  if (!/^(-1|\d{1,15})$/.test(digits)) throw new Error('a message with an impossible length');
-  return Number(digits);
+/** Reads the digits in place: this runs for every word. */
+function lengthIn(bytes: Buffer, start: number, end: number): number {
+  if (bytes[start] === MINUS) return -1;
+  let length = end > start && end - start <= 15 ? 0 : Number.NaN;
+  for (let i = start; i < end; i++) {
+    const digit = (bytes[i] ?? 0) - ZERO;
+    length = digit >= 0 && digit <= 9 ? 10 * length + digit : Number.NaN;
+  }
+  if (Number.isNaN(length)) throw new Error('a message with an impossible length');
+  return length;
 }
 
 /** Cuts a stream into messages. It throws on bytes that are none. */
@@ -126,8 +132,8 @@ export class RespReader {
       if (this.#string === undefined) {
         const lineFeed = chunk.indexOf(LF, start);
         offset = lineFeed < 0 ? chunk.length : lineFeed + 1;
-        this.#line.append(chunk, start, lineFeed < 0 ? offset : lineFeed);
-        if (lineFeed >= 0) value = this.#onLine();
+        if (lineFeed < 0) this.#line.append(chunk, start, offset);
+        else value = this.#onLineEnd(chunk, start, lineFeed);
       } else {
         const { type, length, start: content } = this.#string;
         offset = Math.min(chunk.length, start + length + 2 - content.length);
@@ -141,22 +147,29 @@ export class RespReader {
     }
   }
 
+  #onLineEnd(chunk: Buffer, start: number, end: number): RespValue | undefined {
+    const line = this.#line;
+    if (line.length === 0 && end - start <= MAX_LINE_BYTES) return this.#onLine(chunk, start, end);
+    line.append(chunk, start, end);
+    if (line.length > MAX_LINE_BYTES) this.#isWhole = false;
+    const kept = line.take();
+    return this.#onLine(kept, 0, kept.length);
+  }
+
   /** Returns the value, if the line is all of it. */
-  #onLine(): RespValue | undefined {
-    if (this.#line.length > MAX_LINE_BYTES) this.#isWhole = false;
-    const kept = this.#line.take();
-    const line = kept.at(-1) === CR ? kept.subarray(0, -1) : kept;
-    const type = String.fromCharCode(line[0] ?? 0);
+  #onLine(bytes: Buffer, start: number, lineFeed: number): RespValue | undefined {
+    const end = lineFeed > start && bytes[lineFeed - 1] === CR ? lineFeed - 1 : lineFeed;
+    const type = String.fromCharCode(bytes[start] ?? LF);
     if (this.#readsCommands && this.#open.length === 0 && type !== '*') {
-      const items = inlineWords(line).map((word) => scalar('$', word));
+      const items = inlineWords(bytes.subarray(start, end)).map((word) => scalar('$', word));
       return { type: '*', bytes: NO_BYTES, items, length: items.length };
     }
     if (this.#readsCommands && this.#open.length > 0 && type !== '$') {
       throw new Error('not a command of Redis');
     }
-    if ('+-:,(#_'.includes(type)) return scalar(type, line.subarray(1));
+    if ('+-:,(#_'.includes(type)) return scalar(type, Buffer.from(bytes.subarray(start + 1, end)));
     if (!'$=!*%~>|'.includes(type)) throw new Error('not a reply of Redis');
-    const length = lengthIn(line);
+    const length = lengthIn(bytes, start + 1, end);
     if (length < 0) return scalar('_', NO_BYTES);
     if (!'$=!'.includes(type)) return this.#begin(type, '%|'.includes(type) ? 2 * length : length);
     const maxBytes = Math.max(MAX_VALUE_BYTES, this.#limits.bytes - this.#keptBytes);
