@@ -5,7 +5,7 @@ import { CAPABILITY, EXTENSION, packet } from './mariadbPackets.ts';
 const uint32 = (value: number) => Buffer.from(Uint32Array.of(value).buffer);
 const counted = (text: string) => String.fromCharCode(text.length) + text;
 
-const GREETING = server(
+const HANDSHAKE = server(
   packet(
     0,
     '\n10.11\0',
@@ -48,9 +48,9 @@ describe.each([0, CAPABILITY.deprecateEof])('with the capabilities %d', (flags) 
   const afterColumns = flags ? '' : packet(3, hex('fe 0000 0000'));
   const end = (status = 0) =>
     packet(5, flags ? Buffer.of(0xfe, 0, 0, status, 0, 0, 0) : Buffer.of(0xfe, 0, 0, status, 0));
-  const lines = (...turns: (typeof GREETING)[]) =>
+  const lines = (...turns: (typeof HANDSHAKE)[]) =>
     withoutProtocol(
-      decoded('mariadb', GREETING, login(flags, EXTENSION.cacheMetadata), server(ok()), ...turns),
+      decoded('mariadb', HANDSHAKE, login(flags, EXTENSION.cacheMetadata), server(ok()), ...turns),
     );
 
   test('several results are summed up, and an empty string does not end the rows', () => {
@@ -110,27 +110,27 @@ describe.each([0, CAPABILITY.deprecateEof])('with the capabilities %d', (flags) 
   });
 });
 
-const lines = (...turns: (typeof GREETING)[]) =>
-  withoutProtocol(decoded('mariadb', GREETING, login(0), server(ok()), ...turns));
+const lines = (...turns: (typeof HANDSHAKE)[]) =>
+  withoutProtocol(decoded('mariadb', HANDSHAKE, login(0), server(ok()), ...turns));
 
 test('a login shows no password, and encryption ends the decoding', () => {
   expect(
     decoded(
       'mariadb',
-      GREETING,
+      HANDSHAKE,
       login(0),
       server(packet(2, hex('fe'), 'plugin\0')),
       client(packet(3, 'secret')),
       server(error(1045, 'denied')),
     ),
   ).toEqual([
-    'protocol: greeting',
+    'protocol: handshake',
     'protocol: login as app',
     'protocol: authentication',
     'protocol: authentication',
     'push: ERROR 1045: denied',
   ]);
-  expect(decoded('mariadb', GREETING, login(CAPABILITY.ssl)).at(-1)).toMatch(/is encrypted$/);
+  expect(decoded('mariadb', HANDSHAKE, login(CAPABILITY.ssl)).at(-1)).toMatch(/is encrypted$/);
   expect(lines(client(query("create user a identified by 'secret'")))).toEqual([
     "> create user a identified by '***'",
   ]);

@@ -14,7 +14,7 @@ import {
   type Completion,
   ERROR,
   errorOf,
-  greetingOf,
+  handshakeOf,
   isEof,
   OK,
   PacketReader,
@@ -159,7 +159,7 @@ export class MariadbDecoder extends BaseDecoder {
   protected readClient(bytes: Buffer): void {
     this.#client.read(bytes, (payload, sequence) => {
       const capabilities = this.#capabilities;
-      if (capabilities === undefined) throw new Error('a request before the greeting');
+      if (capabilities === undefined) throw new Error('a request before the handshake');
       if (!this.#hasLogin) this.#onLogin(new Cursor(payload), capabilities);
       else if (this.isSendingFile) this.isSendingFile = payload.length > 0;
       else if (sequence !== 0) this.note('authentication');
@@ -176,10 +176,10 @@ export class MariadbDecoder extends BaseDecoder {
         if (reading.next(payload).done) this.#pending.shift();
       } else if (error !== undefined) this.#onSessionError(error);
       else if (this.#capabilities === undefined) {
-        const greeting = greetingOf(payload);
-        this.#capabilities = greeting;
-        this.session = greeting.session;
-        this.note('greeting');
+        const handshake = handshakeOf(payload);
+        this.#capabilities = handshake;
+        this.session = handshake.session;
+        this.note('handshake');
       } else throw new Error('a response without a request');
     });
   }

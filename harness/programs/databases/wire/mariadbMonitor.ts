@@ -12,7 +12,7 @@ import {
   ERROR,
   EXTENSION,
   errorOf,
-  greetingOf,
+  handshakeOf,
   OK,
   PacketReader,
   packet,
@@ -109,7 +109,7 @@ export class MariadbMonitor implements Monitor {
   readonly #channel = new Channel<Buffer>((bytes, onPacket) => this.#packets.read(bytes, onPacket));
 
   *open(login: Login): Exchange<void> {
-    greetingOf(yield* this.#loginResponse());
+    handshakeOf(yield* this.#loginResponse());
     this.#channel.send(loginPacket(login));
     // The server may switch to another plugin, to which the password is empty too.
     for (let sequence = 3; (yield* this.#loginResponse())[0] !== OK; sequence += 2) {

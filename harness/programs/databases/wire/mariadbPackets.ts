@@ -98,9 +98,9 @@ export function errorOf(payload: Buffer): ServerError {
 }
 
 /** Reads the server's first packet. */
-export function greetingOf(payload: Buffer): Capabilities & { readonly session: number } {
+export function handshakeOf(payload: Buffer): Capabilities & { readonly session: number } {
   const body = new Cursor(payload);
-  if (body.uintLE(1) !== 10) throw new Error('not a greeting of MariaDB');
+  if (body.uintLE(1) !== 10) throw new Error('not a handshake of MariaDB');
   body.string();
   const session = body.uintLE(4);
   body.skip(9);
