@@ -244,7 +244,7 @@ test('libraries are cached, but not in a folder that others can write', async ()
 
 describe('nothing is left', () => {
   const temporary = testFolder();
-  const PATIENCE = { timeout: 60_000 };
+  const WAIT = { timeout: 60_000 };
   const isAlive = (pid: string) =>
     existsSync(`/proc/${pid}`) && !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ');
 
@@ -260,7 +260,7 @@ describe('nothing is left', () => {
     await expect(
       awaiting(preparing({ kind: 'redis', prepare: { command } }, folder, signal)),
     ).rejects.toThrow(Stopped);
-    await vi.waitFor(() => expect(isAlive(readFileSync(pid, 'utf8').trim())).toBe(false), PATIENCE);
+    await vi.waitFor(() => expect(isAlive(readFileSync(pid, 'utf8').trim())).toBe(false), WAIT);
   });
 
   test('after kill -9, with a busy session and a step that has left its process group', async () => {
@@ -284,7 +284,7 @@ describe('nothing is left', () => {
     onTestFinished(() => void command.kill('SIGKILL'));
     const pids = await vi.waitFor(
       () => readFileSync(join(folder, 'pids'), 'utf8').match(/\d+/g) ?? [],
-      PATIENCE,
+      WAIT,
     );
     const segments = () =>
       readFileSync('/proc/sysvipc/shm', 'utf8')
@@ -295,8 +295,8 @@ describe('nothing is left', () => {
       segments().length,
       readdirSync(TMPDIR).length,
     ];
-    expect(counts()).toEqual([3, 1, 1]);
+    expect(counts()).toEqual([3, 0, 1]);
     command.kill('SIGKILL');
-    await vi.waitFor(() => expect(counts()).toEqual([0, 0, 0]), PATIENCE);
+    await vi.waitFor(() => expect(counts()).toEqual([0, 0, 0]), WAIT);
   });
 });

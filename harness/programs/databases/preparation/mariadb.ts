@@ -40,7 +40,7 @@ export const MARIADB: Engine = {
   socketName: () => 'mariadb.sock',
 
   async initialize({ job, installation: { file } }, _data, run) {
-    const own = { enforce_storage_engine: '', log_warnings: '0' };
+    const own = { enforce_storage_engine: '', log_warnings: '0', silent_startup: '1' };
     await run({
       file,
       args: [...argumentsOf('mariadb', job.settings, own), '--bootstrap'],

@@ -33,8 +33,8 @@ function environment(engine: Engine, site: Site, cwd: string): NodeJS.ProcessEnv
     TZ: 'UTC',
     PATH: [
       ...binFolders(cwd),
-      dirname(process.execPath),
       PATH,
+      dirname(process.execPath),
       dirname(site.installation.file),
     ].join(':'),
     ...engine.variables(site),

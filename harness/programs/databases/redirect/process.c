@@ -2,6 +2,7 @@
 #include "redirect.h"
 #include <fcntl.h>
 #include <pthread.h>
+#include <pwd.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,7 +10,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/shm.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -69,19 +69,8 @@ int prctl(int option, ...) {
 // initdb makes the system identifier, which replicas receive, from the clock and this number.
 pid_t getpid(void) { return is_bootstrap ? BOOTSTRAP_PID : syscall(SYS_getpid); }
 
-// PostgreSQL's System V segment would outlive a kill. Once it is removed, it ends with its last process.
-static int removed_segment = -1;
-
-void *shmat(int id, const void *address, int flags) {
-  void *attached = REAL(shmat)(id, address, flags);
-  struct shmid_ds status;
-  // PostgreSQL also attaches the segments of other servers, to see whether they are in use.
-  bool is_own = is_server && REAL(shmctl)(id, IPC_STAT, &status) == 0 &&
-                status.shm_cpid == syscall(SYS_getpid);
-  if (is_own && REAL(shmctl)(id, IPC_RMID, NULL) == 0) removed_segment = id;
-  return attached;
-}
-
-int shmctl(int id, int command, struct shmid_ds *status) {
-  return id == removed_segment && command == IPC_RMID ? 0 : REAL(shmctl)(id, command, status);
+// initdb needs a name for its account, and in a container an account may have none.
+struct passwd *getpwuid(uid_t uid) {
+  static struct passwd unnamed = {.pw_name = "ironfleet", .pw_passwd = "", .pw_dir = "/", .pw_shell = ""};
+  return REAL(getpwuid)(uid) ?: is_server ? &unnamed : NULL;
 }
