@@ -9,8 +9,8 @@ const UNTESTED_VARIABLE = 'IRONFLEET_UNTESTED_SERVERS';
 
 interface Packaging {
   readonly servers: readonly string[];
-  /** The tested products, each with the prefixes of its tested versions. */
-  readonly tested: Readonly<Record<string, readonly string[]>>;
+  /** The supported products, each with the prefixes of its supported versions. */
+  readonly supported: Readonly<Record<string, readonly string[]>>;
   readonly apt: string;
   readonly dnf: string;
   readonly conda?: string;
@@ -19,17 +19,17 @@ interface Packaging {
 const PACKAGING: Readonly<Record<DatabaseKind, Packaging>> = {
   postgres: {
     servers: ['postgres'],
-    tested: { PostgreSQL: ['15', '16', '17', '18'] },
+    supported: { PostgreSQL: ['15', '16', '17', '18'] },
     ...{ apt: 'postgresql', dnf: 'postgresql-server postgresql-contrib', conda: 'postgresql=18' },
   },
   redis: {
     servers: ['redis-server', 'valkey-server'],
-    tested: { Redis: ['7', '8'], Valkey: ['8', '9'] },
+    supported: { Redis: ['7', '8'], Valkey: ['8', '9'] },
     ...{ apt: 'redis-server', dnf: 'valkey', conda: 'redis-server=8' },
   },
   mariadb: {
     servers: ['mariadbd', 'mysqld'],
-    tested: { MariaDB: ['10.11'] },
+    supported: { MariaDB: ['10.11'] },
     ...{ apt: 'mariadb-server', dnf: 'mariadb-server' },
   },
 };
@@ -116,23 +116,23 @@ async function identify(kind: DatabaseKind, found: string): Promise<Installation
 }
 
 function isAccepted({ kind, product, version }: Installation): boolean {
-  const tested = PACKAGING[kind].tested[product];
-  if (tested === undefined) return false;
+  const supported = PACKAGING[kind].supported[product];
+  if (supported === undefined) return false;
   if (process.env[UNTESTED_VARIABLE] === '1') return true;
-  return tested.some((prefix) => `${version}.`.startsWith(`${prefix}.`));
+  return supported.some((prefix) => `${version}.`.startsWith(`${prefix}.`));
 }
 
 function whyRefused({ kind, file, product, version }: Installation): string {
-  const tested = PACKAGING[kind].tested[product];
+  const supported = PACKAGING[kind].supported[product];
   const found = `${file} is ${product} ${version}`;
-  if (tested === undefined) return `${found}, which cannot be simulated. Install MariaDB:`;
+  if (supported === undefined) return `${found}, which cannot be simulated. Install MariaDB:`;
   return (
-    `${found}, and the simulator was tested only with ${tested.join(', ')}. `
-    + `Set ${UNTESTED_VARIABLE}=1 to try it anyway, or install a tested version and name its folder in \`bin\`:`
+    `${found}, and the supported versions are ${supported.join(', ')}. `
+    + `Set ${UNTESTED_VARIABLE}=1 to try it anyway, or install a supported version and name its folder in \`bin\`:`
   );
 }
 
-/** The first server of a tested version: in `bin`, or else on the PATH or where packages put it. */
+/** The first server of a supported version: in `bin`, or else on the PATH or where packages put it. */
 export async function findServer(kind: DatabaseKind, bin?: string): Promise<Installation> {
   const { servers } = PACKAGING[kind];
   const folders = bin === undefined ? [...pathFolders(), ...standardFolders()] : [bin];
