@@ -8,8 +8,10 @@ const DEFAULTS: Readonly<Record<DatabaseKind, Settings>> = {
   postgres: {
     ...{ shared_buffers: '8MB', jit: 'off', timezone: 'UTC', log_checkpoints: 'off' },
     ...{ bgwriter_delay: '10s', max_files_per_process: '100' },
+    // A replica catches up after an outage, and soon.
+    ...{ wal_keep_size: '256MB', wal_retrieve_retry_interval: '200ms' },
   },
-  redis: { save: '', 'repl-diskless-sync-delay': '0' },
+  redis: { save: '', maxclients: '1000', 'repl-diskless-sync-delay': '0' },
   mariadb: {
     ...{ innodb_buffer_pool_size: '8M', innodb_log_file_size: '4M', key_buffer_size: '1M' },
     ...{ aria_pagecache_buffer_size: '1M', innodb_buffer_pool_load_at_startup: '0' },
@@ -23,6 +25,7 @@ const FIXED: Readonly<Record<DatabaseKind, Settings>> = {
     ...{ dynamic_shared_memory_type: 'mmap', huge_pages: 'off', wal_sync_method: 'fdatasync' },
     ...{ logging_collector: 'off', log_destination: 'stderr', log_line_prefix: '' },
     ...{ lc_messages: 'C', ssl: 'off', update_process_title: 'off' },
+    ...{ shared_memory_type: 'mmap', recovery_init_sync_method: 'syncfs' },
   },
   redis: {
     ...{ dir: '.', logfile: '', loglevel: 'notice', daemonize: 'no', 'protected-mode': 'no' },

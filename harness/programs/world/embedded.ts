@@ -1,7 +1,6 @@
 /** # The databases that programs run in their own process. The verdict names what these hide. */
+import type { Embedded } from './messages.ts';
 import type { Program } from './program.ts';
-
-export type Embedded = 'PGlite' | 'SQLite';
 
 const PGLITE = /[\\/]@electric-sql[\\/]pglite[\\/]/;
 

@@ -123,7 +123,7 @@ export class Endpoint {
     const { step, time } = world;
     const number = step?.program === machine.order.name ? world.packets++ : undefined;
     if (number !== undefined) {
-      const isSecret = this.#isTls || world.hasSecrets;
+      const isSecret = this.#isTls || world.hasSecrets || step?.isVolatile === true;
       const label =
         typeof payload === 'string' ? { text: NAMES[payload] } : describe(payload, isSecret);
       step?.sent.push({ to: to.order.name, ...label });

@@ -84,13 +84,30 @@ export class Faults {
     const needsProgram = fault.kind === 'crash' || fault.kind === 'stop';
     if (machine === undefined || fault.for < 0) return;
     if (needsProgram && machine.program?.isOver !== false) return;
+    if (fault.kind === 'failover' && !this.#replicaFor(fault, machine)) return;
     this.#begun = [...this.#begun.filter((each) => time < each.at + each.for), fault];
     world.stepOn(machine, fault.kind, () => this.#apply(fault, machine), fault);
   }
 
-  #apply({ kind, peer, by, at, for: lasts }: Fault, machine: Machine): void {
+  /** The replica that can take the place of a primary, which must have started and not have failed yet. */
+  #replicaFor({ peer }: Fault, primary: Machine): Machine | undefined {
+    if (primary.command === undefined || primary.ports.size === 0) return undefined;
+    return this.#world.machines.find(({ order, ports }) => order.name === peer && ports.size > 0);
+  }
+
+  #failOver(fault: Fault, primary: Machine): void {
+    const replica = this.#replicaFor(fault, primary);
+    primary.command = undefined;
+    primary.program?.kill(false);
+    this.#world.at(fault.for, () => replica?.database?.promote(primary));
+  }
+
+  #apply(fault: Fault, machine: Machine): void {
+    const { kind, peer, by, at, for: lasts } = fault;
     const [world, { program, running, disk, order }] = [this.#world, machine];
     if (kind === 'pause') machine.busyUntil = Math.max(machine.busyUntil, at + lasts);
+    if (kind === 'disconnect') machine.database?.disconnect(peer);
+    if (kind === 'failover') this.#failOver(fault, machine);
     if (kind === 'jump') machine.offset += by;
     if (kind === 'drift') machine.rate = 1 + by / 100;
     if (kind === 'reset' || kind === 'halfOpen') {
@@ -105,7 +122,8 @@ export class Faults {
     if (kind !== 'powerCut') return;
     for (const each of running) each.kill(false);
     const random = new Random(hashOf(`${order.name} ${at}`, world.order.seed));
-    for (const text of disk.cutPower(random)) world.tell({ type: 'note', text });
+    for (const text of (machine.database?.disk ?? disk).cutPower(random))
+      world.tell({ type: 'note', text });
     world.boot(machine);
   }
 }

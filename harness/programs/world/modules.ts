@@ -10,6 +10,7 @@ import { observe } from '../observe.ts';
 import { createModuleClass, type Exports, type Module, type ModuleClass } from './commonJs.ts';
 import { type Compiled, compile, javaScriptOf, resolveModule } from './compile.ts';
 import { markLoaded } from './coverage.ts';
+import { markIfEmbedded } from './embedded.ts';
 import { HARNESS, ImportHooks, urlOf } from './importHooks.ts';
 import type { Startup } from './messages.ts';
 import { loadNative } from './native.ts';
@@ -245,6 +246,7 @@ export class Modules {
   #call({ run, format, awaits }: Compiled, module: Module, filename: string): void {
     module.filename ??= filename;
     markLoaded(filename, this.#program.machine.order.client !== undefined);
+    markIfEmbedded(this.#program, filename);
     const require = this.#requireOf(module);
     const main = this.#program.command.file;
     if (format === 'commonjs') {

@@ -24,9 +24,13 @@ export function machineAt(
   address: string,
   port: number,
 ): Machine | undefined {
-  if (!isLoopback(address)) return world.machines.find((each) => each.address === address);
-  return [machine, ...world.machines].find(({ ports }) => ports.has(port)) ?? machine;
+  const found = isLoopback(address)
+    ? ([machine, ...world.machines].find(({ ports }) => ports.has(port)) ?? machine)
+    : world.machines.find((each) => each.address === address);
+  return found?.successor ?? found;
 }
+
+const STRAGGLER_FACTOR = 16;
 
 /**
  * How long a packet takes that is sent now. Between machines that depends on the link and the time only, so it stays the
@@ -34,9 +38,12 @@ export function machineAt(
  */
 export function latencyOf(world: World, from: Machine, to: Machine): number {
   if (from === to) return 0.1 + (from.program?.loop.drawDelay(MAX_STALL_MS) ?? 0);
-  const { seed, latency } = world.order;
-  const share = hashOf(`${from.order.name} ${to.order.name} ${world.time}`, seed) / 2 ** 32;
-  return latency * (0.25 + 0.75 * share) + (world.faults.of(['delay'], from, to)?.by ?? 0);
+  const { seed, latency, stragglers = 0 } = world.order;
+  const draw = (salt: string): number =>
+    hashOf(`${salt}${from.order.name} ${to.order.name} ${world.time}`, seed) / 2 ** 32;
+  const factor = stragglers > 0 && draw('late ') < stragglers ? STRAGGLER_FACTOR : 1;
+  const fault = world.faults.of(['delay'], from, to) ?? world.faults.of(['lag'], to, from);
+  return factor * latency * (0.25 + 0.75 * draw('')) + (fault?.by ?? 0);
 }
 
 /** The fault that stops packets now: the link is cut, or the machine at its end has no power. */
@@ -44,7 +51,7 @@ export function outageOf(world: World, from: Machine, to: Machine): Fault | unde
   if (from === to) return undefined;
   return (
     world.faults.of(['cut', 'partition'], from, to)
-    ?? world.faults.of(['partition', 'powerCut'], to, from)
+    ?? world.faults.of(['partition', 'powerCut', 'failover'], to, from)
   );
 }
 

@@ -87,8 +87,13 @@ export class Program {
 
   /** The wall clock. */
   now(): number {
+    return Math.floor(this.wallAtStart() + this.uptime());
+  }
+
+  /** The wall clock minus the monotonic one. */
+  wallAtStart(): number {
     const { rate, offset } = this.machine;
-    return Math.floor(EPOCH + offset + this.startedAt * rate + this.uptime());
+    return EPOCH + offset + this.startedAt * rate;
   }
 
   tell(output: Output): void {

@@ -23,6 +23,9 @@ interface Write {
   readonly truncates: boolean;
 }
 
+/** What the log needs of a file. */
+export type LoggedFile = Pick<Inode, 'size' | 'bytes' | 'read' | 'resize' | 'write' | 'entries'>;
+
 /** A name in a folder, and what it has stood for. */
 export type Name = readonly [folder: Inode, name: string, before: Inode | undefined];
 
@@ -57,9 +60,9 @@ function withDependencies(log: readonly Naming[], isChosen: (each: Naming) => bo
   return durable;
 }
 
-export class Unflushed {
+export class Unflushed<File extends LoggedFile = Inode> {
   readonly #now: () => number;
-  readonly #writes = new Map<Inode, Write[]>();
+  readonly #writes = new Map<File, Write[]>();
   #namings: Naming[] = [];
 
   constructor(now: () => number) {
@@ -67,9 +70,10 @@ export class Unflushed {
   }
 
   /** To be called before these bytes of a file change. */
-  write(file: Inode, start: number, end: number, truncates = false): void {
+  write(file: File, start: number, end: number, truncates = false): void {
     const writes = this.#recent(this.#writes.get(file) ?? []);
-    const before = new Uint8Array(file.bytes.subarray(start, end));
+    const before = new Uint8Array(Math.max(0, Math.min(end, file.size) - start));
+    file.read(before, start);
     writes.push({ time: this.#now(), start, end, before, size: file.size, truncates });
     this.#writes.set(file, writes);
   }
@@ -92,8 +96,8 @@ export class Unflushed {
   }
 
   /** Gives what completes a flush that begins now. It does not cover later changes. */
-  beginFlush(inode: Inode): () => void {
-    const isInFolder = ({ names }: Naming) => names.some(([folder]) => folder === inode);
+  beginFlush(inode: File): () => void {
+    const isInFolder = ({ names }: Naming) => names.some(([folder]) => Object.is(folder, inode));
     const covered = new Set<Write | Naming>([
       ...(this.#writes.get(inode) ?? []),
       ...(inode.entries ? withDependencies(this.#namings, isInFolder) : []),
@@ -107,12 +111,13 @@ export class Unflushed {
   }
 
   /** Gives the files that have lost something, and the names that are as they were before. */
-  cutPower(random: Random): { readonly files: readonly Inode[]; readonly names: readonly Name[] } {
+  cutPower(random: Random): { readonly files: readonly File[]; readonly names: readonly Name[] } {
     const losesAll = random.happens(0.4);
     const kept = (count: number): number => (losesAll ? 0 : random.below(count + 1));
     const files = [...this.#writes].flatMap(([file, writes]) => {
-      const bytes = afterCut(file.bytes, this.#recent(writes), kept);
-      if (Buffer.compare(bytes, file.bytes) === 0) return [];
+      const latest = file.bytes;
+      const bytes = afterCut(latest, this.#recent(writes), kept);
+      if (Buffer.compare(bytes, latest) === 0) return [];
       file.resize(0);
       file.write(bytes, 0);
       return [file];

@@ -1,0 +1,122 @@
+/* Clocks, alarms and sleeps. Computing takes no time. */
+#include "lockstep.h"
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/time.h>
+#include <sys/times.h>
+#include <time.h>
+#include <ucontext.h>
+
+/* The machine was booted this long before the server's start. Servers take a monotonic time of 0 for "never". */
+#define BOOTED_US 1e9
+/* A task that waits for the clock in a loop sees a microsecond pass at each reading after this many in one turn. */
+#define FREE_READINGS 2000
+
+double alarm_at = INFINITY;
+static PER_THREAD unsigned readings;
+/* The clock of such a task then stands still until the world has caught up. */
+static PER_THREAD double ahead_until;
+
+double uptime(void) { return ahead_until > turn.uptime ? ahead_until : turn.uptime; }
+
+void begin_turn(void) { readings = 0; }
+
+static int64_t read_clock(bool is_wall) {
+  if (++readings > FREE_READINGS) ahead_until = uptime() + 1;
+  return is_wall ? turn.wall + uptime() - turn.uptime : BOOTED_US + uptime();
+}
+
+int clock_gettime(clockid_t clock, struct timespec *time) {
+  if (!own_pid) return REAL(clock_gettime)(clock, time);
+  int64_t us = read_clock(clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI);
+  *time = (struct timespec){ us / 1000000, us % 1000000 * 1000 };
+  return 0;
+}
+
+int gettimeofday(struct timeval *time, void *zone) {
+  struct timespec now;
+  clock_gettime(CLOCK_REALTIME, &now);
+  *time = (struct timeval){ now.tv_sec, now.tv_nsec / 1000 };
+  if (zone) memset(zone, 0, sizeof(struct timezone));
+  return 0;
+}
+
+time_t time(time_t *result) {
+  struct timespec now;
+  clock_gettime(CLOCK_REALTIME, &now);
+  return result ? *result = now.tv_sec : now.tv_sec;
+}
+
+clock_t clock(void) { return 0; }
+
+clock_t times(struct tms *used) {
+  if (used) memset(used, 0, sizeof *used);
+  return read_clock(false) / 10000;
+}
+
+int getrusage(__rusage_who_t who, struct rusage *usage) {
+  memset(usage, 0, sizeof *usage);
+  return 0;
+}
+
+/* No server uses an interval, or the time that was left. */
+int setitimer(__itimer_which_t which, const struct itimerval *timer, struct itimerval *before) {
+  double us = timer->it_value.tv_sec * 1e6 + timer->it_value.tv_usec;
+  if (which == ITIMER_REAL) alarm_at = us ? uptime() + us : INFINITY;
+  if (before) memset(before, 0, sizeof *before);
+  return 0;
+}
+
+unsigned alarm(unsigned seconds) {
+  return setitimer(ITIMER_REAL, &(struct itimerval){ .it_value = { seconds } }, NULL);
+}
+
+int nanosleep(const struct timespec *time, struct timespec *left) {
+  if (!takes_turns) return REAL(nanosleep)(time, left);
+  double us = time->tv_sec * 1e6 + (time->tv_nsec + 999) / 1000, until = uptime() + us;
+  if (POLLING(us, 0, ) == 0) return 0;
+  int64_t rest = until > uptime() ? until - uptime() : 0;
+  if (left) *left = (struct timespec){ rest / 1000000, rest % 1000000 * 1000 };
+  return -1;
+}
+
+int usleep(useconds_t us) { return nanosleep(&(struct timespec){ us / 1000000, us % 1000000 * 1000 }, NULL); }
+
+unsigned sleep(unsigned seconds) {
+  struct timespec time = { seconds };
+  return nanosleep(&time, &time) ? time.tv_sec : 0;
+}
+
+/* Time must pass, or a task that yields in a loop would starve the one that it waits for. */
+int sched_yield(void) { return takes_turns ? usleep(10), 0 : 0; }
+
+/*
+ * MariaDB seeds each session from the processor's cycle counter. With PR_SET_TSC the instructions that read it fault,
+ * and this handler emulates them. Any other fault kills the process.
+ */
+static void emulate_cycle_counter(int signal, siginfo_t *info, void *context) {
+  static PER_THREAD unsigned calls;
+  greg_t *registers = ((ucontext_t *)context)->uc_mcontext.gregs;
+  const unsigned char *code = (const unsigned char *)registers[REG_RIP];
+  bool is_rdtsc = code[0] == 0x0f && code[1] == 0x31;
+  bool is_rdtscp = code[0] == 0x0f && code[1] == 0x01 && code[2] == 0xf9;
+  if (!is_rdtsc && !is_rdtscp) {
+    REAL(sigaction)(SIGSEGV, &(struct sigaction){ .sa_handler = SIG_DFL }, NULL);
+    return;
+  }
+  uint64_t cycles = read_clock(false) * 1000 + ++calls;
+  registers[REG_RAX] = (uint32_t)cycles;
+  registers[REG_RDX] = cycles >> 32;
+  if (is_rdtscp) registers[REG_RCX] = 0;
+  registers[REG_RIP] += is_rdtscp ? 3 : 2;
+}
+
+void trap_cycle_counter(void) {
+  struct sigaction action = { .sa_sigaction = emulate_cycle_counter, .sa_flags = SA_SIGINFO };
+  REAL(sigaction)(SIGSEGV, &action, NULL);
+  prctl(PR_SET_TSC, PR_TSC_SIGSEGV);
+}
+
+int sigaction(int signal, const struct sigaction *action, struct sigaction *before) {
+  return REAL(sigaction)(signal, own_pid && signal == SIGSEGV ? NULL : action, before);
+}

@@ -1,0 +1,86 @@
+/** # What the scheduler and the preloaded library exchange: see `databases/lockstep/lockstep.h` */
+import { closeSync, constants, openSync, readSync, writeSync } from 'node:fs';
+
+/** In the order of `enum record`. */
+const KINDS = [
+  ...(['wait', 'watch', 'wake', 'wakePipe', 'output', 'close', 'signal', 'signalThread'] as const),
+  ...(['spawned', 'threadEnd', 'flushed', 'heartbeat'] as const),
+  ...(['spawn', 'exists', 'accept', 'connect', 'resolve', 'write', 'truncate', 'flush'] as const),
+];
+
+/** In the order of `enum reason`. */
+export const REASONS = ['event', 'lock', 'flush'] as const;
+
+/** The channels that always exist. Connections have the numbers after them. */
+export const [SIGNALS, LISTENER] = [1, 2];
+
+export interface TaskRecord {
+  readonly kind: (typeof KINDS)[number] | undefined;
+  readonly a: number;
+  readonly b: number;
+  readonly text: string;
+}
+
+/** In microseconds. */
+export interface Clock {
+  readonly wall: number;
+  readonly uptime: number;
+}
+
+export interface Turn {
+  readonly clock: Clock;
+  readonly signals?: number;
+  readonly ended?: number;
+  readonly reportsWrites: boolean;
+  readonly results: readonly number[];
+}
+
+const RECORD_BYTES = 32;
+/** As large as a FIFO, so that a read never ends within a record. */
+const received = new Float64Array(65_536 / Float64Array.BYTES_PER_ELEMENT);
+const turn = new Float64Array(8);
+
+/** Opens a FIFO for reading only, without waiting for a writer. */
+export function openReader(path: string): number {
+  const writer = openSync(path, constants.O_RDWR);
+  try {
+    return openSync(path, 'r');
+  } finally {
+    closeSync(writer);
+  }
+}
+
+/** The two FIFOs of a task. Both calls block. */
+export class Fifos {
+  readonly #turns: number;
+  readonly #records: number;
+
+  constructor(folder: string, task: number) {
+    this.#turns = openSync(`${folder}/turns.${task}`, constants.O_RDWR);
+    this.#records = openReader(`${folder}/records.${task}`);
+  }
+
+  send({ clock, signals = 0, ended = 0, reportsWrites, results }: Turn): void {
+    turn.set([clock.wall, clock.uptime, signals, ended, Number(reportsWrites), ...results]);
+    writeSync(this.#turns, turn);
+  }
+
+  /** Returns no records if the task's process has ended. */
+  receive(): readonly TaskRecord[] {
+    const length = readSync(this.#records, received);
+    const records: TaskRecord[] = [];
+    for (let start = 0; start < length; start += RECORD_BYTES) {
+      const index = start / Float64Array.BYTES_PER_ELEMENT;
+      const [kind = -1, a = 0, b = 0, textBytes = 0] = received.subarray(index, index + 4);
+      const text = textBytes && Buffer.from(received.buffer, start + RECORD_BYTES, textBytes);
+      records.push({ kind: KINDS[kind], a, b, text: text ? text.toString() : '' });
+      start += Math.ceil(textBytes / RECORD_BYTES) * RECORD_BYTES;
+    }
+    return records;
+  }
+
+  close(): void {
+    closeSync(this.#turns);
+    closeSync(this.#records);
+  }
+}

@@ -1,0 +1,181 @@
+/**
+ * # The tasks of a database server, one turn at a time
+ *
+ * A task is a process or a thread. It is ready when its time has come, a signal was sent to it, or a channel that it
+ * watches has changed. The world stands still during a turn.
+ */
+import { constants } from 'node:os';
+import { shared } from '../answer.ts';
+import { hashOf } from '../hash.ts';
+import { EVENTS } from '../messages.ts';
+import { type Clock, Fifos, REASONS, SIGNALS, type TaskRecord } from './records.ts';
+
+export interface Task {
+  readonly id: number;
+  readonly pid: number;
+  readonly parentPid: number | undefined;
+  readonly fifos: Fifos;
+  isReady: boolean;
+  signals: number;
+  /** What it waits for. */
+  until: number;
+  reason: (typeof REASONS)[number];
+  channels: number[];
+  /** Only for a task that is outside of the world's time. It has priority, and its timers never fire by themselves. */
+  clock?: Clock;
+}
+
+/** The part of the kernel that is not scheduling. */
+export interface Kernel {
+  readonly reportsWrites: boolean;
+  /** Handles a record, and returns the reply if it is a request. It may close the scheduler. */
+  handle(record: TaskRecord, task: Task): readonly number[] | undefined;
+  /** A process has ended, and its sockets are closed. */
+  afterExit(): void;
+}
+
+export class Scheduler {
+  clock: Clock = { wall: 0, uptime: 0 };
+  readonly #folder: string;
+  readonly #firstPid: number;
+  readonly #seed: number;
+  readonly #kernel: Kernel;
+  readonly #tasks = new Map<number, Task>();
+  #lastId = 0;
+
+  constructor(folder: string, firstPid: number, seed: number, kernel: Kernel) {
+    [this.#folder, this.#firstPid, this.#seed, this.#kernel] = [folder, firstPid, seed, kernel];
+    this.#add(0, firstPid, undefined);
+  }
+
+  /** Whether the server's first process has ended. */
+  get isOver(): boolean {
+    return !this.#tasks.has(0);
+  }
+
+  /** The uptime at which the next timer fires. */
+  get until(): number {
+    let until = Number.POSITIVE_INFINITY;
+    for (const task of this.#tasks.values()) if (!task.clock) until = Math.min(until, task.until);
+    return until;
+  }
+
+  get flushes(): number {
+    return [...this.#tasks.values()].filter(({ reason }) => reason === 'flush').length;
+  }
+
+  has(task: Task): boolean {
+    return this.#tasks.has(task.id);
+  }
+
+  watcherOf(channel: number): Task | undefined {
+    for (const task of this.#tasks.values()) if (task.channels.includes(channel)) return task;
+    return undefined;
+  }
+
+  wake(channel: number): void {
+    for (const task of this.#tasks.values()) task.isReady ||= task.channels.includes(channel);
+  }
+
+  /** The signal goes to the thread that waits for signals, or else to the main thread. */
+  signal(signal: number, pid = this.#firstPid): void {
+    const threads = this.#threadsOf(pid);
+    this.#signalTask(
+      threads.find(({ channels }) => channels.includes(SIGNALS)) ?? threads[0],
+      signal,
+    );
+  }
+
+  /**
+   * Runs a task that is ready, and returns whether there was one. The order is a hash of the time and the task, so a
+   * turn in which nothing happens does not change the order of the others.
+   */
+  runNext(): boolean {
+    const { uptime } = this.clock;
+    const ready = [...this.#tasks.values()].filter(
+      (task) => task.isReady || (!task.clock && task.until <= uptime),
+    );
+    if (ready.length === 0) return false;
+    const rankOf = ({ id, clock }: Task) => (clock ? -1 : hashOf(`${id} ${uptime}`, this.#seed));
+    this.#run(ready.reduce((a, b) => (rankOf(b) < rankOf(a) ? b : a)));
+    return true;
+  }
+
+  close(): void {
+    for (const task of this.#tasks.values()) this.#remove(task);
+  }
+
+  #add(id: number, pid: number, parentPid: number | undefined): void {
+    this.#tasks.set(id, {
+      ...{ id, pid, parentPid, fifos: new Fifos(this.#folder, id), isReady: true, signals: 0 },
+      ...{ until: Number.POSITIVE_INFINITY, reason: 'event', channels: [] },
+    });
+  }
+
+  #remove(task: Task): void {
+    if (this.#tasks.delete(task.id)) task.fifos.close();
+  }
+
+  #threadsOf(pid: number | undefined): readonly Task[] {
+    return [...this.#tasks.values()].filter((task) => task.pid === pid);
+  }
+
+  #signalTask(task: Task | undefined, signal: number): void {
+    if (task === undefined) return;
+    task.signals = (task.signals | (1 << signal)) >>> 0;
+    task.isReady = true;
+  }
+
+  #run(task: Task, ended = 0): void {
+    const { signals, clock = this.clock, fifos } = task;
+    const { reportsWrites } = this.#kernel;
+    Object.assign(task, { isReady: false, signals: 0, channels: [] });
+    const seed = hashOf(`task ${task.id}`, this.#seed);
+    fifos.send({ clock, signals, ended, reportsWrites, results: [seed] });
+    for (let records = fifos.receive(); records.length > 0; records = fifos.receive()) {
+      for (const record of records) {
+        const results = this.#handle(record, task);
+        if (record.kind === 'wait' || !this.has(task)) return;
+        if (results !== undefined) fifos.send({ clock, reportsWrites, results });
+      }
+    }
+    this.#afterExit(task);
+  }
+
+  /** The parent runs at once, and waits until the kernel has finished with its child. */
+  #afterExit({ pid, parentPid }: Task): void {
+    for (const thread of this.#threadsOf(pid)) this.#remove(thread);
+    const [parent] = this.#threadsOf(parentPid);
+    if (parent === undefined) return;
+    this.#signalTask(parent, constants.signals.SIGCHLD);
+    this.#run(parent, pid);
+    if (!this.isOver) this.#kernel.afterExit();
+  }
+
+  #handle(record: TaskRecord, task: Task): readonly number[] | undefined {
+    const { kind, a, b } = record;
+    if (kind === 'watch') task.channels.push(a);
+    else if (kind === 'wait') [task.until, task.reason] = [a, REASONS[b] ?? 'event'];
+    else if (kind === 'wake') this.wake(a);
+    else if (kind === 'wakePipe') this.#wakePipe(a, task);
+    else if (kind === 'signal') this.signal(b, a);
+    else if (kind === 'signalThread') this.#signalTask(this.#tasks.get(a), b);
+    else if (kind === 'spawn') return [++this.#lastId, this.#firstPid + this.#lastId];
+    else if (kind === 'spawned' && b) this.#add(a, task.pid, task.parentPid);
+    else if (kind === 'spawned') this.#add(a, this.#firstPid + a, task.pid);
+    else if (kind === 'threadEnd') this.#remove(task);
+    else if (kind === 'exists') return [this.#threadsOf(a).length];
+    // The server's supervisor ends a turn that takes too long, so the world's watchdog need not.
+    else if (kind === 'heartbeat') Atomics.add(shared, EVENTS, 1);
+    else return this.#kernel.handle(record, task);
+    return undefined;
+  }
+
+  /** No server has a pipe between siblings, and each new child of PostgreSQL closes one that all of them watch. */
+  #wakePipe(channel: number, { pid, parentPid }: Task): void {
+    for (const task of this.#tasks.values()) {
+      const isRelated = task.pid === pid || task.pid === parentPid || task.parentPid === pid;
+      task.isReady ||= isRelated && task.channels.includes(channel);
+    }
+  }
+}
