@@ -11,6 +11,7 @@ import type { View } from './databases/queries.ts';
 import { Deployment } from './deployment.ts';
 import type { AnyPrograms, ProgramDescription, ProgramsDescription } from './description.ts';
 import { campaignOf } from './programs.ts';
+import { REDIS_STAND_IN } from './standIns.ts';
 
 export interface DescribedPrograms<Description> extends System {
   /** Of which another system can be made that differs a little. */
@@ -41,12 +42,8 @@ export function definePrograms<
   return made;
 }
 
-const STAND_IN = fileURLToPath(
-  new URL(import.meta.url.endsWith('.ts') ? 'redis.ts' : 'redis.js', import.meta.url),
-);
-
 /** This project's store with its port for Redis clients, 6379, as a program: `programs: { redis: redisStandIn }`. */
-export const redisStandIn: ProgramDescription = { run: STAND_IN, prepare: STAND_IN };
+export const redisStandIn: ProgramDescription = { run: REDIS_STAND_IN, prepare: REDIS_STAND_IN };
 
 /** The file of the module that has called `definePrograms`. */
 function callingModule(): string {

@@ -83,13 +83,28 @@ test.for([
     ],
   ],
   [
+    'faults that need a database, or a replica',
+    `programs: { a: 'ticker.js' }, faults: ['disconnect', 'lag', 'failover'], ${SPEC}`,
+    [
+      [/^disconnect cannot happen \(no program is a postgres/, true],
+      [/^lag, failover cannot happen \(no database has `replicaOf`/, true],
+    ],
+  ],
+  [
+    'what PGlite hides',
+    `programs: { a: 'ticker.js', db: 'pglite.js' }, faults: [], ${SPEC}`,
+    [[/^PGlite ran transactions one after the other.*postgres\(\)/, false]],
+  ],
+  [
     'a description without checks',
     "programs: { a: 'idle.js' }, faults: []",
     [[/no `spec`/, false]],
   ],
 ])('a campaign reports as unchecked: %s', async ([, parts, gaps]) => {
   const dies = "setTimeout(() => { throw new Error('no table'); }, 5);";
-  const system = await load(projectOf(parts, { 'dies.js': dies, 'api.js': IDLE }));
+  const pglite = `import '@electric-sql/pglite'; ${IDLE}`;
+  const files = { 'dies.js': dies, 'api.js': IDLE, 'pglite.js': pglite };
+  const system = await load(projectOf(parts, files));
   const { tally, failure } = batchOf(system);
   expect([failure, gapsIn(tally.exercised)]).toEqual([
     undefined,

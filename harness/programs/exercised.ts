@@ -4,6 +4,7 @@ import type { Run } from './behaviour.ts';
 import type { Deployment } from './deployment.ts';
 import type { AnyProgram } from './description.ts';
 import { FAULTS, type FaultKind } from './scenario.ts';
+import { hiddenByStandIns } from './standIns.ts';
 import type { MachineOrder, Step } from './world/messages.ts';
 
 /** A process that lives this long has done work, in milliseconds. */
@@ -37,13 +38,15 @@ export function exercisedBy(
   const { faults } = deployment.description;
   const firstFault = run.judge.steps.find(({ fault }) => fault)?.time ?? Number.POSITIVE_INFINITY;
   countPrograms(run, firstFault, count);
-  countServers(deployment, run, count);
+  countServers(run, count);
+  countStatements(deployment, run, count);
   countCalls(run.judge.steps, firstFault, count);
   run.judge.countExercised(count);
   countFaults(deployment, run, chosen ?? faults, count);
   for (const { group, command } of run.order.machines)
     for (const option of command?.startup?.ignored ?? [])
       count('expected', `${option} in NODE_OPTIONS of ${group} was ignored`, 0);
+  for (const text of hiddenByStandIns(run)) count('expected', text, 0);
   if (!hasChecks(deployment)) {
     const text = 'the description has no `spec` and no `clients`, so only crashes and hangs count';
     count('expected', text, 0);
@@ -102,17 +105,26 @@ function countPrograms({ order, judge }: Run, firstFault: number, count: Count):
 const neverStarted = ({ group, after }: MachineOrder): string =>
   `${group} never started${after === undefined ? '' : ` (\`after\` makes it wait until ${after} listens on a port)`}`;
 
+function countServers({ order, judge, coverage }: Run, count: Count): void {
+  for (const [index, { name, database }] of order.machines.entries()) {
+    if (database === undefined || !judge.steps.some(({ program }) => program === name)) continue;
+    const [text, hasListened] = [`${name} never listened`, coverage?.machines[index]?.hasListened];
+    count('servers', name, 1);
+    count('required', text, hasListened === true);
+    for (const line of hasListened ? [] : judge.lastLines(name, 1))
+      count('errors', errorKey(text, `it printed last: ${line.slice(0, MAX_TEXT)}`), 1);
+  }
+}
+
 /** Queries on data that no program has touched hold for no reason. A replica may be there only to take over. */
-function countServers({ programs, queries }: Deployment, { judge }: Run, count: Count): void {
+function countStatements({ programs, queries }: Deployment, { judge }: Run, count: Count): void {
   const used = new Set<string>();
   for (const { program, output } of judge.steps) {
     if (output.some((each) => each.type === 'wire' && each.event.type === 'statement'))
       used.add(programs[program]?.database?.replicaOf ?? program);
   }
   for (const [name, { database }] of Object.entries(programs)) {
-    if (database === undefined) continue;
-    count('servers', name, 1);
-    if (database.replicaOf !== undefined) continue;
+    if (database === undefined || database.replicaOf !== undefined) continue;
     const text = `no program sent a statement to ${name} (its host name is ${name})`;
     count(queries.on(name).length > 0 ? 'required' : 'expected', text, used.has(name));
   }

@@ -79,7 +79,7 @@ export abstract class Judge {
   }
 
   /** The last lines that the programs of a machine have printed. */
-  protected lastLines(name: string, count: number): readonly string[] {
+  lastLines(name: string, count: number): readonly string[] {
     return this.steps
       .flatMap(({ program, output }) => (program === name ? output : []))
       .flatMap((each) => (each.type === 'line' ? [each.text] : []))

@@ -1,0 +1,62 @@
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { addExercised, gapsIn } from '../search/campaign/gaps.ts';
+import { postgres } from './databases/definitions.ts';
+import { redisStandIn } from './definePrograms.ts';
+import { Deployment } from './deployment.ts';
+import { exercisedBy } from './exercised.ts';
+
+const FILE = fileURLToPath(import.meta.url);
+const STATEMENT = { type: 'wire', event: { type: 'statement' } };
+
+/** The gaps of behaviours of one program, `db`. Each is given by its steps after the start. */
+function gapsOf(program, covered, ...behaviours): readonly string[] {
+  const spec = { initial: 0, next: {} };
+  const deployment = new Deployment({ name: 'a', programs: { db: program }, spec }, FILE);
+  const machines = [{ name: 'db', command: { file: program.run }, database: program.database }];
+  const coverage = { faults: [], machines: [{ hasListened: true, embedded: [], ...covered }] };
+  const sum = {};
+  for (const steps of behaviours) {
+    const judge = deployment.judge({ counts: {} } as never);
+    for (const step of [{ action: 'start' }, ...steps])
+      judge.take({ program: 'db', time: 0, action: 'timer', sent: [], output: [], ...step });
+    addExercised(
+      sum,
+      exercisedBy(deployment, { order: { machines }, judge, coverage } as never, []),
+    );
+  }
+  return gapsIn(sum).map(({ text, isFatal }) => `${isFatal ? 'fatal: ' : ''}${text}`);
+}
+
+const WORKS = { time: 2_000, output: [STATEMENT] };
+const fault = (kind: string) => ({ fault: { kind, program: 'db' } });
+
+test('a server that dies without faults is never green, however long it has worked', () => {
+  const dies = { time: 3_000, output: [{ type: 'exit', code: 1, text: 'exits with code 1' }] };
+  expect(gapsOf(postgres(), {}, [WORKS, dies], [fault('pause'), WORKS])).toEqual([
+    'fatal: db died in 1 of 2 behaviours, also without faults (it exits with code 1)',
+  ]);
+  expect(gapsOf(postgres(), {}, [WORKS], [fault('fullDisk'), WORKS, dies])).toEqual([]);
+});
+
+test('a server that never listens is not green, and its last line is shown', () => {
+  const prints = { output: [{ type: 'line', text: 'waiting for WAL' }] };
+  expect(gapsOf(postgres(), { hasListened: false }, [prints])).toEqual([
+    'fatal: db never listened (it printed last: waiting for WAL)',
+    expect.stringMatching(/^no program sent a statement to db/),
+  ]);
+});
+
+test('SQLite is named only together with a fault of its disk', () => {
+  const gaps = (kind: string) => gapsOf({ run: FILE }, { embedded: ['SQLite'] }, [fault(kind)]);
+  expect([gaps('crash'), gaps('powerCut')]).toEqual([
+    [],
+    [expect.stringMatching(/^faults of the disk did not reach SQLite/)],
+  ]);
+});
+
+test('the stand-in for Redis is named', () => {
+  expect(gapsOf(redisStandIn, {}, [])).toEqual([
+    expect.stringMatching(/^the stand-in .*redis\(\)/),
+  ]);
+});
