@@ -1,4 +1,4 @@
-/** # What `spec.next` and the invariants say of an observation, or of a change of the view */
+/** # Checks an observation, or a change of the view, against `spec.next` and the invariants */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { checkOne } from '../../refinement/framework/viewRefinement.ts';
 import { show } from '../../spec/framework/difference.ts';

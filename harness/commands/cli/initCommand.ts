@@ -39,7 +39,7 @@ const isInstalled = (folder: string): boolean =>
   ['node_modules/ironfleet', '.pnp.cjs'].some((path) => existsSync(join(folder, path)))
   || (folder !== dirname(folder) && isInstalled(dirname(folder)));
 
-/** Throws a UsageError if there is no project in the folder, or no place for the description. */
+/** Throws a UsageError if there is no project in the folder, or the description cannot be written. */
 export function init(folder: string, { force = false }: { readonly force?: boolean }): void {
   const project = new Project(folder);
   refuseRootOfWorkspaces(project);

@@ -38,15 +38,17 @@ type Parts = readonly (readonly [part: RegExp, value: string])[];
 const URL_PART = /^(?:\w+_)?(?:URL|URI|DSN|CONNECTION_?STRING)$/;
 
 function partsOfSql(kind: NonNullable<Servers['sql']>): Parts {
-  const [scheme, user, database] =
-    kind === 'postgres' ? ['postgres', 'postgres', 'postgres'] : ['mysql', 'root', 'app'];
+  const [scheme, user, password, database] =
+    kind === 'postgres'
+      ? ['postgres', 'postgres', 'any', 'postgres']
+      : ['mysql', 'root', '', 'app'];
   const { port } = DATABASES[kind];
   return [
     [URL_PART, `${scheme}://${user}@db:${port}/${database}`],
     [/^HOST(?:NAME)?$/, 'db'],
     [/^PORT$/, String(port)],
     [/^USER(?:NAME)?$/, user],
-    [/^(?:PASS(?:WORD)?|PWD)$/, 'any'],
+    [/^(?:PASS(?:WORD)?|PWD)$/, password],
     [/^(?:NAME|DATABASE|DB)$/, database],
     [/^(?:DIALECT|TYPE)$/, scheme],
     [/^SSL$/, 'false'],

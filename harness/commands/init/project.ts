@@ -22,7 +22,7 @@ const manifest = z.object({
     .catch([]),
 });
 
-/** What `init` has to tell the user about a part of the description. */
+/** What `init` reports about the description that it writes. */
 export interface Notes {
   /** Where each guess comes from. */
   readonly guessed: string[];

@@ -15,7 +15,7 @@ import type { QueryResult } from './wire/wire.ts';
 
 type Failure = Extract<QueryResult, { failure: string }>;
 
-/** What a migration that has not run yet would create, in the words of PostgreSQL and of MariaDB. */
+/** What a migration that has not run yet would create, as PostgreSQL and MariaDB report it. */
 const NOT_MIGRATED =
   /\b(?:relation|column|schema|type|function) .* does not exist|Table .* doesn't exist|Unknown column/;
 
