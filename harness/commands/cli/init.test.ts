@@ -146,6 +146,17 @@ test('routes are suggested with the prefixes under which they are mounted', asyn
   ]);
 });
 
+test.for([
+  ['fastify', 'app.listen({ port })', true],
+  ['fastify', "app.listen({ port: Number(p), host: '::' })", false],
+  ['express', 'app.listen(port)', false],
+  ['express', "app.listen(port, 'localhost')", true],
+  ['express', "app.listen(port, process.env.HOST ?? 'localhost')", false],
+])('%s with %s listens only on its own machine: %s', async ([name, code, isNoted]) => {
+  const { stdout } = await init({ dependencies: { [name]: '5' } }, { 'index.js': code });
+  expect(stdout.includes('Let api listen')).toBe(isNoted);
+});
+
 test('a name stays text', async () => {
   const name = 'it\'s \\ "a"\n`b`\\';
   expect(await init({ name })).toMatchObject({ name, file: 'ironfleet.mts' });

@@ -102,10 +102,25 @@ function portOf(
   return Number(port);
 }
 
+/** Fastify does so by default. */
+function listensOnLoopback(project: Project): boolean {
+  const calls = [...project.sources.values()].flatMap(
+    (code) => code.match(/\.listen\([^;]{0,120}/g) ?? [],
+  );
+  const isFastify = project.dependency('fastify', '@nestjs/platform-fastify') !== undefined;
+  return calls.some((call) =>
+    /['"](?:localhost|127\.0\.0\.1)['"]/.test(call)
+      ? !/env\.\w*HOST/.test(call)
+      : isFastify && !/\bhost\b|0\.0\.0\.0/i.test(call),
+  );
+}
+
 export function environmentOf(project: Project, servers: Servers, notes: Notes): Environment {
   const assignments = project.read(EXAMPLES.find(project.isFile) ?? '').matchAll(ASSIGNMENT);
   const example = new Map(Array.from(assignments, ([, name = '', value = '']) => [name, value]));
   const port = portOf(project, example, notes);
+  if (listensOnLoopback(project))
+    notes.left.push("Let api listen on the host '0.0.0.0': requests come from other machines.");
   const read = [...project.sources.values(), prismaSchemaOf(project)].flatMap(namesIn);
   const names = new Set([...example.keys(), ...read, 'PORT']);
   // Without a known name, the conventional ones are the best guess.

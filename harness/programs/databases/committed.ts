@@ -163,7 +163,8 @@ function skip(each: ServerQuery, history: History, { failure, message }: Failure
     throw usageError(each, CAUSES[failure], message, WAYS_OUT[failure]);
   // Before the first migration there is no state that could have been checked.
   const isSkipped = failure === 'locked' || history.results > 0;
-  const reason = isMissing ? message.slice(0, MAX_REASON) : 'a program held a lock that it needs';
+  const isLocked = !isMissing && /\block/i.test(message);
+  const reason = isLocked ? 'a program held a lock that it needs' : message.slice(0, MAX_REASON);
   Object.assign(history, {
     latest: undefined,
     reason,
