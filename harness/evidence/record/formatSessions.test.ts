@@ -26,7 +26,7 @@ test('a lost update reads as in a textbook', () => {
       20 20 │                                   │ → UPDATE 1
       23 23 │                                   │ COMMIT
       23 23 │ ✗ violated: no money is lost
-    These are all 8 statements. The page of --report has all 24 steps."
+    These are all 8 statements. The page of --report has every step."
   `);
 });
 

@@ -2,10 +2,12 @@
 import { basename } from 'node:path';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import type { BehaviourRecord } from './record.ts';
-import { type SessionRow, sessionTableOf } from './sessionTable.ts';
+import { type SessionRow, type SessionTable, sessionTableOf } from './sessionTable.ts';
 
 /** In characters. */
-const [MIN_WIDTH, DEFAULT_WIDTH, MAX_WIDTH, MIN_COLUMN] = [80, 100, 160, 24];
+const [MIN_WIDTH, DEFAULT_WIDTH, MAX_WIDTH] = [80, 100, 160];
+/** The width that is planned for a session, and what long source lines may squeeze it to. */
+const [MIN_COLUMN, MIN_SQUEEZED] = [24, 16];
 /** What the numbers and the source lines take, roughly. */
 const MARGINS = 26;
 /** Longer source lines lose their folders. */
@@ -67,12 +69,72 @@ function sourcesOf(rows: readonly SessionRow[]): readonly string[] {
 
 const widest = (texts: readonly string[]): number => Math.max(0, ...texts.map(lengthOf));
 
-/** Narrow columns get what they need, and the others share the rest. */
-function widthsOf(needed: readonly number[], available: number): readonly number[] {
+/** A row before it is wrapped. It has a cell for each session, or one that spans them all. */
+interface Row {
+  readonly step: string;
+  readonly time: string;
+  readonly cells: readonly string[];
+  readonly source: string;
+}
+
+function rowsOf(record: BehaviourRecord, { heads, rows }: SessionTable): readonly Row[] {
+  const sources = sourcesOf(rows);
+  const source = sources.some((each) => each !== '') ? 'line' : '';
+  return [
+    { step: 'step', time: 'ms', cells: heads.map(terminalLine), source },
+    ...rows.map((row, index) => {
+      const { label = '', number = label, clock = '' } = record.steps[row.step ?? -1] ?? {};
+      const cells =
+        row.column === undefined
+          ? [textOf(row)]
+          : heads.map((_, column) => (column === row.column ? textOf(row) : ''));
+      return { step: `${number}`, time: `${clock}`, cells, source: sources[index] ?? '' };
+    }),
+  ];
+}
+
+/** The widths of the sessions. Narrow ones get what they need, and the others share the rest. */
+function widthsOf(rows: readonly Row[], sessions: number, available: number): readonly number[] {
+  const needed = Array.from({ length: sessions }, (_, column) =>
+    Math.max(
+      ...rows.map(({ cells }) =>
+        cells.length === sessions
+          ? lengthOf(cells[column] ?? '')
+          : Math.ceil(widest(cells) / sessions),
+      ),
+    ),
+  );
   const total = (max: number): number => needed.reduce((sum, each) => sum + Math.min(each, max), 0);
   let max = Math.max(...needed);
-  while (max > MIN_COLUMN - 4 && total(max) > available) max--;
+  while (max > MIN_SQUEEZED && total(max) > available) max--;
   return needed.map((each) => Math.min(each, max));
+}
+
+/** The lines of a table whose first row has the heads. */
+function layOut(rows: readonly Row[], sessions: number, width: number): readonly string[] {
+  const widthOf = (part: 'step' | 'time' | 'source'): number =>
+    widest(rows.map((row) => row[part]));
+  const [stepWidth, timeWidth, sourceWidth] = [widthOf('step'), widthOf('time'), widthOf('source')];
+  const [left, right] = [stepWidth + 1 + timeWidth, sourceWidth > 0 ? [sourceWidth] : []];
+  const bars = BAR.length * (sessions + right.length);
+  const widths = widthsOf(rows, sessions, width - left - sourceWidth - bars);
+  const span = widths.reduce((sum, each) => sum + BAR.length + each);
+  const [heads = [], ...body] = rows.map(({ step, time, cells, source }) => {
+    const sizes = cells.length === sessions ? widths : [span];
+    const columns = [
+      [`${step.padStart(stepWidth)} ${time.padStart(timeWidth)}`],
+      ...sizes.map((size, column) => wrap(cells[column] ?? '', size)),
+      ...right.map(() => [source]),
+    ];
+    return Array.from({ length: Math.max(...columns.map(({ length }) => length)) }, (_, line) =>
+      [left, ...sizes, ...right]
+        .map((size, column) => pad(columns[column]?.[line] ?? '', size))
+        .join(BAR)
+        .trimEnd(),
+    );
+  });
+  const rule = [left, ...widths, ...right].map((size) => '─'.repeat(size)).join('─┼─');
+  return [...heads, rule, ...body.flat()];
 }
 
 /** Undefined if no statement of the behaviour matters. `columns` is the width of the terminal, if there is one. */
@@ -83,65 +145,8 @@ export function formatSessions(
   const width = Math.min(Math.max(columns, MIN_WIDTH), MAX_WIDTH);
   const table = sessionTableOf(record, Math.floor((width - MARGINS) / MIN_COLUMN));
   if (table === undefined) return undefined;
-  const { rows, note } = table;
-  const heads = table.heads.map(terminalLine);
-  const [texts, sources] = [rows.map(textOf), sourcesOf(rows)];
-  const moments = rows.map(({ step = -1, kind }, index) => {
-    const isRepeated = step === rows[index - 1]?.step && kind !== 'violation';
-    const { label = '', number = label, clock = '' } = (!isRepeated && record.steps[step]) || {};
-    return [`${number}`, `${clock}`] as const;
-  });
-  const [stepWidth, timeWidth] = [
-    widest(['step', ...moments.map(([step]) => step)]),
-    widest(['ms', ...moments.map(([, time]) => time)]),
-  ];
-  const sourceWidth = widest(sources) && Math.max(widest(sources), 'line'.length);
-  const margins = stepWidth + 1 + timeWidth + (sourceWidth && BAR.length + sourceWidth);
-  const available = width - margins - BAR.length * heads.length;
-  const spanning = widest(texts.filter((_, index) => rows[index]?.column === undefined));
-  const needed = heads.map((head, column) =>
-    Math.max(
-      widest([head, ...texts.filter((_, index) => rows[index]?.column === column)]),
-      Math.ceil(spanning / heads.length),
-    ),
-  );
-  const widths = widthsOf(needed, available);
-  const span = widths.reduce((sum, each) => sum + each + BAR.length, -BAR.length);
-  const line = (cells: readonly string[], [step, time]: readonly [string, string], source = '') =>
-    [
-      `${step.padStart(stepWidth)} ${time.padStart(timeWidth)}`,
-      ...cells,
-      ...(sourceWidth ? [source] : []),
-    ]
-      .join(BAR)
-      .trimEnd();
-  /** The lines of a row whose cells have these texts and widths. */
-  const linesOf = (
-    cells: readonly string[],
-    sizes: readonly number[],
-    moment: readonly [string, string],
-    source = '',
-  ) => {
-    const wrapped = sizes.map((size, column) => wrap(cells[column] ?? '', size));
-    return Array.from({ length: Math.max(...wrapped.map(({ length }) => length)) }, (_, at) => {
-      const parts = sizes.map((size, column) => pad(wrapped[column]?.[at] ?? '', size));
-      return at === 0 ? line(parts, moment, source) : line(parts, ['', '']);
-    });
-  };
-  const rule = [stepWidth + 1 + timeWidth, ...widths, ...(sourceWidth ? [sourceWidth] : [])];
   return [
-    ...linesOf(heads, widths, ['step', 'ms'], 'line'),
-    rule.map((size) => '─'.repeat(size)).join('─┼─'),
-    ...rows.flatMap(({ column }, index) => {
-      const [text = '', moment = ['', ''] as const] = [texts[index], moments[index]];
-      if (column === undefined) return linesOf([text], [span], moment, sources[index]);
-      return linesOf(
-        widths.map((_, at) => (at === column ? text : '')),
-        widths,
-        moment,
-        sources[index],
-      );
-    }),
-    ...wrap(`${note} The page of --report has all ${record.steps.length} steps.`, width),
+    ...layOut(rowsOf(record, table), table.heads.length, width),
+    ...wrap(`${table.note} The page of --report has every step.`, width),
   ].join('\n');
 }

@@ -13,7 +13,7 @@ import { nameOf } from './story.ts';
 import { byDependencies } from './whatLedTo.ts';
 
 export interface SessionRow {
-  /** An index of the record's steps. Absent for a violation that is no single step. */
+  /** An index of the record's steps. Absent if the row above has the same, and for a violation of liveness. */
   readonly step: number | undefined;
   /** Absent if the row spans all columns. */
   readonly column: number | undefined;
@@ -203,9 +203,11 @@ export function sessionTableOf(
   ]
     .sort(({ step: a = relevant.end }, { step: b = relevant.end }) => a - b)
     .filter((row, index, all) => !isEcho(row, all[index - 1]))
-    // A line that continues the one above it needs no label.
-    .map((row, index, all) =>
-      row.statement === all[index - 1]?.statement ? { ...row, label: undefined } : row,
-    );
+    .map((row, index, all) => {
+      const above = all[index - 1];
+      const isSameStep = row.step === above?.step && row.kind !== 'violation';
+      const label = row.statement === above?.statement ? undefined : row.label;
+      return { ...row, label, step: isSameStep ? undefined : row.step };
+    });
   return { heads: columns.heads, rows, note: noteOf(relevant) };
 }

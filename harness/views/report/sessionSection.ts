@@ -23,10 +23,9 @@ export function sessionSection(record: BehaviourRecord): Markup | undefined {
   const table = sessionTableOf(record, MAX_COLUMNS);
   if (table === undefined) return undefined;
   const { heads, note } = table;
-  const rows = table.rows.map((row, index) => {
+  const rows = table.rows.map((row) => {
     const { step = -1, column, kind, source } = row;
-    const isRepeated = step === table.rows[index - 1]?.step && kind !== 'violation';
-    const { label, number = label, clock } = (!isRepeated && record.steps[step]) || {};
+    const { label, number = label, clock } = record.steps[step] ?? {};
     const link = number === undefined ? undefined : html`<a href="#${step}">${number}</a>`;
     const cells =
       column === undefined
