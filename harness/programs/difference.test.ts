@@ -30,9 +30,6 @@ test('statements, results and lock waits are compared, but not the text of a vol
   for (const other of [run('2', 'a'), run('1', 'b'), run('1', 'a', 3)])
     expect(differenceOf(run('1', 'a'), other)).toBeDefined();
   const volatile = (result: string) =>
-    run('1', result).map((each) => ({
-      ...each,
-      sent: each.sent.map(({ to, text }) => ({ to, text })),
-    }));
+    run('1', result).map((each) => ({ ...each, isVolatile: true }));
   expect(differenceOf(volatile('a'), volatile('b'))).toBeUndefined();
 });

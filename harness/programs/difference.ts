@@ -37,8 +37,8 @@ function formatEvent(event: WireEvent, isVolatile: boolean): string {
 }
 
 /** All of a step that the seed decides. */
-export function formatStep({ time, program, action, connection, sent, output }: Step): string {
-  const isVolatile = sent.some(({ text, hash }) => hash === undefined && /^\d+ byte/.test(text));
+export function formatStep(step: Step): string {
+  const { time, program, action, connection, sent, output, isVolatile = false } = step;
   return [
     `at ${time.toFixed(1)} ms ${program} ${action}`,
     ...(connection ? [`connection #${connection.number} of ${connection.peer}`] : []),

@@ -7,7 +7,7 @@
 import type { DatabaseKind } from './databases/definitions.ts';
 
 /** SQL that is no longer than this keeps its lists. */
-const SHORT = 80;
+const SHORT = 60;
 /** How many characters of a literal are kept, and how many items of a list. */
 const [MAX_LITERAL, MAX_ITEMS] = [32, 3];
 /** How many characters stand for a script of Lua. */
@@ -109,11 +109,11 @@ function withShortLists(all: readonly string[]): readonly string[] {
 }
 
 function summarizeSql(...args: Parameters<typeof tokensOf>): string {
-  const tokens = tokensOf(...args);
+  const tokens = withoutQualifiers(tokensOf(...args));
   const whole = tokens.join('');
   if (whole.length <= SHORT) return whole;
   // Prisma adds these to every query.
-  return withShortLists(withoutQualifiers(tokens))
+  return withShortLists(tokens)
     .join('')
     .replace(/ AND 1=1(?=\))| OFFSET '?0'?$/g, '');
 }

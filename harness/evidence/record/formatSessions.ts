@@ -37,15 +37,20 @@ function elide(text: string, max: number): string {
   return `${head} … ${tail}`;
 }
 
-/** Breaks between words where it can, and indents the later lines. */
+/** The space before a clause of SQL. */
+const CLAUSE =
+  / (?=(?:from|where|set|values|and|or|order by|group by|on conflict|for|returning|limit|(?:left |inner )?join) )/gi;
+
+/** Breaks before a clause or between words where it can, and indents the later lines. */
 function wrap(text: string, width: number): readonly string[] {
   const lines: string[] = [];
   let rest = Array.from(text);
   while (rest.length > width) {
-    const space = rest.lastIndexOf(' ', width);
-    const end = space > width / 3 ? space : width;
+    const marked = Array.from(rest.join('').replace(CLAUSE, '\n'));
+    const breaks = [marked.lastIndexOf('\n', width), rest.lastIndexOf(' ', width)];
+    const end = breaks.find((index) => index > width / 3) ?? width;
     lines.push(rest.slice(0, end).join(''));
-    rest = [' ', ' ', ...rest.slice(end + Number(end === space))];
+    rest = [' ', ' ', ...rest.slice(end + Number(rest[end] === ' '))];
   }
   return [...lines, rest.join('')];
 }
@@ -79,7 +84,7 @@ interface Row {
 
 function rowsOf(record: BehaviourRecord, { heads, rows }: SessionTable): readonly Row[] {
   const sources = sourcesOf(rows);
-  const source = sources.some((each) => each !== '') ? 'line' : '';
+  const source = sources.some((each) => each !== '') ? 'sent by' : '';
   return [
     { step: 'step', time: 'ms', cells: heads.map(terminalLine), source },
     ...rows.map((row, index) => {

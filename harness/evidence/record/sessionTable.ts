@@ -1,14 +1,14 @@
 /**
  * # Statements side by side, as in a textbook on databases
  *
- * A column for each session, and time downwards. The statements of a client's requests are one session, whichever
- * connections of a pool carry them. The terminal and the page both draw this table.
+ * A column for each session, and time downwards. The terminal and the page both draw this table.
  */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import type { Refusal } from '../../../spec/framework/verdict.ts';
-import { connectionName, formatWait } from './connections.ts';
+import { formatWait } from './connections.ts';
 import type { BehaviourRecord, RecordedResult, RecordedStatement } from './record.ts';
 import { messagesOf, type Relevant, relevantStatements } from './relevantStatements.ts';
+import { SessionColumns } from './sessionColumns.ts';
 import { nameOf } from './story.ts';
 import { byDependencies } from './whatLedTo.ts';
 
@@ -19,7 +19,7 @@ export interface SessionRow {
   readonly column: number | undefined;
   readonly kind: 'statement' | 'wait' | 'result' | 'error' | 'event' | 'violation';
   readonly text: string;
-  /** The connection, where the head of the column does not name it. */
+  /** The session or the connection, where the head of the column does not name it. */
   readonly label?: string | undefined;
   readonly statement?: RecordedStatement;
   readonly source?: string | undefined;
@@ -35,75 +35,6 @@ export interface SessionTable {
 /** A result that is older than this at the end, in milliseconds, is not merely in flight. */
 const IN_FLIGHT_MS = 100;
 
-const distinct = <Item>(items: readonly Item[]): readonly Item[] => [...new Set(items)];
-
-/** The names of the columns, and the column of each statement. */
-class Columns {
-  readonly names: readonly string[];
-  readonly #record: BehaviourRecord;
-  readonly #statements: readonly RecordedStatement[];
-  readonly #nameOf: (statement: RecordedStatement) => string;
-
-  /** If the sessions are too many, those of one program share a column, or else all do. */
-  constructor(record: BehaviourRecord, statements: readonly RecordedStatement[], max: number) {
-    const bySession = ({ client, connection }: RecordedStatement): string =>
-      client === undefined ? connectionName(record, connection) : nameOf(record, client);
-    const byProgram = ({ client, connection }: RecordedStatement): string =>
-      nameOf(record, client ?? record.connections?.[connection]?.peer ?? '');
-    [this.#record, this.#statements] = [record, statements];
-    this.#nameOf =
-      [bySession, byProgram].find((name) => distinct(statements.map(name)).length <= max)
-      ?? (() => 'statements');
-    this.names = distinct(statements.map(this.#nameOf));
-  }
-
-  of(statement: RecordedStatement): number {
-    return this.names.indexOf(this.#nameOf(statement));
-  }
-
-  #connectionsIn(column: number): readonly number[] {
-    const own = this.#statements.filter((statement) => this.of(statement) === column);
-    return distinct(own.map(({ connection }) => connection));
-  }
-
-  get heads(): readonly string[] {
-    return this.names.map((name, column) => {
-      const [only = -1, ...others] = this.#connectionsIn(column);
-      const connection = connectionName(this.#record, only);
-      return others.length > 0 || connection === name ? name : `${name} (${connection})`;
-    });
-  }
-
-  /** What tells a statement's connection from the others in its column. */
-  labelOf(statement: RecordedStatement): string | undefined {
-    const { connections = [] } = this.#record;
-    const all = this.#connectionsIn(this.of(statement)).flatMap((each) => connections[each] ?? []);
-    const own = connections[statement.connection];
-    if (own === undefined || all.length === 1) return undefined;
-    const { client } = statement;
-    const isShared = this.#nameOf(statement) === 'statements';
-    const parts = [
-      ...(all.some(({ server }) => server !== own.server) ? [own.server] : []),
-      ...(isShared ? [client ?? own.peer] : []),
-    ];
-    return [...parts.map((who) => nameOf(this.#record, who)), `#${own.number}`].join(' ');
-  }
-
-  /** The session that had this connection in this step. */
-  holderOf(connection: number, step: number): string {
-    const latest = this.#statements.findLast(
-      (each) => each.connection === connection && each.step <= step,
-    );
-    if (latest === undefined) return connectionName(this.#record, connection);
-    const name = this.#nameOf(latest);
-    const parts = [
-      name === 'statements' ? undefined : name.replace(/^.* ← /, ''),
-      this.labelOf(latest),
-    ];
-    return parts.filter(Boolean).join(' ') || connectionName(this.#record, connection);
-  }
-}
-
 function formatResult(record: BehaviourRecord, result: RecordedResult, end: number): string {
   const { steps, packets } = record;
   const { sent = [], clock = 0 } = steps[result.step] ?? {};
@@ -115,7 +46,7 @@ function formatResult(record: BehaviourRecord, result: RecordedResult, end: numb
 function statementRows(
   record: BehaviourRecord,
   { statements, end }: Relevant,
-  columns: Columns,
+  columns: SessionColumns,
 ): readonly SessionRow[] {
   return statements.flatMap((statement): readonly SessionRow[] => {
     const { step, summary: text, source, waits, result } = statement;
@@ -133,10 +64,14 @@ function statementRows(
   });
 }
 
-function eventRow(record: BehaviourRecord, index: number, columns: Columns): readonly SessionRow[] {
+function eventRow(
+  record: BehaviourRecord,
+  index: number,
+  columns: SessionColumns,
+): readonly SessionRow[] {
   const step = record.steps[index];
   if (step === undefined) return [];
-  const { participant, action = '', output = [], spec, source } = step;
+  const { participant, action = '', output = [], spec } = step;
   const name = nameOf(record, participant);
   const isChanged = spec && spec.text !== (record.steps[index - 1]?.spec ?? record.initial).text;
   const parts = [
@@ -147,8 +82,7 @@ function eventRow(record: BehaviourRecord, index: number, columns: Columns): rea
   ];
   if (parts.length === 0) return [];
   const column = columns.names.indexOf(name);
-  const isClient = record.participants[participant]?.kind === 'client';
-  const row = { step: index, kind: 'event', source: isClient ? undefined : source } as const;
+  const row = { step: index, kind: 'event' } as const;
   return column < 0
     ? [{ ...row, column: undefined, text: `${name} ${parts.join(', ')}` }]
     : [{ ...row, column, text: parts.join(', ') }];
@@ -195,7 +129,7 @@ export function sessionTableOf(
   const relevant =
     record.statements && relevantStatements(record, byDependencies(record).distances);
   if (relevant === undefined) return undefined;
-  const columns = new Columns(record, relevant.statements, maxColumns);
+  const columns = new SessionColumns(record, relevant.statements, maxColumns);
   const rows = [
     ...statementRows(record, relevant, columns),
     ...relevant.steps.flatMap((step) => eventRow(record, step, columns)),

@@ -34,7 +34,7 @@ export function sessionSection(record: BehaviourRecord): Markup | undefined {
     return html`<tr class="${kind}"><td class="number">${link}</td><td class="number">${clock}</td>${cells}<td class="line"><code>${source}</code></td></tr>
 `;
   });
-  return html`<table><thead><tr><th class="number">step</th><th class="number">ms</th>${heads.map((head) => html`<th class="session">${head}</th>`)}<th>line</th></tr></thead>
+  return html`<table><thead><tr><th class="number">step</th><th class="number">ms</th>${heads.map((head) => html`<th class="session">${head}</th>`)}<th class="line">sent by</th></tr></thead>
 <tbody>${rows}</tbody></table>
 <p class="quiet">${note}</p>
 ${record.refusal && html`<pre>${record.refusal.message}</pre>`}`;

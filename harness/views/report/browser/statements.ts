@@ -6,8 +6,8 @@ import { nameOf } from './words.ts';
 
 type Statement = NonNullable<PageBehaviour['statements']>[number];
 
-/** How wide a letter of a label is, how far a label stays from the lanes, and how many letters it has at most. */
-const [LABEL_LETTER, LABEL_MARGIN, MAX_LABEL] = [6.4, 12, 34];
+/** How wide a letter of a label is, how far a label stays from its lane, and how many letters it has at most. */
+const [LABEL_LETTER, LABEL_MARGIN, MAX_LABEL] = [6.4, 20, 34];
 
 /** The statements that a step sends, receives, blocks or completes. */
 export const statementsAt = (
@@ -29,7 +29,7 @@ export function sourceOf({ steps, statements }: PageBehaviour, at: number): stri
 
 /** Text at a connection's end of an arrow. A step has a row of its own, so labels do not overlap. */
 function arrowLabel(text: string, { x, y }: Point, towards: number): SVGElement {
-  const fits = Math.floor((Math.abs(towards - x) - 2 * LABEL_MARGIN) / LABEL_LETTER);
+  const fits = Math.floor((Math.abs(towards - x) - LABEL_MARGIN) / LABEL_LETTER);
   const letters = Math.min(MAX_LABEL, fits);
   const shown = text.length > letters ? `${text.slice(0, Math.max(0, letters - 1))}…` : text;
   const [side, anchor] = towards < x ? [-1, 'end'] : [1, 'start'];
@@ -52,7 +52,7 @@ export function drawLabels(
     if (text === undefined || towards === undefined) return [];
     return [arrowLabel(text, { x: point.x, y: point.y + offset }, towards)];
   };
-  return [...label(request?.text, request?.from, -4), ...label(reply?.text, reply?.to, 11)];
+  return [...label(request?.text, request?.from, -1), ...label(reply?.text, reply?.to, 11)];
 }
 
 /** A band along a connection's lane for as long as a statement waits for a lock. */

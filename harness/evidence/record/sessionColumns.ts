@@ -1,0 +1,106 @@
+/**
+ * # The columns of the table of sessions
+ *
+ * The statements of a client's requests are one session, whichever connections of a pool carry them. Other statements
+ * belong to the session of their connection.
+ */
+import { connectionName } from './connections.ts';
+import type { BehaviourRecord, RecordedStatement } from './record.ts';
+import { nameOf } from './story.ts';
+
+/** The head of the only column, if the sessions are too many for a column each. */
+const SHARED = 'statements';
+
+const distinct = <Item>(items: readonly Item[]): readonly Item[] => [...new Set(items)];
+
+/** The clients that never overlap with another session, such as one that only reads the outcome. */
+function sequentialClients(
+  statements: readonly RecordedStatement[],
+): ReadonlySet<number | undefined> {
+  const sessions = statements.map(({ client, connection }) => client ?? `connection ${connection}`);
+  const all = distinct(sessions);
+  const overlaps = (session: number | string): boolean =>
+    all.some(
+      (other) =>
+        other !== session
+        && sessions.slice(sessions.indexOf(other), sessions.lastIndexOf(other)).includes(session),
+    );
+  const clients = all.filter((each) => typeof each === 'number').filter((each) => !overlaps(each));
+  return new Set(all.length - clients.length >= 2 ? clients : []);
+}
+
+export class SessionColumns {
+  readonly names: readonly string[];
+  readonly #record: BehaviourRecord;
+  readonly #statements: readonly RecordedStatement[];
+  /** Their rows span all columns, which leaves the width to the sessions that race. */
+  readonly #spanning: ReadonlySet<number | undefined>;
+  readonly #nameOf: (statement: RecordedStatement) => string;
+
+  /** If the sessions are more than `max`, those of one program share a column, or else all do. */
+  constructor(record: BehaviourRecord, statements: readonly RecordedStatement[], max: number) {
+    const bySession = ({ client, connection }: RecordedStatement): string =>
+      client === undefined ? connectionName(record, connection) : nameOf(record, client);
+    [this.#record, this.#statements] = [record, statements];
+    this.#spanning = sequentialClients(statements);
+    const racing = statements.filter(({ client }) => !this.#spanning.has(client));
+    this.#nameOf =
+      [bySession, this.#programOf].find((name) => distinct(racing.map(name)).length <= max)
+      ?? (() => SHARED);
+    this.names = distinct(racing.map(this.#nameOf)).toSorted((a, b) =>
+      a.localeCompare(b, 'en', { numeric: true }),
+    );
+  }
+
+  readonly #programOf = ({ client, connection }: RecordedStatement): string =>
+    nameOf(this.#record, client ?? this.#record.connections?.[connection]?.peer ?? '');
+
+  /** Undefined if the statement spans all columns. */
+  of(statement: RecordedStatement): number | undefined {
+    if (this.#spanning.has(statement.client)) return undefined;
+    return this.names.indexOf(this.#nameOf(statement));
+  }
+
+  #connectionsIn(column: number): readonly number[] {
+    const own = this.#statements.filter((statement) => this.of(statement) === column);
+    return distinct(own.map(({ connection }) => connection));
+  }
+
+  get heads(): readonly string[] {
+    return this.names.map((name, column) => {
+      const [only = -1, ...others] = this.#connectionsIn(column);
+      const connection = connectionName(this.#record, only);
+      return others.length > 0 || connection === name ? name : `${name} (${connection})`;
+    });
+  }
+
+  /** What tells a statement's session from the others in its column. */
+  labelOf(statement: RecordedStatement): string | undefined {
+    const column = this.of(statement);
+    if (column === undefined) return this.#programOf(statement);
+    const { connections = [] } = this.#record;
+    const all = this.#connectionsIn(column).flatMap((each) => connections[each] ?? []);
+    const own = connections[statement.connection];
+    const isShared = this.names[column] === SHARED;
+    if (own === undefined || (all.length === 1 && !isShared)) return undefined;
+    return [
+      ...(isShared ? [this.#programOf(statement)] : []),
+      ...(all.some(({ server }) => server !== own.server)
+        ? [nameOf(this.#record, own.server)]
+        : []),
+      `#${own.number}`,
+    ].join(' ');
+  }
+
+  /** The session that had this connection in this step. */
+  holderOf(connection: number, step: number): string {
+    const { peer = '', number } = this.#record.connections?.[connection] ?? {};
+    const latest = this.#statements.findLast(
+      (each) => each.connection === connection && each.step <= step,
+    );
+    if (latest?.client === undefined) return `${nameOf(this.#record, peer)} #${number}`;
+    // A request may wait for its own transaction on another connection.
+    const label = this.labelOf(latest)?.includes('#') ? ` #${number}` : '';
+    return `${nameOf(this.#record, latest.client)}${label}`;
+  }
+}

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import { projectWith, simulate } from '../testing/programs.ts';
+import { postgres } from './databases/definitions.ts';
+import { recordOf } from './record.ts';
+import { tracing, withTrace } from './trace.ts';
+import { blocking } from './worldThread.ts';
+
+/** As the query builders of ORMs: it sends nothing until it is awaited, and then only after awaits of its own. */
+const ORM = `exports.lazy = (pool, text) => ({
+  then: (...reactions) => (async () => {
+    await null;
+    const client = await pool.connect();
+    try { return await client.query(text); } finally { client.release(); }
+  })().then(...reactions),
+});`;
+
+/** Each statement selects the number of the line that should be found. */
+const API = `import pg from 'pg';
+import { lazy } from 'orm';
+const pool = new pg.Pool({ connectionString: 'postgres://postgres@db/postgres', max: 1 });
+const sql = (text) => pool.query(text);
+await pool.query('select 5 as "on a new connection"');
+await sql('select 6 as "through a wrapper"');
+await sql('select 7 as "through it again"');
+await lazy(pool, 'select 8 as "through a thenable"');
+const client = await pool.connect();
+const waiting = pool.query('select 10 as "sent within release"');
+const first = client.query('select 11 as "directly"');
+const second = client.query('select 12 as "queued behind it"');
+await Promise.all([first, second]);
+client.release();
+await waiting;
+await new Promise((done) => {
+  pool.query('select 17 as "with a callback"', () => done());
+});
+await pool.query('select 19 as "without a result", pg_sleep(100)');`;
+
+test('a statement has the line that sent it, through pools, queues, wrappers and thenables', () => {
+  const folder = projectWith({
+    'node_modules/orm/index.js': ORM,
+    'node_modules/orm/package.json': '{}',
+    'api.js': API,
+  });
+  const run = simulate(folder, { programs: { db: postgres(), api: './api.js' } });
+  const record = recordOf('test', run.order, run.judge, run.refusal);
+  const traced = blocking(tracing(run, undefined));
+  expect(traced.filter(({ isSilent }) => !isSilent)).toHaveLength(run.judge.steps.length);
+  const { statements = [] } = withTrace(record, traced);
+  expect(statements.map(({ text, source }) => `${source} ${text.split(' ')[1]}`)).toEqual(
+    [5, 6, 7, 8, 11, 12, 10, 17, 19].map((line) => `api.js:${line} ${line}`),
+  );
+}, 120_000);
