@@ -229,7 +229,13 @@ describe('bad input', () => {
 });
 
 test('libraries are cached, but not in a folder that others can write', async () => {
-  const folder = projectWith({ 'cc.sh': 'echo >> "$(dirname "$0")/compiled"; exec cc "$@" -O0' });
+  // This compiler copies libraries that exist, which is quicker.
+  const built = dirname((await prepare({ kind: 'redis' })).library);
+  const folder = projectWith({
+    'cc.sh': `echo >> "$(dirname "$0")/compiled"
+      while [ "$1" != -o ]; do shift; done
+      cp "${built}/$(basename "$2")" "$2"`,
+  });
   const cache = join(folder, 'cache/ironfleet');
   vi.stubEnv('XDG_CACHE_HOME', dirname(cache));
   vi.stubEnv('CC', `sh ${folder}/cc.sh`);

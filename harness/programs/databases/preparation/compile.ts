@@ -26,7 +26,8 @@ type Sources = readonly (readonly [name: string, text: string])[];
 
 function sourcesOf(library: string): Sources {
   const folder = join(SOURCES, library);
-  return (fs.existsSync(folder) ? fs.readdirSync(folder) : [])
+  return fs
+    .readdirSync(folder)
     .filter((name) => /\.[ch]$/.test(name))
     .sort()
     .map((name) => [name, fs.readFileSync(join(folder, name), 'utf8')]);
@@ -81,7 +82,6 @@ async function compile(sources: Sources, output: string): Promise<void> {
   const cwd = fs.mkdtempSync(`${output}-`);
   for (const [name, text] of sources) fs.writeFileSync(join(cwd, name), text);
   const files = sources.map(([name]) => name).filter((name) => name.endsWith('.c'));
-  if (files.length === 0) files.push('-xc', '/dev/null');
   const args = [...options, ...FLAGS, '-o', output, ...files, ...LIBRARIES];
   await run(`the C compiler (${file}; it needs the headers of libc, and CC chooses another)`, {
     ...{ file, args, cwd },
