@@ -12,6 +12,8 @@ export interface Observation extends Moment {
   readonly step: number;
   readonly name: string;
   readonly value: unknown;
+  /** For a new result of the view: the one before it. */
+  readonly previous?: unknown;
 }
 
 /** What a behaviour was checked for. */
@@ -48,6 +50,11 @@ export abstract class Judge {
 
   tellState(_state: unknown): string {
     return '';
+  }
+
+  /** A new result of the view, for the row of its step. */
+  formatView({ value }: Observation): string {
+    return `has the view ${this.tellState(value)}`;
   }
 
   /** Counts what only this judge knows of the gaps of a campaign. */

@@ -35,7 +35,7 @@ test('a backend of Express and pg is described, with what is left to do', async 
   const env = { PORT: '8080', DATABASE_URL: 'postgres://postgres@db:5432/postgres' };
   expect(programs).toEqual({
     db: { kind: 'postgres', prepare: './db/schema.sql' },
-    api: { run: './api.js', env, after: 'db' },
+    api: { run: './api.js', env },
   });
   expect(stdout).toMatch(
     /api runs api.js, from the script "start".*1\. Put the requests.*npx ironfleet campaign \S+ironfleet.ts\n$/s,

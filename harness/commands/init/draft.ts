@@ -42,13 +42,11 @@ function serverLines({ sql, prepare, hasRedis }: Servers): readonly string[] {
   ];
 }
 
-function apiLines({ path, execArgv }: MainModule, { sql, hasRedis }: Servers): readonly string[] {
-  const after = sql ? 'db' : hasRedis && 'redis';
+function apiLines({ path, execArgv }: MainModule): readonly string[] {
   const parts = [
     `run: ${quoted(`./${path}`)}`,
     ...(execArgv.length > 0 ? [`execArgv: [${execArgv.map(quoted).join(', ')}]`] : []),
     'env',
-    ...(after ? [`after: '${after}'`] : []),
   ];
   return [`api: { ${parts.join(', ')} },`];
 }
@@ -97,13 +95,13 @@ export function draftOf(project: Project): Draft {
   const imports = ['definePrograms', servers.sql, servers.hasRedis && 'redis'].filter(Boolean);
   const description = [
     `name: ${quoted(project.manifest.name || basename(resolve(project.folder)) || 'backend')},`,
-    ...block('programs: {', [...serverLines(servers), ...apiLines(main, servers)], '},'),
+    ...block('programs: {', [...serverLines(servers), ...apiLines(main)], '},'),
     '// What clients see when requests overlap must be what they see in some order of them.',
     ...block('requests: {', requestLines(environment.port, routes), '},'),
     ...(servers.sql
       ? [
           '// Checked after each commit:',
-          "// invariants: { 'no debts': 'select balance >= 0, id from accounts' },",
+          "// invariants: { 'no debts': 'select balance >= 0 as ok, id from accounts' },",
         ]
       : []),
   ];

@@ -163,7 +163,8 @@ describe('a view', () => {
 
   test('of many rows, those that differ are shown', () => {
     const many = Array(20).fill(1);
-    const { refusal } = judged({ spec }, orders(...many), orders(...many.with(12, 0)));
+    const { refusal, judge } = judged({ spec }, orders(...many), orders(...many.with(12, 0)));
+    expect(judge.formatView(judge.refused)).toBe('changes the view: now {id: 12, status: "new"}');
     expect(refusal.story).toEqual([
       '    before    {id: 12, status: "paid"}',
       '    after     {id: 12, status: "new"}',

@@ -10,7 +10,14 @@ import { show } from '../../../spec/framework/difference.ts';
 import { deepFreeze } from '../../../spec/framework/support/deepFreeze.ts';
 import { type Count, errorKey } from '../../search/campaign/gaps.ts';
 import { formatQuery, type Queries, type ServerQuery } from './queries.ts';
-import { columnsOf, formatChange, formatRows, labelled, normalized } from './rows.ts';
+import {
+  columnsOf,
+  formatChange,
+  formatRows,
+  labelled,
+  normalized,
+  summarizeChange,
+} from './rows.ts';
 import type { QueryResult } from './wire/wire.ts';
 
 type Failure = Extract<QueryResult, { failure: string }>;
@@ -134,14 +141,29 @@ export class Committed {
   }
 
   /** The queries of the view whose results differ between two of its states. */
+  #changes(before: unknown, after: unknown) {
+    return this.#queries.view
+      .map(({ name }) => {
+        const [was, is] = [before, after].map((view) =>
+          name === undefined ? view : Object(view)[name],
+        );
+        return { names: name === undefined ? [] : [name], was, is };
+      })
+      .filter(({ was, is }) => !isDeepStrictEqual(was, is));
+  }
+
   formatChange(before: unknown, after: unknown): readonly string[] {
-    return this.#queries.view.flatMap(({ name }) => {
-      if (name === undefined) return formatChange(before, after);
-      const [was, is] = [Object(before)[name], Object(after)[name]];
-      return isDeepStrictEqual(was, is)
-        ? []
-        : [...labelled('in', [name]), ...formatChange(was, is)];
-    });
+    return this.#changes(before, after).flatMap(({ names, was, is }) => [
+      ...labelled('in', names),
+      ...formatChange(was, is),
+    ]);
+  }
+
+  /** The same in one line. */
+  summarize(before: unknown, after: unknown): string {
+    return this.#changes(before, after)
+      .map(({ names, was, is }) => [...names, summarizeChange(was, is)].join(' '))
+      .join('; ');
   }
 
   countExercised(count: Count): void {

@@ -86,6 +86,14 @@ function rowsOf(result: unknown): readonly unknown[] {
   return Object.entries(result).map(([field, value]) => ({ [field]: value }));
 }
 
+/** Such as `now {id: 2, status: "paid"}`. Removed rows are shown only if none was added. */
+export function summarizeChange(before: unknown, after: unknown): string {
+  const [was, is] = [rowsOf(before), rowsOf(after)];
+  const added = without(is, was);
+  const [verb, rows] = added.length > 0 ? ['now', added] : ['no longer', without(was, is)];
+  return rows.length === 0 ? 'in another order' : `${verb} ${formatRows(rows).join(', ')}`;
+}
+
 /** A result before and after a change. Of a long one, only the rows that differ are shown. */
 export function formatChange(before: unknown, after: unknown): readonly string[] {
   const both = (was: readonly string[], is: readonly string[]) => [
