@@ -76,7 +76,7 @@ int accept(int fd, __SOCKADDR_ARG peer, socklen_t *length) { return accept4(fd, 
 int connect(int fd, __CONST_SOCKADDR_ARG to, socklen_t length) {
   if (!own_pid) return REAL(connect)(fd, to, length);
   struct tcp *tcp = tcp_of(fd);
-  if (!tcp) return FAIL(ENETUNREACH);
+  if (!tcp) return FAIL(ECONNREFUSED);
   tcp->peer = *to.__sockaddr_in__;
   int listener = REAL(socket)(AF_UNIX, SOCK_STREAM, 0), accepted = -1;
   if (listener >= 0 && bind_in_folder(listener, "outgoing") == 0 && REAL(listen)(listener, 1) == 0) {

@@ -58,7 +58,11 @@ export const KINDS: Readonly<Record<DatabaseKind, Kind>> = {
     ...{ stopSignal: SIGTERM, hasOwnTasks: false, expires: true },
   },
   mariadb: {
-    settings: ({ port }) => ({ bind_address: NO_ADDRESS, port: `${port}`, socket: '../socket' }),
+    settings: ({ port, settings }) => ({
+      ...{ bind_address: NO_ADDRESS, port: `${port}`, socket: '../socket' },
+      // Programs log in with any password, as with PostgreSQL.
+      skip_grant_tables: settings['skip_grant_tables'] ?? settings['skip-grant-tables'] ?? 'on',
+    }),
     ready: /ready for connections/,
     ...{ stopSignal: SIGTERM, hasOwnTasks: true },
   },

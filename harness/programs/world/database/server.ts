@@ -115,6 +115,8 @@ export class Server implements Kernel {
       if (task.clock) return [0];
       const { ms, complete } = disk.beginFlush(program, a ? 'disk' : { path: text });
       this.#flushes.set(task, complete);
+      // MariaDB shows a commit and releases its locks before the flush, and PostgreSQL after it.
+      this.#observer.evaluateQueries();
       return [Math.ceil(ms * 1_000)];
     }
     if (kind === 'output' || kind === 'close')

@@ -50,7 +50,7 @@ export class ServerHost {
     if (owner) fs.chownSync(folder, owner.uid, owner.gid);
     this.folder = folder;
     this.data = new DataFolder(join(folder, 'data'), snapshot, owner);
-    execFileSync('mkfifo', ['-m', '600', commands, replies], { env: order.env });
+    execFileSync('mkfifo', ['-m', '600', commands, replies], { env: order.env, stdio: 'pipe' });
     this.#fds = {
       folder: fs.openSync(folder, 'r'),
       log: fs.openSync(join(folder, 'log'), 'a+'),
