@@ -36,18 +36,23 @@ import {
   scenario as schema,
 } from './scenario.ts';
 import { NO_FAULTS_WITH_REQUESTS, serverOf } from './serial/checkRequests.ts';
+import { tryPairs } from './serial/pairs.ts';
 import { RequestJudge } from './serial/requestJudge.ts';
 import {
   drawRequests,
   type PlannedRequest,
   planOf,
   REQUEST_CLIENTS,
+  settleOf,
 } from './serial/requestPlan.ts';
 import type { Requests } from './serial/requests.ts';
 import { SerialCheck } from './serial/serialCheck.ts';
 import { SpecJudge } from './specJudge.ts';
 import type { Command, MachineOrder, SavedFiles, WorldOrder } from './world/messages.ts';
 import type { Stop, Waiting } from './worldThread.ts';
+
+/** Most programs listen after this time, in milliseconds. */
+const START_MS = 500;
 
 export class Deployment implements Programs<Scenario> {
   readonly schema = schema;
@@ -159,6 +164,13 @@ export class Deployment implements Programs<Scenario> {
   tell({ counts, leftOut }: Scenario): string {
     const names = this.copies(counts).flatMap(({ name }) => (leftOut.includes(name) ? [] : [name]));
     return names.join(', ') + (leftOut.length > 0 ? `, without ${leftOut.join(', ')}` : '');
+  }
+
+  guess(smaller: Smaller<Scenario>): void {
+    const { requests } = this.description;
+    const hasDatabase = Object.values(this.programs).some(({ database }) => database);
+    if (smaller.refusal.boundary === 'liveness' || !(requests || hasDatabase)) return;
+    tryPairs(smaller, requests ? settleOf(requests) : START_MS);
   }
 
   simplify(smaller: Smaller<Scenario>): void {

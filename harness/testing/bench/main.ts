@@ -11,6 +11,7 @@ import { availableParallelism, cpus, release } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { exitCodeOf, type StopSignal } from '../../../impl/server/stopSignals.ts';
+import { benchAnomalies } from './anomalies.ts';
 import { benchCampaigns, benchDescribed } from './campaigns.ts';
 import { benchCores } from './cores.ts';
 import { benchEarlier } from './earlier.ts';
@@ -37,6 +38,7 @@ import { benchTraces } from './traces.ts';
 import { benchWatching } from './watching.ts';
 
 const BENCHES: Readonly<Record<string, readonly Bench[]>> = {
+  anomalies: [benchAnomalies],
   campaign: [benchCampaigns],
   cores: [benchCores],
   described: [benchDescribed, benchDescribedExplorer],

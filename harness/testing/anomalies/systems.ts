@@ -1,0 +1,82 @@
+/** # Four anomalies of Express with PostgreSQL, each described by `requests` and by `clients`, and each also repaired */
+import { fileURLToPath } from 'node:url';
+import { definePrograms, postgres } from 'ironfleet/harness';
+
+interface Anomaly<State> {
+  readonly concurrent: readonly string[];
+  readonly after?: readonly string[];
+  /** The specification for `clients`. A reply is the status of a POST, or the body of a GET. */
+  readonly initial: State;
+  handle(state: State, request: string): { readonly state: State; readonly reply: number };
+}
+
+/** The compiler copies neither the API nor its schema. */
+const sourceOf = (name: string): string =>
+  fileURLToPath(new URL(name, import.meta.url.replace(/\/dist(?=\/harness\/testing\/)/, '')));
+
+async function call(request: string): Promise<unknown> {
+  const [method = '', path] = request.split(' ');
+  const response = await fetch(`http://api${path}`, { method });
+  const text = await response.text();
+  if (text.includes('deadlock')) return text;
+  // Faults cause all other errors.
+  if (response.status === 500) throw new Error(text);
+  return method === 'GET' ? Number(text) : response.status;
+}
+
+function describe<State>(anomaly: string, parts: Anomaly<State>) {
+  const { concurrent, after = [], initial, handle } = parts;
+  const checks = {
+    requests: { requests: { to: 'http://api', concurrent, after } },
+    clients: {
+      clients: {
+        after: 'api',
+        request: ({ choose }: { choose(options: readonly string[]): string }) =>
+          choose([...concurrent, ...after]),
+        call,
+        machine: { initial, handle },
+      },
+    },
+  };
+  return Object.entries(checks).map(([by, check]) => {
+    const systemWith = (REPAIRED: string) =>
+      definePrograms<undefined, string, State>({
+        name: `${anomaly} by ${by}${REPAIRED && ', repaired'}`,
+        programs: {
+          db: postgres({ prepare: sourceOf('schema.sql') }),
+          api: { run: sourceOf('api.js'), env: { REPAIRED } },
+        },
+        ...check,
+      });
+    return { anomaly, by, broken: systemWith(''), repaired: systemWith('1') };
+  });
+}
+
+export const ANOMALIES = [
+  ...describe('lost update', {
+    concurrent: ['POST /deposit'],
+    after: ['GET /balance'],
+    initial: 100,
+    handle: (state, request) =>
+      request === 'GET /balance' ? { state, reply: state } : { state: state + 1, reply: 200 },
+  }),
+  ...describe('write skew', {
+    concurrent: ['POST /leave/ann', 'POST /leave/bob'],
+    initial: ['ann', 'bob'],
+    handle(state, request) {
+      const others = state.filter((name) => !request.endsWith(name));
+      return others.length > 0 ? { state: others, reply: 200 } : { state, reply: 409 };
+    },
+  }),
+  ...describe('deadlock', {
+    concurrent: ['POST /transfer/1/2', 'POST /transfer/2/1'],
+    initial: 0,
+    handle: (state) => ({ state, reply: 200 }),
+  }),
+  ...describe<readonly string[]>('check, then insert', {
+    concurrent: ['POST /signup/ann', 'POST /signup/bob'],
+    initial: [],
+    handle: (state, request) =>
+      state.includes(request) ? { state, reply: 409 } : { state: [...state, request], reply: 201 },
+  }),
+];
