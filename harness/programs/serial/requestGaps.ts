@@ -10,6 +10,8 @@ const PAUSES =
 
 /** Why a response says nothing of what the request does, if it does not. */
 function problemOf({ reply, failure }: Exchange): string | undefined {
+  if (failure?.includes('ECONNREFUSED'))
+    return 'ECONNREFUSED: the program must listen on the port of `requests.to`, and on 0.0.0.0, not only on localhost';
   if (reply === undefined) return `no response: ${failure}`;
   if (reply.status >= 400) return `status ${reply.status}`;
   return reply.error === undefined ? undefined : `\`compare\` failed: ${reply.error}`;

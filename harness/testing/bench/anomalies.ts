@@ -68,7 +68,7 @@ export async function benchAnomalies({ quick, numbers }: BenchOptions): Promise<
   const [seeds = quick ? 2 : SEEDS, runs = quick ? 20 : REPAIRED_RUNS] = numbers;
   const lines: (readonly string[])[] = [];
   for (const each of ANOMALIES) {
-    await campaignAt(each.broken).programs?.prepare(undefined);
+    await campaignAt(each.broken).programs?.prepare({ aborted: false });
     lines.push([each.anomaly, each.by, ...findings(each, seeds), ...repair(each, runs)]);
   }
   const title =
