@@ -304,8 +304,7 @@ export class Deployment implements Programs<Scenario> {
       machines.push({ ...machine, ...(leftOut.includes(copy.name) && { command: undefined }) });
     }
     machines.push(...this.#clientsOf(scenario));
-    const network = { latency, stragglers };
-    return { ...this.#project, ...network, seed, healsAt, machines, faults };
+    return { ...this.#project, latency, stragglers, seed, healsAt, machines, faults };
   }
 
   #clientsOf(scenario: Scenario): readonly MachineOrder[] {

@@ -9,7 +9,6 @@ import type { World } from './world.ts';
 const CALL_MS = 3_000;
 
 type ClientOrder = NonNullable<MachineOrder['client']>;
-type Call = ClientOrder['calls'][number] & { readonly round?: number | undefined };
 
 /** A barrier for the clients of one world: a round begins when all calls of earlier rounds have ended. */
 class Rounds {
@@ -18,7 +17,7 @@ class Rounds {
   readonly #waiting = new Map<() => void, number>();
 
   constructor({ order }: World) {
-    const calls = order.machines.flatMap(({ client }): readonly Call[] => client?.calls ?? []);
+    const calls = order.machines.flatMap(({ client }) => client?.calls ?? []);
     this.#open = calls.flatMap(({ round }) => round ?? []).sort((a, b) => a - b);
   }
 
@@ -50,8 +49,7 @@ export async function runClient(program: Program, { system, calls }: ClientOrder
     throw new Error(`a description with clients must be made when its module is loaded`);
   const rounds = roundsOf.get(program.world) ?? new Rounds(program.world);
   roundsOf.set(program.world, rounds);
-  const all: readonly Call[] = calls;
-  for (const [call, { wait, request, round }] of all.entries()) {
+  for (const [call, { wait, request, round }] of calls.entries()) {
     if (round !== undefined) await rounds.enter(program, round);
     await sleep(wait);
     // With `requests`, the calls are those of `planOf`.
