@@ -33,6 +33,7 @@ import {
   FAULT_KINDS,
   type FaultKind,
   type Scenario,
+  START_MS,
   scenario as schema,
 } from './scenario.ts';
 import { NO_FAULTS_WITH_REQUESTS, serverOf } from './serial/checkRequests.ts';
@@ -50,9 +51,6 @@ import { SerialCheck } from './serial/serialCheck.ts';
 import { SpecJudge } from './specJudge.ts';
 import type { Command, MachineOrder, SavedFiles, WorldOrder } from './world/messages.ts';
 import type { Stop, Waiting } from './worldThread.ts';
-
-/** Most programs listen after this time, in milliseconds. */
-const START_MS = 500;
 
 export class Deployment implements Programs<Scenario> {
   readonly schema = schema;
@@ -111,6 +109,10 @@ export class Deployment implements Programs<Scenario> {
 
   get name(): string {
     return this.description.name;
+  }
+
+  get minCalls(): number {
+    return this.description.requests ? 2 : 1;
   }
 
   objections = ({ hosts, steps, ...options }: CampaignOptions): readonly string[] => [
@@ -190,10 +192,14 @@ export class Deployment implements Programs<Scenario> {
       const others = copies.filter((each) => each.name !== name && !leftOut.includes(each.name));
       // Without it the others would get errors, which may violate the same clause for another reason.
       const isAwaited =
-        others.some(({ program }) => program.after === group)
+        (group === this.#serverOfClients() || others.some(({ program }) => program.after === group))
         && others.every((each) => each.group !== group);
       const isInvolved =
-        faults.some(({ program }) => program === name) || smaller.refusal.place.host === name;
+        faults.some(({ program }) => program === name)
+        || smaller.refusal.place.host === name
+        || smaller.run.judge.steps.some(
+          ({ program, connection }) => program === name && connection,
+        );
       if (!isInvolved && !isAwaited) smaller.try({ leftOut: [...leftOut, name] });
     }
   }
@@ -307,8 +313,14 @@ export class Deployment implements Programs<Scenario> {
     return { ...this.#project, latency, stragglers, seed, healsAt, machines, faults };
   }
 
+  /** The program for which clients wait. */
+  #serverOfClients(): string | undefined {
+    const { clients, requests } = this.description;
+    return requests ? serverOf(requests) : clients?.after;
+  }
+
   #clientsOf(scenario: Scenario): readonly MachineOrder[] {
-    const { name: system, clients, requests } = this.description;
+    const { name: system, clients } = this.description;
     const requestOf = ({ id, seed }: Call): unknown => {
       const random = new Random(seed);
       return telling('`clients.request`', () =>
@@ -318,7 +330,7 @@ export class Deployment implements Programs<Scenario> {
     const all =
       this.#planOf(scenario)
       ?? scenario.calls.map((call) => ({ ...call, request: requestOf(call) }));
-    const after = requests ? serverOf(requests) : clients?.after;
+    const after = this.#serverOfClients();
     return this.clients.map((name) => {
       const calls = all
         .filter(({ client }) => client === name)

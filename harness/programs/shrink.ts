@@ -137,10 +137,12 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
     const scenario = { ...this.scenario, ...changes };
     const key = JSON.stringify(scenario);
     if (this.isOver || this.#tried.has(key) || key === JSON.stringify(this.scenario)) return false;
+    const isHistory = this.refusal.boundary === 'B7';
+    if (isHistory && scenario.calls.length < (this.#programs.minCalls ?? 0)) return false;
     this.#tried.add(key);
     this.#shrinking.onShrink?.(this.run.judge.steps.length);
     // A history that is cut short may be refused, and the whole one not.
-    const until = this.refusal.boundary === 'B7' ? undefined : this.time + LATER_MS;
+    const until = isHistory ? undefined : this.time + LATER_MS;
     const tried = unlessStopped(() =>
       run(this.#programs, scenario, this.#seed, this.#shrinking.signal, until),
     );

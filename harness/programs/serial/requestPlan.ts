@@ -29,7 +29,7 @@ export function drawRequests(
   counts: Scenario['counts'],
   copies: number,
 ): Scenario {
-  const latency = random.pick([1, 5]);
+  const latency = random.pick([1, 5, 5]);
   const offsets = drawOffsets(random, random.pick(SIZES), latency);
   const { concurrent, setup = [] } = requests;
   // A request races with itself more often than with any other.

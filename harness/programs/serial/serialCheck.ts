@@ -87,12 +87,10 @@ export class SerialCheck {
     const closest = paused.filter(
       ({ serial }, index) => paused.findIndex((each) => each.serial === serial) === index,
     );
-    const others: readonly Timing[] = [
-      { seed, latency, pauseMs, keepsClients: true },
-      { seed: 2, latency: 3, pauseMs: 2 * pauseMs + 137 },
-    ];
-    for (const { order, seen, serial } of closest.slice(0, PROBED)) {
-      for (const timing of others) {
+    const slower: Timing = { seed: 2, latency: 3, pauseMs: 2 * pauseMs + 137 };
+    const own: Timing = { seed, latency, pauseMs, keepsClients: true };
+    for (const [rank, { order, seen, serial }] of closest.slice(0, PROBED).entries()) {
+      for (const timing of rank === 0 ? [slower, own] : [slower]) {
         const other = yield* run(order, timing);
         const [index] = mismatches(serial.replies, other.replies);
         if (index !== undefined)

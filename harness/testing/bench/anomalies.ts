@@ -5,6 +5,7 @@
  * pass. `anomalies=3,50` tries 3 seeds, and 50 behaviours of each repair.
  */
 import { readdirSync, readFileSync } from 'node:fs';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { campaignAt } from '../../system/system.ts';
 import { ANOMALIES } from '../anomalies/systems.ts';
 import { statementsIn, trial } from '../anomalies/trial.ts';
@@ -70,6 +71,8 @@ export async function benchAnomalies({ quick, numbers }: BenchOptions): Promise<
   for (const each of ANOMALIES) {
     await campaignAt(each.broken).programs?.prepare({ aborted: false });
     lines.push([each.anomaly, each.by, ...findings(each, seeds), ...repair(each, runs)]);
+    // Campaigns block, and a signal is received only here.
+    await nextTurn();
   }
   const title =
     'Express with pg and PostgreSQL: the worst seed, in processor time after `prepare`, servers included';
