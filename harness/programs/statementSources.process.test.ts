@@ -6,12 +6,13 @@ import { tracing, withTrace } from './trace.ts';
 import { blocking } from './worldThread.ts';
 
 /** As the query builders of ORMs: it sends nothing until it is awaited, and then only after awaits of its own. */
-const ORM = `exports.lazy = (pool, text) => ({
-  then: (...reactions) => (async () => {
+const ORM = `const { AsyncResource } = require('node:async_hooks');
+exports.lazy = (pool, text) => ({
+  then: (...reactions) => new AsyncResource('query').runInAsyncScope(async () => {
     await null;
     const client = await pool.connect();
     try { return await client.query(text); } finally { client.release(); }
-  })().then(...reactions),
+  }).then(...reactions),
 });`;
 
 /** Each statement selects the number of the line that should be found. */

@@ -11,7 +11,7 @@ const SHORT = 60;
 /** How many characters of a literal are kept, and how many items of a list. */
 const [MAX_LITERAL, MAX_ITEMS] = [32, 3];
 /** How many characters stand for a script of Lua. */
-const MAX_TITLE = 48;
+const MAX_TITLE = 44;
 /** The rest of a longer statement is not looked at. */
 const MAX_INPUT = 20_000;
 
@@ -120,9 +120,9 @@ function summarizeSql(...args: Parameters<typeof tokensOf>): string {
 
 /** The first sentence of a script's opening comment, or else the start of its code. */
 function titleOf(script: string): string {
-  const comment = /^"--(?:\[\[)? ?(.+?)(?:[.,] | Input:|\]\]|"$)/.exec(script)?.[1];
+  const comment = /^"--(?:\[\[)? ?(.+?)(?:[.,] | \(| Input:|\]\]|"$)/.exec(script)?.[1];
   const title = comment ?? script.slice(1, -1);
-  return `"${title.length > MAX_TITLE ? `${title.slice(0, MAX_TITLE).trimEnd()}…` : title}"`;
+  return `"${title.length > MAX_TITLE ? `${title.slice(0, MAX_TITLE).replace(/ \S{0,12}$/, '')}…` : title}"`;
 }
 
 /** Many keys with a common prefix, such as those of a queue, as one pattern. */

@@ -10,6 +10,7 @@ import type {
   RecordedStatement,
   RecordedStep,
 } from '../evidence/record/record.ts';
+import { transactionsOf } from '../evidence/record/relevantStatements.ts';
 import type { Run } from './behaviour.ts';
 import { type StatementSource, sourcesOf } from './statementSources.ts';
 import type { Step, StepTrace, TraceOrder } from './world/messages.ts';
@@ -97,12 +98,12 @@ export function* tracing(run: Run, signal: Stop): Waiting<readonly TracedStep[]>
 
 /** The statements with their source lines and clients, and with the indexes that their steps have in the trace. */
 function tracedStatements(
-  { statements, participants }: BehaviourRecord,
+  { statements = [], participants }: BehaviourRecord,
   traced: readonly TracedStep[],
   indexOf: (number: number) => number,
-): readonly RecordedStatement[] | undefined {
+): readonly RecordedStatement[] {
   let position = 0;
-  return statements?.map((statement, index) => {
+  return statements.map((statement, index) => {
     const { step, sentBy, waits, result } = statement;
     position = statements[index - 1]?.step === step ? position + 1 : 0;
     const { line, requester } = traced[indexOf(step)]?.statements?.[position] ?? {};
@@ -119,6 +120,22 @@ function tracedStatements(
       result: result && { ...result, step: indexOf(result.step) },
     };
   });
+}
+
+/** A transaction serves one request, also where a package has lost track of the caller. */
+function withClientsOfTransactions(
+  all: readonly RecordedStatement[],
+): readonly RecordedStatement[] {
+  const clients = new Map(
+    transactionsOf(all).flatMap((transaction) => {
+      const [only, ...others] = new Set(transaction.flatMap(({ client }) => client ?? []));
+      return others.length > 0 ? [] : transaction.map((statement) => [statement, only] as const);
+    }),
+  );
+  return all.map((statement) => ({
+    ...statement,
+    client: statement.client ?? clients.get(statement),
+  }));
 }
 
 /** The same record with source lines, and with the silent steps between the others. */
@@ -163,7 +180,9 @@ export function withTrace(record: BehaviourRecord, traced: readonly TracedStep[]
       before: indexOf(fault.before),
       until: optional(fault.until),
     })),
-    ...(record.statements && { statements: tracedStatements(record, traced, indexOf) }),
+    ...(record.statements && {
+      statements: withClientsOfTransactions(tracedStatements(record, traced, indexOf)),
+    }),
     healed: optional(record.healed),
     refusal: refusal && {
       ...refusal,

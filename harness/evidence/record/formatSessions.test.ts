@@ -26,7 +26,8 @@ test('a lost update reads as in a textbook', () => {
       20 20 │                                   │ → UPDATE 1
       23 23 │                                   │ COMMIT
       23 23 │ ✗ violated: no money is lost
-    These are all 8 statements. The page of --report has every step."
+    These are all 8 statements.
+    The page of --report has the whole statements, and every step."
   `);
 });
 
@@ -51,6 +52,30 @@ test('sessions that do not fit side by side are labelled, and no line is too wid
     expect(text).toMatch(/\[#5\] SELECT[^→]+5\s[│\s]*FOR\s[│\s]*UPDATE/);
     expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(columns);
   }
+});
+
+test('a wide row keeps the columns that statements compare or set', () => {
+  const row = `{id: 1, note: 'a, balance: b', T_created: 0, T_balance: 100, bio: '${'x'.repeat(90)}'}`;
+  const sessions = new Sessions()
+    .run(1, 'SELECT * FROM t WHERE id = 1', row)
+    .run(1, 'UPDATE t SET balance = 90', 'UPDATE 1');
+  expect(format(sessions)).toContain('→ {id: 1, …, T_balance: 100, …}');
+});
+
+test("a client's statements share a column, and one that races with nobody needs none", () => {
+  const sessions = new Sessions();
+  for (const [index, connection] of [1, 2, 2, 1, 1].entries())
+    sessions.run(connection, `CALL f${index}()`, 'OK');
+  const record = sessions.violating('no money is lost');
+  const clients = ['ann', 'bob', 'eve'].map((name) => ({ name, kind: 'client' }) as const);
+  const text = formatSessions({
+    ...record,
+    participants: [...record.participants, ...clients],
+    statements: record.statements?.map((each, at) => ({ ...each, client: [2, 3, 2, 3, 4][at] })),
+  });
+  expect(text).toMatch(/^step ms │ ann +│ bob\n/);
+  expect(text).toMatch(/\d │ \[#2\] CALL f2\(\) +│\n/);
+  expect(text).toMatch(/\d │ \[eve\] CALL f4\(\)\n/);
 });
 
 test('control characters are shown by their codes', () => {

@@ -15,6 +15,11 @@ const MAX_SOURCE = 20;
 /** How many characters a statement may take, and anything else. */
 const [MAX_STATEMENT, MAX_OTHER] = [170, 110];
 
+/** A result that is no longer keeps all of its fields. */
+const MAX_WHOLE_RESULT = 60;
+/** The part of a line that is filled before it may be broken. */
+const MIN_FILL = 0.45;
+
 const BAR = ' │ ';
 
 const lengthOf = (text: string): number => Array.from(text).length;
@@ -41,22 +46,48 @@ function elide(text: string, max: number): string {
 const CLAUSE =
   / (?=(?:from|where|set|values|and|or|order by|group by|on conflict|for|returning|limit|(?:left |inner )?join) )/gi;
 
-/** Breaks before a clause or between words where it can, and indents the later lines. */
+const SQL = /^(?:\[[^\]]*\] )?(?:select|insert|update|delete|with)\b/i;
+
+/** Breaks before a clause, after a comma or between words where it can, and indents the later lines. */
 function wrap(text: string, width: number): readonly string[] {
   const lines: string[] = [];
+  const preferred = SQL.test(text) ? CLAUSE : /(?<=,) /g;
   let rest = Array.from(text);
   while (rest.length > width) {
-    const marked = Array.from(rest.join('').replace(CLAUSE, '\n'));
+    const marked = Array.from(rest.join('').replace(preferred, '\n'));
     const breaks = [marked.lastIndexOf('\n', width), rest.lastIndexOf(' ', width)];
-    const end = breaks.find((index) => index > width / 3) ?? width;
+    const end = breaks.find((index) => index > width * MIN_FILL) ?? width;
     lines.push(rest.slice(0, end).join(''));
     rest = [' ', ' ', ...rest.slice(end + Number(rest[end] === ' '))];
   }
   return [...lines, rest.join('')];
 }
 
-function textOf({ kind, text, label }: SessionRow): string {
-  const short = elide(terminalLine(text), kind === 'statement' ? MAX_STATEMENT : MAX_OTHER);
+/** The columns that the statements compare or set, in lower case. */
+const comparedIn = (rows: readonly SessionRow[]): ReadonlySet<string> =>
+  new Set(
+    rows.flatMap(({ kind, text }) =>
+      kind === 'statement' ? (text.toLowerCase().match(/\w+(?= ?[<>!=]| is | in )/g) ?? []) : [],
+    ),
+  );
+
+const FIELD = /(?<=[{ ])(\w+): (?:'(?:[^']|'')*'|[^,}'])*/g;
+
+/** An ORM reads every column. Of a long result only those are kept that some statement compares or sets. */
+function withoutIdleFields(text: string, compared: ReadonlySet<string>): string {
+  // TypeORM puts the name of the entity before that of the column.
+  const matters = (name = ''): boolean =>
+    [name, name.replace(/^[A-Z][^_]*_/, '')].some((each) => compared.has(each.toLowerCase()));
+  const names = Array.from(text.matchAll(FIELD), ([, name]) => name);
+  if (text.length <= MAX_WHOLE_RESULT || !names.some(matters)) return text;
+  return text
+    .replace(FIELD, (field, name: string) => (matters(name) ? field : '…'))
+    .replace(/…(?:, …)+/g, '…');
+}
+
+function textOf({ kind, text, label }: SessionRow, compared: ReadonlySet<string>): string {
+  const kept = kind === 'result' ? withoutIdleFields(text, compared) : text;
+  const short = elide(terminalLine(kept), kind === 'statement' ? MAX_STATEMENT : MAX_OTHER);
   const marked = kind === 'wait' ? `… ${short}` : short;
   return label === undefined ? marked : `[${terminalLine(label)}] ${marked}`;
 }
@@ -83,7 +114,7 @@ interface Row {
 }
 
 function rowsOf(record: BehaviourRecord, { heads, rows }: SessionTable): readonly Row[] {
-  const sources = sourcesOf(rows);
+  const [sources, compared] = [sourcesOf(rows), comparedIn(rows)];
   const source = sources.some((each) => each !== '') ? 'sent by' : '';
   return [
     { step: 'step', time: 'ms', cells: heads.map(terminalLine), source },
@@ -91,8 +122,8 @@ function rowsOf(record: BehaviourRecord, { heads, rows }: SessionTable): readonl
       const { label = '', number = label, clock = '' } = record.steps[row.step ?? -1] ?? {};
       const cells =
         row.column === undefined
-          ? [textOf(row)]
-          : heads.map((_, column) => (column === row.column ? textOf(row) : ''));
+          ? [textOf(row, compared)]
+          : heads.map((_, column) => (column === row.column ? textOf(row, compared) : ''));
       return { step: `${number}`, time: `${clock}`, cells, source: sources[index] ?? '' };
     }),
   ];
@@ -152,6 +183,7 @@ export function formatSessions(
   if (table === undefined) return undefined;
   return [
     ...layOut(rowsOf(record, table), table.heads.length, width),
-    ...wrap(`${table.note} The page of --report has every step.`, width),
+    ...wrap(table.note, width),
+    'The page of --report has the whole statements, and every step.',
   ].join('\n');
 }

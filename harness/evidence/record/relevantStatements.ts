@@ -33,7 +33,7 @@ type Transaction = readonly RecordedStatement[];
 const BEGINS = /^(?:begin|start transaction|multi|watch)\b/i;
 const ENDS = /(?:^|; ?)(?:commit|rollback(?! to)|end|abort|exec|discard|unwatch)\b[^;]*$/i;
 
-function transactionsOf(statements: readonly RecordedStatement[]): readonly Transaction[] {
+export function transactionsOf(statements: readonly RecordedStatement[]): readonly Transaction[] {
   const all: RecordedStatement[][] = [];
   const open = new Map<number, RecordedStatement[]>();
   for (const statement of statements) {

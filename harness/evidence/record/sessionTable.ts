@@ -19,7 +19,7 @@ export interface SessionRow {
   readonly column: number | undefined;
   readonly kind: 'statement' | 'wait' | 'result' | 'error' | 'event' | 'violation';
   readonly text: string;
-  /** The session or the connection, where the head of the column does not name it. */
+  /** The program or the connection, where the head of the column does not name it. */
   readonly label?: string | undefined;
   readonly statement?: RecordedStatement;
   readonly source?: string | undefined;
@@ -82,10 +82,8 @@ function eventRow(
   ];
   if (parts.length === 0) return [];
   const column = columns.names.indexOf(name);
-  const row = { step: index, kind: 'event' } as const;
-  return column < 0
-    ? [{ ...row, column: undefined, text: `${name} ${parts.join(', ')}` }]
-    : [{ ...row, column, text: parts.join(', ') }];
+  const row = { step: index, kind: 'event', text: parts.join(', ') } as const;
+  return [column < 0 ? { ...row, column: undefined, label: name } : { ...row, column }];
 }
 
 const clauseOf = ({ failed, because: [inner] = [] }: Refusal, isLiveness: boolean): string =>
@@ -140,7 +138,7 @@ export function sessionTableOf(
     .map((row, index, all) => {
       const above = all[index - 1];
       const isSameStep = row.step === above?.step && row.kind !== 'violation';
-      const label = row.statement === above?.statement ? undefined : row.label;
+      const label = row.statement && row.statement === above?.statement ? undefined : row.label;
       return { ...row, label, step: isSameStep ? undefined : row.step };
     });
   return { heads: columns.heads, rows, note: noteOf(relevant) };

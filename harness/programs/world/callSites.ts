@@ -1,7 +1,7 @@
 /**
  * # The user's code on whose behalf a package writes to a socket
  *
- * A promise, a tick or an immediate has the call site at which it was made: the user's frames on the stack, or else
+ * A promise, a tick or another asynchronous resource has the call site at which it was made: the user's frames on the stack, or else
  * the call site of the callback that made it. That follows an ORM through its lazy thenables and chains of awaits.
  *
  * A write alone can mislead, because a pool or a queue sends one caller's statement in the callback of another. So the
@@ -24,8 +24,6 @@ const [MAX_FRAMES, MAX_USER_FRAMES] = [80, 4];
 /** A stack costs up to 100 microseconds. Later statements have no source line. */
 const MAX_STACKS = 200_000;
 
-const CALLBACKS = new Set(['TickObject', 'Immediate', 'Microtask']);
-
 interface Site {
   readonly positions: readonly Position[];
   readonly trigger: number | undefined;
@@ -46,7 +44,7 @@ const isRunningUsersCode = (frames: readonly NodeJS.CallSite[]): boolean =>
 
 export class CallSites {
   readonly #world: World;
-  /** For each promise, tick and immediate: its call site, and the number of the event in which it was made. */
+  /** For each asynchronous resource: its call site, and the number of the event in which it was made. */
   readonly #made = new WeakMap<
     object,
     { readonly site: Site | undefined; readonly event: number }
@@ -57,7 +55,7 @@ export class CallSites {
   #stacks = 0;
   readonly #resources = createHook({
     init: (_id, type, _trigger, resource) => {
-      if (CALLBACKS.has(type)) this.#onMade(resource, false);
+      if (type !== 'PROMISE') this.#onMade(resource, false);
     },
   });
   readonly #stopPromises = promiseHooks.createHook({
@@ -79,7 +77,7 @@ export class CallSites {
     return this.#stacks++ < MAX_STACKS ? stack(MAX_FRAMES) : undefined;
   }
 
-  /** The simulator runs many events in one immediate, so only a promise keeps its call site for a later event. */
+  /** Only a promise keeps its call site for a later event: a socket or a timer may serve other callers by then. */
   #inherited(): Site | undefined {
     const resource = executionAsyncResource();
     const { site, event } = this.#made.get(resource) ?? {};
