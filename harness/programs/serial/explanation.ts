@@ -76,6 +76,17 @@ function formatSerial({ order, seen, serial, wrong }: Comparison, isOnly: boolea
   return `${start}, ${list(outcomes)}.`;
 }
 
+/** Servers with optimistic or advisory locks send these to the loser of a race, on purpose. */
+const CONFLICTS = [409, 412, 423, 429, 503];
+
+function formatHint({ order, wrong }: Comparison): readonly string[] {
+  const status = wrong
+    .map((index) => order[index]?.reply?.status ?? 0)
+    .find((each) => CONFLICTS.includes(each));
+  if (status === undefined) return [];
+  return [`If ${status} means "nothing was done, try again", add it to \`requests.retryable\`.`];
+}
+
 /** `closest` has a comparison for each serial order, the closest first. */
 export function formatRace(
   concurrent: readonly Exchange[],
@@ -97,6 +108,7 @@ export function formatRace(
       : []),
     ...shown.map((each) => formatSerial(each, closest.length === 1)),
     ...(more > 0 ? [`The responses differ in ${plural(more, 'more order')} too.`] : []),
+    ...shown.slice(0, 1).flatMap(formatHint),
   ].map(terminalLine);
 }
 

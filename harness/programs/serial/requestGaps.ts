@@ -1,12 +1,26 @@
 /** # What a behaviour of `requests` has exercised. Requests that all fail in the same way have a serial order, too. */
 import { type Count, type Exercised, errorKey } from '../../search/campaign/gaps.ts';
 
+import type { AnyPrograms } from '../description.ts';
 import { overlap } from './orders.ts';
 import type { Exchange, RequestJudge } from './requestJudge.ts';
-import { formatIndex, formatRequest, parseRequest, type Requests } from './requests.ts';
+import { formatIndex, formatRequest, parseRequest } from './requests.ts';
 
 const PAUSES =
   'some responses match only a serial order without pauses, so a race in work that continues after a response may be hidden';
+
+const BLIND =
+  'each request always got the same status and no state was read, so a lost update would not show; read the state in `requests.after`';
+
+/** Whether more was compared than a status that never changes. A redirect in `after` leads to a login, not to the state. */
+function showsState(all: readonly Exchange[]): boolean {
+  return all.some(({ name, reply, planned }) => {
+    if (reply === undefined) return false;
+    const hasBody = reply.compared !== reply.status;
+    if (planned.request.part === 'after') return reply.status < 300;
+    return hasBody || all.some((each) => each.name === name && each.reply?.status !== reply.status);
+  });
+}
 
 /** Why a response says nothing of what the request does, if it does not. */
 function problemOf({ reply, failure }: Exchange): string | undefined {
@@ -17,7 +31,11 @@ function problemOf({ reply, failure }: Exchange): string | undefined {
   return reply.error === undefined ? undefined : `\`compare\` failed: ${reply.error}`;
 }
 
-export function countRequests(requests: Requests, judge: RequestJudge, count: Count): void {
+export function countRequests(
+  { requests, spec, invariants }: AnyPrograms,
+  judge: RequestJudge,
+  count: Count,
+): void {
   const countSuccesses = (table: keyof Exercised, gap: string, all: readonly Exchange[]): void => {
     const problems = all.flatMap((each) => problemOf(each) ?? []);
     count(table, gap, all.length - problems.length);
@@ -28,7 +46,7 @@ export function countRequests(requests: Requests, judge: RequestJudge, count: Co
   const hasOverlap = concurrent.some((a) => concurrent.some((b) => a !== b && overlap(a, b)));
   count('required', 'no requests overlapped', hasOverlap);
   for (const part of ['setup', 'concurrent', 'after'] as const) {
-    for (const [index, described] of (requests[part] ?? []).entries()) {
+    for (const [index, described] of (requests?.[part] ?? []).entries()) {
       const name =
         typeof described === 'function'
           ? formatIndex({ part, index })
@@ -37,5 +55,9 @@ export function countRequests(requests: Requests, judge: RequestJudge, count: Co
       countSuccesses('expected', `${name} never succeeded`, own);
     }
   }
+  // Requests that fail have a gap of their own.
+  const isBlind =
+    !showsState(judge.exchanges('concurrent', 'after')) && !concurrent.every(problemOf);
+  if (spec === undefined && invariants === undefined) count('expected', BLIND, !isBlind);
   if (judge.dependsOnPauses) count('expected', PAUSES, 0);
 }

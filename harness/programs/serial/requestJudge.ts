@@ -2,6 +2,7 @@
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { Count } from '../../search/campaign/gaps.ts';
 import type { Deployment } from '../deployment.ts';
+import type { AnyPrograms } from '../description.ts';
 import type { Summary } from '../judge.ts';
 import type { Scenario } from '../scenario.ts';
 import { SpecJudge } from '../specJudge.ts';
@@ -9,7 +10,7 @@ import type { Output, Step } from '../world/messages.ts';
 import type { Interval } from './orders.ts';
 import { countRequests } from './requestGaps.ts';
 import type { PlannedRequest } from './requestPlan.ts';
-import { formatIndex, type Part, type Requests } from './requests.ts';
+import { formatIndex, type Part } from './requests.ts';
 import type { Reply } from './send.ts';
 
 /** A request with its outcome. Its interval is in steps. */
@@ -31,14 +32,14 @@ const SLICE_MS = 250;
 export class RequestJudge extends SpecJudge {
   /** Whether the only serial order that explains the responses has no pauses between its requests. */
   dependsOnPauses = false;
-  readonly #requests: Requests | undefined;
+  readonly #description: AnyPrograms;
   readonly #plan: readonly PlannedRequest[];
   readonly #exchanges = new Map<PlannedRequest, Exchange>();
   readonly #deadline: number;
 
   constructor(deployment: Deployment, scenario: Scenario, plan: readonly PlannedRequest[]) {
     super(deployment, scenario);
-    this.#requests = deployment.description.requests;
+    this.#description = deployment.description;
     this.#plan = plan;
     this.#deadline = plan.reduce((sum, each) => sum + each.wait + each.request.timeoutMs, START_MS);
   }
@@ -67,7 +68,7 @@ export class RequestJudge extends SpecJudge {
 
   override countExercised(count: Count): void {
     super.countExercised(count);
-    if (this.#requests) countRequests(this.#requests, this, count);
+    countRequests(this.#description, this, count);
   }
 
   protected override hear(step: Step, output: Output): void {

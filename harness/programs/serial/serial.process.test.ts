@@ -87,7 +87,7 @@ test.for([
     "concurrent: ['POST /stuck']",
     /got 200.* no response \(timeout after 10000 ms\).*the \w+ gets 200/,
   ],
-  ['a conflict', `concurrent: ['POST /optimistic'], ${BALANCE}`, /got 200.* 409/],
+  ['a conflict', `concurrent: ['POST /optimistic'], ${BALANCE}`, / 409.*If 409 means/],
   [
     'a retryable conflict',
     `concurrent: ['POST /optimistic'], ${BALANCE}, retryable: [409]`,
@@ -118,6 +118,11 @@ test.for([
     'times that are left out',
     "concurrent: ['POST /deposit'], after: [{ path: '/clock', compare: ({ body }) => body.balance }]",
     /Then GET \/clock got \d\./,
+  ],
+  [
+    'a lost update that nothing reads',
+    "concurrent: ['POST /deposit']",
+    /^green: each request always got the same status/,
   ],
   ['a wrong path', "concurrent: ['POST /none']", /^not green: no concurrent request succeeded/],
   [

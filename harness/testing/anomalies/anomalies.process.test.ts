@@ -2,12 +2,16 @@ import { expect, test } from 'vitest';
 import { ANOMALIES } from './systems.ts';
 import { statementsIn, trial } from './trial.ts';
 
-test.for(ANOMALIES)(
-  '$anomaly is found by $by, and not after the repair',
-  ({ broken, repaired }) => {
-    const { failure } = trial(broken, 1, 30);
-    expect(failure?.refusal.boundary).toBe('B7');
-    expect(statementsIn(broken, failure)).toSatisfy((count) => count > 0 && count <= 12);
-    expect(trial(repaired, 1, 3)).toEqual({ behaviours: 3, failure: undefined, fatalGaps: '' });
-  },
-);
+// The benchmark tries each anomaly in both ways, with more seeds.
+test.for([
+  ['lost update', 'clients'],
+  ['write skew', 'clients'],
+  ['deadlock', 'clients'],
+  ['check, then insert', 'requests'],
+])('%s is found by %s, shrunk, and not found after the repair', ([anomaly, by]) => {
+  const { broken, repaired } = ANOMALIES.find((each) => each.anomaly === anomaly && each.by === by);
+  const { failure } = trial(broken, 2, 30);
+  expect(failure?.refusal.boundary).toBe('B7');
+  expect(statementsIn(broken, failure)).toSatisfy((count) => count > 0 && count <= 12);
+  expect(trial(repaired, 2, 2)).toEqual({ behaviours: 2, failure: undefined, fatalGaps: '' });
+});
