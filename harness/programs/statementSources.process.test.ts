@@ -1,4 +1,7 @@
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { ROOT } from '../testing/pages.ts';
 import { projectWith, simulate } from '../testing/programs.ts';
 import { postgres } from './databases/definitions.ts';
 import { recordOf } from './record.ts';
@@ -50,4 +53,34 @@ test('a statement has the line that sent it, through pools, queues, wrappers and
   expect(statements.map(({ text, source }) => `${source} ${text.split(' ')[1]}`)).toEqual(
     [5, 6, 7, 8, 11, 12, 10, 17, 19].map((line) => `api.js:${line} ${line}`),
   );
+}, 120_000);
+
+const COUNTER = `import { createServer } from 'node:http';
+import { Redis } from 'ioredis';
+const db = new Redis('redis://db');
+createServer(async (request, response) => {
+  const stock = Number((await db.get('stock')) ?? 1);
+  if (stock > 0) await db.set('stock', stock - 1);
+  response.writeHead(stock > 0 ? 200 : 409).end();
+}).listen(80);`;
+
+test('requests that share one connection have a column each in the terminal', () => {
+  const cwd = projectWith({
+    'api.js': COUNTER,
+    'shop.js': `import { definePrograms, redis } from 'ironfleet/harness';
+      export default definePrograms({ name: 'shop', programs: { db: redis(), api: './api.js' },
+        requests: { to: 'http://api', concurrent: ['POST /buy'] } });`,
+  });
+  const args = [join(ROOT, 'dist/harness/cli.js'), 'campaign', 'shop.js', '--seed=1', '--jobs=1'];
+  const { stdout } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
+  expect(stdout).toMatch(/│ client\d \(db ← api #1\) +│ client\d \(db ← api #1\) +│ sent by/);
+  const rows = stdout.split('\n').map((line) => line.split('│').map((cell) => cell.trim()));
+  for (const column of [1, 2]) {
+    const own = rows.filter((row) => /^[GS]ET /.test(row[column] ?? ''));
+    expect(own.map((row) => `${row[column]} ${row[3]}`)).toEqual([
+      'GET stock api.js:5',
+      'SET stock 0 api.js:6',
+    ]);
+  }
+  expect(stdout).not.toMatch(/│ (?:INFO|CLIENT|HELLO)/);
 }, 120_000);

@@ -26,13 +26,13 @@ test('a lost update reads as in a textbook', () => {
       20 20 │                                   │ → UPDATE 1
       23 23 │                                   │ COMMIT
       23 23 │ ✗ violated: no money is lost
-    These are all 8 statements.
+    The table has 8 of 8 statements.
     The page of --report has the whole statements, and every step."
   `);
 });
 
 test('setup and polling are left out and counted, and so is old work', () => {
-  const sessions = new Sessions().run(3, 'SET NAMES utf8', 'SET');
+  const sessions = new Sessions().run(3, 'SET NAMES utf8', 'ERROR 42601: syntax error');
   for (let n = 0; n < 30; n++) {
     sessions.run(3, 'SELECT id FROM jobs WHERE due < $1', '0 rows', [`${1_700_000_000_000 + n}`]);
     sessions.run(3, 'INSERT INTO log VALUES ($1)', 'INSERT 0 1', [`${n}`]);
@@ -40,7 +40,7 @@ test('setup and polling are left out and counted, and so is old work', () => {
   const text = format(lostUpdate(sessions), 120);
   expect(text).not.toMatch(/jobs|NAMES|VALUES \(0\)/);
   expect(text.match(/SELECT balance/g)).toHaveLength(2);
-  expect(text).toContain('16 of 69 statements. Left out: 1 of session setup, 30 of polling, 22 ');
+  expect(text).toContain('16 of 69 statements. Left out: 1 of session setup, 30 that repeat');
 });
 
 test('sessions that do not fit side by side are labelled, and no line is too wide', () => {
@@ -76,6 +76,15 @@ test("a client's statements share a column, and one that races with nobody needs
   expect(text).toMatch(/^step ms │ ann +│ bob\n/);
   expect(text).toMatch(/\d │ \[#2\] CALL f2\(\) +│\n/);
   expect(text).toMatch(/\d │ \[eve\] CALL f4\(\)\n/);
+});
+
+test('a result that its program never received is marked', () => {
+  const sessions = new Sessions().run(1, 'COMMIT', 'COMMIT');
+  sessions.steps.pop();
+  const { steps } = sessions.run(2, 'SELECT n FROM t', '0 rows');
+  expect(format(sessions)).not.toContain('not received');
+  for (const step of steps.slice(2)) Object.assign(step, { time: 1_000 });
+  expect(format(sessions).match(/→ .* \(not received\)/g)).toEqual(['→ COMMIT (not received)']);
 });
 
 test('control characters are shown by their codes', () => {

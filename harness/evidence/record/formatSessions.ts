@@ -85,9 +85,14 @@ function withoutIdleFields(text: string, compared: ReadonlySet<string>): string 
     .replace(/…(?:, …)+/g, '…');
 }
 
+const UUID = /\b([\da-f]{4})[\da-f]{4}(?:-[\da-f]{4}){3}-[\da-f]{8}([\da-f]{4})\b/gi;
+
 function textOf({ kind, text, label }: SessionRow, compared: ReadonlySet<string>): string {
   const kept = kind === 'result' ? withoutIdleFields(text, compared) : text;
-  const short = elide(terminalLine(kept), kind === 'statement' ? MAX_STATEMENT : MAX_OTHER);
+  const short = elide(
+    terminalLine(kept.replace(UUID, '$1…$2')),
+    kind === 'statement' ? MAX_STATEMENT : MAX_OTHER,
+  );
   const marked = kind === 'wait' ? `… ${short}` : short;
   return label === undefined ? marked : `[${terminalLine(label)}] ${marked}`;
 }

@@ -10,7 +10,7 @@ import type { BehaviourRecord, RecordedStatement } from './record.ts';
 /** How many statements are chosen, and up to how many the list is filled with those of background work. */
 const [MAX_STATEMENTS, MAX_WITH_BACKGROUND] = [36, 16];
 /** How many steps are chosen of clients, of changes of the specification, and of other causes. */
-const [MAX_OF_CLIENTS, MAX_OF_SPEC, MAX_OF_CAUSES] = [24, 8, 5];
+const [MAX_OF_CLIENTS, MAX_OF_SPEC, MAX_OF_CAUSES] = [24, 4, 5];
 /** A transaction that is the same this many times is polling. */
 const MIN_REPEATS = 3;
 /** A statement is next to the violation within this many steps, each of which caused the next. */
@@ -78,8 +78,6 @@ const RANKS = ['violation', 'foreground', 'background', 'polling', 'setup'] as c
 interface Ranked {
   readonly transaction: Transaction;
   readonly rank: (typeof RANKS)[number];
-  /** How many transactions are of its kind. */
-  readonly repeats: number;
 }
 
 function ranked(
@@ -100,14 +98,16 @@ function ranked(
     const hasFailed = transaction.some(({ result }) => result?.outcome === 'error');
     const hasWaited = transaction.some(({ waits }) => waits.length > 0) || holders.has(transaction);
     const rank = (): Ranked['rank'] => {
-      if (transaction.every(({ isSetup }) => isSetup) && !hasFailed && !hasWaited) return 'setup';
-      if (distance <= (repeats < MIN_REPEATS ? NEXT_TO : 1)) return 'violation';
+      // Clients try commands that older servers refuse, so a failure alone does not make a setup matter.
+      const isSuspect = hasWaited || (hasFailed && distance <= 1);
+      if (transaction.every(({ isSetup }) => isSetup) && !isSuspect) return 'setup';
+      if (distance <= NEXT_TO) return 'violation';
       if (transaction.some(({ client }) => client !== undefined)) return 'foreground';
       if (repeats < MIN_REPEATS) return hasFailed || hasWaited ? 'foreground' : 'background';
       // Where progress fails to come, it matters what the programs keep doing instead.
       return isLiveness && lastOfKind.has(index) ? 'background' : 'polling';
     };
-    return { transaction, rank: rank(), repeats };
+    return { transaction, rank: rank() };
   });
 }
 
@@ -147,9 +147,10 @@ export function messagesOf(record: BehaviourRecord, index: number): readonly str
 function otherSteps(
   record: BehaviourRecord,
   distances: ReadonlyMap<number, number>,
-  first: number,
+  statements: readonly RecordedStatement[],
   end: number,
 ): readonly number[] {
+  const [first, shown] = [statements[0]?.step ?? 0, new Set(statements.flatMap(stepsOf))];
   const { steps, participants, initial } = record;
   const all = [...steps.keys()].slice(0, end + 1);
   const hasOutput = (index: number): boolean => (steps[index]?.output?.length ?? 0) > 0;
@@ -169,6 +170,7 @@ function otherSteps(
       .flatMap(([step]) => (hasOutput(step) || messagesOf(record, step).length > 0 ? step : []))
       .slice(0, MAX_OF_CAUSES),
     ...all.filter((index) => isOfClient(index) && hasOutput(index)).slice(-MAX_OF_CLIENTS),
+    ...changes.filter((step) => shown.has(step)),
     ...changes.filter((step) => step < first).slice(-1),
     ...changes.filter((step) => step >= first).slice(-MAX_OF_SPEC),
   ];
@@ -187,13 +189,12 @@ export function relevantStatements(
   const transactions = ranked(transactionsOf(before), distances, refusal?.boundary === 'liveness');
   const chosen = choose(transactions);
   const statements = before.filter((statement) => chosen.has(statement));
-  const [first] = statements;
-  if (first === undefined) return undefined;
+  if (statements.length === 0) return undefined;
   const countOf = (wanted: Ranked['rank']): number =>
     transactions.flatMap(({ rank, transaction }) => (rank === wanted ? transaction : [])).length;
   const [setup, polling] = [countOf('setup'), countOf('polling')];
   return {
-    ...{ statements, end, steps: otherSteps(record, distances, first.step, end) },
+    ...{ statements, end, steps: otherSteps(record, distances, statements, end) },
     leftOut: { setup, polling, other: before.length - statements.length - setup - polling },
   };
 }

@@ -74,11 +74,13 @@ function eventRow(
   const { participant, action = '', output = [], spec } = step;
   const name = nameOf(record, participant);
   const isChanged = spec && spec.text !== (record.steps[index - 1]?.spec ?? record.initial).text;
+  const isServer = record.connections?.some(({ server }) => server === participant);
   const parts = [
     ...(action === 'restart' ? ['starts again'] : []),
     ...output,
     ...messagesOf(record, index),
-    ...(isChanged && !output.at(-1)?.endsWith(spec.text) ? [`specification: ${spec.text}`] : []),
+    // A server's output has the change of the view already.
+    ...(isChanged && !isServer ? [`specification: ${spec.text}`] : []),
   ];
   if (parts.length === 0) return [];
   const column = columns.names.indexOf(name);
@@ -110,13 +112,13 @@ function isEcho({ kind, text, statement }: SessionRow, previous: SessionRow | un
 function noteOf({ statements, leftOut: { setup, polling, other } }: Relevant): string {
   const parts = [
     [setup, 'of session setup'],
-    [polling, 'of polling'],
-    [other, 'further from the end'],
+    [polling, 'that repeat, such as polls'],
+    [other, 'earlier ones'],
   ] as const;
   const reasons = parts.flatMap(([count, why]) => (count > 0 ? `${showCount(count)} ${why}` : []));
-  if (reasons.length === 0) return `These are all ${plural(statements.length, 'statement')}.`;
   const all = plural(statements.length + setup + polling + other, 'statement');
-  return `These are ${statements.length} of ${all}. Left out: ${reasons.join(', ')}.`;
+  const rest = reasons.length > 0 ? ` Left out: ${reasons.join(', ')}.` : '';
+  return `The table has ${statements.length} of ${all}.${rest}`;
 }
 
 /** Undefined if no statement of the behaviour matters. */

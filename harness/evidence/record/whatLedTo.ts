@@ -55,10 +55,17 @@ export function whatLedTo(record: BehaviourRecord): WhatLed {
   const led = byDependencies(record);
   const relevant = record.statements && relevantStatements(record, led.distances);
   if (relevant === undefined) return led;
-  const near = relevant.statements
-    .flatMap((statement) => [statement.sentBy ?? statement.step, ...stepsOf(statement)])
-    .concat(relevant.steps)
-    .filter((step) => step <= relevant.end);
+  const { steps, packets } = record;
+  // The steps that send a statement and receive its result complete the arrows of a diagram.
+  const withPeers = (step: number): readonly number[] => [
+    step,
+    packets[steps[step]?.received ?? -1]?.sentBy ?? step,
+    ...(steps[step]?.sent ?? []).flatMap((packet) => packets[packet]?.receivedBy ?? []),
+  ];
+  const near = [
+    ...relevant.statements.flatMap(stepsOf).flatMap(withPeers),
+    ...relevant.steps,
+  ].filter((step) => step <= relevant.end);
   const distances = new Map([
     ...Array.from(led.distances, ([step, distance]) => [step, distance && distance + 1] as const),
     ...near.map((step) => [step, Math.min(1, led.distances.get(step) ?? 1)] as const),

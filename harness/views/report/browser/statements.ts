@@ -6,8 +6,8 @@ import { nameOf } from './words.ts';
 
 type Statement = NonNullable<PageBehaviour['statements']>[number];
 
-/** How wide a letter of a label is, how far a label stays from its lane, and how many letters it has at most. */
-const [LABEL_LETTER, LABEL_MARGIN, MAX_LABEL] = [6.4, 20, 34];
+/** How wide a letter of a label is, how far a label stays from its lane, and how many letters it has. */
+const [LABEL_LETTER, LABEL_MARGIN, MIN_LABEL, MAX_LABEL] = [6.4, 20, 5, 34];
 
 /** The statements that a step sends, receives, blocks or completes. */
 export const statementsAt = (
@@ -31,7 +31,8 @@ export function sourceOf({ steps, statements }: PageBehaviour, at: number): stri
 function arrowLabel(text: string, { x, y }: Point, towards: number): SVGElement {
   const fits = Math.floor((Math.abs(towards - x) - LABEL_MARGIN) / LABEL_LETTER);
   const letters = Math.min(MAX_LABEL, fits);
-  const shown = text.length > letters ? `${text.slice(0, Math.max(0, letters - 1))}…` : text;
+  const start = letters < MIN_LABEL ? '' : `${text.slice(0, letters - 1)}…`;
+  const shown = text.length > letters ? start : text;
   const [side, anchor] = towards < x ? [-1, 'end'] : [1, 'start'];
   const position = { x: x + side * LABEL_MARGIN, y, 'text-anchor': anchor };
   return drawing('text', { class: 'statement', ...position }, shown);
