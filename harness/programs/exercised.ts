@@ -5,7 +5,7 @@ import type { Deployment } from './deployment.ts';
 import type { AnyProgram } from './description.ts';
 import { FAULTS, type FaultKind } from './scenario.ts';
 import { hiddenByStandIns } from './standIns.ts';
-import type { MachineOrder, Step } from './world/messages.ts';
+import { formatUnknownHost, type MachineOrder, type Step } from './world/messages.ts';
 
 /** A process that lives this long has done work, in milliseconds. */
 const WORKING_MS = 1_000;
@@ -46,6 +46,9 @@ export function exercisedBy(
   for (const { group, command } of run.order.machines)
     for (const option of command?.startup?.ignored ?? [])
       count('expected', `${option} in NODE_OPTIONS of ${group} was ignored`, 0);
+  for (const [index, { group }] of run.order.machines.entries())
+    for (const host of run.coverage?.machines[index]?.unknownHosts ?? [])
+      count('expected', `${group} ${formatUnknownHost(host)}`, 0);
   for (const text of hiddenByStandIns(run)) count('expected', text, 0);
   if (!hasChecks(deployment)) {
     const text = 'the description has no `spec` and no `clients`, so only crashes and hangs count';

@@ -38,7 +38,7 @@ interface ServerOptions {
 }
 
 interface SqlOptions {
-  /** The database that is created, and its owner. Any password is accepted. */
+  /** The database that is created, and its owner. Programs may log in with any password. */
   readonly database?: string;
   readonly user?: string;
 }

@@ -18,6 +18,12 @@ export const isLoopback = (address: string): boolean =>
 
 export const isWildcard = (address: string): boolean => address === '0.0.0.0' || address === '::';
 
+const [MAX_UNKNOWN_HOSTS, MAX_HOST_LENGTH] = [3, 100];
+
+export function noteUnknownHost({ unknownHosts }: Machine, host: string): void {
+  if (unknownHosts.size < MAX_UNKNOWN_HOSTS) unknownHosts.add(cut(host, MAX_HOST_LENGTH));
+}
+
 /** A port of `localhost` that a program has never used is that of another program, as on a developer's machine. */
 export function machineAt(
   { world, machine }: Program,
@@ -27,6 +33,7 @@ export function machineAt(
   const found = isLoopback(address)
     ? ([machine, ...world.machines].find(({ ports }) => ports.has(port)) ?? machine)
     : world.machines.find((each) => each.address === address);
+  if (found === undefined) noteUnknownHost(machine, address);
   return found?.successor ?? found;
 }
 
@@ -129,7 +136,10 @@ function resolve(program: Program, name: string): readonly string[] | string {
     [order.name, order.group].some((each) => each.toLowerCase() === wanted),
   );
   const first = found.length > 1 ? random.below(found.length) : 0;
-  if (found.length === 0) return 'EAI_NONAME';
+  if (found.length === 0) {
+    noteUnknownHost(machine, name);
+    return 'EAI_NONAME';
+  }
   if (world.faults.of(['dns'], machine, found[first])) return 'EAI_AGAIN';
   return [...found.slice(first), ...found.slice(0, first)].map(({ address }) => address);
 }

@@ -4,7 +4,7 @@ import { framesOf } from './compile.ts';
 import type { OpenFile } from './disk.ts';
 import { EventLoop } from './eventLoop.ts';
 import { hashOf } from './hash.ts';
-import type { Command, Exit, Output } from './messages.ts';
+import { type Command, type Exit, formatUnknownHost, type Output } from './messages.ts';
 import { Modules } from './modules.ts';
 import { unsupportedMessage } from './packageFrames.ts';
 import { dropPatches } from './patches.ts';
@@ -223,7 +223,9 @@ export class Program {
       && !world.faults.of(['fullDisk'], machine);
     const isRestarted = exit === 'restart' && !isAtOnce && !isAsked;
     const hasThrown = end.code === undefined && end.signal === undefined;
-    if (result !== undefined && !hasThrown) {
+    // All JavaScript of a database server is the simulator's, so a restart would hide a bug of ours.
+    if (hasThrown && machine.database) this.refuse('can be simulated', end.detail);
+    else if (result !== undefined && !hasThrown) {
       result.code = end.code;
       this.#finish({ type: 'note', text: `its command ${end.text}` });
     } else if (
@@ -248,6 +250,7 @@ export class Program {
     const missing = [...this.missing].filter(([, place]) => place !== undefined).slice(-NAMED);
     this.refuse(clause, [
       ...detail,
+      ...[...this.machine.unknownHosts].map((host) => `It ${formatUnknownHost(host)}.`),
       ...missing.map(
         ([name, place]) => `It read the variable ${name} at ${place}, and \`env\` has none.`,
       ),

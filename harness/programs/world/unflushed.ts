@@ -24,7 +24,10 @@ interface Write {
 }
 
 /** What the log needs of a file. */
-export type LoggedFile = Pick<Inode, 'size' | 'bytes' | 'read' | 'resize' | 'write' | 'entries'>;
+export type LoggedFile = Pick<Inode, 'size' | 'bytes' | 'read' | 'resize' | 'write' | 'entries'> & {
+  /** As on ext4, the size never covers appended bytes that were lost. */
+  readonly appendsInOrder?: true;
+};
 
 /** A name in a folder, and what it has stood for. */
 export type Name = readonly [folder: Inode, name: string, before: Inode | undefined];
@@ -116,7 +119,7 @@ export class Unflushed<File extends LoggedFile = Inode> {
     const kept = (count: number): number => (losesAll ? 0 : random.below(count + 1));
     const files = [...this.#writes].flatMap(([file, writes]) => {
       const latest = file.bytes;
-      const bytes = afterCut(latest, this.#recent(writes), kept);
+      const bytes = afterCut(latest, this.#recent(writes), kept, file.appendsInOrder);
       if (Buffer.compare(bytes, latest) === 0) return [];
       file.resize(0);
       file.write(bytes, 0);
@@ -136,6 +139,7 @@ function afterCut(
   latest: Uint8Array,
   writes: readonly Write[],
   kept: (count: number) => number,
+  appendsInOrder = false,
 ): Uint8Array {
   const ofSize = kept(writes.length);
   const first = writes.findLastIndex(({ truncates }, at) => truncates && at < ofSize) + 1;
@@ -144,7 +148,8 @@ function afterCut(
   const bytes = new Uint8Array(writes[ofSize]?.size ?? latest.length);
   bytes.set(latest.subarray(0, bytes.length));
   const ofSector: number[] = [];
-  for (const [at, { start, end, before }] of [...writes.entries()].toReversed()) {
+  for (const [at, { start, end, before, size }] of [...writes.entries()].toReversed()) {
+    if (appendsInOrder && start >= size && at < ofSize) continue;
     for (let from = start; from < Math.min(end, bytes.length); ) {
       const sector = Math.floor(from / SECTOR);
       const to = Math.min(end, bytes.length, (sector + 1) * SECTOR);

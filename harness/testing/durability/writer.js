@@ -40,7 +40,10 @@ const CONNECT = {
   },
   async redis(host) {
     const { Redis } = await import('ioredis');
-    const client = new Redis({ host, lazyConnect: true, retryStrategy: null }).on('error', () => {});
+    const client = new Redis({ host, lazyConnect: true, retryStrategy: null }).on(
+      'error',
+      () => {},
+    );
     await client.connect();
     const script = `return redis.call('hset', KEYS[1], ARGV[1], redis.call('time')[2] .. (redis.call('hrandfield', KEYS[1]) or ''))`;
     return {

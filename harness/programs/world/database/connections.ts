@@ -8,6 +8,7 @@ import type { Socket } from 'node:net';
 import type { Decoder, Session, WireEvent } from '../../databases/wire/wire.ts';
 import { WIRES } from '../../databases/wire/wires.ts';
 import type { Output, Step } from '../messages.ts';
+import { noteUnknownHost } from '../network.ts';
 import type { Program } from '../program.ts';
 import { builtIn, outside } from '../seams.ts';
 import type { DatabaseMachine } from './databaseMachine.ts';
@@ -88,8 +89,11 @@ export class Connections {
   }
 
   resolve(name: string): number {
-    const found = this.#program.world.machines.find(({ order }) => order.name === name);
-    return ipNumber(name === 'localhost' ? '127.0.0.1' : (found?.address ?? '0'));
+    const { world, machine } = this.#program;
+    if (name === 'localhost') return ipNumber('127.0.0.1');
+    const found = world.machines.find(({ order }) => order.name === name);
+    if (found === undefined) noteUnknownHost(machine, name);
+    return found ? ipNumber(found.address) : 0;
   }
 
   openOutgoing(): void {

@@ -16,6 +16,8 @@ import type { Machine, World } from '../world.ts';
 /** It stays open, so it follows a rename, and its inode is not used again. */
 class RealFile implements LoggedFile {
   readonly entries = undefined;
+  /** Redis does not start with a hole in its log, which would say nothing about its clients. */
+  readonly appendsInOrder = true;
   readonly name: string;
   readonly #fd: number;
 

@@ -1,0 +1,110 @@
+import { describe, expect, test } from 'vitest';
+import { deploymentOf, type Options, RELAXED } from '../../../testing/durability/systems.ts';
+import { type Run, run } from '../../behaviour.ts';
+import { DATABASE_KINDS, type DatabaseKind } from '../../databases/definitions.ts';
+import { formatStep } from '../../difference.ts';
+import type { Fault } from '../../scenario.ts';
+
+const LOST = 'the specification allows `read`';
+const HEALS_AT = 1_800;
+
+function simulate(kind: DatabaseKind, faults: Partial<Fault>[], options?: Options, seed = 1): Run {
+  const scenario = {
+    ...{ counts: { writer: 2 }, leftOut: [], latency: 5, healsAt: HEALS_AT, endsAt: 0, calls: [] },
+    faults: faults.map(
+      (fault): Fault => ({ kind: 'crash', program: 'db', at: 900, for: 50, by: 0, ...fault }),
+    ),
+  };
+  return run(deploymentOf(kind, options), scenario, seed, undefined);
+}
+
+const stepsOf = ({ judge }: Run): string[] => judge.steps.map(formatStep);
+const textOf = (done: Run): string => stepsOf(done).join('\n');
+
+describe.each(DATABASE_KINDS)('%s', (kind) => {
+  test('keeps every commit through a crash, a stop and power cuts, and the seed repeats it all', () => {
+    const faults: Partial<Fault>[] = [
+      { kind: 'crash', at: 400 },
+      { kind: 'powerCut', at: 700, atWrite: 2 },
+      { kind: 'powerCut', at: 700, atWrite: 5, fromStart: true },
+      { kind: 'stop', at: 1_700 },
+    ];
+    const first = simulate(kind, faults);
+    expect(first.refusal).toBeUndefined();
+    expect(first.judge.steps.flatMap(({ fault }) => fault?.kind ?? [])).toEqual(
+      faults.map((fault) => fault.kind),
+    );
+    expect(textOf(first)).toMatch(/db .*exits with code 0/);
+    expect(stepsOf(simulate(kind, faults))).toEqual(stepsOf(first));
+  });
+
+  test('with relaxed settings loses commits at a power cut', () => {
+    const cut = (seed: number) =>
+      simulate(kind, [{ kind: 'powerCut' }], { settings: RELAXED[kind] }, seed).refusal?.clause;
+    expect([1, 2, 3, 4, 5, 6].some((seed) => cut(seed) === LOST)).toBe(true);
+  });
+
+  test('ends the sessions of one program, and queries do not change the behaviour', () => {
+    const faults: Partial<Fault>[] = [{ kind: 'disconnect', peer: 'writer2', for: 0 }];
+    const plain = simulate(kind, faults);
+    const complaining = plain.judge.steps.filter(
+      ({ program, output }) => program !== 'db' && output.some(({ type }) => type === 'line'),
+    );
+    expect(complaining.map(({ program }) => program)).toEqual(['writer2']);
+    const query =
+      kind === 'redis'
+        ? ['EVAL_RO', "return redis.call('hlen', 'writer1') < 1000", '0']
+        : 'select n < 1000, noise from items';
+    const observed = simulate(kind, faults, { invariants: { 'few items': query } });
+    expect(observed.refusal).toBeUndefined();
+    const withoutResults = observed.judge.steps
+      .map((step) => ({ ...step, output: step.output.filter(({ type }) => type !== 'committed') }))
+      .filter((step, index) => {
+        const isOnlyResults = step.output.length < observed.judge.steps[index].output.length;
+        return !isOnlyResults || step.output.length + step.sent.length > 0 || step.received >= 0;
+      });
+    expect(withoutResults.map(formatStep)).toEqual(stepsOf(plain));
+  });
+});
+
+test('a crash alone loses nothing that Redis has written to its log', () => {
+  expect(simulate('redis', [{}], { settings: RELAXED.redis }).refusal).toBeUndefined();
+});
+
+test('a full disk fails the statements that need space, and a slow one delays commits', () => {
+  const full = simulate('postgres', [{ kind: 'fullDisk', at: 100, for: 500 }]);
+  expect(textOf(full)).toMatch(/ERROR 53100: could not extend file/);
+  const slow = simulate('postgres', [{ kind: 'slowDisk', at: 100, for: 200, by: 700 }]);
+  expect(slow.judge.observations.find(({ name }) => name === 'acknowledged')?.time).toBeGreaterThan(
+    700,
+  );
+  expect([full.refusal, slow.refusal]).toEqual([undefined, undefined]);
+});
+
+describe.each(['postgres', 'redis'] as const)('a replica of %s', (kind) => {
+  const lag: Partial<Fault> = { kind: 'lag', program: 'replica', at: 500, for: 1_000, by: 1_500 };
+  const failover: Partial<Fault> = { kind: 'failover', peer: 'replica', at: 1_200 };
+
+  test('takes over with all commits, also after its own crash, unless it lags', () => {
+    const crash: Partial<Fault> = { program: 'replica', at: 1_600 };
+    const done = simulate(kind, [failover, crash], { replica: 'standby' });
+    expect(done.refusal).toBeUndefined();
+    expect(textOf(done)).toContain('takes the place of db');
+    expect(simulate(kind, [lag, failover], { replica: 'standby' }).refusal?.clause).toBe(LOST);
+  });
+
+  test('returns stale reads while it lags', () => {
+    expect(simulate(kind, [lag], { replica: 'reads' }).refusal).toMatchObject({ clause: LOST });
+  });
+});
+
+test('synchronous replication loses nothing at a failover to a replica that lags', () => {
+  const faults: Partial<Fault>[] = [
+    { kind: 'lag', program: 'replica', at: 500, for: 1_000, by: 1_500 },
+    { kind: 'failover', peer: 'replica', at: 1_200 },
+  ];
+  const settings = { synchronous_standby_names: '*' };
+  const done = simulate('postgres', faults, { replica: 'standby', settings });
+  expect(done.refusal).toBeUndefined();
+  expect(textOf(done)).toContain('takes the place of db');
+});
