@@ -19,6 +19,7 @@ enum { COMMANDS_FD = 3, REPLIES_FD = 4 };
 /* Why the supervisor has killed a server. The same list is in world/database/serverHost.ts. */
 enum cause { NO_CAUSE, COMPUTES, BLOCKS };
 
+#define PAGE_BYTES 4096
 #define POLL_MS 250
 #define MAX_COMPUTING_MS 10000
 #define MAX_BLOCKED_MS 20000
@@ -116,12 +117,31 @@ static void supervise(const char *folder) {
   _exit(0);
 }
 
-/* Some figures that servers show depend on addresses. A container may refuse this, and that is no error. */
+/* MariaDB seeds each session from an address. A container may refuse this call: see `pin_addresses`. */
 static void disable_address_randomisation(char **argv, char **envp) {
   int flags = personality(0xffffffff);
   if (flags < 0 || flags & ADDR_NO_RANDOMIZE) return;
   personality(flags | ADDR_NO_RANDOMIZE);
   if (personality(0xffffffff) == (flags | ADDR_NO_RANDOMIZE)) execve(argv[0], argv, envp);
+}
+
+/*
+ * Makes the addresses of later allocations the same in every run, also under address randomisation. The kernel chooses
+ * the highest free range, so all ranges above a fixed address are reserved. `malloc` uses it once the heap cannot grow.
+ */
+static void pin_addresses(void) {
+  char *const top = (char *)0x680000000000;
+  const int flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE;
+  for (size_t size = (size_t)1 << 45; size >= PAGE_BYTES;) {
+    char *start = mmap(NULL, size, PROT_NONE, flags, -1, 0);
+    if (start != MAP_FAILED && start >= top) continue;
+    if (start != MAP_FAILED) munmap(start, size);
+    size /= 2;
+  }
+  uintptr_t heap_end = ((uintptr_t)sbrk(0) + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES;
+  mmap((void *)heap_end, PAGE_BYTES, PROT_NONE, flags | MAP_FIXED_NOREPLACE, -1, 0);
+  /* What is left of the heap is used up. Other allocators have already mapped their first memory. */
+  while ((uintptr_t)malloc(PAGE_BYTES) - 1 < heap_end) continue;
 }
 
 static void set_limits(void) {
@@ -140,6 +160,7 @@ __attribute__((constructor)) static void begin(int argc, char **argv, char **env
   if (!account || sscanf(account, "%d %d", &uid, &gid) != 2) return;
   disable_address_randomisation(argv, envp);
   unsetenv("IRONFLEET_ACCOUNT"), unsetenv("LD_PRELOAD");
+  pin_addresses();
   set_limits();
   progress = mmap(NULL, sizeof *progress, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   bool has_failed = progress == MAP_FAILED || !realpath("..", folder)

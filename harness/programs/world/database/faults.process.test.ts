@@ -57,13 +57,19 @@ describe.each(DATABASE_KINDS)('%s', (kind) => {
         : 'select n < 1000, noise from items';
     const observed = simulate(kind, faults, { invariants: { 'few items': query } });
     expect(observed.refusal).toBeUndefined();
-    const withoutResults = observed.judge.steps
-      .map((step) => ({ ...step, output: step.output.filter(({ type }) => type !== 'committed') }))
-      .filter((step, index) => {
-        const isOnlyResults = step.output.length < observed.judge.steps[index].output.length;
-        return !isOnlyResults || step.output.length + step.sent.length > 0 || step.received >= 0;
-      });
-    expect(withoutResults.map(formatStep)).toEqual(stepsOf(plain));
+    expect(textOf(observed)).toContain('db has committed');
+    // MariaDB seeds RAND() and its handshake from the number of statements so far, the simulator's among them.
+    const traffic = ({ judge }: Run): string[] =>
+      judge.steps
+        .filter(({ sent, received }) => sent.length > 0 || received !== undefined)
+        .map((step) =>
+          formatStep({
+            ...step,
+            output: step.output.filter(({ type }) => type === 'observed'),
+            sent: kind === 'mariadb' ? step.sent.map(({ to }) => ({ to, text: '' })) : step.sent,
+          }),
+        );
+    expect(traffic(observed)).toEqual(traffic(plain));
   });
 });
 
