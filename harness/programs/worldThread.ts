@@ -15,6 +15,7 @@ import type { RelayData, RelayMessage } from './hosting/relay.ts';
 import {
   ANSWERS,
   type Answer,
+  ENDS_STATEMENTS,
   MACHINE,
   type Order,
   type Step,
@@ -42,7 +43,7 @@ const CLAUSES: Readonly<Record<Failure['kind'], string>> = {
 
 /** Whether a refusal is for a step that hung or crashed. Such a behaviour is too slow to be run many times. */
 export const isFatal = (clause: string): boolean =>
-  clause.endsWith(CLAUSES.hang) || clause.endsWith(CLAUSES.crash);
+  [CLAUSES.hang, CLAUSES.crash, ENDS_STATEMENTS].some((each) => clause.endsWith(each));
 
 /** The relay reports its own errors, also those while it is loaded: the campaign's thread receives no events. */
 const RELAY = `

@@ -2,6 +2,8 @@
 #include "lockstep.h"
 #include <limits.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <time.h>
 
 PER_THREAD struct turn turn;
 PER_THREAD bool takes_turns;
@@ -10,7 +12,7 @@ int folder_fd;
 
 static PER_THREAD struct fifos own;
 static PER_THREAD int task;
-static pid_t real_pid;
+static pid_t real_pid, ended_thread;
 /* The descriptors of the FIFOs of all threads of this process. */
 static bool is_fifo[MAX_FDS];
 
@@ -71,12 +73,20 @@ static void append(enum record kind, double a, double b, const char *text) {
 /* It is sent with the next request or wait. */
 void report(enum record kind, double a, double b) { append(kind, a, b, NULL); }
 
+/* The C library frees a thread's stack and heap after its last turn. That decides later addresses, so it must be over. */
+static void await_ended_thread(void) {
+  while (ended_thread && REAL(syscall)(SYS_tgkill, real_pid, ended_thread, 0) == 0)
+    REAL(nanosleep)(&(struct timespec){ 0, 20000 }, NULL);
+  ended_thread = 0;
+}
+
 static void receive(void) {
   while (REAL(read)(own.turns, &turn, sizeof turn) != sizeof turn)
     if (errno != EINTR) _exit(1);
   progress->turns++;
   progress->task = task;
   progress->pid = real_pid;
+  await_ended_thread();
 }
 
 static void exchange(enum record kind, double a, double b, const char *text) {
@@ -137,6 +147,7 @@ void begin_task(int number, struct fifos fifos) {
 /* The next task may run as soon as the last record is sent. The FIFOs stay open: see `pthread_create`. */
 void end_task(void) {
   takes_turns = false;
+  ended_thread = REAL(syscall)(SYS_gettid);
   progress->pid = 0;
   report(THREAD_END, 0, 0);
   send_reports();

@@ -6,6 +6,7 @@
 import { DATABASES } from '../../databases/definitions.ts';
 import { WIRES } from '../../databases/wire/wires.ts';
 import { print } from '../globals.ts';
+import { ENDS_STATEMENTS } from '../messages.ts';
 import type { Program } from '../program.ts';
 import { outside } from '../seams.ts';
 import { Connections } from './connections.ts';
@@ -227,7 +228,9 @@ export class Server implements Kernel {
 
   #refuse(why: string): void {
     const running = this.#connections.statements.map((text) => `It was executing: ${text}`);
-    this.#program.refuse('comes to rest', [why, ...running]);
+    // The name keeps the step from being run again for its source line.
+    Object.assign(this.#program.world.step ?? {}, { action: 'hang' });
+    this.#program.refuse(ENDS_STATEMENTS, [why, ...running]);
   }
 
   /** The server has ended by itself, or its supervisor has killed it. */

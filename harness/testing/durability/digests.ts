@@ -1,0 +1,18 @@
+/** # Behaviours of a database server with all faults, as hashes that processes and threads can compare */
+import { createHash } from 'node:crypto';
+import { run } from '../../programs/behaviour.ts';
+import type { DatabaseKind } from '../../programs/databases/definitions.ts';
+import { formatStep } from '../../programs/difference.ts';
+import { Random } from '../../simulation/random.ts';
+import { deploymentOf } from './systems.ts';
+
+/** Throws if a behaviour is refused. */
+export function digestsOf(kind: DatabaseKind, seeds: readonly number[]): readonly string[] {
+  const deployment = deploymentOf(kind);
+  return seeds.map((seed) => {
+    const scenario = deployment.draw(new Random(seed), undefined);
+    const { judge, refusal } = run(deployment, scenario, seed, undefined);
+    if (refusal) throw refusal;
+    return createHash('sha256').update(judge.steps.map(formatStep).join('\n')).digest('hex');
+  });
+}
