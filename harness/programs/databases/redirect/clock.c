@@ -23,6 +23,8 @@
 // After so long a pause, real time counts. Steps and background processes rarely wait for the wall clock.
 #define SESSION_PAUSE_NS SECOND
 #define OTHER_PAUSE_NS (30 * SECOND)
+// MariaDB's background threads do, and its start and shutdown wait for them.
+#define THREAD_PAUSE_NS (50 * MILLISECOND)
 // Between these numbers of readings, the clock of a server that is starting moves with each.
 #define MIN_SPINS 1000
 #define MAX_SPINS 50000
@@ -64,7 +66,8 @@ static int64_t wall_ns(void) {
   int64_t responses = shared->responses, active_ns = shared->active_ns;
   int64_t slow = responses < SLOW_RESPONSES ? responses : SLOW_RESPONSES;
   int64_t since_ns = request_ns ?: active_ns > started_ns ? active_ns : started_ns;
-  int64_t pause_ns = request_ns ? SESSION_PAUSE_NS : OTHER_PAUSE_NS;
+  bool is_background_thread = !request_ns && is_server && syscall(SYS_gettid) != syscall(SYS_getpid);
+  int64_t pause_ns = request_ns ? SESSION_PAUSE_NS : is_background_thread ? THREAD_PAUSE_NS : OTHER_PAUSE_NS;
   int64_t paused_ns = since_ns ? real_ns(CLOCK_MONOTONIC) - since_ns - pause_ns : 0;
   int64_t counted_ns = slow * MILLISECOND + (responses - slow) * MICROSECOND + spin_ns();
   return START_NS + counted_ns + (paused_ns > 0 ? paused_ns : 0);
