@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <stdarg.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 
 /* Returns NULL unless it is a regular file whose writes are to be reported. */
@@ -79,6 +80,19 @@ int fsync(int fd) { return flush(false, reported_path(fd, &(struct stat){ 0 }));
 int fdatasync(int fd) { return fsync(fd); }
 int syncfs(int fd) { return flush(true, NULL); }
 int sync_file_range(int fd, off64_t offset, off64_t length, unsigned flags) { return 0; }
+
+/* MariaDB shows the times of its files as those of its tables. All are the start of the world, 2030-01-01. */
+static int stat_at(int fd, const char *path, void *into, int flags) {
+  struct stat *stats = into;
+  if (REAL(syscall)(SYS_newfstatat, fd, path, stats, flags) < 0) return -1;
+  if (own_pid) stats->st_atim = stats->st_mtim = stats->st_ctim = (struct timespec){ 1893456000 };
+  return 0;
+}
+
+int stat64(const char *path, struct stat64 *stats) { return stat_at(AT_FDCWD, path, stats, 0); }
+int stat(const char *path, struct stat *stats) { return stat_at(AT_FDCWD, path, stats, 0); }
+int lstat64(const char *path, struct stat64 *stats) { return stat_at(AT_FDCWD, path, stats, AT_SYMLINK_NOFOLLOW); }
+int fstat64(int fd, struct stat64 *stats) { return fd < 0 ? FAIL(EBADF) : stat_at(fd, "", stats, AT_EMPTY_PATH); }
 
 static bool starts_with(const char *text, const char *prefix) { return strncmp(text, prefix, strlen(prefix)) == 0; }
 

@@ -1,0 +1,118 @@
+/**
+ * # Real database servers
+ *
+ * What a start costs beside PGlite's, whether two processes have the same behaviours, and whether anything grows in a
+ * long campaign. `databases=20,500` compares 20 seeds of each server, and watches 500 behaviours.
+ */
+import { execFile, execFileSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { showCount } from '../../../impl/commandLine/counts.ts';
+import { run } from '../../programs/behaviour.ts';
+import { DATABASE_KINDS, DATABASES, postgres } from '../../programs/databases/definitions.ts';
+import { Deployment } from '../../programs/deployment.ts';
+import type { AnyPrograms } from '../../programs/description.ts';
+import { Random } from '../../simulation/random.ts';
+import { FOLDER } from '../durability/systems.ts';
+import { ROOT } from '../pages.ts';
+import {
+  alternate,
+  type BenchOptions,
+  beside,
+  type Row,
+  row,
+  show,
+  type Table,
+} from './figures.ts';
+import { processTree, treeResidentBytes, treeSeconds } from './processTree.ts';
+
+const [SEEDS, BEHAVIOURS] = [100, 10_000];
+/** Processor time is counted in hundredths of a second, so each measurement has several starts. */
+const [RUNS, STARTS] = [5, 10];
+
+/** A behaviour with the server alone, long enough for it to listen. */
+function startOf(db: AnyPrograms['programs'][string]): () => number {
+  const description = { name: 'start', programs: { db } };
+  const deployment = new Deployment(description, `${ROOT}/harness/examples/jobs/jobs.ts`);
+  const scenario = {
+    ...{ counts: {}, leftOut: [], latency: 1, faults: [], calls: [] },
+    ...{ healsAt: 0, endsAt: 250 },
+  };
+  const start = (seed: number): void => {
+    const { refusal } = run(deployment, scenario, seed, undefined);
+    if (refusal) throw refusal;
+  };
+  start(0);
+  return () => {
+    const began = treeSeconds();
+    for (let seed = 1; seed <= STARTS; seed++) start(seed);
+    return (1_000 * (treeSeconds() - began)) / STARTS;
+  };
+}
+
+export async function benchDatabaseStarts(): Promise<readonly Row[]> {
+  const pglite = startOf({ run: './postgres.ts', prepare: './schema.ts' });
+  const rows: Row[] = [];
+  for (const kind of DATABASE_KINDS) {
+    const { ours, other } = await alternate(
+      { ours: startOf({ database: { kind } }), other: pglite },
+      RUNS,
+    );
+    const what = `${DATABASES[kind].title}: ms of processor time a start`;
+    rows.push(row(what, show(ours), beside('PGlite', ours, other)));
+  }
+  return rows;
+}
+
+/** Two processes at once, each with its own `prepare`. One takes the seeds backwards, so that leftovers would show. */
+export async function benchSameBehaviours({
+  quick,
+  numbers,
+}: BenchOptions): Promise<readonly Row[]> {
+  const [count = quick ? 5 : SEEDS] = numbers;
+  const seeds = Array.from({ length: count }, (_, index) => index + 1);
+  const module = JSON.stringify(new URL('../durability/digests.js', import.meta.url));
+  const rows: Row[] = [];
+  for (const kind of DATABASE_KINDS) {
+    const digestsOf = async (some: readonly number[]): Promise<readonly string[]> => {
+      const source = `import(${module}).then(({ digestsOf }) => console.log(digestsOf('${kind}', [${some}]).join()))`;
+      return (await promisify(execFile)(process.execPath, ['-e', source])).stdout.trim().split(',');
+    };
+    const [one, other] = await Promise.all([digestsOf(seeds), digestsOf(seeds.toReversed())]);
+    const same = one.filter((digest, index) => digest === other.at(-1 - index)).length;
+    const what = `${DATABASES[kind].title}: seeds with the same behaviour in two processes`;
+    rows.push(row(what, `${same} of ${count}`));
+  }
+  return rows;
+}
+
+/** Short behaviours of one writer, in which the server crashes, stops and loses power. */
+export async function benchDatabaseGrowth({
+  quick,
+  numbers,
+}: BenchOptions): Promise<readonly Table[]> {
+  const [, count = quick ? 100 : BEHAVIOURS] = numbers;
+  const programs = {
+    db: postgres({ prepare: './schema.sql', crashes: true }),
+    writer: { run: './writer.js', env: { KIND: 'postgres' } },
+  };
+  const description = { name: 'growth', programs, duration: 250, within: 50 };
+  const deployment = new Deployment(description, `${FOLDER}/systems.ts`);
+  const lines: string[][] = [];
+  for (let seed = 1; seed <= count; seed++) {
+    const scenario = deployment.draw(new Random(seed), undefined);
+    const { order, refusal } = run(deployment, scenario, seed, undefined);
+    if (refusal) throw refusal;
+    await nextTurn();
+    if (seed % Math.ceil(count / 10) !== 0) continue;
+    const folder = order.machines[0]?.database?.temporary ?? '';
+    const kilobytes = Number.parseInt(`${execFileSync('du', ['-sk', folder])}`, 10);
+    const used = [processTree().length, readdirSync('/proc/self/fd').length];
+    lines.push(
+      [seed, treeResidentBytes() / 1e6, ...used, kilobytes / 1e3].map((each) => showCount(each)),
+    );
+  }
+  const columns = ['behaviours', 'MB resident', 'processes', 'file descriptors', 'MB on disk'];
+  return [{ title: 'PostgreSQL in a long campaign, servers included', columns, lines }];
+}
