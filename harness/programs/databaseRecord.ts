@@ -7,7 +7,7 @@ import type {
 } from '../evidence/record/record.ts';
 import type { WireEvent } from './databases/wire/wire.ts';
 import { isSetup, summarize } from './statementSummary.ts';
-import { trafficOf } from './statements.ts';
+import { groupBy, packetsReadBy, type Statement, trafficOf } from './statements.ts';
 import type { MachineOrder, Step } from './world/messages.ts';
 
 /** How many characters the label of a packet has. */
@@ -28,9 +28,7 @@ function labelsOf(
   steps: readonly Step[],
   statements: readonly RecordedStatement[],
 ): ReadonlyMap<number, string> {
-  const summaries = new Map<number, string[]>();
-  for (const { step, summary } of statements)
-    summaries.set(step, [...(summaries.get(step) ?? []), summary]);
+  const byStep = groupBy(statements, ({ step }) => step);
   const labels = new Map<number, string>();
   for (const [index, { received = -1, sent }] of record.steps.entries()) {
     const textsOf = (...types: readonly WireEvent['type'][]): readonly string[] =>
@@ -40,14 +38,37 @@ function labelsOf(
     const [replies, protocol] = [textsOf('result', 'push'), textsOf('protocol')];
     // An event of the protocol does not say who sent it, but a request comes before its reply.
     const hasRequest = isUnlabelled(record.packets[received]);
-    const request = summaries.get(index) ?? protocol.slice(0, Number(hasRequest));
-    const others = summaries.has(index) ? protocol : protocol.slice(request.length);
+    const request =
+      byStep.get(index)?.map(({ summary }) => summary) ?? protocol.slice(0, Number(hasRequest));
+    const others = byStep.has(index) ? protocol : protocol.slice(request.length);
     const reply = replies.length > 0 ? replies : others.slice(-1);
     const last = sent.findLast((packet) => isUnlabelled(record.packets[packet]));
-    if (hasRequest && request.length > 0) labels.set(received, labelOf(request));
+    const read =
+      hasRequest && request.length > 0 ? [received, ...(steps[index]?.joined ?? [])] : [];
+    for (const [at, packet] of read.entries())
+      labels.set(
+        packet,
+        labelOf(read.length === request.length ? request.slice(at, at + 1) : request),
+      );
     if (last !== undefined && reply.length > 0) labels.set(last, labelOf(reply));
   }
   return labels;
+}
+
+/** The step that sent each statement. It is not known if a server has read several packets with more statements. */
+function sendersOf(
+  packets: readonly RecordedPacket[],
+  steps: readonly Step[],
+  statements: readonly Statement[],
+): ReadonlyMap<Statement, number | undefined> {
+  const senders = new Map<Statement, number | undefined>();
+  for (const [step, group] of groupBy(statements, (each) => steps[each.step])) {
+    const read = (step ? packetsReadBy(step) : []).map((packet) => packets[packet]?.sentBy);
+    const only = new Set(read).size === 1 ? read[0] : undefined;
+    for (const [at, statement] of group.entries())
+      senders.set(statement, read.length === group.length ? read[at] : only);
+  }
+  return senders;
 }
 
 /** The same record, with what the servers among `machines` have reported in `steps`. */
@@ -63,13 +84,14 @@ export function withStatements(
   const { participants, packets } = record;
   const indexOf = (name: string): number => participants.findIndex((each) => each.name === name);
   const traffic = trafficOf(steps);
+  const senders = sendersOf(packets, steps, traffic.statements);
   const statements = traffic.statements.map((statement): RecordedStatement => {
     const { server = '', peer = '' } = traffic.connections[statement.connection] ?? {};
     const kind = kinds.get(server) ?? 'postgres';
     const summary = summarize(kind, statement.text, statement.parameters);
     return {
       ...{ ...statement, summary, isSetup: isSetup(kind, summary) },
-      sentBy: packets[steps[statement.step]?.received ?? -1]?.sentBy,
+      sentBy: senders.get(statement),
       client: participants[indexOf(peer)]?.kind === 'client' ? indexOf(peer) : undefined,
     };
   });

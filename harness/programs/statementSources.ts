@@ -5,7 +5,7 @@
  * result. The second is right also when a pool or a queue has sent the statement later, so it is preferred. Where the
  * evidence is ambiguous a statement has no line.
  */
-import { packetsReadBy, type Statement, trafficOf } from './statements.ts';
+import { groupBy, packetsReadBy, type Statement, trafficOf } from './statements.ts';
 import type { CallSite, MaybeSite, Step } from './world/messages.ts';
 
 export interface StatementSource {
@@ -20,17 +20,6 @@ const isSame = (a: MaybeSite, b: MaybeSite): boolean =>
 
 const areAllSame = (sites: readonly MaybeSite[]): boolean =>
   sites.every((site) => isSame(site, sites[0]));
-
-function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key) ?? [];
-    groups.set(key, group);
-    group.push(item);
-  }
-  return groups;
-}
 
 /** For each packet: its sender, the writes that it has bytes of, and the step that read it. */
 function packetsIn(steps: readonly Step[]) {

@@ -21,6 +21,13 @@ test("an ORM's query keeps its table, its condition and its locking clause", () 
   );
 });
 
+test('a long INSERT keeps its values', () => {
+  const columns = Array.from({ length: 20 }, (_, index) => `"column${index}"`).join();
+  expect(summarize('postgres', `INSERT INTO "t" (${columns}) VALUES ($1, 2)`, ["'ann'"])).toBe(
+    "INSERT INTO t (…) VALUES ('ann', 2)",
+  );
+});
+
 test('a join keeps its qualifiers, and a list with a call all of its items', () => {
   const text =
     'select a.x, a.y, a.z, pg_try_advisory_lock(a.id) from accounts a join owners on owner = a.owner_id';

@@ -6,8 +6,8 @@
  */
 import type { DatabaseKind } from './databases/definitions.ts';
 
-/** SQL that is no longer than this keeps its lists. */
-const SHORT = 60;
+/** SQL up to the first length keeps all its lists, and up to the second the columns of an INSERT. */
+const [SHORT, LONG] = [60, 140];
 /** How many characters of a literal are kept, and how many items of a list. */
 const [MAX_LITERAL, MAX_ITEMS] = [32, 3];
 /** How many characters stand for a script of Lua. */
@@ -113,9 +113,12 @@ function summarizeSql(...args: Parameters<typeof tokensOf>): string {
   const whole = tokens.join('');
   if (whole.length <= SHORT) return whole;
   // Prisma adds these to every query.
-  return withShortLists(tokens)
+  const short = withShortLists(tokens)
     .join('')
     .replace(/ AND 1=1(?=\))| OFFSET '?0'?$/g, '');
+  if (short.length <= LONG) return short;
+  // The values of an INSERT say more than the names of its columns.
+  return short.replace(/^(insert into \S+?) ?\([^()]*\)(?= ?values)/i, '$1 (…)');
 }
 
 /** The first sentence of a script's opening comment, or else the start of its code. */

@@ -45,13 +45,23 @@ test('setup and polling are left out and counted, and so is old work', () => {
 
 test('sessions that do not fit side by side are labelled, and no line is too wide', () => {
   const sessions = new Sessions();
-  for (const number of [1, 2, 3, 4, 5])
-    sessions.run(number, `SELECT ${'f(x) + '.repeat(90)}${number} FOR UPDATE`, 'x'.repeat(400));
+  const all = [1, 2, 3, 4, 5];
+  for (const number of all)
+    sessions.run(number, `SELECT ${'f(x) + '.repeat(90)}${number} FOR UPDATE`, []);
+  for (const number of all) sessions.reply(number, 'x'.repeat(400));
   for (const columns of [80, 120]) {
     const text = format(sessions, columns);
     expect(text).toMatch(/\[#5\] SELECT[^→]+5\s[│\s]*FOR\s[│\s]*UPDATE/);
     expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(columns);
   }
+});
+
+test('the earlier run of a violating statement is shown, and later connections reuse a column', () => {
+  const sessions = new Sessions().run(1, 'CALL charge(7)', 'OK');
+  for (let n = 10; n < 40; n++) sessions.run(2, `CALL charge(${n})`, 'OK');
+  const text = format(sessions.run(3, 'CALL charge(7)', 'OK'));
+  expect(text).toMatch(/│ db ← api #1, #2, #3\n/);
+  expect(text.match(/\[#\d\] CALL charge\(7\)/g)).toHaveLength(2);
 });
 
 test('a wide row keeps the columns that statements compare or set', () => {
@@ -63,7 +73,7 @@ test('a wide row keeps the columns that statements compare or set', () => {
 });
 
 test("a client's statements share a column, and one that races with nobody needs none", () => {
-  const sessions = new Sessions();
+  const sessions = new Sessions().run(1, 'CREATE TABLE t ()', 'CREATE TABLE');
   for (const [index, connection] of [1, 2, 2, 1, 1].entries())
     sessions.run(connection, `CALL f${index}()`, 'OK');
   const record = sessions.violating('no money is lost');
@@ -71,8 +81,12 @@ test("a client's statements share a column, and one that races with nobody needs
   const text = formatSessions({
     ...record,
     participants: [...record.participants, ...clients],
-    statements: record.statements?.map((each, at) => ({ ...each, client: [2, 3, 2, 3, 4][at] })),
+    statements: record.statements?.map((each, at) => ({
+      ...each,
+      client: [2, 3, 2, 3, 4][at - 1],
+    })),
   });
+  expect(text).not.toContain('CREATE');
   expect(text).toMatch(/^step ms │ ann +│ bob\n/);
   expect(text).toMatch(/\d │ \[#2\] CALL f2\(\) +│\n/);
   expect(text).toMatch(/\d │ \[eve\] CALL f4\(\)\n/);

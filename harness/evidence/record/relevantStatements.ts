@@ -3,9 +3,9 @@
  *
  * Dependencies between steps do not reach the other session of a race, because that one acts through the database. So
  * whole transactions are chosen: first those next to the violation, then those of requests and of lock waits, then the
- * rest as far as there is space. Polling and the setup of sessions are left out.
+ * rest as far as there is space. Polling, the setup of sessions, and what ended before the first request are left out.
  */
-import type { BehaviourRecord, RecordedStatement } from './record.ts';
+import type { BehaviourRecord, RecordedRefusal, RecordedStatement } from './record.ts';
 
 /** How many statements are chosen, and up to how many the list is filled with those of background work. */
 const [MAX_STATEMENTS, MAX_WITH_BACKGROUND] = [36, 16];
@@ -73,18 +73,26 @@ function holdersIn(transactions: readonly Transaction[]): ReadonlySet<Transactio
   );
 }
 
-const RANKS = ['violation', 'foreground', 'background', 'polling', 'setup'] as const;
+/** The latest transaction that did the same as the violating one, as when a job is done twice. */
+function twinIn(transactions: readonly Transaction[], step: number | undefined) {
+  const textOf = (each: Transaction): string => each.map(({ summary }) => summary).join();
+  const index = transactions.findLastIndex((each) => each.flatMap(stepsOf).includes(step ?? -1));
+  const text = textOf(transactions[index] ?? []);
+  return transactions.findLast((each, at) => at < index && textOf(each) === text);
+}
 
 interface Ranked {
   readonly transaction: Transaction;
-  readonly rank: (typeof RANKS)[number];
+  readonly rank: 'violation' | 'foreground' | 'background' | 'startup' | 'polling' | 'setup';
 }
 
 function ranked(
   transactions: readonly Transaction[],
   distances: ReadonlyMap<number, number>,
-  isLiveness: boolean,
+  refusal: RecordedRefusal | undefined,
 ): readonly Ranked[] {
+  const twin = twinIn(transactions, refusal?.step);
+  const firstRequest = transactions.flat().find(({ client }) => client !== undefined)?.step ?? 0;
   const holders = holdersIn(transactions);
   const kinds = transactions.map(kindOf);
   const counts = new Map<string | undefined, number>();
@@ -101,11 +109,13 @@ function ranked(
       // Clients try commands that older servers refuse, so a failure alone does not make a setup matter.
       const isSuspect = hasWaited || (hasFailed && distance <= 1);
       if (transaction.every(({ isSetup }) => isSetup) && !isSuspect) return 'setup';
-      if (distance <= NEXT_TO) return 'violation';
+      if (distance <= NEXT_TO || transaction === twin) return 'violation';
       if (transaction.some(({ client }) => client !== undefined)) return 'foreground';
+      const isEarly = transaction.flatMap(stepsOf).every((step) => step < firstRequest);
+      if (isEarly && !hasWaited) return 'startup';
       if (repeats < MIN_REPEATS) return hasFailed || hasWaited ? 'foreground' : 'background';
       // Where progress fails to come, it matters what the programs keep doing instead.
-      return isLiveness && lastOfKind.has(index) ? 'background' : 'polling';
+      return refusal?.boundary === 'liveness' && lastOfKind.has(index) ? 'background' : 'polling';
     };
     return { transaction, rank: rank() };
   });
@@ -186,7 +196,7 @@ export function relevantStatements(
   const causes = refusal?.dependsOn?.flatMap((each) => each.steps) ?? [];
   const end = Math.max(refusal?.step ?? steps.length - 1, ...causes);
   const before = all.filter(({ step }) => step <= end);
-  const transactions = ranked(transactionsOf(before), distances, refusal?.boundary === 'liveness');
+  const transactions = ranked(transactionsOf(before), distances, refusal);
   const chosen = choose(transactions);
   const statements = before.filter((statement) => chosen.has(statement));
   if (statements.length === 0) return undefined;

@@ -29,6 +29,38 @@ function sequentialClients(
   return new Set(all.length - clients.length >= 2 ? clients : []);
 }
 
+/** The name of each connection's column. One that follows another of the same program and server takes over its column. */
+function namesOfConnections(
+  record: BehaviourRecord,
+  statements: readonly RecordedStatement[],
+): ReadonlyMap<number, string> {
+  const { connections = [] } = record;
+  const all = distinct(statements.map(({ connection }) => connection));
+  const ends = new Map(
+    statements.map(({ connection, step, result }) => [connection, result?.step ?? step]),
+  );
+  const columns: number[][] = [];
+  for (const connection of all) {
+    const { server, peer } = connections[connection] ?? {};
+    const start = statements.find((each) => each.connection === connection)?.step ?? 0;
+    const isFree = (last = -1): boolean =>
+      connections[last]?.server === server
+      && connections[last]?.peer === peer
+      && (ends.get(last) ?? 0) < start;
+    // Two columns always fit.
+    const free = all.length > 2 ? columns.find((column) => isFree(column.at(-1))) : undefined;
+    if (free === undefined) columns.push([connection]);
+    else free.push(connection);
+  }
+  return new Map(
+    columns.flatMap(([first = -1, ...later]) => {
+      const numbers = later.map((each) => `#${connections[each]?.number}`);
+      const name = [connectionName(record, first), ...numbers].join(', ');
+      return [first, ...later].map((each) => [each, name] as const);
+    }),
+  );
+}
+
 export class SessionColumns {
   readonly names: readonly string[];
   readonly #record: BehaviourRecord;
@@ -39,8 +71,12 @@ export class SessionColumns {
 
   /** If the sessions are more than `max`, those of one program share a column, or else all do. */
   constructor(record: BehaviourRecord, statements: readonly RecordedStatement[], max: number) {
+    const ofConnections = namesOfConnections(
+      record,
+      statements.filter(({ client }) => client === undefined),
+    );
     const bySession = ({ client, connection }: RecordedStatement): string =>
-      client === undefined ? connectionName(record, connection) : nameOf(record, client);
+      client === undefined ? (ofConnections.get(connection) ?? '') : nameOf(record, client);
     [this.#record, this.#statements] = [record, statements];
     this.#spanning = sequentialClients(statements);
     const racing = statements.filter(({ client }) => !this.#spanning.has(client));
