@@ -22,7 +22,7 @@ function subject(command: string, word = ''): readonly string[] {
   const path = [word, join('harness', 'examples', word)].find((each) =>
     existsSync(join(ROOT, each)),
   );
-  if (path?.includes('/jobs/')) return [];
+  if (/\/(?:jobs|bank)\//.test(path ?? '')) return [];
   // As it was built, it is loaded sooner.
   return path?.endsWith('.ts') ? [join('dist', path.replace(/\.ts$/, '.js'))] : [];
 }

@@ -4,46 +4,25 @@
  * What it costs to find and shrink four anomalies of Express with the installed PostgreSQL, and whether their repairs
  * pass. `anomalies=3,50` tries 3 seeds, and 50 behaviours of each repair.
  */
-import { readdirSync, readFileSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { campaignAt } from '../../system/system.ts';
 import { ANOMALIES } from '../anomalies/systems.ts';
 import { statementsIn, trial } from '../anomalies/trial.ts';
 import type { BenchOptions, Table } from './figures.ts';
+import { treeSeconds } from './processTree.ts';
 
 const [SEEDS, REPAIRED_RUNS, MAX_RUNS] = [10, 500, 200];
-const TICKS_PER_SECOND = 100;
-
-/** The processor time of a process and all its descendants, running or reaped, in seconds. */
-function processorSeconds(pid = String(process.pid)): number {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    // After the name of the command: utime, stime, cutime and cstime.
-    const ticks = stat.slice(stat.lastIndexOf(')')).split(' ').slice(12, 16).map(Number);
-    const children = readdirSync(`/proc/${pid}/task`)
-      .flatMap((task) => readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8').split(' '))
-      .filter(Boolean);
-    return [
-      ...ticks.map((each) => each / TICKS_PER_SECOND),
-      ...children.map((child) => processorSeconds(child)),
-    ].reduce((sum, each) => sum + each);
-  } catch (error) {
-    // A child has ended meanwhile.
-    if (pid !== String(process.pid)) return 0;
-    throw error;
-  }
-}
 
 type Anomaly = (typeof ANOMALIES)[number];
 
 function findings({ broken }: Anomaly, seeds: number): readonly string[] {
   const found = Array.from({ length: seeds }, (_, index) => {
-    const began = processorSeconds();
+    const began = treeSeconds();
     let finding = 0;
     const { failure, behaviours } = trial(broken, index + 1, MAX_RUNS, () => {
-      finding = processorSeconds() - began;
+      finding = treeSeconds() - began;
     });
-    const total = processorSeconds() - began;
+    const total = treeSeconds() - began;
     if (failure?.refusal.boundary !== 'B7') return [];
     return { behaviours, finding, total, statements: statementsIn(broken, failure) };
   }).flat();
@@ -56,12 +35,12 @@ function findings({ broken }: Anomaly, seeds: number): readonly string[] {
 }
 
 function repair({ repaired }: Anomaly, runs: number): readonly string[] {
-  const began = processorSeconds();
+  const began = treeSeconds();
   const { behaviours, failure, fatalGaps } = trial(repaired, 1, runs);
   const problem = failure?.refusal.clause ?? fatalGaps;
   return [
     problem === '' ? `${behaviours} green` : `NOT GREEN after ${behaviours}: ${problem}`,
-    ((60 * behaviours) / (processorSeconds() - began)).toFixed(0),
+    ((60 * behaviours) / (treeSeconds() - began)).toFixed(0),
   ];
 }
 

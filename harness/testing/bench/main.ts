@@ -14,6 +14,7 @@ import { exitCodeOf, type StopSignal } from '../../../impl/server/stopSignals.ts
 import { benchAnomalies } from './anomalies.ts';
 import { benchCampaigns, benchDescribed } from './campaigns.ts';
 import { benchCores } from './cores.ts';
+import { benchDatabaseGrowth, benchDatabaseStarts, benchSameBehaviours } from './databases.ts';
 import { benchEarlier } from './earlier.ts';
 import { benchExpiry } from './expiry.ts';
 import { benchDescribedExplorer, benchExplorer } from './explorers.ts';
@@ -41,6 +42,7 @@ const BENCHES: Readonly<Record<string, readonly Bench[]>> = {
   anomalies: [benchAnomalies],
   campaign: [benchCampaigns],
   cores: [benchCores],
+  databases: [benchDatabaseStarts, benchSameBehaviours, benchDatabaseGrowth],
   described: [benchDescribed, benchDescribedExplorer],
   earlier: [benchEarlier],
   expiry: [benchExpiry],

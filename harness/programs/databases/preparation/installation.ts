@@ -24,7 +24,7 @@ const PACKAGING: Readonly<Record<DatabaseKind, Packaging>> = {
   },
   redis: {
     servers: ['redis-server', 'valkey-server'],
-    supported: { Redis: ['7', '8'], Valkey: ['8', '9'] },
+    supported: { Redis: ['7', '8'], Valkey: ['9'] },
     ...{ apt: 'redis-server', dnf: 'valkey', conda: 'redis-server=8' },
   },
   mariadb: {
