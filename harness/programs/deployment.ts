@@ -321,6 +321,7 @@ export class Deployment implements Programs<Scenario> {
 
   #clientsOf(scenario: Scenario): readonly MachineOrder[] {
     const { name: system, clients } = this.description;
+    const requests = JSON.stringify(this.description.requests);
     const requestOf = ({ id, seed }: Call): unknown => {
       const random = new Random(seed);
       return telling('`clients.request`', () =>
@@ -339,7 +340,14 @@ export class Deployment implements Programs<Scenario> {
         calls.length === 0
           ? undefined
           : { file: this.#module, args: [], env: {}, ...this.#replacements() };
-      return { name, group: 'client', command, after, exit: 'done', client: { system, calls } };
+      return {
+        name,
+        group: 'client',
+        command,
+        after,
+        exit: 'done',
+        client: { system, requests, calls },
+      };
     });
   }
 

@@ -17,9 +17,9 @@ export interface Environment {
 
 const EXAMPLES = ['.env.example', '.env.sample', '.env.template', '.env.dist', 'env.example'];
 const ASSIGNMENT = /^(?:export +)?([A-Za-z_]\w*) *= *['"]?([^'"\s#]*)/gm;
-/** `process.env.A`, `process.env['A']`, Prisma's `env("A")` and Nest's `config.get('A')`. */
+/** `process.env.A`, `process.env['A']`, Prisma's `env("A")`, convict's `env: 'A'` and Nest's `config.get('A')`. */
 const READ =
-  /\b(?:env(?:\.|[[(]['"])|[cC]onfig(?:Service)?\.get\w*(?:<\w+>)?\(['"])([A-Z][A-Z\d_]+)\b/g;
+  /\b(?:env(?:\.|(?:[[(]|: *)['"])|[cC]onfig(?:Service)?\.get\w*(?:<\w+>)?\(['"])([A-Z][A-Z\d_]+)\b/g;
 const DESTRUCTURED = /\{([^{}]*)\}\s*=\s*process\.env\b/g;
 
 const SECRET = /SECRET|PASS|PWD|SALT|CREDENTIAL|(?:TOKEN|KEY|PIN)S?$/;

@@ -19,7 +19,7 @@ const PRELOAD = /^(?:-r|--require|--import)$/;
 const COMPILER = /^(?:tsx|ts-node|tsconfig-paths|@swc|@babel|esbuild-register)\b/;
 /** Options whose value could be taken for the module. */
 const WITH_VALUE = /^(?:--(?:loader|env-file|ignore|ext|project|tsconfig|config)|-[eiP])$/;
-const CONVENTIONAL = ['src/', ''].flatMap((folder) =>
+const CONVENTIONAL = ['src/', '', 'lib/'].flatMap((folder) =>
   ['server', 'main', 'index', 'app'].map((name) => folder + name),
 );
 

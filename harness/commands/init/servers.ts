@@ -73,6 +73,8 @@ function commandOf(project: Project): string | undefined {
   if (script !== undefined)
     return `npm run ${script}${scripts[script] === 'node-pg-migrate' ? ' up' : ''}`;
   if (project.moduleAt('knexfile')) return 'knex migrate:latest';
+  const knexfile = [...project.sources.keys()].find((path) => /^[\w/]+\/knexfile\.\w+$/.test(path));
+  if (knexfile !== undefined) return `knex --knexfile ${knexfile} migrate:latest`;
   if (project.dependency('sequelize-cli')) return 'sequelize-cli db:migrate';
   return project.dependency('node-pg-migrate') && 'node-pg-migrate up';
 }

@@ -5,7 +5,7 @@
  * the call site of the callback that made it. That follows an ORM through its lazy thenables and chains of awaits.
  *
  * A write alone can mislead, because a pool or a queue sends one caller's statement in the callback of another. So the
- * promises that a driver settles when it reads a reply are reported too. `statementSources.ts` weighs both.
+ * promises that a driver settles when it reads a reply are reported too. `../statementSources.ts` weighs both.
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { relative } from 'node:path';

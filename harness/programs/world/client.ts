@@ -43,10 +43,13 @@ const roundsOf = new WeakMap<World, Rounds>();
 
 const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
 
-export async function runClient(program: Program, { system, calls }: ClientOrder): Promise<void> {
+export async function runClient(program: Program, order: ClientOrder): Promise<void> {
+  const { system, calls } = order;
   const { clients, requests } = program.modules.descriptions.get(system) ?? {};
   if (clients === undefined && requests === undefined)
     throw new Error(`a description with clients must be made when its module is loaded`);
+  if (JSON.stringify(requests) !== order.requests)
+    throw new Error('`requests` must not depend on process.env or chance: clients load them again');
   const rounds = roundsOf.get(program.world) ?? new Rounds(program.world);
   roundsOf.set(program.world, rounds);
   for (const [call, { wait, request, round }] of calls.entries()) {

@@ -125,6 +125,10 @@ export class Tcp extends JSStream {
     return Reflect.get(this as object, OWNER);
   }
 
+  get peerMachine(): Machine | undefined {
+    return this.#endpoint.peerMachine;
+  }
+
   open(fd: number): never {
     return this.#program.cannot(`a socket on the file descriptor ${fd}`);
   }

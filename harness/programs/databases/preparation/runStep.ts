@@ -29,8 +29,8 @@ function connectionHints(
   }
   if (reachedServer || step.type !== 'command') return [];
   return [
-    'It did not connect to the server. Statically linked tools, containers, and commands with a '
-      + 'cleared environment cannot connect. If it is one of those, name its SQL files in `prepare` instead.',
+    'It did not connect to the server. If its output does not say why: statically linked tools, containers, and '
+      + 'commands with a cleared environment cannot connect, so name their SQL files in `prepare` instead.',
   ];
 }
 

@@ -11,6 +11,7 @@ import type { Output, Step } from '../messages.ts';
 import { noteUnknownHost } from '../network.ts';
 import type { Program } from '../program.ts';
 import { builtIn, outside } from '../seams.ts';
+import type { Tcp } from '../tcp.ts';
 import type { DatabaseMachine } from './databaseMachine.ts';
 import type { Link, Links } from './links.ts';
 
@@ -55,7 +56,9 @@ export class Connections {
   listen(): void {
     this.isListening = true;
     const server = net().createServer((socket) => {
-      const from = { ip: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 };
+      // Not `remoteAddress`, which is a loopback address for a program that connects to `localhost`.
+      const { peerMachine }: Tcp = Reflect.get(socket, '_handle');
+      const from = { ip: peerMachine?.address ?? '', port: socket.remotePort ?? 0 };
       const connection = this.#add(from.ip, from.port);
       const receive = (bytes?: Buffer): void => this.#fromServer(connection, socket, bytes);
       this.#forward(

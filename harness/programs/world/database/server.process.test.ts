@@ -127,6 +127,11 @@ test('a server runs no other program, and reaches no host outside of the world',
   expect(results[2]).toMatch(/could not establish connection/);
 });
 
+test('a server knows which program has connected to `localhost`', () => {
+  const { results } = execute('postgres', ['0 select host(inet_client_addr())'], 'localhost');
+  expect(results).toEqual([[{ host: '10.0.0.2' }]]);
+});
+
 test('a program that connects to a host outside of the world is told what to do', () => {
   expect(execute('postgres', ['0 select 1'], 'db.example.invalid').refusal?.message).toContain(
     'It tried to reach db.example.invalid, which is not in the simulation',
