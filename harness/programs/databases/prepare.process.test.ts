@@ -155,7 +155,7 @@ describe("a database of the user's", () => {
     const { port, connections } = await bystander(LOOPBACK);
     const command = `env -u LD_PRELOAD redis-cli -p ${port} ping`;
     await expect(prepare({ kind: 'redis', port, prepare: { command } })).rejects.toThrow(
-      /Permission denied\n.*Statically linked/,
+      /Permission denied\n.*statically linked/,
     );
     expect(connections).not.toHaveBeenCalled();
   });

@@ -12,6 +12,8 @@ interface Kind {
   /** What it logs when it accepts connections, and when a replica has become a primary. */
   readonly ready: RegExp;
   readonly promoted?: RegExp;
+  /** Figures in its log that depend on the timing of `prepare`. */
+  readonly volatileLog?: RegExp;
   /** The signal for a shutdown that does not wait for clients. */
   readonly stopSignal: number;
   /** The file that makes it a replica, and one that a killed server leaves in the way of the next. */
@@ -64,6 +66,7 @@ export const KINDS: Readonly<Record<DatabaseKind, Kind>> = {
       skip_grant_tables: settings['skip_grant_tables'] ?? settings['skip-grant-tables'] ?? 'on',
     }),
     ready: /ready for connections/,
+    volatileLog: /(?<=log sequence number |LSN[= ]|transaction id )\d+/g,
     ...{ stopSignal: SIGTERM, hasOwnTasks: true },
   },
 };

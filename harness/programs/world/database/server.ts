@@ -173,10 +173,16 @@ export class Server implements Kernel {
     world.alarms.set(program, { time, run: () => this.#settle() });
   }
 
+  #takeLog(): string {
+    const { volatileLog } = KINDS[this.#machine.order.kind];
+    const log = outside(() => this.#host.takeLog());
+    return volatileLog ? log.replace(volatileLog, '…') : log;
+  }
+
   /** Returns whether the log has led to more work. */
   #readLog(): boolean {
     const { ready, promoted } = KINDS[this.#machine.order.kind];
-    const log = outside(() => this.#host.takeLog());
+    const log = this.#takeLog();
     if (log === '') return false;
     if (this.#startLog === undefined) print(this.#program, 2, log);
     else this.#startLog += log;
@@ -236,7 +242,7 @@ export class Server implements Kernel {
   /** The server has ended by itself, or its supervisor has killed it. */
   #end(): void {
     const { code, cause } = this.#stop();
-    const log = (this.#startLog ?? '') + outside(() => this.#host.takeLog());
+    const log = (this.#startLog ?? '') + this.#takeLog();
     const lines = log.trimEnd().split('\n').slice(-MAX_LINES);
     const { title } = DATABASES[this.#machine.order.kind];
     if (cause !== undefined) this.#refuse(STUCK[cause]);
