@@ -6,9 +6,14 @@ import type { DatabaseOrder } from '../messages.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
+/** The server that a replica follows. */
+interface Primary {
+  readonly host: string;
+  readonly port: number;
+}
+
 interface Kind {
-  /** `primary` is the host and port of the server that a replica follows. */
-  settings(order: DatabaseOrder, primary: { host: string; port: number } | undefined): Settings;
+  settings(order: DatabaseOrder, primary: Primary | undefined): Settings;
   /** What it logs when it accepts connections, and when a replica has become a primary. */
   readonly ready: RegExp;
   readonly promoted?: RegExp;
@@ -71,5 +76,5 @@ export const KINDS: Readonly<Record<DatabaseKind, Kind>> = {
   },
 };
 
-export const serverArguments = (order: DatabaseOrder, ...rest: [Parameters<Kind['settings']>[1]]) =>
-  argumentsOf(order.kind, order.settings, KINDS[order.kind].settings(order, ...rest));
+export const serverArguments = (order: DatabaseOrder, primary: Primary | undefined): string[] =>
+  argumentsOf(order.kind, order.settings, KINDS[order.kind].settings(order, primary));
