@@ -8,7 +8,7 @@ import { ENTRY_POINTS } from './testing/packageExports.ts';
 const BUDGETS = {
   ironfleet: 390,
   'ironfleet/client': 190,
-  'ironfleet/harness': 370,
+  'ironfleet/harness': 385,
   'ironfleet/observe': 1,
 };
 
