@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import type { z } from 'zod';
 import { firstIssue } from '../../impl/commandLine/firstIssue.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
-import type { BoundaryRefusal } from '../../refinement/framework/refusal.ts';
+import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
 import type { CampaignOptions } from '../search/campaign/services.ts';
 import { Random } from '../simulation/random.ts';
 import { telling } from '../system/checkedFunctions.ts';
@@ -139,7 +139,7 @@ export class Deployment implements Programs<Scenario> {
     scenario: Scenario,
     seed: number,
     signal: Stop,
-  ): Waiting<BoundaryRefusal | undefined> {
+  ): Waiting<BoundaryViolation | undefined> {
     const { name, programs, requests, reads = [], replace = {} } = this.description;
     if (requests === undefined || !(judge instanceof RequestJudge)) return undefined;
     // A serial run only shows responses: a specification must not end it, nor make it longer.

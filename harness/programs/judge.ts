@@ -1,5 +1,5 @@
 /** # What is checked of the steps of any programs */
-import { type Place, RuntimeRefusal } from '../../refinement/framework/refusal.ts';
+import { RuntimeViolation, type StepLocation } from '../../refinement/framework/violation.ts';
 import { show } from '../../spec/framework/difference.ts';
 import type { Outcome } from '../search/campaign/behaviour.ts';
 import type { Count } from '../search/campaign/gaps.ts';
@@ -80,7 +80,7 @@ export abstract class Judge {
     }
   }
 
-  protected placeOf(step: number): Place {
+  protected placeOf(step: number): StepLocation {
     const { program: host = '', action = '' } = this.steps[step] ?? {};
     return { host, step, action };
   }
@@ -94,8 +94,8 @@ export abstract class Judge {
   }
 
   /** The refusal of the latest step. */
-  protected refuseProgram(clause: string, detail: readonly string[]): RuntimeRefusal {
-    const refusal = new RuntimeRefusal(this.placeOf(this.steps.length - 1), { failed: clause });
+  protected refuseProgram(clause: string, detail: readonly string[]): RuntimeViolation {
+    const refusal = new RuntimeViolation(this.placeOf(this.steps.length - 1), { failed: clause });
     const lines = this.lastLines(refusal.place.host, LAST_LINES).map((line) => `  ${line}`);
     refusal.story = [...detail, ...(lines.length > 0 ? ['It printed last:'] : []), ...lines].map(
       (line) => `    ${line}`,

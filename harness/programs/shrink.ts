@@ -4,7 +4,7 @@
  * Leaves out faults, requests and programs while the same refusal remains. A run of programs takes a thousand times as
  * long as one of described hosts, so few are tried, and each ends soon after the time of the refusal.
  */
-import type { BoundaryRefusal } from '../../refinement/framework/refusal.ts';
+import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
 import { refuseWith } from '../search/campaign/determinism.ts';
 import { describeRefusal, type Failure } from '../search/campaign/failure.ts';
 import { unlessStopped } from '../search/campaign/search.ts';
@@ -80,8 +80,8 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
     return this.#tried.size >= runs || this.#events >= events || this.#shrinking.signal.aborted;
   }
 
-  get refusal(): BoundaryRefusal {
-    return this.run.refusal as BoundaryRefusal;
+  get refusal(): BoundaryViolation {
+    return this.run.refusal as BoundaryViolation;
   }
 
   get time(): number {

@@ -3,7 +3,7 @@ import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { checkOne } from '../../refinement/framework/viewRefinement.ts';
 import { show } from '../../spec/framework/difference.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
-import type { Refusal } from '../../spec/framework/verdict.ts';
+import type { Violation } from '../../spec/framework/verdict.ts';
 import { allowing } from '../search/campaign/sourcePlace.ts';
 import { telling } from '../system/checkedFunctions.ts';
 import { checkedTable } from '../system/pureFunctions.ts';
@@ -30,14 +30,17 @@ export class StateChecks {
     this.names = Object.keys(this.#next);
   }
 
-  #brokenInvariant(state: unknown): Refusal | undefined {
+  #brokenInvariant(state: unknown): Violation | undefined {
     return Object.entries(this.#invariants)
       .map(([sentence, holds]) => checkOne(sentence, holds, state))
       .find(Boolean);
   }
 
   /** Every sentence must hold of a change. Without a state `before`, only the invariants are checked. */
-  checkChange(before: unknown, { value: after, program, time }: Observation): Refusal | undefined {
+  checkChange(
+    before: unknown,
+    { value: after, program, time }: Observation,
+  ): Violation | undefined {
     const broken = Object.entries(before === undefined ? {} : this.#next)
       // With a view these return booleans, and `checkOne` refuses anything else.
       .map(([sentence, holds]) =>

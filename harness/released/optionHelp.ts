@@ -1,5 +1,5 @@
 /** # Released functions for help texts of servers, which `optionHelp` derives from the options now */
-import type { ParameterValue } from '../../impl/network/greeting.ts';
+import type { ParameterValue } from '../../impl/network/hello.ts';
 import { RESP_OPTIONS } from '../../impl/resp/options.ts';
 import { COMMON_OPTIONS } from '../../impl/server/commonOptions.ts';
 import { optionHelp } from '../../impl/server/optionHelp.ts';

@@ -3,7 +3,7 @@
  *
  * A table of parameters has their job now. Releases passed either to `withOptions` and `asOptions`, so these take both.
  */
-import type { NamedParameters, ParameterValue } from '../../impl/network/greeting.ts';
+import type { NamedParameters, ParameterValue } from '../../impl/network/hello.ts';
 import type { ServiceParameters } from '../../impl/rsl/parameters.ts';
 import * as current from '../../impl/server/sharedOptions.ts';
 import type { ParameterTable } from '../../spec/framework/parameter.ts';

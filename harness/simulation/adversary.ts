@@ -8,7 +8,7 @@ import type { FaultCounts, FaultPlan } from './faults.ts';
 import type { MachineFault } from './machine.ts';
 import type { Network } from './network.ts';
 import type { Random } from './random.ts';
-import type { Parcel, World } from './world.ts';
+import type { SimPacket, World } from './world.ts';
 
 /** What the simulator does for the adversary. */
 export interface Powers<P> {
@@ -31,7 +31,7 @@ const CUTS = [20, 100, 3_000] as const;
 const LEAKS = [0, 0, 0.4] as const;
 const JUMP = 10_000;
 
-export class Adversary<Said, P extends Parcel<Said>> {
+export class Adversary<Said, P extends SimPacket<Said>> {
   readonly #world: World<Said, P>;
   readonly #plan: FaultPlan;
   readonly #random: Random;

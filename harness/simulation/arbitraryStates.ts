@@ -13,7 +13,7 @@ import {
   HostStepChecker,
   type ObservedIo,
 } from '../../refinement/framework/hostStep.ts';
-import { BoundaryRefusal, HostRefusal } from '../../refinement/framework/refusal.ts';
+import { BoundaryViolation, HostViolation } from '../../refinement/framework/violation.ts';
 import { SimulatedIo, takeStep } from './simulatedIo.ts';
 import { tellChange } from './stateChange.ts';
 
@@ -62,8 +62,8 @@ export function checkArbitraryStates<Impl extends Host, State, Message>(
       const checked = checker.check({ host: name, step: 0, action }, name, state, io.done, impl);
       passed?.(checked.step);
     } catch (error) {
-      if (!(error instanceof BoundaryRefusal)) throw error;
-      const after = error instanceof HostRefusal ? error.after : undefined;
+      if (!(error instanceof BoundaryViolation)) throw error;
+      const after = error instanceof HostViolation ? error.after : undefined;
       const wokenBy =
         packet === undefined
           ? 'its deadline'

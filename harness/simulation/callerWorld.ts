@@ -11,8 +11,8 @@
  * Each step is checked for what a client library promises: see {@link ReportedCalls} and `connectionRules.ts`.
  */
 import type { Host } from '../../impl/framework/io.ts';
-import { HistoryRefusal } from '../../refinement/framework/refusal.ts';
-import type { Act } from '../../refinement/framework/systemRefinement.ts';
+import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
+import { HistoryViolation } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Caller } from './caller.ts';
 import type { Callers } from './callers.ts';
@@ -103,7 +103,7 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
   }
 
   /** A step of a host has passed, in which requests may have taken effect. */
-  protected override passed(act: Act<State, Message>): void {
+  protected override passed(act: SystemStep<State, Message>): void {
     const { spec } = this.monitor;
     if (spec !== this.#spec) {
       this.#spec = spec;
@@ -124,10 +124,10 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
   }
 
   /** B7 refuses the latest step. */
-  #refusal(place: number, law: string, about: string): HistoryRefusal {
+  #refusal(place: number, law: string, about: string): HistoryViolation {
     const host = this.names[place] as EndPoint;
     const at = { host, step: this.seen.steps, action: this.lastAction, about };
-    return new HistoryRefusal(at, { failed: law }, []);
+    return new HistoryViolation(at, { failed: law }, []);
   }
 
   #callerAt(place: number): Caller | undefined {

@@ -14,8 +14,8 @@ import { UnreadableError } from '../../impl/framework/json.ts';
 import { FrameReader } from '../../impl/network/frame.ts';
 import type { ObservedIo, ObservedStep } from '../../refinement/framework/hostStep.ts';
 import { Monitor, type Seen } from '../../refinement/framework/monitor.ts';
-import { type Boundary, HostRefusal } from '../../refinement/framework/refusal.ts';
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';
+import { type Boundary, HostViolation } from '../../refinement/framework/violation.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { checkArbitraryStates } from './arbitraryStates.ts';
 import type { Callers } from './callers.ts';
@@ -28,7 +28,14 @@ import type { SimulatedService } from './service.ts';
 import { SimulatedFlow, thenReleases } from './simulatedFlow.ts';
 import { frameOf, SimulatedIo, type StepPlace, takeStep } from './simulatedIo.ts';
 import { HUGE, malformedBytes, STRANGERS } from './strangers.ts';
-import { type Lie, type Machines, type Move, type Parcel, type Told, World } from './world.ts';
+import {
+  type ForgedMessage,
+  type Machines,
+  type Move,
+  type SimPacket,
+  type StepReport,
+  World,
+} from './world.ts';
 
 /** The longest payload that the simulated network carries, in bytes. */
 const MAX_PAYLOAD = 1 << 20;
@@ -39,7 +46,7 @@ const LIES = 0.5;
 const EMPTY = new Uint8Array(0);
 
 /** Bytes in the simulated network. */
-export interface Envelope extends Parcel<Uint8Array> {
+export interface Envelope extends SimPacket<Uint8Array> {
   /** The bytes as they travel on a stream. */
   readonly frame: Uint8Array;
 }
@@ -185,7 +192,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   ): void {
     const act = this.monitor.observe(observed, impl);
     const refusal = this.#service.stepRules?.(act, isToStop);
-    if (refusal !== undefined) throw new HostRefusal({ host, step, action: act.action }, refusal);
+    if (refusal !== undefined) throw new HostViolation({ host, step, action: act.action }, refusal);
     this.passed(act);
   }
 
@@ -272,7 +279,10 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   }
 
   /** Steps from arbitrary states, and the application alone. */
-  override warmUp(random: Random, tell: ((step: Told<Uint8Array>) => void) | undefined): number {
+  override warmUp(
+    random: Random,
+    tell: ((step: StepReport<Uint8Array>) => void) | undefined,
+  ): number {
     const states = this.#service.arbitraryStates?.(random);
     const steps =
       states
@@ -303,7 +313,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.#recorder?.asked(parcel);
   }
 
-  lie(random: Random, heard: readonly Envelope[]): Lie<Uint8Array> {
+  lie(random: Random, heard: readonly Envelope[]): ForgedMessage<Uint8Array> {
     const overheard = heard.map(({ msg }) => msg);
     const { lie } = this.#service;
     if (lie !== undefined && random.happens(LIES)) {
@@ -387,7 +397,7 @@ export function toldOf(
   host: number,
   action: string,
   done: readonly ObservedIo[],
-): Told<Uint8Array> {
+): StepReport<Uint8Array> {
   const me = names[host] as EndPoint;
   const sends: Packet<Uint8Array>[] = [];
   let packet: Packet<Uint8Array> | undefined;

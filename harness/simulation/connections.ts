@@ -6,7 +6,7 @@
  * lost, in both directions: requests that no host has received, and replies to requests that were executed.
  */
 import type { ClientNetwork, NetworkListener } from '../../impl/client/network.ts';
-import type { Greeting } from '../../impl/network/greeting.ts';
+import type { Hello } from '../../impl/network/hello.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Envelope } from './cluster.ts';
 
@@ -28,13 +28,13 @@ interface Connection {
   isFull: boolean;
   /** Whether the client has asked for another connection in its place. */
   isStuck: boolean;
-  greeting: Greeting | undefined;
+  greeting: Hello | undefined;
   /** How often it was made. */
   times: number;
 }
 
 /** What a host tells a client that connects for the `times`-th time; nothing if it says what it said before. */
-export type GreetingOf = (host: number, times: number) => Greeting | undefined;
+export type GreetingOf = (host: number, times: number) => Hello | undefined;
 
 /** A message that the client has sent in the present step. */
 export interface Sent {
@@ -108,7 +108,7 @@ export class Connections implements ClientNetwork {
     return isOpen ? undefined : (greeting?.refusal ?? 'it is down');
   }
 
-  greeting(host: number): Greeting | undefined {
+  greeting(host: number): Hello | undefined {
     return this.#at(host).greeting;
   }
 
@@ -181,7 +181,7 @@ export class Connections implements ClientNetwork {
   }
 
   /** A host tells the client about itself; if it refuses the client, their connection breaks. */
-  greet(host: number, greeting: Greeting): void {
+  greet(host: number, greeting: Hello): void {
     this.#at(host).greeting = greeting;
     const isRefusal = greeting.refusal !== undefined;
     if (isRefusal) this.disconnect(host);

@@ -8,10 +8,10 @@
  */
 import type { DurableHost, Storage } from '../../impl/framework/durable.ts';
 import type { Received } from '../../impl/framework/io.ts';
-import { RecoveryRefusal } from '../../refinement/framework/refusal.ts';
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';
+import { RecoveryViolation } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Refusal } from '../../spec/framework/verdict.ts';
+import type { Violation } from '../../spec/framework/verdict.ts';
 import type { Envelope } from './cluster.ts';
 import type { RecoveryCheck } from './hostStorage.ts';
 import {
@@ -204,7 +204,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
       this.#observeSave(host, machine);
       return machine.stopped === undefined ? this.#watch.takeSent(host) : undefined;
     } catch (error) {
-      if (machine.stopped === undefined || error instanceof RecoveryRefusal) throw error;
+      if (machine.stopped === undefined || error instanceof RecoveryViolation) throw error;
       this.#watch.observeUnwritten(host, machine.host);
       this.#recover(host, machine, { received });
       return undefined;
@@ -266,7 +266,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
       const note = `${TOLD[stoppedBy]}${meanwhile}; ${tellDisk(leftover)}`;
       this.#watch.observeRestart(host, machine.host, { stoppedBy, kept, savedUpTo, note });
     } catch (error) {
-      if (error instanceof RecoveryRefusal) error.story = [`    disk      ${tellDisk(leftover)}`];
+      if (error instanceof RecoveryViolation) error.story = [`    disk      ${tellDisk(leftover)}`];
       throw error;
     }
   }
@@ -276,7 +276,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     try {
       return start();
     } catch (error) {
-      if (error instanceof RecoveryRefusal) throw error;
+      if (error instanceof RecoveryViolation) throw error;
       const because = [{ failed: String(error) }];
       throw this.#refusal(host, RESTART, {
         failed: 'a host can recover from what its disk has kept',
@@ -293,9 +293,9 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     });
   }
 
-  #refusal(host: number, action: string, refusal: Refusal): RecoveryRefusal {
+  #refusal(host: number, action: string, refusal: Violation): RecoveryViolation {
     const place = { host: this.#names[host] as EndPoint, step: this.#watch.seen.steps, action };
-    return new RecoveryRefusal(place, refusal);
+    return new RecoveryViolation(place, refusal);
   }
 }
 

@@ -5,7 +5,7 @@
  * on the network delivers in time, clocks run as they should, and hosts step when they are due.
  * Then a service may promise that something comes about within a bound.
  */
-import { LivenessRefusal } from '../../refinement/framework/refusal.ts';
+import { LivenessViolation } from '../../refinement/framework/violation.ts';
 import type { Client } from './client.ts';
 
 /** How things stand once the network works, when something is promised. */
@@ -53,7 +53,7 @@ export function broken<Said>(
   expectation: Expectation<Said>,
   step: number,
   busyAt: number | undefined,
-): LivenessRefusal {
+): LivenessViolation {
   const { bound } = expectation;
   const missing = expectation.waitsFor();
   const names = missing.join(', ');
@@ -63,7 +63,7 @@ export function broken<Said>(
       ? `${names}: not within ${bound} ms of virtual time`
       : `a host always has something to do at ${busyAt} ms, so no time passes; still missing: ${names}`;
   const place = { host: names, step, action: 'wait' };
-  const refusal = new LivenessRefusal(place, { failed: law, because: [{ failed }] });
+  const refusal = new LivenessViolation(place, { failed: law, because: [{ failed }] });
   refusal.story = expectation.story?.() ?? [];
   return refusal;
 }

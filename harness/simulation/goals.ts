@@ -1,6 +1,7 @@
 /** # Coverage goals: which of them a behaviour has met */
-import { SystemRefusal } from '../../refinement/framework/refusal.ts';
+
 import { checkOne } from '../../refinement/framework/viewRefinement.ts';
+import { SystemViolation } from '../../refinement/framework/violation.ts';
 
 export class Goals<Args extends readonly unknown[]> {
   readonly met: Record<string, boolean> = {};
@@ -24,6 +25,6 @@ export class Goals<Args extends readonly unknown[]> {
   #holds(goal: string, args: Args): boolean {
     const verdict = checkOne(goal, this.#checks[goal] as (...args: Args) => boolean, ...args);
     if (verdict?.because === undefined) return verdict === undefined;
-    throw new SystemRefusal({ host: 'the system', step: 0, action: 'is looked at' }, verdict);
+    throw new SystemViolation({ host: 'the system', step: 0, action: 'is looked at' }, verdict);
   }
 }

@@ -10,7 +10,7 @@ import type {
   StatePiece,
   Storage,
 } from '../../impl/framework/durable.ts';
-import type { Store } from '../../impl/storage/store.ts';
+import type { DurableStore } from '../../impl/storage/durableStore.ts';
 import type { Recorded } from './durableHosts.ts';
 
 /** Makes a new host, lets `recover` fill it, and compares it with what a restart must keep. */
@@ -50,10 +50,10 @@ export class HostStorage implements Storage {
   saved: Saving | undefined;
   /** What the host wrote in its latest step. */
   recorded: Recorded = {};
-  readonly #store: Store;
+  readonly #store: DurableStore;
   readonly #onWrite: () => void;
 
-  constructor(store: Store, onWrite: () => void) {
+  constructor(store: DurableStore, onWrite: () => void) {
     this.#store = store;
     this.#onWrite = onWrite;
   }

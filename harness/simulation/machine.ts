@@ -9,10 +9,10 @@
 import { z } from 'zod';
 import type { DurableHost, Storage } from '../../impl/framework/durable.ts';
 import type { Received } from '../../impl/framework/io.ts';
+import { DurableStore } from '../../impl/storage/durableStore.ts';
 import { type Manifest, readManifest } from '../../impl/storage/manifest.ts';
 import { PeerStores } from '../../impl/storage/peerStores.ts';
 import { recoverHost } from '../../impl/storage/recovery.ts';
-import { Store } from '../../impl/storage/store.ts';
 import { WriteAhead } from '../../impl/storage/writeAhead.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Recorded } from './durableHosts.ts';
@@ -126,7 +126,7 @@ export class Machine<Impl extends DurableHost> {
   readonly #onWrite: () => void;
   readonly #goals: MachineGoals;
   #disk: SimulatedDisk;
-  #store: Store;
+  #store: DurableStore;
   /** Which stores the other machines have. */
   #peers: PeerStores;
   #storage: HostStorage;
@@ -351,9 +351,9 @@ export class Machine<Impl extends DurableHost> {
     }
   }
 
-  #start(): [Impl, Store, HostStorage, WriteAhead] {
+  #start(): [Impl, DurableStore, HostStorage, WriteAhead] {
     const identity = { service: 'simulated', host: this.#name, parameters: {} };
-    const store = Store.open(this.#disk, identity, this.#name, { longLogBytes: LONG_BYTES });
+    const store = DurableStore.open(this.#disk, identity, this.#name, { longLogBytes: LONG_BYTES });
     const storage = new HostStorage(store, this.#onWrite);
     const host = this.#create(storage);
     store.onWork = () => {

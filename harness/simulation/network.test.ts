@@ -2,14 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { type FaultPlan, NO_FAULTS, noFaultsYet } from './faults.ts';
 import { Links, Network } from './network.ts';
 import { Random } from './random.ts';
-import type { Parcel } from './world.ts';
+import type { SimPacket } from './world.ts';
 
 const NAMES = ['a', 'b', 'c'];
-const parcel = (src: string, dst: string): Parcel<string> => ({ src, dst, msg: 'x', index: 0 });
+const parcel = (src: string, dst: string): SimPacket<string> => ({ src, dst, msg: 'x', index: 0 });
 
 function networkOf(plan: Partial<FaultPlan>, seed = 1) {
   const faults = noFaultsYet();
-  const network = new Network<Parcel<string>>(
+  const network = new Network<SimPacket<string>>(
     NAMES,
     { ...NO_FAULTS, ...plan },
     new Random(seed),
@@ -19,7 +19,7 @@ function networkOf(plan: Partial<FaultPlan>, seed = 1) {
 }
 
 /** What share of packets between two is lost. */
-function lost(network: Network<Parcel<string>>, src: string, dst: string): number {
+function lost(network: Network<SimPacket<string>>, src: string, dst: string): number {
   const fates = Array.from({ length: 400 }, () => network.fateOf(parcel(src, dst)));
   return fates.filter((copies) => copies.length === 0).length / fates.length;
 }

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { SystemRefusal } from '../../refinement/framework/refusal.ts';
+import { SystemViolation } from '../../refinement/framework/violation.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import { FORGETFUL, greet, greeterService, STEADY } from '../testing/greeters.ts';
 import { ProtocolWorld } from './protocolWorld.ts';
 import { Random } from './random.ts';
-import type { Parcel, WorldEvent } from './world.ts';
+import type { SimPacket, WorldEvent } from './world.ts';
 
 /** A world in which `a` has greeted `b`, and the greeting. */
 function greeted() {
@@ -16,7 +16,7 @@ function greeted() {
 
 /** A world that writes down what happens to it. */
 function recorded(world: ProtocolWorld<unknown, number, unknown, unknown>) {
-  const events: WorldEvent<Parcel<number>>[] = [];
+  const events: WorldEvent<SimPacket<number>>[] = [];
   world.listener = { event: (event) => events.push(event), told: () => {}, passed: () => {} };
   return events;
 }
@@ -89,7 +89,7 @@ describe('a host of a protocol', () => {
       );
       const world = new ProtocolWorld(greeterService({ ...FORGETFUL, actions }));
       const wake = () => world.step(0, undefined, 0, undefined);
-      expect(wake).toThrow(SystemRefusal);
+      expect(wake).toThrow(SystemViolation);
       expect(wake).toThrow('out of order');
     }
   });

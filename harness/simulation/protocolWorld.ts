@@ -11,15 +11,19 @@ import { fromJson, toJson, UnreadableError } from '../../impl/framework/json.ts'
 import type { Step } from '../../protocol/framework/action.ts';
 import { stepOf } from '../../protocol/framework/steps.ts';
 import type { Seen } from '../../refinement/framework/monitor.ts';
-import { type Boundary, type Place, SystemRefusal } from '../../refinement/framework/refusal.ts';
 import { SystemMonitor } from '../../refinement/framework/systemMonitor.ts';
-import type { Act } from '../../refinement/framework/systemRefinement.ts';
+import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
+import {
+  type Boundary,
+  type StepLocation,
+  SystemViolation,
+} from '../../refinement/framework/violation.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { type Picked, ProtocolMoves } from './protocolMoves.ts';
 import { Random } from './random.ts';
 import type { SimulatedProtocol } from './service.ts';
 import { STRANGERS } from './strangers.ts';
-import { type Lie, type Move, type Parcel, World } from './world.ts';
+import { type ForgedMessage, type Move, type SimPacket, World } from './world.ts';
 
 const NOTHING: readonly never[] = [];
 /** Probability of delivery to a busy host. */
@@ -36,7 +40,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
   readonly #moves: ProtocolMoves<State, Message>;
   /** The step that is being taken or looked for, and whether the listener was told of it. */
   #host = 0;
-  #parcel: Parcel<Message> | undefined;
+  #parcel: SimPacket<Message> | undefined;
   #clock = 0;
   #isTold = false;
   /** What each host's clock read when it could do nothing; nothing if perhaps it can do something. */
@@ -58,10 +62,10 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
 
   step(
     host: number,
-    parcel: Parcel<Message> | undefined,
+    parcel: SimPacket<Message> | undefined,
     clock: number,
     chance: Random | undefined,
-  ): readonly Parcel<Message>[] | undefined {
+  ): readonly SimPacket<Message>[] | undefined {
     this.#begin(host, parcel, clock);
     const first = parcel && this.#pickUrgent(host, clock, chance);
     this.left = first !== undefined;
@@ -74,17 +78,17 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
 
   again(
     host: number,
-    parcel: Parcel<Message> | undefined,
+    parcel: SimPacket<Message> | undefined,
     clock: number,
     move: Move | undefined,
-  ): readonly Parcel<Message>[] | undefined {
+  ): readonly SimPacket<Message>[] | undefined {
     if (parcel && this.inFlight?.mayArrive(parcel) === false) return undefined;
     this.#begin(host, parcel, clock);
     const picked = move && this.#find(host, parcel, clock, move);
     return picked && this.#take(host, picked, parcel, clock);
   }
 
-  #begin(host: number, parcel: Parcel<Message> | undefined, clock: number): void {
+  #begin(host: number, parcel: SimPacket<Message> | undefined, clock: number): void {
     this.#host = host;
     this.#parcel = parcel;
     this.#clock = clock;
@@ -92,7 +96,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
     this.#service.setTime?.(this.time);
   }
 
-  override stuck(): Place {
+  override stuck(): StepLocation {
     const host = this.#host;
     const { name: action = '', takes } = this.#moves.latest ?? {};
     if (!this.#isTold) {
@@ -113,7 +117,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
     this.#moves.beginFair(new Random(seed));
   }
 
-  lie(random: Random, heard: readonly Parcel<Message>[]): Lie<Message> {
+  lie(random: Random, heard: readonly SimPacket<Message>[]): ForgedMessage<Message> {
     const messages = heard.map(({ msg }) => msg);
     return { msg: this.#service.lie(random, messages), fault: 'a stranger lied' };
   }
@@ -154,7 +158,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
 
   #pick(
     host: number,
-    parcel: Parcel<Message> | undefined,
+    parcel: SimPacket<Message> | undefined,
     clock: number,
     chance: Random | undefined,
   ): Picked<State, Message> | undefined {
@@ -188,7 +192,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
 
   #find(
     host: number,
-    parcel: Parcel<Message> | undefined,
+    parcel: SimPacket<Message> | undefined,
     clock: number,
     move: Move,
   ): Picked<State, Message> | undefined {
@@ -205,7 +209,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
   #stepOf(
     host: number,
     { action, choice }: Picked<State, Message>,
-    packet: Parcel<Message> | undefined,
+    packet: SimPacket<Message> | undefined,
     now: number,
   ): Step<State, Message> {
     try {
@@ -218,9 +222,9 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
   #take(
     host: number,
     picked: Picked<State, Message>,
-    parcel: Parcel<Message> | undefined,
+    parcel: SimPacket<Message> | undefined,
     clock: number,
-  ): readonly Parcel<Message>[] {
+  ): readonly SimPacket<Message>[] {
     const { monitor, listener } = this;
     const { action, choice } = picked;
     const { name } = action;
@@ -241,14 +245,14 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
   }
 
   /** Tells the listener of a step, and checks it. */
-  #show(act: Act<State, Message>): void {
+  #show(act: SystemStep<State, Message>): void {
     this.listener?.told(act);
     this.monitor.observe(act);
     this.passed(act);
   }
 
-  #parcels(sends: readonly Packet<Message>[]): readonly Parcel<Message>[] {
-    const parcels: Parcel<Message>[] = [];
+  #parcels(sends: readonly Packet<Message>[]): readonly SimPacket<Message>[] {
+    const parcels: SimPacket<Message>[] = [];
     for (const { src, dst, msg } of sends) parcels.push(this.parcelOf(src, dst, msg));
     this.listener?.sent?.(parcels);
     return parcels;
@@ -260,20 +264,20 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
     this.#idleAt[host] = undefined;
   }
 
-  protected parcelOf(src: EndPoint, dst: EndPoint, msg: Message): Parcel<Message> {
+  protected parcelOf(src: EndPoint, dst: EndPoint, msg: Message): SimPacket<Message> {
     const parcel = { src, dst, msg, index: this.countSent(src, dst) };
     this.inFlight?.add(parcel);
     return parcel;
   }
 
-  protected observeSent(parcel: Parcel<Message>): void {
+  protected observeSent(parcel: SimPacket<Message>): void {
     this.monitor.hear(parcel);
   }
 
   /** A guard or a step has thrown an exception. */
-  #broken(host: number, action: string, error: unknown): SystemRefusal {
+  #broken(host: number, action: string, error: unknown): SystemViolation {
     const place = { host: this.names[host] as string, step: this.seen.steps, action };
     const because = [{ failed: String(error) }];
-    return new SystemRefusal(place, { failed: 'a step ends without an exception', because });
+    return new SystemViolation(place, { failed: 'a step ends without an exception', because });
   }
 }

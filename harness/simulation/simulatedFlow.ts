@@ -12,7 +12,7 @@
  */
 import type { Flow, Received } from '../../impl/framework/io.ts';
 import type { ObservedIo } from '../../refinement/framework/hostStep.ts';
-import { HostRefusal, type Place } from '../../refinement/framework/refusal.ts';
+import { HostViolation, type StepLocation } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Expect, Expectation, Healed } from './expectation.ts';
 
@@ -96,7 +96,7 @@ export class SimulatedFlow implements Flow {
 
   /** Checks whom the host has held in a step in which it did this; `hosts` are never held. */
   check(
-    place: Place,
+    place: StepLocation,
     clock: number,
     hosts: readonly EndPoint[],
     done: readonly ObservedIo[],
@@ -107,7 +107,7 @@ export class SimulatedFlow implements Flow {
       if (isClient && done.some((operation) => peerOf(operation) === client)) continue;
       const because = [{ failed: `it holds ${client}` }];
       const failed = 'a host holds only clients that it hears or answers in the same step';
-      throw new HostRefusal(place, { failed, because });
+      throw new HostViolation(place, { failed, because });
     }
     this.#new = [];
   }

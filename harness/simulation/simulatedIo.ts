@@ -9,23 +9,23 @@
  * same.
  */
 
-import type { Host, Io, MessageInPieces, Received, Wake } from '../../impl/framework/io.ts';
+import type { ChunkedMessage, Host, Io, Received, Wake } from '../../impl/framework/io.ts';
 import { joinPieces } from '../../impl/framework/pieces.ts';
 import { joinFrames } from '../../impl/network/frame.ts';
 import type { ObservedIo } from '../../refinement/framework/hostStep.ts';
 import {
-  BoundaryRefusal,
-  HostRefusal,
-  type Place,
-  WireRefusal,
-} from '../../refinement/framework/refusal.ts';
+  BoundaryViolation,
+  HostViolation,
+  type StepLocation,
+  WireViolation,
+} from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { STOPS } from './machine.ts';
 
 /** A message in pieces that is being written. */
 interface Unfinished {
   readonly src: EndPoint;
-  readonly message: MessageInPieces;
+  readonly message: ChunkedMessage;
   /** The whole message as it was when it was sent. */
   readonly sent: Uint8Array;
   /** What has been written of it. */
@@ -89,7 +89,7 @@ export class SimulatedIo implements Io {
     this.#latest = bytes;
   }
 
-  sendInPieces(dst: EndPoint, begin: () => MessageInPieces): void {
+  sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
     const [now, later] = [begin(), begin()];
     const sent = joinPieces(now);
     if (sent === undefined) return;
@@ -128,7 +128,7 @@ export class SimulatedIo implements Io {
       if (written.equals(sent)) continue;
       const failed = 'a message in pieces is that of the step in which it was sent';
       const found = { path: 'the bytes', expected: sent, actual: written };
-      throw new WireRefusal({ host, step, action: 'sends a piece' }, { failed }, found);
+      throw new WireViolation({ host, step, action: 'sends a piece' }, { failed }, found);
     }
   }
 }
@@ -157,17 +157,21 @@ export function takeStep(
   const action = stepOf(impl, io, packet === undefined ? 'deadline' : 'packet', place);
   if (!io.waiting || (wasBusy && !impl.isBusy)) return action;
   const failed = 'a host that is woken by a packet receives it';
-  throw new HostRefusal(placeOf(place, action), { failed });
+  throw new HostViolation(placeOf(place, action), { failed });
 }
 
 /** Where a step is taken, and what the clock of the host reads. */
-export interface StepPlace extends Omit<Place, 'action'> {
+export interface StepPlace extends Omit<StepLocation, 'action'> {
   readonly clock: number;
   /** Whether the host is told that it will stop. */
   readonly isToStop?: boolean;
 }
 
-const placeOf = ({ host, step }: StepPlace, action: string): Place => ({ host, step, action });
+const placeOf = ({ host, step }: StepPlace, action: string): StepLocation => ({
+  host,
+  step,
+  action,
+});
 
 function stepOf(impl: Host, io: SimulatedIo, wake: Wake, place: StepPlace): string {
   try {
@@ -177,7 +181,7 @@ function stepOf(impl: Host, io: SimulatedIo, wake: Wake, place: StepPlace): stri
     const refusal = refusalBehind(error);
     if (refusal !== undefined) throw refusal;
     const because = [{ failed: String(error) }];
-    throw new HostRefusal(placeOf(place, 'breaks down'), {
+    throw new HostViolation(placeOf(place, 'breaks down'), {
       failed: 'a step ends without an exception',
       because,
     });
@@ -185,9 +189,9 @@ function stepOf(impl: Host, io: SimulatedIo, wake: Wake, place: StepPlace): stri
 }
 
 /** The refusal that an error is, or that caused it. */
-function refusalBehind(error: unknown): BoundaryRefusal | undefined {
+function refusalBehind(error: unknown): BoundaryViolation | undefined {
   for (let cause = error; cause instanceof Error; cause = cause.cause) {
-    if (cause instanceof BoundaryRefusal) return cause;
+    if (cause instanceof BoundaryViolation) return cause;
   }
   return undefined;
 }

@@ -6,7 +6,7 @@
  * there now, by powers of two; for all the parts that an action changed together; or for a fault, a
  * coverage goal or a clause of a guard. This works for every system, because states are plain data.
  */
-import type { Act } from '../../refinement/framework/systemRefinement.ts';
+import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
 
 /** How many cells there are. Different ones may fall together, which costs little. */
@@ -56,7 +56,7 @@ export class StateCoverage {
   }
 
   /** A host has taken a step. */
-  step({ host, action, before, step: { state } }: Act<unknown, unknown>): void {
+  step({ host, action, before, step: { state } }: SystemStep<unknown, unknown>): void {
     const taken = numberOf(action);
     this.#reach(mix(this.#actions[host] ?? 0, taken));
     this.#actions[host] = taken;

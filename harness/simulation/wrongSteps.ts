@@ -6,14 +6,14 @@
  * them is too weak.
  */
 import {
-  type Act,
+  type GlobalState,
   RESTART,
   type SystemRefinement,
-  type Whole,
+  type SystemStep,
 } from '../../refinement/framework/systemRefinement.ts';
 import { GENERAL_INVARIANTS, hasThrown } from '../../refinement/framework/viewRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
-import type { Refusal, Verdict } from '../../spec/framework/verdict.ts';
+import type { Verdict, Violation } from '../../spec/framework/verdict.ts';
 import { Alterations } from './alterations.ts';
 import type { Random } from './random.ts';
 
@@ -79,7 +79,7 @@ export class WrongSteps {
     };
   }
 
-  #isChosen<State, Message>({ action, before, step }: Act<State, Message>): boolean {
+  #isChosen<State, Message>({ action, before, step }: SystemStep<State, Message>): boolean {
     const random = this.#random;
     if (step.state === before && step.sends.length === 0) return false;
     if (random.happens(LEARNED)) this.#alterations.learn(step.state);
@@ -93,8 +93,8 @@ export class WrongSteps {
 
   #try<State, Message, Ghost, Spec>(
     refinement: SystemRefinement<State, Message, Ghost, Spec>,
-    { states, ghost: before }: Whole<State, Ghost>,
-    right: Act<State, Message>,
+    { states, ghost: before }: GlobalState<State, Ghost>,
+    right: SystemStep<State, Message>,
   ): void {
     const step = resultOf(() => this.#altered(right, refinement.protocol.hosts));
     if (step === undefined) return;
@@ -126,9 +126,9 @@ export class WrongSteps {
 
   /** The step leaves another state, does not change a part, or sends something else. */
   #altered<State, Message>(
-    { host, before, step }: Act<State, Message>,
+    { host, before, step }: SystemStep<State, Message>,
     hosts: readonly string[],
-  ): Act<State, Message>['step'] {
+  ): SystemStep<State, Message>['step'] {
     const [random, alterations] = [this.#random, this.#alterations];
     const { state, sends } = step;
     switch (random.below(6)) {
@@ -158,7 +158,7 @@ export class WrongSteps {
     }
   }
 
-  #note(invariant: string, refusal: Refusal): void {
+  #note(invariant: string, refusal: Violation): void {
     increase(this.invariants, invariant);
     const clauses = [refusal];
     for (const { failed, because = [] } of clauses) {

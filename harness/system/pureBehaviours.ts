@@ -1,5 +1,5 @@
 /** # Behaviours in which a function that is not pure is refused, as a violation of determinism */
-import { SystemRefusal } from '../../refinement/framework/refusal.ts';
+import { SystemViolation } from '../../refinement/framework/violation.ts';
 import type { Behaviours } from '../search/campaign/behaviour.ts';
 import { differenceIn, refuseWith } from '../search/campaign/determinism.ts';
 import type { PurityCheck } from './purityCheck.ts';
@@ -11,7 +11,7 @@ export function refusingImpurity(behaviours: Behaviours, purity: PurityCheck): B
     const failed = outcome.refusal === undefined ? purity.recheck() : undefined;
     if (failed === undefined) return outcome;
     const at = { host: 'the system', step: outcome.seen.steps, action: 'is checked' };
-    return { ...outcome, refusal: new SystemRefusal(at, { failed }) };
+    return { ...outcome, refusal: new SystemViolation(at, { failed }) };
   };
   return {
     ...behaviours,

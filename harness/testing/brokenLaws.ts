@@ -5,8 +5,8 @@
  * it is made up, so that it can be wrong in one point and in no other.
  */
 import { expect } from 'vitest';
-import type { Laws } from '../../refinement/framework/laws.ts';
-import type { Act, SystemRefinement } from '../../refinement/framework/systemRefinement.ts';
+import type { NamedInvariants } from '../../refinement/framework/invariantCheck.ts';
+import type { SystemRefinement, SystemStep } from '../../refinement/framework/systemRefinement.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { clausesOf, untried } from './clauses.ts';
 
@@ -22,7 +22,7 @@ type Tables<State, Message, Ghost> = Pick<
 
 /** Every invariant of a table that does not hold, such as `S4: every key is in exactly one place`. */
 export const broken = <Subject extends readonly unknown[]>(
-  laws: Laws<Subject>,
+  laws: NamedInvariants<Subject>,
   ...subject: Subject
 ): readonly string[] =>
   Object.entries(laws).flatMap(([number, holds]) => {
@@ -51,7 +51,7 @@ export function brokenAt<State, Message, Ghost>(
 export function brokenAfterSteps<
   State extends { readonly constants: { readonly me: EndPoint } },
   Message,
-  Ghost extends { act(act: Act<State, Message>): void },
+  Ghost extends { act(act: SystemStep<State, Message>): void },
 >(
   laws: Tables<State, Message, Ghost>,
   earlier: Moment<State, Message>,

@@ -1,12 +1,12 @@
 /** # The refusal that a check ends in */
-import { BoundaryRefusal } from '../../refinement/framework/refusal.ts';
+import { BoundaryViolation } from '../../refinement/framework/violation.ts';
 
 /** What `check` throws. Throws itself if that is nothing, or no refusal. */
-export function refusalOf(check: () => unknown): BoundaryRefusal {
+export function refusalOf(check: () => unknown): BoundaryViolation {
   try {
     check();
   } catch (error) {
-    if (error instanceof BoundaryRefusal) return error;
+    if (error instanceof BoundaryViolation) return error;
     throw error;
   }
   throw new Error('nothing was refused');

@@ -1,5 +1,5 @@
 /** # Made-up behaviours with statements, for the tests of their views */
-import { SystemRefusal } from '../../refinement/framework/refusal.ts';
+import { SystemViolation } from '../../refinement/framework/violation.ts';
 import type { BehaviourRecord, RecordedResult } from '../evidence/record/record.ts';
 import type { Judge } from '../programs/judge.ts';
 import { recordOf } from '../programs/record.ts';
@@ -40,7 +40,7 @@ export class Sessions {
   /** The record in which the server's last step violates this sentence. */
   violating(sentence: string): BehaviourRecord {
     const step = this.steps.findLastIndex(({ program }) => program === 'db');
-    const refusal = new SystemRefusal(
+    const refusal = new SystemViolation(
       { host: 'db', step, action: 'receive' },
       { failed: sentence },
     );

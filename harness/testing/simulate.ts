@@ -4,7 +4,7 @@
  * The hosts and clients of a campaign under every kind of fault, for as many steps as a test wants.
  * The same seed gives the same behaviour.
  */
-import type { Act } from '../../refinement/framework/systemRefinement.ts';
+import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { FaultPlan } from '../simulation/faults.ts';
 import { ProtocolWorld } from '../simulation/protocolWorld.ts';
@@ -27,7 +27,7 @@ const FAULTS: FaultPlan = {
 
 export interface Observer<State, Message> {
   /** A host takes a step, or starts again. */
-  act?(act: Act<State, Message>): void;
+  act?(act: SystemStep<State, Message>): void;
   /** A client or a stranger sends a packet. */
   hear?(packet: Packet<Message>): void;
   /** The monitor has accepted what happened. */
@@ -47,7 +47,7 @@ export function simulate<State, Message, Ghost, Spec>(
     event: (event) => {
       if (event.type === 'send') observer.hear?.(event.parcel);
     },
-    told: (act) => observer.act?.(act as Act<State, Message>),
+    told: (act) => observer.act?.(act as SystemStep<State, Message>),
     passed: () => observer.passed?.(),
   };
   new Simulation(world, { seed, steps, faults: FAULTS }).run();

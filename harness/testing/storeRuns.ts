@@ -7,9 +7,9 @@
  */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { Disk } from '../../impl/storage/disk.ts';
-import { Store } from '../../impl/storage/store.ts';
+import { DurableStore } from '../../impl/storage/durableStore.ts';
 import { WriteAhead } from '../../impl/storage/writeAhead.ts';
-import { RecoveryRefusal } from '../../refinement/framework/refusal.ts';
+import { RecoveryViolation } from '../../refinement/framework/violation.ts';
 import { Random } from '../simulation/random.ts';
 import { type DiskEvents, SimulatedDisk } from '../simulation/simulatedDisk.ts';
 import { Ledger } from './ledger.ts';
@@ -43,7 +43,7 @@ export class StoreRun {
   readonly #ledger = new Ledger();
   readonly #makeDisk: MakeDisk;
   disk: RunDisk;
-  store: Store;
+  store: DurableStore;
   #queue: WriteAhead;
   /** Records of packets that are about to be written, and all that have been. */
   #writing: readonly string[] = [];
@@ -86,7 +86,7 @@ export class StoreRun {
     return this.#steps;
   }
 
-  /** Starts again. Throws a {@link RecoveryRefusal} if the host is not as it was. */
+  /** Starts again. Throws a {@link RecoveryViolation} if the host is not as it was. */
   restart(how: 'after a kill' | 'after a power cut'): void {
     if (how === 'after a power cut') this.#found ??= this.disk.afterPowerCut(this.random);
     try {
@@ -105,13 +105,13 @@ export class StoreRun {
   }
 
   /**
-   * Whether the store would open with these files. Throws a {@link RecoveryRefusal} if the host would
+   * Whether the store would open with these files. Throws a {@link RecoveryViolation} if the host would
    * then have forgotten more than this many records.
    */
   opensWith(files: Files, mayForget = 0): boolean {
     const ledger = new Ledger();
     try {
-      Store.open(new SimulatedDisk({}, files), IDENTITY, 'new').recover(ledger);
+      DurableStore.open(new SimulatedDisk({}, files), IDENTITY, 'new').recover(ledger);
     } catch (error) {
       if (error instanceof UsageError) return false;
       throw error;
@@ -127,7 +127,7 @@ export class StoreRun {
   }
 
   /**
-   * Saves a whole state and writes a batch, in a store that has just started. Throws a {@link RecoveryRefusal} unless both
+   * Saves a whole state and writes a batch, in a store that has just started. Throws a {@link RecoveryViolation} unless both
    * are done when the last flush has ended. A store that does nothing loses nothing, so it would pass all other checks.
    */
   requireProgress(): void {
@@ -158,7 +158,7 @@ export class StoreRun {
     return disk;
   }
 
-  #open(): [Store, WriteAhead] {
+  #open(): [DurableStore, WriteAhead] {
     if (this.#found !== undefined) this.disk = this.#diskOf(this.#found);
     this.#found = undefined;
     this.#ledger.records = [];
@@ -167,7 +167,7 @@ export class StoreRun {
     const { failures } = this;
     this.failures = 0;
     const id = `id${this.random.below(1e9)}`;
-    const store = Store.open(this.disk, IDENTITY, id, { longLogBytes: 2000 });
+    const store = DurableStore.open(this.disk, IDENTITY, id, { longLogBytes: 2000 });
     store.onFailure = () => {
       this.#hasFailed = true;
     };
@@ -238,8 +238,8 @@ export class StoreRun {
     return `${++this.#count}:${'x'.repeat(this.random.below(60))}`;
   }
 
-  #refusal(failed: string): RecoveryRefusal {
-    return new RecoveryRefusal(
+  #refusal(failed: string): RecoveryViolation {
+    return new RecoveryViolation(
       { host: IDENTITY.host, step: this.#steps, action: 'starts again' },
       { failed },
     );

@@ -7,7 +7,7 @@ import { systemTimers } from '../framework/timers.ts';
 import type { Credentials } from '../identity/certificate.ts';
 import type { ServerIdentity, ServiceIdentity } from '../identity/identity.ts';
 import { transientIdentity } from '../identity/transientIdentity.ts';
-import type { Greeting } from '../network/greeting.ts';
+import type { Hello } from '../network/hello.ts';
 import { STILL_CONNECTING } from './serverLink.ts';
 import { ServerLinks } from './serverLinks.ts';
 
@@ -16,7 +16,7 @@ export interface ServerHealth {
   /** Why there is no connection with it; nothing if there is one. */
   readonly trouble: string | undefined;
   /** What it tells: its release, and how it is doing. Nothing from servers of the original. */
-  readonly told: Pick<Greeting, 'version' | 'health' | 'refusal'> | undefined;
+  readonly told: Pick<Hello, 'version' | 'health' | 'refusal'> | undefined;
 }
 
 /** How often is looked whether all have answered, in milliseconds. */
@@ -26,7 +26,7 @@ const LOOK_MS = 10;
 export class HealthWatch {
   readonly #links: ServerLinks;
   /** What each told the last time, by its number. */
-  readonly #told = new Map<number, Greeting | undefined>();
+  readonly #told = new Map<number, Hello | undefined>();
 
   private constructor(service: ServiceIdentity, me: Credentials) {
     const ignore = () => {};

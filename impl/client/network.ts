@@ -10,7 +10,7 @@
  *
  * Over sockets these are {@link ServerLinks}; tests have their own.
  */
-import type { Greeting } from '../network/greeting.ts';
+import type { Hello } from '../network/hello.ts';
 import type { Movement } from '../network/socketWriter.ts';
 
 export interface Network {
@@ -57,7 +57,7 @@ export interface ClientNetwork extends Network {
    * parameters, or why it refuses this client, which is then its {@link trouble}, too. Nothing
    * before it has told, which servers of the original and earlier ones of this project never do.
    */
-  greeting?(server: number): Greeting | undefined;
+  greeting?(server: number): Hello | undefined;
   /**
    * Whether a server refuses this client, and no other is left: none is connected, and an attempt to
    * connect to each has failed.

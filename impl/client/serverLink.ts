@@ -16,14 +16,14 @@ import type { Timers } from '../framework/timers.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
 import { endGently } from '../network/farewell.ts';
 import { encodeFrame } from '../network/frame.ts';
+import type { Handshake } from '../network/handshake.ts';
 import {
-  encodeGreeting,
-  type Greeting,
+  encodeHello,
   GreetingReader,
+  type Hello,
   isGreeting,
   MAX_GREETING_FRAME,
-} from '../network/greeting.ts';
-import type { Handshake } from '../network/handshake.ts';
+} from '../network/hello.ts';
 import type { Opened, Opening, OpeningFailure, OpeningListener } from '../network/opening.ts';
 import { type Movement, SocketWriter } from '../network/socketWriter.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
@@ -54,7 +54,7 @@ const LENGTH_BYTES = 8;
  * A server of the original writes the length of a message by itself. Its system keeps the rest until ours has
  * acknowledged that: after 40 ms, or together with anything that is sent. Such a server ignores greetings.
  */
-const DRAWING = encodeGreeting({});
+const DRAWING = encodeHello({});
 
 /** The trouble before the first attempt has ended. */
 export const STILL_CONNECTING = 'still connecting';
@@ -66,7 +66,7 @@ export interface LinkContext {
   readonly listener: NetworkListener;
   readonly log: RateLimitedLog;
   /** What the client tells. */
-  readonly greeting: Greeting;
+  readonly greeting: Hello;
   /** An attempt to connect has failed. */
   failed(): void;
   /** Whether a server with another key may tell of a service file, too. */
@@ -92,7 +92,7 @@ interface Connection {
 export class ServerLink implements OpeningListener {
   readonly hearsStrangers: boolean;
   /** What the server told when it was connected last. */
-  greeting: Greeting | undefined;
+  greeting: Hello | undefined;
   /** Whether an attempt to connect has failed since the server was last connected. */
   hasFailed = false;
   readonly #server: ServerIdentity;
@@ -155,7 +155,7 @@ export class ServerLink implements OpeningListener {
   greet(): boolean {
     const connection = this.#connection;
     if (!connection?.isReady) return false;
-    connection.writer.write(encodeGreeting(this.#context.greeting));
+    connection.writer.write(encodeHello(this.#context.greeting));
     return true;
   }
 
@@ -192,7 +192,7 @@ export class ServerLink implements OpeningListener {
     };
     this.#connection = connection;
     reader.limit = MAX_MESSAGE;
-    connection.writer.write(encodeGreeting(greeting));
+    connection.writer.write(encodeHello(greeting));
     const greetings = new GreetingReader();
     const receive = (): void => {
       for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
@@ -265,7 +265,7 @@ export class ServerLink implements OpeningListener {
     socket.once('close', cancel);
   }
 
-  #greeted(greeting: Greeting | undefined): void {
+  #greeted(greeting: Hello | undefined): void {
     if (greeting === undefined) return; // There is more of it to come.
     const before = this.greeting?.refusal;
     const { refusal } = greeting;
@@ -383,7 +383,7 @@ export class Stranger {
       reader.feed(chunk);
       read();
     });
-    for (const frame of encodeGreeting({})) socket.write(encodeFrame(frame));
+    for (const frame of encodeHello({})) socket.write(encodeFrame(frame));
     read(); // What came together with the handshake.
   }
 

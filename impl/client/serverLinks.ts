@@ -13,8 +13,8 @@ import type { Timers } from '../framework/timers.ts';
 import type { Credentials } from '../identity/certificate.ts';
 import { describe, type ServerIdentity, type ServiceIdentity } from '../identity/identity.ts';
 import { withAddressRotation } from '../network/addressRotation.ts';
-import type { Greeting } from '../network/greeting.ts';
 import { handshakeOf } from '../network/handshake.ts';
+import type { Hello } from '../network/hello.ts';
 import { KnownService } from '../network/knownService.ts';
 import type { Movement } from '../network/socketWriter.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
@@ -47,7 +47,7 @@ export class ServerLinks implements ClientNetwork {
     listener: NetworkListener,
     log: (line: string) => void = () => {},
     makeLink: LinkMaker = () => undefined,
-    { wantsRelay, proof }: Pick<Greeting, 'wantsRelay' | 'proof'> = {},
+    { wantsRelay, proof }: Pick<Hello, 'wantsRelay' | 'proof'> = {},
   ) {
     this.#makeLink = makeLink;
     this.#known = new KnownService(service);
@@ -114,7 +114,7 @@ export class ServerLinks implements ClientNetwork {
     return this.#links[server]?.trouble;
   }
 
-  greeting(server: number): Greeting | undefined {
+  greeting(server: number): Hello | undefined {
     return this.#links[server]?.greeting;
   }
 

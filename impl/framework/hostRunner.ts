@@ -10,7 +10,7 @@
  * Follows the loops in the Main of each service of IronFleet, which spin.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Host, Io, MessageInPieces, Received, Wake } from './io.ts';
+import type { ChunkedMessage, Host, Io, Received, Wake } from './io.ts';
 import { OrderedIo } from './orderedIo.ts';
 import { sendInPieces } from './pieces.ts';
 
@@ -292,7 +292,7 @@ class World implements Io {
     this.#network.send(dst, bytes);
   }
 
-  sendInPieces(dst: EndPoint, begin: () => MessageInPieces): void {
+  sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
     sendInPieces(this.#network, dst, begin);
   }
 }

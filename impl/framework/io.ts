@@ -20,7 +20,7 @@ export interface Received {
  * A message that is written while it is sent. What it says is fixed when it is begun, however the host
  * changes afterwards.
  */
-export interface MessageInPieces {
+export interface ChunkedMessage {
   /** All but the header, asked for one after the other; `return` is called if not all are wanted. */
   readonly pieces: Iterator<Uint8Array>;
   /**
@@ -45,7 +45,7 @@ export interface Io {
    * loses the message if another is still on its way there. `begin` is called within the step, if at
    * all. Use the function `sendInPieces`, which also does it where this is missing.
    */
-  sendInPieces?(dst: EndPoint, begin: () => MessageInPieces): void;
+  sendInPieces?(dst: EndPoint, begin: () => ChunkedMessage): void;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { MessageInPieces } from './io.ts';
+import type { ChunkedMessage } from './io.ts';
 import {
   decodePiece,
   encodePiece,
@@ -18,7 +18,7 @@ const read = (frame: Uint8Array): PieceFrame => {
 };
 
 /** A message of pieces that are so long, whose header tells how many were asked for. */
-class Written implements MessageInPieces {
+class Written implements ChunkedMessage {
   readonly pieces: Iterator<Uint8Array>;
   asked = 0;
   hasReturned = false;

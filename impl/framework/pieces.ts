@@ -12,14 +12,14 @@
  *     mark (7 bytes), kind, the transfer's number (8), the piece's place or how many have come (8)
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Io, MessageInPieces, Received } from './io.ts';
+import type { ChunkedMessage, Io, Received } from './io.ts';
 import { nonce } from './nonce.ts';
 
 /** Sends a message in pieces, or as a whole where the world takes no pieces. */
 export function sendInPieces(
   io: Omit<Io, 'readClock'>,
   dst: EndPoint,
-  begin: () => MessageInPieces,
+  begin: () => ChunkedMessage,
 ): void {
   if (io.sendInPieces !== undefined) {
     io.sendInPieces(dst, begin);
@@ -30,7 +30,7 @@ export function sendInPieces(
 }
 
 /** The whole message; nothing if it cannot be sent. */
-export function joinPieces(message: MessageInPieces): Uint8Array | undefined {
+export function joinPieces(message: ChunkedMessage): Uint8Array | undefined {
   const { pieces } = message;
   const rest: Uint8Array[] = [];
   for (let next = pieces.next(); !next.done; next = pieces.next()) rest.push(next.value);
@@ -183,7 +183,7 @@ export class PieceSender {
   }
 
   /** Sends a message, if none is on its way. */
-  send(message: MessageInPieces): void {
+  send(message: ChunkedMessage): void {
     this.begin(new PiecesOfMessage(message));
   }
 
@@ -302,12 +302,12 @@ const lengthOf = (frame: readonly Uint8Array[]): number =>
 
 /** A message that is written while it is sent. */
 class PiecesOfMessage implements Transfer {
-  readonly #message: MessageInPieces;
+  readonly #message: ChunkedMessage;
   /** What did not fit into the frame any more that a piece began in. */
   #rest: Uint8Array | undefined;
   #isWritten = false;
 
-  constructor(message: MessageInPieces) {
+  constructor(message: ChunkedMessage) {
     this.#message = message;
   }
 

@@ -10,7 +10,7 @@ import type { Socket } from 'node:net';
 import { decodePiece, isPieceFrame, type PieceFrame } from '../framework/pieces.ts';
 import { endGently } from './farewell.ts';
 import type { FrameReader } from './frame.ts';
-import { type Greeting, GreetingReader, isGreeting } from './greeting.ts';
+import { GreetingReader, type Hello, isGreeting } from './hello.ts';
 import type { Inbox, Inboxes, InboxOwner, Standing } from './inboxes.ts';
 import type { Opened } from './opening.ts';
 import { isRelayFrame } from './relay.ts';
@@ -28,7 +28,7 @@ export interface ConnectionListener {
   /** The peer has sent something. */
   heard(): void;
   /** The peer has told about itself, or has news. */
-  greeted(connection: Connection, greeting: Greeting): void;
+  greeted(connection: Connection, greeting: Hello): void;
   /** The peer's first frame was a message, and no greeting. */
   omittedGreeting(): void;
   /** A piece of a message, or an answer to one, has come. */

@@ -7,7 +7,7 @@
  */
 import type { Socket } from 'node:net';
 import { joinFrames } from './frame.ts';
-import { encodeGreeting, GreetingReader, isGreeting, MAX_GREETING_FRAME } from './greeting.ts';
+import { encodeHello, GreetingReader, isGreeting, MAX_GREETING_FRAME } from './hello.ts';
 import type { Opened } from './opening.ts';
 import type { TransportLimits } from './transportLimits.ts';
 
@@ -54,7 +54,7 @@ export class Farewells {
         }
         if (greetings.read(frame) === undefined) continue;
         socket.off('data', onData);
-        for (const piece of joinFrames(encodeGreeting({ refusal }))) socket.write(piece);
+        for (const piece of joinFrames(encodeHello({ refusal }))) socket.write(piece);
         endGently(socket, this.#limits);
         return;
       }

@@ -5,11 +5,11 @@
  * and before it is relayed.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Greeting } from './greeting.ts';
+import type { Hello } from './hello.ts';
 
 export interface Gate {
   /** Why a client that greets like this is refused, if it is. */
-  objectionTo(client: EndPoint, greeting: Greeting): string | undefined;
+  objectionTo(client: EndPoint, greeting: Hello): string | undefined;
   /** Gives what the host is to receive for these messages. `isInner` says that the client is in this process. */
   pass(client: EndPoint, messages: readonly Uint8Array[], isInner: boolean): readonly Uint8Array[];
   /** The host will receive this message, which has passed the gate of another server. */

@@ -11,7 +11,7 @@ import {
 } from '../../harness/testing/transports.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame } from './frame.ts';
-import { encodeGreeting, GreetingReader, type NamedParameters } from './greeting.ts';
+import { encodeHello, GreetingReader, type NamedParameters } from './hello.ts';
 import type { Transport } from './transport.ts';
 import { DEFAULT_LIMITS } from './transportLimits.ts';
 
@@ -165,7 +165,7 @@ describe('a client', () => {
     onFrames(socket, (frames) => {
       for (const frame of frames) greetings.push(reader.read(frame));
     });
-    for (const frame of encodeGreeting({})) socket.write(encodeFrame(frame));
+    for (const frame of encodeHello({})) socket.write(encodeFrame(frame));
     return { socket, greetings };
   }
 
@@ -218,7 +218,7 @@ describe('a client', () => {
     const server = await start(0, MINE);
     const { socket } = await greet(server, 'one');
     for (let count = 0; count < 32; count++) {
-      for (const frame of encodeGreeting({})) socket.write(encodeFrame(frame));
+      for (const frame of encodeHello({})) socket.write(encodeFrame(frame));
     }
     await gone(socket);
     expect(bench.log.join()).toContain('it greets too often');

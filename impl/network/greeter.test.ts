@@ -6,7 +6,7 @@ import { type ServerIdentity, type ServiceIdentity, serversByPlace } from '../id
 import { signService } from '../identity/signService.ts';
 import { PeerStores } from '../storage/peerStores.ts';
 import { Greeter } from './greeter.ts';
-import { type Greeting, GreetingReader } from './greeting.ts';
+import { GreetingReader, type Hello } from './hello.ts';
 import { KnownService } from './knownService.ts';
 import { DEFAULT_LIMITS } from './transportLimits.ts';
 
@@ -30,7 +30,7 @@ beforeAll(async () => {
 });
 
 /** What a server tells others of a changed service, by the longest message that they take. */
-function told(payloadBytes: number): Greeting {
+function told(payloadBytes: number): Hello {
   const known = new KnownService(service);
   const greeter = new Greeter(parameters, { ...DEFAULT_LIMITS, payloadBytes }, known, () => {});
   expect(known.hear(file)).toBe(undefined);

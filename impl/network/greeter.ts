@@ -10,13 +10,7 @@ import { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import type { HostStatus } from '../framework/io.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
 import type { PeerStores, StoreIds } from '../storage/peerStores.ts';
-import {
-  difference,
-  encodeGreeting,
-  type Greeting,
-  isReadable,
-  type NamedParameters,
-} from './greeting.ts';
+import { difference, encodeHello, type Hello, isReadable, type NamedParameters } from './hello.ts';
 import type { KnownService } from './knownService.ts';
 import type { Peer } from './peer.ts';
 import type { TransportLimits } from './transportLimits.ts';
@@ -120,7 +114,7 @@ export class Greeter {
   }
 
   /** What every peer is told. */
-  get terms(): Greeting {
+  get terms(): Hello {
     const { clientPayloadBytes } = this.#limits;
     const { known, required = 1 } = this.versions ?? {};
     return {
@@ -135,14 +129,14 @@ export class Greeter {
   }
 
   /** Leaves out what would make the greeting too long. */
-  #encode(more: Greeting, longest?: number): readonly Uint8Array[] {
+  #encode(more: Hello, longest?: number): readonly Uint8Array[] {
     const greeting = { ...this.terms, ...more };
     const members = this.#known.file;
     for (const all of [{ ...greeting, members }, greeting]) {
-      const frames = encodeGreeting(all, longest);
+      const frames = encodeHello(all, longest);
       if (isReadable(frames)) return frames;
     }
-    return encodeGreeting({ ...greeting, stores: undefined }, longest);
+    return encodeHello({ ...greeting, stores: undefined }, longest);
   }
 
   /** Tells people something that they should know. */
@@ -155,7 +149,7 @@ export class Greeter {
   }
 
   /** Why a server that greets like this is refused, if it is. */
-  objectionTo(server: ServerIdentity, greeting: Greeting): string | undefined {
+  objectionTo(server: ServerIdentity, greeting: Hello): string | undefined {
     clearTimeout(this.#omissions.get(server.endPoint));
     this.#omissions.delete(server.endPoint);
     const outdated = this.#objectionToVersion(greeting);
@@ -178,7 +172,7 @@ export class Greeter {
     return objection;
   }
 
-  #objectionToVersion({ knowsRequests = 1, parameters }: Greeting): string | undefined {
+  #objectionToVersion({ knowsRequests = 1, parameters }: Hello): string | undefined {
     if (this.versions === undefined) return undefined;
     const { known, required } = this.versions;
     if (knowsRequests < required)
@@ -187,14 +181,14 @@ export class Greeter {
     return isLater ? 'uses requests that the release of this server lacks' : undefined;
   }
 
-  #withoutVersion(greeting: Greeting): Greeting {
+  #withoutVersion(greeting: Hello): Hello {
     if (this.versions === undefined || greeting.parameters === undefined) return greeting;
     const { [REQUESTS_VERSION]: _, ...parameters } = greeting.parameters;
     return { ...greeting, parameters };
   }
 
   /** What the greeting says of stores is written down before anything else is taken from the server. */
-  #objectionToStore({ endPoint }: ServerIdentity, { stores }: Greeting): string | undefined {
+  #objectionToStore({ endPoint }: ServerIdentity, { stores }: Hello): string | undefined {
     if (stores === undefined) return undefined;
     if (this.#stores === undefined) {
       this.#toldEarly.set(endPoint, stores);

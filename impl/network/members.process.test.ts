@@ -10,8 +10,8 @@ import {
 import { fingerprint, type PrivateIdentity, type ServiceIdentity } from '../identity/identity.ts';
 import { signService } from '../identity/signService.ts';
 import { encodeFrame } from './frame.ts';
-import { encodeGreeting, type Greeting, GreetingReader, isGreeting } from './greeting.ts';
 import { handshakeOf } from './handshake.ts';
+import { encodeHello, GreetingReader, type Hello, isGreeting } from './hello.ts';
 import type { Opened } from './opening.ts';
 import type { Transport } from './transport.ts';
 import { DEFAULT_LIMITS } from './transportLimits.ts';
@@ -59,13 +59,13 @@ const meet = (server: Transport, { text }: { readonly text: string }) =>
   server.meet(Buffer.from(text), true);
 
 /** A bare connection with the first server, and the greetings that come back. */
-async function greet(me: PrivateIdentity, greeting: Greeting) {
+async function greet(me: PrivateIdentity, greeting: Hello) {
   const [server] = first.servers;
   if (server === undefined) throw new Error('there is no server');
   const { socket, reader } = await new Promise<Opened>((opened, failed) => {
     handshakeOf(first, me, DEFAULT_LIMITS).dial(server, { opened, failed });
   });
-  const greetings: (Greeting | undefined)[] = [];
+  const greetings: (Hello | undefined)[] = [];
   const texts = new GreetingReader();
   const read = (): void => {
     for (let frame = reader.next(); frame; frame = reader.next()) {
@@ -78,7 +78,7 @@ async function greet(me: PrivateIdentity, greeting: Greeting) {
     read();
   });
   read();
-  const say = (what: Greeting) => encodeGreeting(what).map((one) => socket.write(encodeFrame(one)));
+  const say = (what: Hello) => encodeHello(what).map((one) => socket.write(encodeFrame(one)));
   say(greeting);
   return { socket, greetings, say };
 }

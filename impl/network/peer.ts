@@ -12,13 +12,13 @@
  * and in that a connection that seems stuck is not relied upon.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { MessageInPieces } from '../framework/io.ts';
+import type { ChunkedMessage } from '../framework/io.ts';
 import { type PieceFrame, PieceSender } from '../framework/pieces.ts';
 import type { ServerIdentity } from '../identity/identity.ts';
 import { Connection, type ConnectionListener } from './connection.ts';
 import { Dialler, type DiallerOwner } from './dialler.ts';
 import type { Greeter } from './greeter.ts';
-import { encodeGreeting, type Greeting } from './greeting.ts';
+import { encodeHello, type Hello } from './hello.ts';
 import type { Standing } from './inboxes.ts';
 import { isLong, LongReceiver, LongSender } from './longMessage.ts';
 import type { Opened, OpeningFailure } from './opening.ts';
@@ -60,7 +60,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
   #wasConnected = false;
   #isGone = false;
   /** What a server has told last; nothing is in it if a message came first. */
-  #told: Greeting | undefined;
+  #told: Hello | undefined;
   /** Whether a client wants to be relayed, and whether that has begun; see `relay.ts`. */
   relaying: 'wanted' | 'begun' | undefined;
   readonly #pieces: PeerPieces;
@@ -101,7 +101,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
   }
 
   /** What a server has told last. */
-  get told(): Greeting | undefined {
+  get told(): Hello | undefined {
     return this.#told;
   }
 
@@ -184,7 +184,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
    * Sends a message in pieces, if the peer takes it so; says whether it does. It is lost if another
    * is on its way.
    */
-  sendInPieces(begin: () => MessageInPieces): boolean {
+  sendInPieces(begin: () => ChunkedMessage): boolean {
     if (!this.#pieces.isTaking) return false;
     if (this.#refusal !== undefined) this.#context.counters.droppedRefused++;
     else this.#pieces.send(begin);
@@ -312,7 +312,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
     if (this.#silence.isSilent && !this.#context.isRemoved) this.dial();
   }
 
-  greeted(connection: Connection, greeting: Greeting): void {
+  greeted(connection: Connection, greeting: Hello): void {
     const { greeter, limits, counters } = this.#context;
     if (greeter === undefined) return;
     if (greeting.members !== undefined) this.#context.hearMembers(this, greeting.members);
@@ -322,7 +322,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
       : this.#context.gate?.objectionTo(this.endPoint, greeting);
     if (objection !== undefined) {
       counters.refused.unknownKey++;
-      connection.refuse(limits, encodeGreeting({ refusal: objection }));
+      connection.refuse(limits, encodeHello({ refusal: objection }));
       return;
     }
     const refusal = this.server && greeter.objectionTo(this.server, greeting);
@@ -446,13 +446,13 @@ export class PeerPieces {
     return this.#long.isBusy;
   }
 
-  greeted({ takesPieces, takesLong }: Greeting): void {
+  greeted({ takesPieces, takesLong }: Hello): void {
     this.isTaking = takesPieces === true;
     this.takesLong = takesLong === true;
   }
 
   /** Sends a message that is written meanwhile. It is lost if another is on its way. */
-  send(begin: () => MessageInPieces): void {
+  send(begin: () => ChunkedMessage): void {
     if (this.#written.isBusy) this.#context.counters.droppedQueueFull++;
     else this.#written.send(begin());
   }

@@ -18,8 +18,8 @@ import type { PeerStores } from '../storage/peerStores.ts';
 import { Farewells } from './farewell.ts';
 import type { Gate } from './gate.ts';
 import type { Greeter, Versions } from './greeter.ts';
-import { encodeGreeting } from './greeting.ts';
 import type { Handshake, Objection } from './handshake.ts';
+import { encodeHello } from './hello.ts';
 import type { Inboxes } from './inboxes.ts';
 import type { KnownService } from './knownService.ts';
 import type { ListenerOwner } from './listener.ts';
@@ -170,7 +170,7 @@ export class Peers implements PeerContext, ListenerOwner {
   /** Tells a client why it is refused, if it understands, and then ends its connections. */
   refuse(client: EndPoint, reason: string): void {
     const peer = this.#peers.get(client);
-    if (peer?.server === undefined) peer?.refuse(encodeGreeting({ refusal: reason }));
+    if (peer?.server === undefined) peer?.refuse(encodeHello({ refusal: reason }));
   }
 
   /** Ends all connections: gently at first, and after a moment by force. */

@@ -11,7 +11,7 @@ import {
 import type { Received } from '../framework/io.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';
-import { encodeGreeting, isGreeting } from './greeting.ts';
+import { encodeHello, isGreeting } from './hello.ts';
 import { encodeRelayed } from './relay.ts';
 import type { Transport } from './transport.ts';
 import type { TransportLimits } from './transportLimits.ts';
@@ -67,7 +67,7 @@ async function connect(server: Transport, wantsRelay = true) {
       else heard.push(Buffer.from(frame).toString());
     }
   });
-  for (const frame of encodeGreeting({ wantsRelay })) socket.write(encodeFrame(frame));
+  for (const frame of encodeHello({ wantsRelay })) socket.write(encodeFrame(frame));
   await until(() => isGreeted);
   const send = (...texts: readonly string[]): void => {
     socket.write(Buffer.concat(texts.map((text) => encodeFrame(Buffer.from(text)))));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { marshal } from '../rsl/messages.ts';
-import { encodeGreeting } from './greeting.ts';
+import { encodeHello } from './hello.ts';
 import { decodeRelayed, encodeRelayed, isRelayFrame } from './relay.ts';
 
 const MESSAGES = [
@@ -12,7 +12,7 @@ test('relayed messages are read as they were written', () => {
   const frame = encodeRelayed(MESSAGES);
   expect(isRelayFrame(frame)).toBe(true);
   expect(decodeRelayed(frame)).toEqual(MESSAGES);
-  const others = [marshal({ type: 'request', seqno: 1, request: frame }), ...encodeGreeting({})];
+  const others = [marshal({ type: 'request', seqno: 1, request: frame }), ...encodeHello({})];
   expect(others.map(isRelayFrame)).toEqual([false, false]);
 });
 

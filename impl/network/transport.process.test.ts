@@ -12,7 +12,7 @@ import {
 import { encodePiece, isPieceFrame } from '../framework/pieces.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';
-import { encodeGreeting } from './greeting.ts';
+import { encodeHello } from './hello.ts';
 import type { Transport } from './transport.ts';
 
 let identities: PrivateIdentity[];
@@ -228,7 +228,7 @@ describe('sending', () => {
         }
       });
       if (accepted.length > 1) return;
-      const greeting = encodeGreeting({ parameters, takesQuestions: true }, 16);
+      const greeting = encodeHello({ parameters, takesQuestions: true }, 16);
       for (const frame of greeting) socket.write(encodeFrame(frame));
     });
     await until(() => questions > 4 && server.reached.size === 1);

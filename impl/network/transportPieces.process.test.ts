@@ -10,7 +10,7 @@ import {
   until,
 } from '../../harness/testing/transports.ts';
 import { allocateAround, keepOnly } from '../framework/allocate.ts';
-import type { MessageInPieces } from '../framework/io.ts';
+import type { ChunkedMessage } from '../framework/io.ts';
 import { joinPieces } from '../framework/pieces.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 import type { Transport } from './transport.ts';
@@ -30,7 +30,7 @@ const endPoint = (index: number): string => identities[index]?.endPoint ?? '';
 const terms = { parameters: {}, warn: () => {} };
 
 /** So many pieces of 50,000 bytes. */
-const message = (count: number): MessageInPieces => ({
+const message = (count: number): ChunkedMessage => ({
   pieces: Array.from({ length: count }, (_, index) => new Uint8Array(50_000).fill(index)).values(),
   header: () => Uint8Array.of(0, count),
 });

@@ -4,7 +4,7 @@
  * The options of the original's servers, and what this project adds. Those that set parameters stand in parameters.ts.
  */
 import { flag, parseKeyValues, text } from '../commandLine/keyValue.ts';
-import type { NamedParameters } from '../network/greeting.ts';
+import type { NamedParameters } from '../network/hello.ts';
 import { RESP_OPTIONS } from '../resp/options.ts';
 import { COMMON_OPTIONS, ORIGINAL_OPTIONS, PROFILE } from '../server/commonOptions.ts';
 import { option } from '../server/optionHelp.ts';

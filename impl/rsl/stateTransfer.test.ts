@@ -3,7 +3,7 @@ import type { Travelling } from '../../harness/testing/hostsInMemory.ts';
 import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { KeyValueService } from '../apps/keyValue.ts';
-import type { Io, MessageInPieces, Received } from '../framework/io.ts';
+import type { ChunkedMessage, Io, Received } from '../framework/io.ts';
 import { joinPieces } from '../framework/pieces.ts';
 import { type Message, marshal, parse } from './messages.ts';
 import { COMPATIBLE, DEFAULT } from './parameters.ts';
@@ -98,7 +98,7 @@ test('a state is written while the replica goes on, and is that of the time when
   };
   for (const [index, key] of ['a', 'b', 'c'].entries()) set(index + 1, key);
   const { executor } = cluster.hosts[0];
-  const begun: MessageInPieces[] = [];
+  const begun: ChunkedMessage[] = [];
   const ask = marshal({
     type: 'appStateRequest',
     ballot: executor.maxBallotReflected,
@@ -111,7 +111,7 @@ test('a state is written while the replica goes on, and is that of the time when
     sendInPieces: (_, begin) => begun.push(begin(), begin()),
   };
   expect(cluster.hosts[0].step(io, 'packet')).toBe('supplyState');
-  const [now, later] = begun as [MessageInPieces, MessageInPieces];
+  const [now, later] = begun as [ChunkedMessage, ChunkedMessage];
   const told = joinPieces(now) as Uint8Array;
   for (const [index, key] of ['a', 'd', 'b'].entries()) set(index + 4, key);
   expect(joinPieces(later)).toEqual(told);

@@ -8,7 +8,7 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service } from '../apps/service.ts';
 import { deserializeInSteps, snapshotOf } from '../apps/snapshots.ts';
-import type { Io, MessageInPieces } from '../framework/io.ts';
+import type { ChunkedMessage, Io } from '../framework/io.ts';
 import { sendInPieces } from '../framework/pieces.ts';
 import { isBelow } from './ballot.ts';
 import type { Configuration } from './configuration.ts';
@@ -73,7 +73,7 @@ export function supplyState(
  * The state as it is when this is made. One that is too large is no reason to end: this replica goes
  * on, and only those that have fallen behind cannot.
  */
-class StateInPieces implements MessageInPieces, Iterator<Uint8Array> {
+class StateInPieces implements ChunkedMessage, Iterator<Uint8Array> {
   readonly #replica: Transferring;
   readonly #told: Told;
   #app: Iterator<Uint8Array> | undefined;

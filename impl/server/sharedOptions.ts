@@ -13,7 +13,7 @@ import {
 import { flag, wholeNumber } from '../commandLine/keyValue.ts';
 import { byteCount, milliseconds } from '../commandLine/quantity.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import type { NamedParameters } from '../network/greeting.ts';
+import type { NamedParameters } from '../network/hello.ts';
 import { option, type ServerOption } from './optionHelp.ts';
 
 const KINDS = {

@@ -16,11 +16,11 @@ import type { Network } from '../framework/hostRunner.ts';
 import type { Host } from '../framework/io.ts';
 import { DataNote } from './dataNote.ts';
 import { DurableNetwork, type WriteTrace } from './durableNetwork.ts';
+import { DurableStore } from './durableStore.ts';
 import { FolderLock, LockedNetwork } from './folderLock.ts';
 import { type Manifest, readManifest, type StoreIdentity } from './manifest.ts';
 import { type FlushCalls, NodeDisk } from './nodeDisk.ts';
 import { PeerStores } from './peerStores.ts';
-import { Store } from './store.ts';
 
 export interface DataSettings {
   readonly folder: string;
@@ -29,7 +29,7 @@ export interface DataSettings {
 }
 
 export class DataFolder {
-  readonly store: Store;
+  readonly store: DurableStore;
   readonly peers: PeerStores;
   /** Why it could not be noted beside the private key that the server has data, if so. */
   unnoted: string | undefined;
@@ -39,7 +39,7 @@ export class DataFolder {
   #network: DurableNetwork | undefined;
 
   private constructor(
-    store: Store,
+    store: DurableStore,
     peers: PeerStores,
     path: string,
     note: DataNote,
@@ -70,7 +70,7 @@ export class DataFolder {
     try {
       const note = new DataNote(keyFile);
       const disk = new NodeDisk(path, { beforeChange: () => lock.require(), warn, calls });
-      const store = Store.open(disk, identity, randomUUID());
+      const store = DurableStore.open(disk, identity, randomUUID());
       note.requireLatest(store, path);
       const peers = new PeerStores(disk, identity.host, store);
       return new DataFolder(store, peers, path, note, lock);

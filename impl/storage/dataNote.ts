@@ -9,9 +9,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { NotYetError, UsageError } from '../commandLine/usageError.ts';
 import { replaceFile, takeNow } from './disk.ts';
+import type { DurableStore } from './durableStore.ts';
 import { REPLACEMENT } from './manifest.ts';
 import { NodeDisk } from './nodeDisk.ts';
-import type { Store } from './store.ts';
 
 /** What to do with a server that lacks its latest data. */
 export const LOST_DATA =
@@ -37,7 +37,7 @@ export class DataNote {
   }
 
   /** Throws a {@link UsageError} if the server has had another store than this, or a later state of it. */
-  requireLatest(store: Store, folder: string): void {
+  requireLatest(store: DurableStore, folder: string): void {
     const noted = this.#read();
     if (noted === undefined || (noted.id === store.id && noted.log <= store.lastLog)) return;
     const isOlder = noted.id === store.id;
@@ -62,7 +62,7 @@ export class DataNote {
   }
 
   /** Throws where it cannot be written. */
-  write(store: Store, folder: string): void {
+  write(store: DurableStore, folder: string): void {
     const noted: Noted = { id: store.id, folder, log: store.lastLog };
     const disk = new NodeDisk(dirname(this.#path));
     takeNow(replaceFile(disk, basename(this.#path), `${JSON.stringify(noted)}\n`));

@@ -3,7 +3,7 @@ import { SimulatedDisk } from '../../harness/simulation/simulatedDisk.ts';
 import { Ledger } from '../../harness/testing/ledger.ts';
 import { ListedNetwork } from '../../harness/testing/scriptedHosts.ts';
 import { DurableNetwork } from './durableNetwork.ts';
-import { Store } from './store.ts';
+import { DurableStore } from './durableStore.ts';
 
 let flushes: (() => void)[];
 let events: string[];
@@ -19,7 +19,7 @@ beforeEach(() => {
     if (failing && operation === 'flush') throw new Error('EIO');
   };
   const disk = new SimulatedDisk({ before, flushing: (end) => flushes.push(end) });
-  const store = Store.open(disk, { service: 's', host: 'h', parameters: {} }, 'id');
+  const store = DurableStore.open(disk, { service: 's', host: 'h', parameters: {} }, 'id');
   const ledger = new Ledger();
   store.recover(ledger);
   arrived = new ListedNetwork(events);

@@ -7,9 +7,9 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { DurableHost } from '../framework/durable.ts';
 import type { Network } from '../framework/hostRunner.ts';
-import type { MessageInPieces, Received } from '../framework/io.ts';
+import type { ChunkedMessage, Received } from '../framework/io.ts';
 import { sendInPieces } from '../framework/pieces.ts';
-import type { Store } from './store.ts';
+import type { DurableStore } from './durableStore.ts';
 import { WriteAhead } from './writeAhead.ts';
 
 /** How much of a whole state is written at once. */
@@ -29,7 +29,7 @@ export interface WriteTrace {
 
 export class DurableNetwork implements Network {
   readonly #network: Network;
-  readonly #store: Store;
+  readonly #store: DurableStore;
   readonly #queue: WriteAhead;
   #failure: Error | undefined;
   /** When pieces of a whole state were last written, and when the next will be. */
@@ -38,7 +38,7 @@ export class DurableNetwork implements Network {
   onWaiting: () => void = () => {};
 
   /** `trace` is told which packets' records are about to be written, and as which batch. */
-  constructor(network: Network, host: DurableHost, store: Store, trace?: WriteTrace) {
+  constructor(network: Network, host: DurableHost, store: DurableStore, trace?: WriteTrace) {
     this.#network = network;
     this.#store = store;
     this.#queue = new WriteAhead(host, store);
@@ -75,7 +75,7 @@ export class DurableNetwork implements Network {
     this.#network.send(dst, bytes);
   }
 
-  sendInPieces(dst: EndPoint, begin: () => MessageInPieces): void {
+  sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
     sendInPieces(this.#network, dst, begin);
   }
 

@@ -26,7 +26,7 @@ import { join, resolve } from 'node:path';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { Network } from '../framework/hostRunner.ts';
-import type { MessageInPieces, Received } from '../framework/io.ts';
+import type { ChunkedMessage, Received } from '../framework/io.ts';
 import { sendInPieces } from '../framework/pieces.ts';
 import {
   expires,
@@ -302,7 +302,7 @@ export class LockedNetwork implements Network {
     this.#network.send(dst, bytes);
   }
 
-  sendInPieces(dst: EndPoint, begin: () => MessageInPieces): void {
+  sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
     this.#lock.require();
     sendInPieces(this.#network, dst, begin);
   }

@@ -1,20 +1,24 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { SimulatedDisk } from '../../harness/simulation/simulatedDisk.ts';
 import { Ledger } from '../../harness/testing/ledger.ts';
-import { Store } from './store.ts';
+import { DurableStore } from './durableStore.ts';
 import { WriteAhead } from './writeAhead.ts';
 
 const IDENTITY = { service: 'IronLedger', host: 'server1', parameters: {} };
 
 let flushes: (() => void)[];
-let store: Store;
+let store: DurableStore;
 let queue: WriteAhead;
 let readyCalls: number;
 
 beforeEach(() => {
   flushes = [];
   readyCalls = 0;
-  store = Store.open(new SimulatedDisk({ flushing: (end) => flushes.push(end) }), IDENTITY, 'id');
+  store = DurableStore.open(
+    new SimulatedDisk({ flushing: (end) => flushes.push(end) }),
+    IDENTITY,
+    'id',
+  );
   const ledger = new Ledger();
   store.recover(ledger);
   queue = new WriteAhead(ledger, store);
@@ -68,7 +72,7 @@ describe('the queue before a durable host', () => {
 
   test('writes a long record in parts, beside all others', () => {
     const disk = new SimulatedDisk({ flushing: (end) => flushes.push(end) });
-    store = Store.open(disk, IDENTITY, 'id');
+    store = DurableStore.open(disk, IDENTITY, 'id');
     store.recover(new Ledger());
     queue = new WriteAhead(new Ledger(), store, 12);
     arrive('a long record', 'a');
@@ -84,7 +88,7 @@ describe('the queue before a durable host', () => {
     expect(received).toEqual(['a', 'b', 'c', 'd', 'e', 'a long record', 'f']);
     expect(wasQuiet).toEqual([false, false, false, false, true, true]);
     const ledger = new Ledger();
-    Store.open(disk, IDENTITY, 'id').recover(ledger);
+    DurableStore.open(disk, IDENTITY, 'id').recover(ledger);
     expect(ledger.records).toEqual(received);
   });
 

@@ -14,8 +14,8 @@
 import type { DurableHost, RecordParts } from '../framework/durable.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { Received } from '../framework/io.ts';
+import type { DurableStore } from './durableStore.ts';
 import { cutPart, lengthOf } from './longRecords.ts';
-import type { Store } from './store.ts';
 
 /** How many packets wait at most before no more should be taken from the network. */
 const MAX_HELD = 16_384;
@@ -35,7 +35,7 @@ interface Held {
 
 export class WriteAhead {
   readonly #host: Pick<DurableHost, 'recordOf'>;
-  readonly #store: Store;
+  readonly #store: DurableStore;
   /** Packets that leave no record. */
   readonly #others = new Fifo<Received>();
   /** Packets whose records wait to be written. */
@@ -54,7 +54,7 @@ export class WriteAhead {
   /** Called when packets are ready after a flush. */
   onReady: () => void = () => {};
 
-  constructor(host: Pick<DurableHost, 'recordOf'>, store: Store, longBytes = LONG_BYTES) {
+  constructor(host: Pick<DurableHost, 'recordOf'>, store: DurableStore, longBytes = LONG_BYTES) {
     this.#host = host;
     this.#store = store;
     this.#longBytes = longBytes;

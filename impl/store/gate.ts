@@ -14,7 +14,7 @@ import type { Store } from '../apps/store.ts';
 import { encodeRequest } from '../apps/storeMessages.ts';
 import { isGenuine, keyIn } from '../identity/proof.ts';
 import type { Gate } from '../network/gate.ts';
-import type { Greeting } from '../network/greeting.ts';
+import type { Hello } from '../network/hello.ts';
 import type { Transport } from '../network/transport.ts';
 import { HEADER } from '../rsl/client/messages.ts';
 import { CASE, marshal, parse, READ } from '../rsl/messages.ts';
@@ -62,7 +62,7 @@ export class StoreGate implements Gate {
   }
 
   /** A client without a proof may stay: the greeting tells it how the server is doing. */
-  objectionTo(client: EndPoint, { proof }: Greeting): string | undefined {
+  objectionTo(client: EndPoint, { proof }: Hello): string | undefined {
     if (!this.#hasUsers || proof === undefined || this.#roles.has(client)) return undefined;
     const role = this.#roleOfKey(keyIn(proof));
     if (role === undefined || !isGenuine(proof, client, this.#transport.service))

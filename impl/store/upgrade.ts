@@ -15,16 +15,16 @@ import { CLIENT_VERSION, LATEST_VERSION } from '../../spec/apps/storeMessages.ts
 import { REQUESTS_VERSION } from '../apps/service.ts';
 import type { Store } from '../apps/store.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import type { Greeting } from '../network/greeting.ts';
+import type { Hello } from '../network/hello.ts';
 import type { Transport } from '../network/transport.ts';
-import type { Store as Data } from '../storage/store.ts';
+import type { DurableStore as Data } from '../storage/durableStore.ts';
 import type { OwnRequests } from './ownRequests.ts';
 import type { Setup } from './setup.ts';
 
 /** How often a server looks at what the others have told, until the upgrade is done; in milliseconds. */
 const LOOK_MS = 50;
 
-const requiredBy = (told: Greeting | undefined): number =>
+const requiredBy = (told: Hello | undefined): number =>
   Number(told?.parameters?.[REQUESTS_VERSION] ?? 1);
 
 interface Upgraded {

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { withDirectory } from '../../harness/testing/traces.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { Io } from '../framework/io.ts';
-import type { Store } from '../storage/store.ts';
+import type { DurableStore } from '../storage/durableStore.ts';
 import { TraceWriter, tracedStorage } from './traceWriter.ts';
 
 const HEADER = {
@@ -367,7 +367,7 @@ test('the trace is told of a write before it is on disk, with its number', () =>
     isLong: false,
     write: (record: unknown) => events.push(record),
     save: (pieces: unknown) => events.push(pieces),
-  } as unknown as Store;
+  } as unknown as DurableStore;
   const recorder = { noteWrite: (write: number) => events.push(write) } as TraceWriter;
   const storage = tracedStorage(store, recorder);
   storage.write([Uint8Array.of(1)]);

@@ -23,7 +23,7 @@ import { oneLine } from '../commandLine/rateLimitedLog.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { Storage } from '../framework/durable.ts';
 import type { Io, Received } from '../framework/io.ts';
-import type { Store } from '../storage/store.ts';
+import type { DurableStore } from '../storage/durableStore.ts';
 import { PayloadWriter } from './payloads.ts';
 import { requireJson, StateWriter } from './stateWriter.ts';
 import {
@@ -385,7 +385,7 @@ export class TraceWriter {
  * Before anything is written to disk, the trace is told what it comes from. So no more than that can
  * be on disk without being in the trace.
  */
-export function tracedStorage(store: Store, recorder: TraceWriter | undefined): Storage {
+export function tracedStorage(store: DurableStore, recorder: TraceWriter | undefined): Storage {
   if (recorder === undefined) return store;
   return {
     write(record) {

@@ -14,7 +14,7 @@ import {
 } from '../../harness/testing/shtHosts.ts';
 import { simulate } from '../../harness/testing/simulate.ts';
 import { guardOfTaking, take } from '../../harness/testing/singleSteps.ts';
-import type { Act } from '../../refinement/framework/systemRefinement.ts';
+import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
@@ -99,8 +99,8 @@ describe('the protocol', () => {
 });
 
 /** All that hosts did in some behaviours. */
-const stepsIn = (config: ShtConfig): readonly Act<Host, Message>[] => {
-  const acts: Act<Host, Message>[] = [];
+const stepsIn = (config: ShtConfig): readonly SystemStep<Host, Message>[] => {
+  const acts: SystemStep<Host, Message>[] = [];
   for (const seed of [1, 2, 3]) {
     simulate(shtProtocol(config), seed, 600, {
       act: (act) => acts.push(deepFreeze(act)),
@@ -150,7 +150,7 @@ describe.each([...SERVICES, ...SHORT_LIVED].map((config) => [inWords(config), co
   'of %s',
   (_, config) => {
     const { protocol } = shtProtocol(config).refinement;
-    let acts: readonly Act<Host, Message>[];
+    let acts: readonly SystemStep<Host, Message>[];
     beforeAll(() => {
       acts = stepsIn(config);
     });

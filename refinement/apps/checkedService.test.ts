@@ -6,7 +6,7 @@ import type { Application } from '../../spec/apps/application.ts';
 import { counter } from '../../spec/apps/counter.ts';
 import { keyValue } from '../../spec/apps/keyValue.ts';
 import { ofBytes, toBytes } from '../framework/byteStrings.ts';
-import { ApplicationRefusal } from '../framework/refusal.ts';
+import { ApplicationViolation } from '../framework/violation.ts';
 import { checkedService } from './checkedService.ts';
 
 const INCREMENT = new Uint8Array(8);
@@ -35,7 +35,7 @@ function refusedFor(act: () => void): string | undefined {
     act();
     return undefined;
   } catch (error) {
-    if (error instanceof ApplicationRefusal) return error.clause;
+    if (error instanceof ApplicationViolation) return error.clause;
     throw error;
   }
 }

@@ -22,7 +22,7 @@ import type { Bytes } from '../../spec/framework/bytes.ts';
 import { type Difference, difference, show } from '../../spec/framework/difference.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import { endsIn, toBytes } from '../framework/byteStrings.ts';
-import { ApplicationRefusal } from '../framework/refusal.ts';
+import { ApplicationViolation } from '../framework/violation.ts';
 import { decoded, decodedDifference, type Meaning } from './decoded.ts';
 
 /** A class of checked services. */
@@ -30,7 +30,7 @@ export interface CheckedClass<S extends Service = Service> extends ServiceClass<
   deserializeInSteps(state: Uint8Array): Iterator<unknown, Checked<S>>;
   restore(pieces: Iterable<Uint8Array>): Checked<S>;
   /** The first refusal of a service of this class, if there was one. */
-  readonly refusal: ApplicationRefusal | undefined;
+  readonly refusal: ApplicationViolation | undefined;
   /** How many requests were compared, by all services of the class. */
   readonly requests: number;
 }
@@ -60,7 +60,7 @@ class Checking<S extends Service> implements CheckedClass<S> {
   readonly serviceName: string;
   readonly application: Application;
   readonly every: number;
-  refusal: ApplicationRefusal | undefined;
+  refusal: ApplicationViolation | undefined;
   /** How many requests were compared, by all services of the class. */
   requests = 0;
   readonly #serviceClass: ServiceClass<S>;
@@ -171,9 +171,9 @@ class Checking<S extends Service> implements CheckedClass<S> {
     action: string,
     law: string,
     { difference, about }: { difference?: Difference; about?: Uint8Array | undefined } = {},
-  ): ApplicationRefusal {
+  ): ApplicationViolation {
     const place = { host: this.serviceName, step: this.requests, action };
-    this.refusal = new ApplicationRefusal(place, { failed: law }, difference);
+    this.refusal = new ApplicationViolation(place, { failed: law }, difference);
     if (about === undefined) return this.refusal;
     const meaning = action === 'deserialize' ? 'state' : 'request';
     return this.refusal.about(show(decoded(this.application, meaning, toBytes(about)), MAX_ABOUT));

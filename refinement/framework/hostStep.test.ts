@@ -14,7 +14,7 @@ import type { LockState } from '../../impl/lock/host.ts';
 import type { Host } from '../../protocol/lock/host.ts';
 import { lockRefinement } from '../lock/service.ts';
 import { HostStepChecker, type ObservedIo, Readings } from './hostStep.ts';
-import type { Boundary } from './refusal.ts';
+import type { Boundary } from './violation.ts';
 
 const RING = ['a', 'b', 'c'];
 const PARAMETERS = { maxEpoch: 9, retryPeriod: 100, compatible: false };

@@ -1,10 +1,10 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { clause, explain, type Verdict } from '../../spec/framework/verdict.ts';
+import { invariantCheck } from './invariantCheck.ts';
 import { invariantTables } from './invariantTables.ts';
-import { lawList } from './laws.ts';
 import { type Invariants, quantifiers } from './quantifiers.ts';
-import type { Act } from './systemRefinement.ts';
+import type { SystemStep } from './systemRefinement.ts';
 
 /** A host that counts votes. */
 interface Teller {
@@ -13,7 +13,7 @@ interface Teller {
 }
 type Message = { readonly type: 'open' } | { readonly type: 'result'; readonly votes: number };
 interface Ghost {
-  readonly last: Act<Teller, Message> | undefined;
+  readonly last: SystemStep<Teller, Message> | undefined;
 }
 
 let asked: string[] = [];
@@ -79,11 +79,11 @@ function after(state: Teller, ...sends: Packet<Message>[]) {
   const last = { host: 0, action: 'count', before: BEFORE, packet: undefined, step };
   const whole = { states: [state, BEFORE], ghost: { last } };
   const refusals = [
-    lawList(hostInvariants)(state, whole, 0),
-    lawList(hostInvariants)(BEFORE, whole, 1),
-    lawList(stepInvariants)(BEFORE, state),
-    lawList(systemInvariants)(whole),
-    ...sends.map((packet) => lawList(packetInvariants)(packet, whole)),
+    invariantCheck(hostInvariants)(state, whole, 0),
+    invariantCheck(hostInvariants)(BEFORE, whole, 1),
+    invariantCheck(stepInvariants)(BEFORE, state),
+    invariantCheck(systemInvariants)(whole),
+    ...sends.map((packet) => invariantCheck(packetInvariants)(packet, whole)),
   ];
   const broken = refusals.flatMap((refusal) => refusal?.failed ?? []);
   return { asked, broken };
@@ -139,7 +139,7 @@ test('without a step everything is evaluated', () => {
 
 test('a refusal says what the step changed in the parts that the statement depends on', () => {
   const box = { open: true, votes: new Map() };
-  const refusal = lawList(stepInvariants)(BEFORE, { epoch: 2, box });
+  const refusal = invariantCheck(stepInvariants)(BEFORE, { epoch: 2, box });
   expect(explain(refusal)).toMatch(/✗ step\n +changed +box: .*"x" → 1.* → .*Map \{\}\}$/);
 });
 

@@ -11,10 +11,10 @@
 
 import { tellChanges } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
-import { forAll, type Refusal, type Verdict, withDetails } from '../../spec/framework/verdict.ts';
-import { type LawList, type Laws, withCheck } from './laws.ts';
+import { forAll, type Verdict, type Violation, withDetails } from '../../spec/framework/verdict.ts';
+import { type InvariantCheck, type NamedInvariants, withCheck } from './invariantCheck.ts';
 import { type Invariants, SENT, type Statement } from './quantifiers.ts';
-import type { Act, SystemRefinement } from './systemRefinement.ts';
+import type { SystemRefinement, SystemStep } from './systemRefinement.ts';
 
 /** One bit for each part of a host, or for each type of messages. */
 type Bits = number;
@@ -43,7 +43,7 @@ const SHOWN = 4;
 export function invariantTables<
   State extends object,
   Message extends { readonly type: string },
-  Ghost extends { readonly last?: Act<State, Message> | undefined },
+  Ghost extends { readonly last?: SystemStep<State, Message> | undefined },
 >(
   senderOf: (packet: Packet<Message>, ghost: Ghost) => number | undefined,
   modules: readonly Invariants<State, Message, Ghost>[],
@@ -116,8 +116,8 @@ const entriesOf = <State, Message, Ghost, Form extends keyof Statement<State, Me
 function table<Predicate, Subject extends readonly unknown[]>(
   statements: readonly Entry<Predicate, readonly string[]>[],
   bits: ReadonlyMap<string, Bits>,
-  checkOf: (entries: readonly Entry<Predicate>[]) => LawList<Subject>,
-): Laws<Subject> {
+  checkOf: (entries: readonly Entry<Predicate>[]) => InvariantCheck<Subject>,
+): NamedInvariants<Subject> {
   const entries = statements.map((statement) => ({
     ...statement,
     dependsOn: statement.dependsOn.reduce((all, name) => all | (bits.get(name) ?? 0), 0),
@@ -133,9 +133,9 @@ function table<Predicate, Subject extends readonly unknown[]>(
 function firstBroken<Subject extends readonly unknown[]>(
   entries: readonly Entry<(...subject: Subject) => Verdict>[],
   changes: Bits,
-  act: Act<object, unknown> | typeof STEP | undefined,
+  act: SystemStep<object, unknown> | typeof STEP | undefined,
   ...subject: Subject
-): Refusal | undefined {
+): Violation | undefined {
   for (const { number, dependsOn, names, holds } of entries) {
     const refusal = (dependsOn & changes) === 0 ? undefined : holds(...subject);
     if (refusal === undefined) continue;
@@ -146,7 +146,7 @@ function firstBroken<Subject extends readonly unknown[]>(
   return undefined;
 }
 
-const withChanges = (refusal: Refusal, parts: readonly string[], states: readonly unknown[]) =>
+const withChanges = (refusal: Violation, parts: readonly string[], states: readonly unknown[]) =>
   withDetails(refusal, () => {
     const [before, after] = states.map(Object);
     const changes = parts.flatMap((part) => [...tellChanges(before[part], after[part], part)]);

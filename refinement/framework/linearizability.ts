@@ -27,7 +27,7 @@ import { findOrder, type SearchLimits } from './linearizing/search.ts';
 import { partUpTo, shortest, upTo } from './linearizing/shortest.ts';
 import { type SweepLimits, sweep } from './linearizing/sweep.ts';
 import { type CallTable, Timeline } from './linearizing/timeline.ts';
-import { HistoryRefusal } from './refusal.ts';
+import { HistoryViolation } from './violation.ts';
 
 /** A call as its client has seen it. All times are by the same clock, in any unit. */
 export interface Call {
@@ -126,7 +126,7 @@ export interface ImpossibleCall {
   readonly call: Call;
   readonly request: string;
   readonly reply: string;
-  readonly refusal: HistoryRefusal;
+  readonly refusal: HistoryViolation;
 }
 
 /** The calls of a history. */
@@ -142,7 +142,7 @@ export interface HistoryContent {
 /** The result of a check. */
 export type HistoryOutcome =
   | { readonly verdict: 'linearizable' }
-  | { readonly verdict: 'refused'; readonly refusal: HistoryRefusal }
+  | { readonly verdict: 'refused'; readonly refusal: HistoryViolation }
   /** These partitions could not be decided; all others are linearizable. */
   | { readonly verdict: 'undecided'; readonly partitions: readonly string[] };
 
@@ -289,7 +289,7 @@ export class History {
       for (const name of undecided) {
         const partition = this.#partitions.get(name) as Partition;
         const outcome = this.#checkPartition(name, partition, options, { share, isLast });
-        if (outcome instanceof HistoryRefusal) return { verdict: 'refused', refusal: outcome };
+        if (outcome instanceof HistoryViolation) return { verdict: 'refused', refusal: outcome };
         if (outcome === 'undecided') left.push(name);
         if (outcome === 'undecided' && !isLast) continue;
         checked += partition.op.length;
@@ -333,14 +333,14 @@ export class History {
 
   #impossibleCall(call: Call, { request, reply, message }: ImpossibleReply): ImpossibleCall {
     const place = { host: call.client, step: this.#calls - 1, action: request };
-    const refusal = new HistoryRefusal(place, { failed: message }, [`    answer    ${reply}`]);
+    const refusal = new HistoryViolation(place, { failed: message }, [`    answer    ${reply}`]);
     return { call, request, reply, refusal };
   }
 
   #refuseViolation(
     { law, about, calls, details = [] }: Violation,
     options: HistoryOptions,
-  ): HistoryRefusal {
+  ): HistoryViolation {
     const inOrder = [...new Set(calls)].sort((a, b) => a.invoked - b.invoked);
     this.#partitions.delete(about);
     for (const call of inOrder) this.#place({ ...call, partition: about });
@@ -356,11 +356,11 @@ export class History {
     partition: Partition,
     options: HistoryOptions,
     { share, isLast }: { readonly share: number; readonly isLast: boolean },
-  ): 'linearizable' | 'undecided' | HistoryRefusal {
+  ): 'linearizable' | 'undecided' | HistoryViolation {
     const { limits = LIMITS } = options;
     const isOver = isLast ? options.isOver : undefined;
     const model = this.#model;
-    const refuseAs = (cause: Cause): HistoryRefusal =>
+    const refuseAs = (cause: Cause): HistoryViolation =>
       this.#refuse({ partition: name, table: partition, ...cause }, options);
     const judge = model.judge?.bind(model);
     if (judge !== undefined) {
@@ -371,7 +371,7 @@ export class History {
     }
     const table = withoutNames(partition, model);
     const timeline = new Timeline(table);
-    const refuseAt = (place: number, cause: Contradiction | undefined): HistoryRefusal =>
+    const refuseAt = (place: number, cause: Contradiction | undefined): HistoryViolation =>
       refuseAs({ law: LAW, row: timeline.rowOfReply(place), ...cause });
     const search = { ...searchLimits(limits.search, share, timeline.calls), isOver };
     const found = findOrder(timeline, model, search);
@@ -395,7 +395,7 @@ export class History {
   #refuse(
     stuck: Omit<Stuck, 'clients' | 'showTime'>,
     { showTime = String }: HistoryOptions,
-  ): HistoryRefusal {
+  ): HistoryViolation {
     return refuse(this.#model, { ...stuck, clients: [...this.#clients.keys()], showTime });
   }
 }

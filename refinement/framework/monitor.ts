@@ -6,15 +6,15 @@
  *
  *     implementation ──B2──▶ one atomic step ──B0──▶ messages ──B1──▶ protocol step ──B3, B4──▶ specification
  *
- * The first violation is thrown as a `BoundaryRefusal`. After that the monitor cannot be used any more.
+ * The first violation is thrown as a `BoundaryViolation`. After that the monitor cannot be used any more.
  */
 import { IDLE } from '../../protocol/framework/action.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { type HostRefinement, HostStepChecker, type ObservedStep } from './hostStep.ts';
-import type { Place } from './refusal.ts';
-import { HostRefusal, RecoveryRefusal } from './refusal.ts';
 import { SystemMonitor, type SystemSeen } from './systemMonitor.ts';
-import { type Act, RESTART, type SystemRefinement } from './systemRefinement.ts';
+import { RESTART, type SystemRefinement, type SystemStep } from './systemRefinement.ts';
+import type { StepLocation } from './violation.ts';
+import { HostViolation, RecoveryViolation } from './violation.ts';
 import { isFrameOf } from './wire.ts';
 
 /** How a service's implementation refines its protocol, and the protocol its specification. */
@@ -93,11 +93,11 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
    * Checks one step of a host at every boundary; `impl` is the host as it is after the step. Gives
    * what the step was.
    */
-  observe({ host, action, io, time }: ObservedStep, impl: Impl): Act<State, Message> {
+  observe({ host, action, io, time }: ObservedStep, impl: Impl): SystemStep<State, Message> {
     const place = this.#place(host, action);
     const before = this.states[host];
     if (before === undefined) {
-      throw new HostRefusal(place, { failed: 'the step is taken by a configured host' });
+      throw new HostViolation(place, { failed: 'the step is taken by a configured host' });
     }
     const { packet, now, step } = this.#checker.check(
       place,
@@ -117,7 +117,7 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
    * Checks that a host that has started again recovered what the protocol's restart step keeps of
    * its state (B5). Throws a RangeError where the protocol has no such step.
    */
-  observeRestart(host: number, impl: Impl): Act<State, Message> {
+  observeRestart(host: number, impl: Impl): SystemStep<State, Message> {
     const act = this.#system.restartOf(host);
     this.#restarts++;
     this.#checkRecovered(this.#place(host, RESTART), impl, act.step.state);
@@ -134,15 +134,15 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
     return (recovered) => this.#checkRecovered(this.#place(host, SAVES), recovered, state);
   }
 
-  #checkRecovered(place: Place, impl: Impl, state: State): void {
+  #checkRecovered(place: StepLocation, impl: Impl, state: State): void {
     const found = this.#refinement.compare(impl, state);
     if (found === undefined) return;
     const law = 'the host recovers what the protocol lets it keep';
-    throw new RecoveryRefusal(place, { failed: law }, found);
+    throw new RecoveryViolation(place, { failed: law }, found);
   }
 
   /** Takes a step of the protocol that must have been taken, though it was not recorded. */
-  follow(act: Act<State, Message>): void {
+  follow(act: SystemStep<State, Message>): void {
     this.#system.observe(act);
   }
 
@@ -154,7 +154,7 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
     const found = this.#refinement.compare(impl, this.states[host] as State);
     if (found === undefined) return;
     const law = 'a step changes nothing before its record is on disk';
-    throw new RecoveryRefusal(this.#place(host, 'writes'), { failed: law }, found);
+    throw new RecoveryViolation(this.#place(host, 'writes'), { failed: law }, found);
   }
 
   /**
@@ -176,7 +176,7 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
     this.#system.checkAll();
   }
 
-  #place(host: number, action: string): Place {
+  #place(host: number, action: string): StepLocation {
     const name = this.#refinement.protocol.hosts[host] ?? `host ${host}`;
     return { host: name, step: this.seen.steps, action };
   }

@@ -9,7 +9,7 @@
  * A packet is checked when it is first sent. Hosts that took no step are checked only if the state of the
  * specification has changed. All packets of a step are in the ghost state before an invariant is evaluated.
  *
- * The first violation is thrown as a `BoundaryRefusal`. If a step violates both the specification and an invariant of
+ * The first violation is thrown as a `BoundaryViolation`. If a step violates both the specification and an invariant of
  * its host, that is the invariant, which is nearer to the cause; the others are named. After
  * that the monitor cannot be used any more.
  */
@@ -17,13 +17,18 @@ import type { Step } from '../../protocol/framework/action.ts';
 import { Persistence } from '../../protocol/framework/persistence.ts';
 import { difference, showBoth } from '../../spec/framework/difference.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
-import { clause, type Refusal, type Verdict } from '../../spec/framework/verdict.ts';
-import { allBroken, type LawList, lawList } from './laws.ts';
+import { clause, type Verdict, type Violation } from '../../spec/framework/verdict.ts';
+import { allBroken, type InvariantCheck, invariantCheck } from './invariantCheck.ts';
 import { PacketKeys } from './packetKeys.ts';
 import { PacketSet } from './packetSet.ts';
-import type { Place } from './refusal.ts';
-import { PacketRefusal, SystemRefusal } from './refusal.ts';
-import { type Act, RESTART, type SystemRefinement, type Whole } from './systemRefinement.ts';
+import {
+  type GlobalState,
+  RESTART,
+  type SystemRefinement,
+  type SystemStep,
+} from './systemRefinement.ts';
+import type { StepLocation } from './violation.ts';
+import { PacketViolation, SystemViolation } from './violation.ts';
 
 /** What a monitor has seen so far of a system. */
 export interface SystemSeen {
@@ -62,12 +67,14 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   /** The participant that acts, for refusals. */
   #actor = 'the system';
   #action = 'begins';
-  readonly #packetLaws: LawList<[packet: Packet<Message>, whole: Whole<State, Ghost>]>;
-  readonly #hostLaws: LawList<[state: State, whole: Whole<State, Ghost>, host: number]>;
-  readonly #stepLaws: LawList<[before: State, after: State]>;
-  readonly #restartLaws: LawList<[before: State, after: State]>;
-  readonly #systemLaws: LawList<[whole: Whole<State, Ghost>]>;
-  readonly #sampledLaws: LawList<[whole: Whole<State, Ghost>]>;
+  readonly #packetLaws: InvariantCheck<[packet: Packet<Message>, whole: GlobalState<State, Ghost>]>;
+  readonly #hostLaws: InvariantCheck<
+    [state: State, whole: GlobalState<State, Ghost>, host: number]
+  >;
+  readonly #stepLaws: InvariantCheck<[before: State, after: State]>;
+  readonly #restartLaws: InvariantCheck<[before: State, after: State]>;
+  readonly #systemLaws: InvariantCheck<[whole: GlobalState<State, Ghost>]>;
+  readonly #sampledLaws: InvariantCheck<[whole: GlobalState<State, Ghost>]>;
 
   /** Throws a RangeError unless `sampleEvery` is at least one. */
   constructor(
@@ -82,12 +89,12 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     this.#states = protocol.hosts.map((host) => protocol.init(host));
     this.#whole = { states: this.#states, ghost: refinement.begin() };
     this.#spec = refinement.spec(this.#whole.ghost);
-    this.#packetLaws = lawList(refinement.packetInvariants);
-    this.#hostLaws = lawList(refinement.hostInvariants);
-    this.#stepLaws = lawList(refinement.stepInvariants);
-    this.#restartLaws = lawList(refinement.restartInvariants ?? {});
-    this.#systemLaws = lawList(refinement.systemInvariants);
-    this.#sampledLaws = lawList(refinement.sampledInvariants);
+    this.#packetLaws = invariantCheck(refinement.packetInvariants);
+    this.#hostLaws = invariantCheck(refinement.hostInvariants);
+    this.#stepLaws = invariantCheck(refinement.stepInvariants);
+    this.#restartLaws = invariantCheck(refinement.restartInvariants ?? {});
+    this.#systemLaws = invariantCheck(refinement.systemInvariants);
+    this.#sampledLaws = invariantCheck(refinement.sampledInvariants);
     this.#persistence = new Persistence(protocol);
     const names = protocol.actions.map(({ name }) => name);
     if (protocol.restart) names.push(RESTART);
@@ -143,7 +150,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   }
 
   /** What it is when a host stops now and starts again; throws a RangeError as `restart` does. */
-  restartOf(host: number): Act<State, Message> {
+  restartOf(host: number): SystemStep<State, Message> {
     const { restart } = this.#refinement.protocol;
     if (restart === undefined) throw new RangeError('hosts of this protocol do not start again');
     const before = this.#stateOf(host);
@@ -155,21 +162,24 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
    * A host takes a step. Throws a RangeError if there is no such host, or if the step does not
    * begin in the state that the host is in.
    */
-  observe(act: Act<State, Message>): void {
+  observe(act: SystemStep<State, Message>): void {
     try {
       this.#observe(act);
     } catch (error) {
-      throw error instanceof SystemRefusal ? this.#nearestToCause(error, act) : error;
+      throw error instanceof SystemViolation ? this.#nearestToCause(error, act) : error;
     }
   }
 
-  #nearestToCause(found: SystemRefusal, { host, action, before, step }: Act<State, Message>) {
+  #nearestToCause(
+    found: SystemViolation,
+    { host, action, before, step }: SystemStep<State, Message>,
+  ) {
     const { stepInvariants, restartInvariants = {}, hostInvariants } = this.#refinement;
     this.#states[host] = step.state;
     const all = [
       ...allBroken(action === RESTART ? restartInvariants : stepInvariants, before, step.state),
       ...allBroken(hostInvariants, step.state, this.#whole, host),
-    ].map((refusal) => new SystemRefusal(this.#place(), refusal));
+    ].map((refusal) => new SystemViolation(this.#place(), refusal));
     const first = (found.refusal.failed === ALLOWED && all[0]) || found;
     const others = new Set([found, ...all].map(({ clause }) => clause));
     others.delete(first.clause);
@@ -177,7 +187,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     return first;
   }
 
-  #observe(act: Act<State, Message>): void {
+  #observe(act: SystemStep<State, Message>): void {
     const { host, action, before, packet, step } = act;
     if (before !== this.#stateOf(host)) {
       throw new RangeError(`${action} does not begin in the state that host ${host} is in`);
@@ -286,7 +296,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     if (spec === this.#spec) return false;
     const refusal = this.#refinement.next(this.#spec, spec);
     if (refusal !== undefined) {
-      const found = new SystemRefusal(this.#place(), { failed: ALLOWED, because: [refusal] });
+      const found = new SystemViolation(this.#place(), { failed: ALLOWED, because: [refusal] });
       found.story = tellChange(this.#spec, spec);
       throw found;
     }
@@ -304,7 +314,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     if (broken !== undefined) this.#uphold(broken, this.#refinement.protocol.hosts[host]);
   }
 
-  #checkSystem(laws: LawList<[whole: Whole<State, Ghost>]>): void {
+  #checkSystem(laws: InvariantCheck<[whole: GlobalState<State, Ghost>]>): void {
     this.#uphold(laws(this.#whole));
   }
 
@@ -323,20 +333,20 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
 
   /** Throws a refusal at B3, if there is one. */
   #uphold(refusal: Verdict, about?: string): void {
-    if (refusal !== undefined) throw new SystemRefusal(this.#place(about), refusal);
+    if (refusal !== undefined) throw new SystemViolation(this.#place(about), refusal);
   }
 
   /** Throws a refusal at B4, if there is one. */
   #require(refusal: Verdict, about?: string): void {
-    if (refusal !== undefined) throw new PacketRefusal(this.#place(about), refusal);
+    if (refusal !== undefined) throw new PacketViolation(this.#place(about), refusal);
   }
 
-  #place(about?: string): Place {
+  #place(about?: string): StepLocation {
     const place = { host: this.#actor, step: this.seen.steps, action: this.#action };
     return about === undefined ? place : { ...place, about };
   }
 
-  #named({ src, dst, msg }: Packet<Message>): Refusal {
+  #named({ src, dst, msg }: Packet<Message>): Violation {
     return { failed: `${src}>${dst}:${this.#refinement.protocol.describe(msg)}` };
   }
 }

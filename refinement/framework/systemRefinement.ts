@@ -11,13 +11,13 @@
 import type { Protocol, Step } from '../../protocol/framework/action.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
-import type { Laws } from './laws.ts';
+import type { NamedInvariants } from './invariantCheck.ts';
 
 /**
  * A step that a host has taken. The monitor, the ghost state, invariants, coverage goals and reports are all given
  * the same object.
  */
-export interface Act<State, Message> {
+export interface SystemStep<State, Message> {
   /** The host's place in the configuration. */
   readonly host: number;
   /**
@@ -40,7 +40,7 @@ export interface Act<State, Message> {
 export const RESTART = 'restart';
 
 /** The system as an invariant sees it. */
-export interface Whole<State, Ghost> {
+export interface GlobalState<State, Ghost> {
   readonly states: readonly State[];
   readonly ghost: Ghost;
 }
@@ -55,7 +55,7 @@ export interface SystemRefinement<State, Message, Ghost, Spec> {
    * The ghost state after a step of a host. It may be the same object, changed in place. To keep
    * the state before, make a copy first.
    */
-  act(ghost: Ghost, act: Act<State, Message>): Ghost;
+  act(ghost: Ghost, act: SystemStep<State, Message>): Ghost;
   /**
    * Forgets, in place, what no step to come can refer to, judging by the states of the hosts. The state of the
    * specification may then lack details of the past.
@@ -78,19 +78,23 @@ export interface SystemRefinement<State, Message, Ghost, Spec> {
    */
   readonly correspondsAgain?: boolean;
   /** For every new packet, after it is sent. */
-  readonly packetInvariants: Laws<[packet: Packet<Message>, whole: Whole<State, Ghost>]>;
+  readonly packetInvariants: NamedInvariants<
+    [packet: Packet<Message>, whole: GlobalState<State, Ghost>]
+  >;
   /**
    * For the host that took the step; for every host if the state of the specification has changed.
    */
-  readonly hostInvariants: Laws<[state: State, whole: Whole<State, Ghost>, host: number]>;
+  readonly hostInvariants: NamedInvariants<
+    [state: State, whole: GlobalState<State, Ghost>, host: number]
+  >;
   /** For two successive states of a host, except for a restart. */
-  readonly stepInvariants: Laws<[before: State, after: State]>;
+  readonly stepInvariants: NamedInvariants<[before: State, after: State]>;
   /** For the states of a host before it stopped and after it has started again. */
-  readonly restartInvariants?: Laws<[before: State, after: State]>;
+  readonly restartInvariants?: NamedInvariants<[before: State, after: State]>;
   /** For the whole system, after every step that has changed something. */
-  readonly systemInvariants: Laws<[whole: Whole<State, Ghost>]>;
+  readonly systemInvariants: NamedInvariants<[whole: GlobalState<State, Ghost>]>;
   /** For the whole system, but only after some steps, because they take long. */
-  readonly sampledInvariants: Laws<[whole: Whole<State, Ghost>]>;
+  readonly sampledInvariants: NamedInvariants<[whole: GlobalState<State, Ghost>]>;
   /** Which invariants of hosts and of the whole belong to what the specification promises, such as what clients see. */
   readonly promised?: readonly string[];
 }

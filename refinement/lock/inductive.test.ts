@@ -6,7 +6,7 @@ import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { Log } from '../../spec/framework/log.ts';
 import { clause, forAll, type Verdict } from '../../spec/framework/verdict.ts';
 import { next, type State } from '../../spec/lock/service.ts';
-import { firstBroken, lawList } from '../framework/laws.ts';
+import { firstBroken, invariantCheck } from '../framework/invariantCheck.ts';
 import { RESTART } from '../framework/systemRefinement.ts';
 import { invariants } from './invariants.ts';
 import { advanceService, corresponds } from './service.ts';
@@ -15,14 +15,14 @@ const { packetInvariants, hostInvariants, stepInvariants, systemInvariants } = i
 
 /** The invariants, of which a test may change some. */
 const LAWS = {
-  packet: lawList({
+  packet: invariantCheck({
     ...packetInvariants,
     B4: (packet: Packet<Message>, { ghost }: { readonly ghost: State }) =>
       corresponds(packet, ghost),
   }),
-  host: lawList(hostInvariants),
-  system: lawList(systemInvariants),
-  step: lawList(stepInvariants),
+  host: invariantCheck(hostInvariants),
+  system: invariantCheck(systemInvariants),
+  step: invariantCheck(stepInvariants),
 };
 type Laws = typeof LAWS;
 
@@ -189,7 +189,7 @@ describe('the invariants of the lock are inductive', () => {
     const instance: Instance = { ring: ['a', 'b'], longest: 2, compatible: false };
     const { counterexamples } = tryAll(instance, {
       ...LAWS,
-      host: lawList({ ...hostInvariants, L7: weaker }),
+      host: invariantCheck({ ...hostInvariants, L7: weaker }),
     });
     expect(new Set(counterexamples.map(({ action }) => action))).toEqual(new Set(['offer']));
     expect(counterexamples).toContainEqual({

@@ -5,7 +5,7 @@ import type { Message } from '../../protocol/lock/host.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { Log } from '../../spec/framework/log.ts';
 import { next, type State } from '../../spec/lock/service.ts';
-import type { Laws } from '../framework/laws.ts';
+import type { NamedInvariants } from '../framework/invariantCheck.ts';
 import { invariants } from './invariants.ts';
 import { corresponds } from './service.ts';
 
@@ -18,7 +18,10 @@ const stateOf = (holders: readonly EndPoint[]): State => ({
 });
 
 /** Every invariant of a table that does not hold. */
-const broken = <Subject extends readonly unknown[]>(table: Laws<Subject>, ...subject: Subject) =>
+const broken = <Subject extends readonly unknown[]>(
+  table: NamedInvariants<Subject>,
+  ...subject: Subject
+) =>
   Object.entries(table).flatMap(([number, holds]) => {
     const refusal = holds(...subject);
     return refusal === undefined ? [] : [`${number}: ${refusal.failed}`];

@@ -21,7 +21,7 @@ import { differingKeys } from '../../spec/framework/arrivalMap.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import type { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import type { Executed, RequestMessage } from '../../spec/sht/service.ts';
-import type { Act } from '../framework/systemRefinement.ts';
+import type { SystemStep } from '../framework/systemRefinement.ts';
 import { lastSent, peerOf } from './definitions.ts';
 import { History } from './history.ts';
 import {
@@ -49,7 +49,7 @@ export class Ghost {
   /** The longest value that any host accepts, and may then delegate to others, in bytes. */
   readonly longestValue: number;
   /** The last step of a host; `undefined` if invariants are to be evaluated for everything. */
-  last: Act<Host, Message> | undefined;
+  last: SystemStep<Host, Message> | undefined;
   /** What the host remembers of the peers that this step has changed. */
   changedPeers: readonly (readonly [id: EndPoint, peer: Peer])[] = NOTHING;
   /** The ranges of which the step has changed the location. */
@@ -145,7 +145,7 @@ export class Ghost {
   }
 
   /** A host has taken a step. */
-  act(act: Act<Host, Message>): void {
+  act(act: SystemStep<Host, Message>): void {
     const { host, before, step } = act;
     this.last = act;
     this.executedBefore = this.#history.state.executed.length;
@@ -245,7 +245,7 @@ function changedKeys(before: Host, after: Host, ranges: readonly KeyRange[]): re
 }
 
 /** A step, whichever host takes it. */
-type Taken = Omit<Act<Host, Message>, 'host'>;
+type Taken = Omit<SystemStep<Host, Message>, 'host'>;
 
 /** A request of an `ask`, with its number, and the answer to it. */
 export interface Served {

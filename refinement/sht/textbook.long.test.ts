@@ -11,7 +11,7 @@ import type { Message } from '../../protocol/sht/messages.ts';
 import { difference } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { Executed } from '../../spec/sht/service.ts';
-import { BoundaryRefusal } from '../framework/refusal.ts';
+import { BoundaryViolation } from '../framework/violation.ts';
 import { rowsOf } from './ghost.ts';
 import { abstractMoment, corresponds } from './textbook.ts';
 
@@ -59,7 +59,7 @@ function isRefused(
     simulate(watched, seed, STEPS, { hear: (packet) => packets.push(packet) });
     return false;
   } catch (refusal) {
-    if (!(refusal instanceof BoundaryRefusal)) throw refusal;
+    if (!(refusal instanceof BoundaryViolation)) throw refusal;
     expect(brokenIn(moment, setting)).toEqual([]);
     return true;
   }

@@ -10,10 +10,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { writeRecord } from '../../../impl/lock/record.ts';
+import { DurableStore } from '../../../impl/storage/durableStore.ts';
 import { lockFolder } from '../../../impl/storage/folderLock.ts';
 import type { StoreIdentity } from '../../../impl/storage/manifest.ts';
 import { NodeDisk } from '../../../impl/storage/nodeDisk.ts';
-import { Store } from '../../../impl/storage/store.ts';
 import { system as lock } from '../../services/lock/system.ts';
 import { Ledger } from '../../testing/ledger.ts';
 import { describeStores, describeVerified } from './report.ts';
@@ -46,7 +46,7 @@ function serverData(
 ): string {
   const folder = join(root, `${service}.${number}`);
   mkdirSync(folder);
-  const store = Store.open(new NodeDisk(folder), identityOf(number, service), `id${number}`);
+  const store = DurableStore.open(new NodeDisk(folder), identityOf(number, service), `id${number}`);
   store.recover(new Ledger());
   for (const epoch of epochs) store.write([writeRecord({ held, epoch })]);
   store.close();
@@ -93,7 +93,7 @@ describe('the data of a stopped server', () => {
     const folder = serverData(1, true);
     const manifest = join(folder, 'manifest');
     const older = readFileSync(manifest);
-    const store = Store.open(new NodeDisk(folder), identityOf(1), '');
+    const store = DurableStore.open(new NodeDisk(folder), identityOf(1), '');
     store.recover(new Ledger());
     store.write([writeRecord({ held: false, epoch: 5 })]);
     store.close();

@@ -4,7 +4,7 @@
  * A column for each session, and time downwards. The terminal and the page both draw this table.
  */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
-import type { Refusal } from '../../../spec/framework/verdict.ts';
+import type { Violation } from '../../../spec/framework/verdict.ts';
 import { formatWait } from './connections.ts';
 import type { BehaviourRecord, RecordedResult, RecordedStatement } from './record.ts';
 import { messagesOf, type Relevant, relevantStatements } from './relevantStatements.ts';
@@ -88,7 +88,7 @@ function eventRow(
   return [column < 0 ? { ...row, column: undefined, label: name } : { ...row, column }];
 }
 
-const clauseOf = ({ failed, because: [inner] = [] }: Refusal, isLiveness: boolean): string =>
+const clauseOf = ({ failed, because: [inner] = [] }: Violation, isLiveness: boolean): string =>
   inner === undefined || isLiveness ? failed : clauseOf(inner, false);
 
 function violationRow({ refusal }: BehaviourRecord): readonly SessionRow[] {

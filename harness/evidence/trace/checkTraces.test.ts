@@ -1,7 +1,7 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
+import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { checkTraces, type TraceReport } from '../../released/builtIn.ts';
 import { RecordedLock } from '../../testing/recordedHosts.ts';
 import { forge, type Line, STRANGER, withDirectory, withTraces } from '../../testing/traces.ts';
@@ -12,7 +12,7 @@ import { describeReport, reportJson, verdictOf } from './report.ts';
 function refusalIn(report: TraceReport): readonly [boundary: string, clause: string] {
   const cause = report.refusal?.cause;
   if (cause === undefined) throw new Error('nothing was refused');
-  return cause instanceof BoundaryRefusal
+  return cause instanceof BoundaryViolation
     ? [cause.boundary, cause.clause]
     : ['trace', cause.message];
 }
@@ -291,7 +291,7 @@ describe('a trace that was changed and sealed again', () => {
         const grant = stepOf(lines, 'grant');
         grant.io = grant.io.filter(({ op }) => op !== 'S');
       });
-      expect(checkTraces(paths).refusal?.cause).toBeInstanceOf(BoundaryRefusal);
+      expect(checkTraces(paths).refusal?.cause).toBeInstanceOf(BoundaryViolation);
     });
   });
 

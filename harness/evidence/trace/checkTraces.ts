@@ -14,7 +14,7 @@ import type {
 } from '../../../impl/trace/traceFormat.ts';
 import type { ObservedIo } from '../../../refinement/framework/hostStep.ts';
 import type { Seen } from '../../../refinement/framework/monitor.ts';
-import { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
+import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { isOfClass } from '../../simulation/sameClass.ts';
 import type { BehaviourRecord, RecordedSpec } from '../record/record.ts';
 import { CausalOrder, NOT_REFUSED, PayloadBytes, type StepSource } from './merge.ts';
@@ -74,7 +74,7 @@ export interface CheckedTrace {
 export interface FoundRefusal {
   readonly path: string;
   readonly line: number;
-  readonly cause: BoundaryRefusal | TraceRefusal;
+  readonly cause: BoundaryViolation | TraceRefusal;
 }
 
 /** Services whose traces can be checked, by the types that service files have. */
@@ -274,7 +274,7 @@ export class TraceCheck {
 
   #record(refusal: FoundRefusal | undefined): BehaviourRecord | undefined {
     const cause = refusal?.cause;
-    const found = isOfClass(cause, BoundaryRefusal) ? cause : undefined;
+    const found = isOfClass(cause, BoundaryViolation) ? cause : undefined;
     const record = this.#checker?.record?.(found);
     if (record === undefined) return undefined;
     const { message = '' } = cause ?? {};
@@ -291,7 +291,7 @@ export class TraceCheck {
       return action(this.#checker);
     } catch (error) {
       const { path, line } = this.#at;
-      if (isOfClass(error, BoundaryRefusal)) this.#refusal = { path, line, cause: error };
+      if (isOfClass(error, BoundaryViolation)) this.#refusal = { path, line, cause: error };
       else if (error instanceof TraceRefusal)
         this.#refusal = { path: error.path, line: error.line, cause: error };
       else if (isOfClass(error, ShapeError)) {

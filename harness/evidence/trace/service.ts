@@ -9,7 +9,7 @@ import { firstIssue } from '../../../impl/commandLine/firstIssue.ts';
 import type { TracedMembers } from '../../../impl/trace/traceFormat.ts';
 import type { ObservedStep } from '../../../refinement/framework/hostStep.ts';
 import { Monitor, type Refinement, type Seen } from '../../../refinement/framework/monitor.ts';
-import type { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
+import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { BehaviourRecord } from '../record/record.ts';
@@ -38,7 +38,7 @@ export interface TraceChecker {
   /** Nothing follows. */
   end(): void;
   /** The record of all this, if one is made; what was refused, if anything was. */
-  record?(refusal: BoundaryRefusal | undefined): BehaviourRecord | undefined;
+  record?(refusal: BoundaryViolation | undefined): BehaviourRecord | undefined;
 }
 
 /**

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { encodeGreeting } from '../../../impl/network/greeting.ts';
+import { encodeHello } from '../../../impl/network/hello.ts';
 import { checkTraces } from '../../released/builtIn.ts';
 import { endPoint, RecordedLock } from '../../testing/recordedHosts.ts';
 import { forge, type Line, withDirectory, withTraces } from '../../testing/traces.ts';
@@ -136,7 +136,7 @@ describe('traces of a service whose members change', () => {
 test('traces are legal where a server of release 0.1.0 took greetings for messages', () => {
   withDirectory((directory) => {
     const lock = new RecordedLock(directory);
-    for (const frame of encodeGreeting({}, 16)) lock.post(endPoint('a'), endPoint('b'), frame);
+    for (const frame of encodeHello({}, 16)) lock.post(endPoint('a'), endPoint('b'), frame);
     lock.run(20);
     lock.close();
     expect(checkTraces(lock.paths).refusal).toBe(undefined);

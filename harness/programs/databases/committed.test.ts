@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
+import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { addExercised, gapsIn } from '../../search/campaign/gaps.ts';
 import { Deployment } from '../deployment.ts';
 import { exercisedBy } from '../exercised.ts';
@@ -33,12 +33,12 @@ function judged(description, ...results) {
   const deployment = deploymentOf(description);
   const judge = deployment.judge(SCENARIO as never);
   judge.take(step('db', 'start'));
-  let refusal: BoundaryRefusal | undefined;
+  let refusal: BoundaryViolation | undefined;
   try {
     for (const result of results) judge.take(commit([result]));
     for (let time: number | undefined = 0; time !== undefined; ) time = judge.reach(time);
   } catch (error) {
-    if (!(error instanceof BoundaryRefusal)) throw error;
+    if (!(error instanceof BoundaryViolation)) throw error;
     refusal = error;
   }
   const run = { judge, order: { machines: [] } } as never;

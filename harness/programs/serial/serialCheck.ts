@@ -11,7 +11,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { HistoryRefusal } from '../../../refinement/framework/refusal.ts';
+import { HistoryViolation } from '../../../refinement/framework/violation.ts';
 import { isolated } from '../behaviour.ts';
 import type { Programs } from '../programs.ts';
 import type { Scenario } from '../scenario.ts';
@@ -55,7 +55,7 @@ export class SerialCheck {
     scenario: Scenario,
     seed: number,
     signal: Stop,
-  ): Waiting<HistoryRefusal | undefined> {
+  ): Waiting<HistoryViolation | undefined> {
     if (!judge.isComplete) return undefined;
     const { retryable = [] } = this.#requests;
     const concurrent = judge
@@ -132,7 +132,7 @@ export class SerialCheck {
 }
 
 /** The refused step is the last response that the message names. */
-function refusalOf(judge: RequestJudge, closest: readonly Comparison[]): HistoryRefusal {
+function refusalOf(judge: RequestJudge, closest: readonly Comparison[]): HistoryViolation {
   const concurrent = judge.exchanges('concurrent');
   const wrong = closest.flatMap(({ seen, wrong }) => wrong.flatMap((index) => seen[index] ?? []));
   const shown = [...concurrent, ...wrong];
@@ -140,5 +140,5 @@ function refusalOf(judge: RequestJudge, closest: readonly Comparison[]): History
   const { program: host = '', action = '' } = judge.steps[step] ?? {};
   judge.causes = shown.flatMap(({ began, lastStep }) => [began, lastStep]);
   const story = formatRace(concurrent, closest).map((line) => `    ${line}`);
-  return new HistoryRefusal({ host, step, action }, { failed: CLAUSE }, story);
+  return new HistoryViolation({ host, step, action }, { failed: CLAUSE }, story);
 }

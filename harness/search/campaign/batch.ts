@@ -6,7 +6,7 @@
  * a schedule and cut to the events that matter, in the simplest configuration.
  */
 
-import type { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
+import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { isEndless, PATIENCE_AGAIN_MS } from '../../simulation/endless.ts';
 import type { Behaviours, Outcome } from './behaviour.ts';
 import { addCounts, type Coverage, cover, noCoverage } from './coverage.ts';
@@ -15,7 +15,7 @@ import { describeRefusal, type Failure, nameOfRefusal } from './failure.ts';
 import { addExercised, type Exercised } from './gaps.ts';
 import type { Reached } from './guide.ts';
 import { type SearchRequest, search, unlessStopped } from './search.ts';
-import type { AnyCampaignService, Shape } from './services.ts';
+import type { AnyCampaignService, TestCase } from './services.ts';
 import { behavioursIn, shrinkAll, simplify, timeLimit } from './shrink.ts';
 
 type Stop = Pick<AbortSignal, 'aborted'>;
@@ -147,7 +147,7 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
 /** A failure as it was found: its plan leads to it. */
 const unshrunk = (
   { name, level, programs }: AnyCampaignService,
-  { config, plan }: Shape<unknown>,
+  { config, plan }: TestCase<unknown>,
   { refusal, seen }: Outcome,
   endedEarly: boolean,
 ): Failure => ({
@@ -164,9 +164,9 @@ const unshrunk = (
  */
 function writeFailure(
   service: AnyCampaignService,
-  shape: Shape<unknown>,
+  shape: TestCase<unknown>,
   { onShrink, patience: first, ...request }: BatchRequest,
-  refused: BoundaryRefusal | undefined,
+  refused: BoundaryViolation | undefined,
 ): Failure | undefined {
   const { config, plan } = shape;
   const behaviours = service.behaviours(config);
@@ -237,8 +237,8 @@ const lastingBeside = (signal: Stop | undefined): Stop => ({
 /** The simplest configuration in which the same single step from an arbitrary state is refused. */
 function simplestStep(
   service: AnyCampaignService,
-  { config, plan }: Shape<unknown>,
-  wanted: BoundaryRefusal,
+  { config, plan }: TestCase<unknown>,
+  wanted: BoundaryViolation,
 ): Pick<Failure, 'config' | 'plan' | 'refusal'> {
   // What would come after the step does not matter.
   const onlyStep = { ...plan, steps: 0 };

@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import { Random } from '../../simulation/random.ts';
-import type { Shape } from './services.ts';
+import type { TestCase } from './services.ts';
 
 export const librarySettings = z.strictObject({
   /** How many requests a client has under way at once, at most. */
@@ -22,7 +22,7 @@ export type LibrarySettings = z.infer<typeof librarySettings>;
 export const LIBRARY_EVERY = 8;
 
 /** Decides by the seed, which leads to the same other behaviours as without client libraries. */
-export function withClientLibrary<Config>({ config, plan }: Shape<Config>): Shape<Config> {
+export function withClientLibrary<Config>({ config, plan }: TestCase<Config>): TestCase<Config> {
   if (plan.seed % LIBRARY_EVERY !== 0) return { config, plan };
   const random = new Random(plan.seed);
   const clientLibrary: LibrarySettings = {

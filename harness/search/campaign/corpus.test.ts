@@ -6,11 +6,11 @@ import { serviceNamed } from '../../released/builtIn.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
 import { Corpus } from './corpus.ts';
 import type { Failure } from './failure.ts';
-import type { Shape } from './services.ts';
+import type { TestCase } from './services.ts';
 
 const lock = serviceNamed('lock');
 const config = { hosts: 2, retryPeriod: 10, compatible: false, hold: 0, maxEpoch: 100 };
-const shape = (seed: number): Shape<unknown> => ({
+const shape = (seed: number): TestCase<unknown> => ({
   config,
   plan: { seed, steps: 10, faults: NO_FAULTS },
 });

@@ -13,7 +13,7 @@ import { shtProtocol } from '../../services/sht/hosts.ts';
 import type { AnyChange } from '../../simulation/changes.ts';
 import { type Behaviours, type Outcome, protocolBehavioursOf } from './behaviour.ts';
 import { avoiding, type Goals, type Taken } from './goals.ts';
-import type { CampaignOptions, Shape } from './services.ts';
+import type { CampaignOptions, TestCase } from './services.ts';
 
 interface Subject {
   readonly name: string;
@@ -103,7 +103,7 @@ function behavioursOf({ protocolOf }: Subject, config: unknown): Behaviours {
 }
 
 /** For each goal the first behaviour found that meets it; nothing where none does. */
-function firstMet(subject: Subject): ReadonlyMap<string, Shape<unknown> | undefined> {
+function firstMet(subject: Subject): ReadonlyMap<string, TestCase<unknown> | undefined> {
   const { name, options, goalsOf } = subject;
   const service = serviceNamed(name, 'protocol');
   const samples = options.map((each) =>
@@ -111,10 +111,10 @@ function firstMet(subject: Subject): ReadonlyMap<string, Shape<unknown> | undefi
   );
   // The options take turns, because some goals are met soon with one of them and hardly ever with the others.
   const shapes = Array.from({ length: RUNS }, (_, run) => samples.map((all) => all[run])).flat();
-  const possibleIn = ({ config }: Shape<unknown>): readonly string[] =>
+  const possibleIn = ({ config }: TestCase<unknown>): readonly string[] =>
     Object.entries(goalsOf(config)).flatMap(([goal, steps]) => (steps === false ? [] : [goal]));
   const listed = new Set(shapes.flatMap(possibleIn));
-  const met = new Map<string, Shape<unknown> | undefined>(
+  const met = new Map<string, TestCase<unknown> | undefined>(
     [...listed].map((goal) => [goal, undefined]),
   );
   for (const shape of shapes) {

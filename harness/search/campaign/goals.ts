@@ -5,12 +5,12 @@
  * happened proves little about it. A service lists its goals once, with the steps that meet them.
  */
 import type { Action, PacketAction } from '../../../protocol/framework/action.ts';
-import type { Act } from '../../../refinement/framework/systemRefinement.ts';
+import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
 import type { Change } from '../../simulation/changes.ts';
 import type { Watcher } from '../../simulation/service.ts';
 
 /** A step, without the place of its host. */
-export type Taken<State, Message> = Omit<Act<State, Message>, 'host'>;
+export type Taken<State, Message> = Omit<SystemStep<State, Message>, 'host'>;
 
 /** By action, whether a step meets the goal. */
 export type MetBy<State, Message, Ghost = unknown> = Readonly<

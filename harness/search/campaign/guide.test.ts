@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { NO_FAULTS } from '../../simulation/faults.ts';
 import { Guide } from './guide.ts';
-import type { Shape } from './services.ts';
+import type { TestCase } from './services.ts';
 
-const shape = (seed: number): Shape<unknown> => ({
+const shape = (seed: number): TestCase<unknown> => ({
   config: {},
   plan: { seed, steps: 10, faults: NO_FAULTS },
 });
@@ -24,7 +24,7 @@ describe('what a campaign leaves to the next', () => {
     const [first, second] = [guide.shapesFor(0), guide.shapesFor(1)];
     expect([...first, ...second]).toEqual(kept);
     expect(guide.kept).toEqual(kept);
-    const useful = first[3] as Shape<unknown>;
+    const useful = first[3] as TestCase<unknown>;
     guide.learn([{ shape: useful, cells: [1] }], true);
     expect(guide.kept).toEqual([useful, ...second]);
     // Then they are varied, in the same way each time.

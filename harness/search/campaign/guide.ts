@@ -7,16 +7,16 @@
  * states than only new behaviours do.
  */
 import { Random } from '../../simulation/random.ts';
-import type { Shape } from './services.ts';
+import type { TestCase } from './services.ts';
 
 /** A behaviour, and the cells of the coverage map that no earlier one of its batch reached. */
 export interface Reached {
-  readonly shape: Shape<unknown>;
+  readonly shape: TestCase<unknown>;
   readonly cells: readonly number[];
 }
 
 interface Cell {
-  readonly shape: Shape<unknown>;
+  readonly shape: TestCase<unknown>;
   /** How many batches reached it. */
   batches: number;
 }
@@ -26,13 +26,13 @@ export class Guide {
   readonly #cells = new Map<number, Cell>();
   #learned = 0;
   /** What earlier campaigns kept, and no batch has run again yet. */
-  readonly #again: readonly Shape<unknown>[];
-  readonly #unconfirmed: Set<Shape<unknown>>;
+  readonly #again: readonly TestCase<unknown>[];
+  readonly #unconfirmed: Set<TestCase<unknown>>;
 
   /** How many behaviours a batch is given to run again, or varied. */
   readonly #share: number;
 
-  constructor(seed: number, again: readonly Shape<unknown>[], share = 50) {
+  constructor(seed: number, again: readonly TestCase<unknown>[], share = 50) {
     this.#share = share;
     this.#seed = seed;
     this.#again = again;
@@ -40,7 +40,7 @@ export class Guide {
   }
 
   /** What a batch runs besides new behaviours; it depends only on what earlier campaigns kept. */
-  shapesFor(batch: number): readonly Shape<unknown>[] {
+  shapesFor(batch: number): readonly TestCase<unknown>[] {
     const again = this.#againIn(batch);
     if (again.length > 0 || this.#again.length === 0) return again;
     const random = new Random(this.#seed ^ batch);
@@ -61,8 +61,8 @@ export class Guide {
   }
 
   /** The behaviours that are worth keeping, the most useful first. */
-  get kept(): readonly Shape<unknown>[] {
-    const cells = new Map<Shape<unknown>, number>();
+  get kept(): readonly TestCase<unknown>[] {
+    const cells = new Map<TestCase<unknown>, number>();
     for (const { shape, batches } of this.#cells.values()) {
       cells.set(shape, (cells.get(shape) ?? 0) + 1 / batches);
     }
@@ -70,7 +70,7 @@ export class Guide {
     return [...reached, ...this.#unconfirmed];
   }
 
-  #againIn(batch: number): readonly Shape<unknown>[] {
+  #againIn(batch: number): readonly TestCase<unknown>[] {
     return this.#again.slice(batch * this.#share, (batch + 1) * this.#share);
   }
 

@@ -4,7 +4,7 @@
  * Each service lists its mistakes once, such as those of the lock in `harness/services/lock/mistakes.ts`. Campaigns, the
  * explorer, the search for induction failures and `npm run mutants` all must refuse them.
  */
-import type { Boundary } from '../../../refinement/framework/refusal.ts';
+import type { Boundary } from '../../../refinement/framework/violation.ts';
 import { type Change, lacks } from '../../simulation/changes.ts';
 import type { Clauses } from '../../simulation/service.ts';
 import type { CampaignOptions } from './services.ts';

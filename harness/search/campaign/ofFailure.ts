@@ -7,7 +7,7 @@ import { ZodError } from 'zod';
 import { firstIssue } from '../../../impl/commandLine/firstIssue.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { UnreadableError } from '../../../impl/framework/json.ts';
-import type { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
+import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { withDependencies } from '../../evidence/record/dependencies.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import { isEndless, PATIENCE_AGAIN_MS } from '../../simulation/endless.ts';
@@ -21,7 +21,7 @@ import type { AnyCampaignService } from './services.ts';
 /** A behaviour that was run again: its record, and how it ends. */
 export interface Rerun {
   readonly record: BehaviourRecord;
-  readonly refusal: BoundaryRefusal | undefined;
+  readonly refusal: BoundaryViolation | undefined;
   /** How its runs differ, if it was refused for that. */
   readonly differs?: Failure['refusal'] | undefined;
   /** The role of each participant, by name. */

@@ -7,7 +7,7 @@
 import fc from 'fast-check';
 import type { ParameterTable } from '../../../spec/framework/parameter.ts';
 import { Random } from '../../simulation/random.ts';
-import type { CampaignOptions, Shape } from './services.ts';
+import type { CampaignOptions, TestCase } from './services.ts';
 import type { Setting } from './settings.ts';
 
 export const often = <T>(weight: number, value: T) => ({ weight, arbitrary: fc.constant(value) });
@@ -30,7 +30,7 @@ export function withLaterOnes(table: ParameterTable, fixed: object) {
   return <Config extends { readonly parameters: { readonly compatible: boolean } }>({
     config,
     plan,
-  }: Shape<Config>): Shape<Config> => {
+  }: TestCase<Config>): TestCase<Config> => {
     if (later.length === 0 || config.parameters.compatible) return { config, plan };
     const random = new Random(plan.seed);
     const low = later

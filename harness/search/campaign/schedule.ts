@@ -14,7 +14,7 @@ import { NO_FAULTS } from '../../simulation/faults.ts';
 import { type MachineFault, machineFault, PLAIN_FAULT } from '../../simulation/machine.ts';
 import { type Fairness, fairness } from '../../simulation/plan.ts';
 import { Simulation } from '../../simulation/simulation.ts';
-import type { Parcel, World, WorldEvent } from '../../simulation/world.ts';
+import type { SimPacket, World, WorldEvent } from '../../simulation/world.ts';
 
 const back = z.int().min(0);
 
@@ -67,7 +67,7 @@ export type ScheduledEvent = z.infer<typeof scheduledEvent>;
 export type Schedule = z.infer<typeof schedule>;
 
 /** An event that is about to happen to a world, as it is written down. */
-export function write<Said, P extends Parcel<Said>>(
+export function write<Said, P extends SimPacket<Said>>(
   event: WorldEvent<P>,
   world: Pick<World<Said, P>, 'names' | 'sentSoFar' | 'write' | 'clocks' | 'time'>,
 ): ScheduledEvent {
@@ -115,7 +115,7 @@ interface FollowOptions<P> {
  * Lets a world go through a schedule; throws the first refusal. Gives what became of the promise, if the schedule
  * asks for one.
  */
-export function follow<Said, P extends Parcel<Said>>(
+export function follow<Said, P extends SimPacket<Said>>(
   world: World<Said, P>,
   { events, thenFair, healsAt }: Schedule,
   { onHeal, onSent, signal, asWritten = false }: FollowOptions<P>,
@@ -131,7 +131,7 @@ export function follow<Said, P extends Parcel<Said>>(
   return simulation.promise;
 }
 
-class Follower<Said, P extends Parcel<Said>> {
+class Follower<Said, P extends SimPacket<Said>> {
   readonly #world: World<Said, P>;
   /** What each source has sent to each destination, oldest first. */
   readonly #channels = new Map<string, P[]>();

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import {
-  type BoundaryRefusal,
-  HostRefusal,
-  SystemRefusal,
-} from '../../../refinement/framework/refusal.ts';
+  type BoundaryViolation,
+  HostViolation,
+  SystemViolation,
+} from '../../../refinement/framework/violation.ts';
 import { clause } from '../../../spec/framework/verdict.ts';
 import { lockProtocol } from '../../services/lock/hosts.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
@@ -18,15 +18,15 @@ const clocksOf = ({ events }: Schedule): readonly number[] =>
   events.map((event) => ('clock' in event ? event.clock : -1));
 const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, n) => n);
 
-const refusalBy = (law: string, clause: string): SystemRefusal =>
-  new SystemRefusal(
+const refusalBy = (law: string, clause: string): SystemViolation =>
+  new SystemViolation(
     { host: 'a', step: 0, action: 'x' },
     { failed: law, because: [{ failed: clause }] },
   );
 
 /** A service that is refused or not according to the numbers; counts how often it is asked. */
 function judged(
-  judge: (clocks: readonly number[]) => BoundaryRefusal | undefined,
+  judge: (clocks: readonly number[]) => BoundaryViolation | undefined,
   useful?: readonly number[],
 ) {
   let events = 0;
@@ -114,7 +114,7 @@ describe('shrinking', () => {
 
   test('keeps the action where every action has the same clause', () => {
     const by = (action: string) =>
-      new HostRefusal({ host: 'a', step: 0, action }, { failed: 'it may be taken' });
+      new HostViolation({ host: 'a', step: 0, action }, { failed: 'it may be taken' });
     const { behaviours } = judged((clocks) => {
       if (clocks.includes(5) && clocks.includes(6)) return by('vote');
       return clocks.includes(5) || clocks.includes(30) ? by('learn') : undefined;

@@ -5,13 +5,13 @@ import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { IDLE } from '../../../protocol/framework/action.ts';
-import { HostRefusal, LivenessRefusal } from '../../../refinement/framework/refusal.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
+import { HostViolation, LivenessViolation } from '../../../refinement/framework/violation.ts';
 import { serviceNamed } from '../../released/builtIn.ts';
 import { loadedSources, sourceOf } from './sourcePlace.ts';
 
 const refusalAt = (action, refusal = { failed: 'a clause that no module has' }) =>
-  new HostRefusal({ host: 'a', step: 0, action }, refusal);
+  new HostViolation({ host: 'a', step: 0, action }, refusal);
 
 test.each(['lock', 'rsl', 'sht'])('finds every action of %s', (name) => {
   const service = serviceNamed(name, 'protocol');
@@ -77,7 +77,10 @@ test("finds a user's sentence that never came true, and an action beside others"
   const awaited = 'all are greeted, soon, client1 gets an answer';
   const because = [{ failed: `${awaited}: not within 10 ms of virtual time` }];
   const place = { host: awaited, step: 3, action: 'wait' };
-  const refusal = new LivenessRefusal(place, { failed: 'what should come about does so', because });
+  const refusal = new LivenessViolation(place, {
+    failed: 'what should come about does so',
+    because,
+  });
   expect(sourceOf(refusal, 'late')).toEqual(['clause: late.js:4']);
   expect(sourceOf(refusalAt('greet', { failed: 'polite' }), 'late')).toContain('clause: late.js:6');
   expect(sourceOf(refusalAt('greet'), 'late')).toContain('greet in the protocol: late.js:2');

@@ -7,7 +7,7 @@
  * taken again from a copy in another order, and must lead to the same.
  */
 import { type Difference, difference, show } from '../../../spec/framework/difference.ts';
-import type { Refusal } from '../../../spec/framework/verdict.ts';
+import type { Violation } from '../../../spec/framework/verdict.ts';
 import { contentsOf } from '../../simulation/contents.ts';
 
 type Order = <T>(items: readonly T[]) => readonly T[];
@@ -97,7 +97,7 @@ function attempt<T>(list: () => readonly T[]): readonly T[] {
 export const orderRefusal = (
   action: string,
   results?: readonly [here: unknown, there: unknown],
-): Refusal => ({
+): Violation => ({
   failed: `${action} does not depend on the order in which a Map, a Set or a record lists its elements`,
   because: [
     {

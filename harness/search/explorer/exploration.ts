@@ -4,7 +4,10 @@
  * Some instances, each small enough to know all of it. One type for built-in systems and users' own.
  */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { SystemRefinement, Whole } from '../../../refinement/framework/systemRefinement.ts';
+import type {
+  GlobalState,
+  SystemRefinement,
+} from '../../../refinement/framework/systemRefinement.ts';
 import { type DescribedSettings, flagOf, type Settings } from '../campaign/settings.ts';
 import type { LivenessProperty } from './liveness.ts';
 import type { Model } from './model.ts';
@@ -107,7 +110,7 @@ export interface SmallSystem<State, Message, Ghost, Spec>
   readonly simulated?: SimulatedInstance<State>;
   /** What happens again and again, as a question about two states: the later one, and any before. */
   readonly eventually?: Readonly<
-    Record<string, (now: Whole<State, Ghost>, then: Whole<State, Ghost>) => boolean>
+    Record<string, (now: GlobalState<State, Ghost>, then: GlobalState<State, Ghost>) => boolean>
   >;
   /** Why that is not asked, though it is promised. */
   readonly whyNotLiveness?: string | undefined;

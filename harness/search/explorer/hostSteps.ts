@@ -13,11 +13,14 @@ import {
 } from '../../../protocol/framework/action.ts';
 import { Persistence } from '../../../protocol/framework/persistence.ts';
 import { choicesOf, guardOf, stepOf } from '../../../protocol/framework/steps.ts';
-import { type LawList, lawList } from '../../../refinement/framework/laws.ts';
 import {
-  type Act,
+  type InvariantCheck,
+  invariantCheck,
+} from '../../../refinement/framework/invariantCheck.ts';
+import {
   RESTART,
   type SystemRefinement,
+  type SystemStep,
 } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { Verdict } from '../../../spec/framework/verdict.ts';
@@ -49,7 +52,7 @@ export interface Move<State, Message, Ghost> {
   /** What each of those packets is kept as. */
   readonly parts: readonly PacketPart<Message>[];
   /** What a ghost is told of it; made when the first one asks. */
-  act: Act<State, Message> | undefined;
+  act: SystemStep<State, Message> | undefined;
   /** What the laws of a step say, or that it depends on the order of elements. */
   readonly refusal: Verdict;
 }
@@ -103,8 +106,8 @@ export class HostSteps<State, Message, Ghost> {
   readonly #kinds: ReadonlyMap<string, number>;
   readonly #local: readonly Action<State, Message>[];
   readonly #onPacket: readonly Action<State, Message>[];
-  readonly #stepLaws: LawList<[before: State, after: State]>;
-  readonly #restartLaws: LawList<[before: State, after: State]>;
+  readonly #stepLaws: InvariantCheck<[before: State, after: State]>;
+  readonly #restartLaws: InvariantCheck<[before: State, after: State]>;
   readonly #persistence: Persistence<State>;
   readonly #clockReadings: readonly number[];
   readonly #allows: (step: PossibleStep<State, Message>) => boolean;
@@ -132,8 +135,8 @@ export class HostSteps<State, Message, Ghost> {
     this.#kinds = new Map(names.map((action, kind) => [action, kind]));
     this.#local = actions.filter(({ takes }) => takes === 'nothing');
     this.#onPacket = actions.filter(({ takes }) => takes === 'packet');
-    this.#stepLaws = lawList(refinement.stepInvariants);
-    this.#restartLaws = lawList(refinement.restartInvariants ?? {});
+    this.#stepLaws = invariantCheck(refinement.stepInvariants);
+    this.#restartLaws = invariantCheck(refinement.restartInvariants ?? {});
     this.#persistence = new Persistence(refinement.protocol);
     this.#clockReadings = clockReadings;
     this.#allows = allows;

@@ -5,7 +5,7 @@
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { show } from '../../../spec/framework/difference.ts';
-import { explain, type Refusal } from '../../../spec/framework/verdict.ts';
+import { explain, type Violation } from '../../../spec/framework/verdict.ts';
 import type { Bound, Exploration } from './breadthFirst.ts';
 import type { LivenessResult } from './liveness.ts';
 import type { Behaviour, Model, Moment } from './model.ts';
@@ -223,7 +223,7 @@ export function reportJson<State, Label>(
 }
 
 /** From the boundary to the innermost clause. */
-const path = ({ failed, because = [] }: Refusal): string[] => [
+const path = ({ failed, because = [] }: Violation): string[] => [
   failed,
   ...(because[0] ? path(because[0]) : []),
 ];

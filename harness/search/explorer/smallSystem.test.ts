@@ -1,6 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { type Action, type Protocol, unchanged } from '../../../protocol/framework/action.ts';
-import type { SystemRefinement, Whole } from '../../../refinement/framework/systemRefinement.ts';
+import type {
+  GlobalState,
+  SystemRefinement,
+} from '../../../refinement/framework/systemRefinement.ts';
 import { clause } from '../../../spec/framework/verdict.ts';
 import { explore } from './breadthFirst.ts';
 import type { SmallSystem } from './exploration.ts';
@@ -142,8 +145,8 @@ describe('what happens again and again', () => {
 
 test('coverage goals that no state meets are named, and states without a step are counted', () => {
   const sometimes = {
-    'the sum is 3': ({ states }: Whole<Counter, number>) => states[0]?.sum === 3,
-    'the sum is 9': ({ states }: Whole<Counter, number>) => states[0]?.sum === 9,
+    'the sum is 3': ({ states }: GlobalState<Counter, number>) => states[0]?.sum === 3,
+    'the sum is 9': ({ states }: GlobalState<Counter, number>) => states[0]?.sum === 9,
   };
   const [instance] = explorationWith({ sometimes }).instances({});
   const explored = exploreInstance(instance as NonNullable<typeof instance>);

@@ -9,8 +9,14 @@
  * What a law says of a transition beside a ghost is remembered with the transition. If it looks at
  * other hosts it may say something else there another time, and is asked again.
  */
-import { type LawList, lawList } from '../../../refinement/framework/laws.ts';
-import type { SystemRefinement, Whole } from '../../../refinement/framework/systemRefinement.ts';
+import {
+  type InvariantCheck,
+  invariantCheck,
+} from '../../../refinement/framework/invariantCheck.ts';
+import type {
+  GlobalState,
+  SystemRefinement,
+} from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { forAll, type Verdict } from '../../../spec/framework/verdict.ts';
@@ -26,10 +32,12 @@ export class SystemChecks<State, Message, Ghost, Spec> {
   readonly #kind: GhostKind;
   readonly #sampleEvery: number;
   readonly #ghosts = new GhostParts<Ghost>();
-  readonly #hostLaws: LawList<[state: State, whole: Whole<State, Ghost>, host: number]>;
-  readonly #packetLaws: LawList<[packet: Packet<Message>, whole: Whole<State, Ghost>]>;
-  readonly #systemLaws: LawList<[whole: Whole<State, Ghost>]>;
-  readonly #sampledLaws: LawList<[whole: Whole<State, Ghost>]>;
+  readonly #hostLaws: InvariantCheck<
+    [state: State, whole: GlobalState<State, Ghost>, host: number]
+  >;
+  readonly #packetLaws: InvariantCheck<[packet: Packet<Message>, whole: GlobalState<State, Ghost>]>;
+  readonly #systemLaws: InvariantCheck<[whole: GlobalState<State, Ghost>]>;
+  readonly #sampledLaws: InvariantCheck<[whole: GlobalState<State, Ghost>]>;
   /** The moves, each after a set of packets, of which laws were asked lately that hold there. */
   readonly #held = new RecentPairs();
   /** Whether a law of one host was seen to look at others; then all are asked after every step. */
@@ -44,10 +52,10 @@ export class SystemChecks<State, Message, Ghost, Spec> {
     this.#refinement = refinement;
     this.#kind = kind;
     this.#sampleEvery = sampleEvery;
-    this.#hostLaws = lawList(refinement.hostInvariants);
-    this.#packetLaws = lawList(refinement.packetInvariants);
-    this.#systemLaws = lawList(refinement.systemInvariants);
-    this.#sampledLaws = lawList(refinement.sampledInvariants);
+    this.#hostLaws = invariantCheck(refinement.hostInvariants);
+    this.#packetLaws = invariantCheck(refinement.packetInvariants);
+    this.#systemLaws = invariantCheck(refinement.systemInvariants);
+    this.#sampledLaws = invariantCheck(refinement.sampledInvariants);
   }
 
   /** A ghost as a part of a state, or beside it. */
@@ -214,7 +222,7 @@ export class SystemChecks<State, Message, Ghost, Spec> {
   #checkSends(
     { move: { step, parts } }: Transition<State, Message, Ghost>,
     { sent }: SystemState<State, Message, Ghost>,
-    whole: Whole<State, Ghost>,
+    whole: GlobalState<State, Ghost>,
   ): Verdict {
     for (const [index, packet] of step.sends.entries()) {
       if (sent.has(parts[index] as PacketPart<Message>)) continue;
@@ -224,7 +232,7 @@ export class SystemChecks<State, Message, Ghost, Spec> {
     return undefined;
   }
 
-  #checkPacket(packet: Packet<Message>, whole: Whole<State, Ghost>): Verdict {
+  #checkPacket(packet: Packet<Message>, whole: GlobalState<State, Ghost>): Verdict {
     return (
       under(B4, this.#refinement.correspondence(packet, whole.ghost))
       ?? brokenLaw(this.#packetLaws, packet, whole)
@@ -262,7 +270,7 @@ const placeOf = (one: number, other: number): number =>
  * and at nothing else, so their verdict on the same part beside the same ghost is always the same. A watched whole
  * tells whether that was so.
  */
-export class WatchedWhole<State, Ghost> implements Whole<State, Ghost> {
+export class WatchedWhole<State, Ghost> implements GlobalState<State, Ghost> {
   readonly ghost: Ghost;
   /** Whether the hosts were looked at. */
   looked = false;

@@ -3,9 +3,9 @@
  *
  * Verdicts under the boundary that they belong to.
  */
-import { firstBroken, type LawList } from '../../../refinement/framework/laws.ts';
-import { BOUNDARIES } from '../../../refinement/framework/refusal.ts';
+import { firstBroken, type InvariantCheck } from '../../../refinement/framework/invariantCheck.ts';
 import type { SystemRefinement } from '../../../refinement/framework/systemRefinement.ts';
+import { BOUNDARIES } from '../../../refinement/framework/violation.ts';
 import type { Verdict } from '../../../spec/framework/verdict.ts';
 
 /** The boundaries at which the explorer refuses. */
@@ -18,7 +18,7 @@ export const under = (boundary: string, refusal: Verdict): Verdict =>
 
 /** The first law that is broken, at B3 and under its number. */
 export const brokenLaw = <Subject extends readonly unknown[]>(
-  laws: LawList<Subject>,
+  laws: InvariantCheck<Subject>,
   ...subject: Subject
 ): Verdict => under(B3, firstBroken(laws, ...subject));
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Host } from '../../../protocol/lock/host.ts';
-import type { Refusal } from '../../../spec/framework/verdict.ts';
+import type { Violation } from '../../../spec/framework/verdict.ts';
 import { clause } from '../../../spec/framework/verdict.ts';
 import {
   type LockLaws,
@@ -20,7 +20,7 @@ const LAWS = lockLaws(INSTANCE);
 const FORGETFUL = restarts((h) => ({ ...h, offeredAt: undefined }))(LAWS);
 
 const offers = (h: Host | undefined) => h?.offeredAt !== undefined;
-const path = ({ failed, because = [] }: Refusal): readonly string[] => [
+const path = ({ failed, because = [] }: Violation): readonly string[] => [
   failed,
   ...because.slice(0, 1).flatMap(path),
 ];

@@ -1,5 +1,5 @@
 /** # What a model of a system may be told */
-import type { Whole } from '../../../refinement/framework/systemRefinement.ts';
+import type { GlobalState } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { GhostKind } from './ghostParts.ts';
 import type { HostPart } from './hostParts.ts';
@@ -29,12 +29,12 @@ export interface InstanceOptions<State, Message, Ghost, Spec>
   /** Where behaviours begin; by default, where the protocol says. */
   readonly beginning?: Beginning<State, Message, Ghost>;
   /** What clients, who are no hosts, may send in a state. */
-  readonly clients?: ((whole: Whole<State, Ghost>) => Iterable<Packet<Message>>) | undefined;
+  readonly clients?: ((whole: GlobalState<State, Ghost>) => Iterable<Packet<Message>>) | undefined;
   /** States for which this is false are checked, but not gone on from. */
-  readonly constraint?: ((whole: Whole<State, Ghost>) => boolean) | undefined;
+  readonly constraint?: ((whole: GlobalState<State, Ghost>) => boolean) | undefined;
   /** Coverage goals: what should be so in some states. */
   readonly sometimes?:
-    | Readonly<Record<string, (whole: Whole<State, Ghost>) => boolean>>
+    | Readonly<Record<string, (whole: GlobalState<State, Ghost>) => boolean>>
     | undefined;
   /** How many times hosts stop and start again in a behaviour, all together; by default, any number. */
   readonly restarts?: number;

@@ -5,7 +5,7 @@
  * new, and, once that is settled, where it leads the ghost.
  */
 import type { Step } from '../../../protocol/framework/action.ts';
-import type { Act } from '../../../refinement/framework/systemRefinement.ts';
+import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
 import type { Verdict } from '../../../spec/framework/verdict.ts';
 import type { GhostPart } from './ghostParts.ts';
 import type { HostPart } from './hostParts.ts';
@@ -48,7 +48,7 @@ export class Transition<State, Message, Ghost> {
   }
 
   /** The step as a ghost is told of it. */
-  act(): Act<State, Message> {
+  act(): SystemStep<State, Message> {
     const { move } = this;
     move.act ??= {
       host: move.before.place,
@@ -84,13 +84,13 @@ const change = (
   before === after ? 0 : ((after.images[half] as number) - (before.images[half] as number)) | 0;
 
 /** What many transitions are; nobody can say which packet it took, and a ghost must not ask. */
-class ActOfMany<State, Message> implements Act<State, Message> {
+class ActOfMany<State, Message> implements SystemStep<State, Message> {
   readonly host: number;
   readonly action: string;
   readonly before: State;
   readonly step: Step<State, Message>;
 
-  constructor({ host, action, before, step }: Act<State, Message>) {
+  constructor({ host, action, before, step }: SystemStep<State, Message>) {
     this.host = host;
     this.action = action;
     this.before = before;

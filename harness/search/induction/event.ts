@@ -7,7 +7,7 @@
  */
 import type { Action, Protocol } from '../../../protocol/framework/action.ts';
 import { choicesOf, type Given, guardOf, stepOf } from '../../../protocol/framework/steps.ts';
-import { type Act, RESTART } from '../../../refinement/framework/systemRefinement.ts';
+import { RESTART, type SystemStep } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { Random } from '../../simulation/random.ts';
 import { type SystemState, withHost, withPackets } from './systemState.ts';
@@ -18,17 +18,18 @@ export interface Sending<Message> {
   readonly packet: Packet<Message>;
 }
 
-export type Event<State, Message> = Act<State, Message> | Sending<Message>;
+export type Event<State, Message> = SystemStep<State, Message> | Sending<Message>;
 
-export const isAct = <State, Message>(event: Event<State, Message>): event is Act<State, Message> =>
-  'step' in event;
+export const isAct = <State, Message>(
+  event: Event<State, Message>,
+): event is SystemStep<State, Message> => 'step' in event;
 
 /** Every step that hosts can take. */
 export function* actsIn<State, Message>(
   protocol: Protocol<State, Message>,
   s: SystemState<State, Message>,
   times: readonly number[],
-): Iterable<Act<State, Message>> {
+): Iterable<SystemStep<State, Message>> {
   for (const host of protocol.hosts.keys()) {
     for (const action of protocol.actions) {
       for (const packet of packetsFor(action, protocol, s, host)) {
@@ -66,7 +67,7 @@ export function someAct<State, Message>(
   now: number,
   random: Random,
   awake: readonly number[] = [...s.hosts.keys()],
-): Act<State, Message> | undefined {
+): SystemStep<State, Message> | undefined {
   for (let left = TRIES; left > 0; left--) {
     const host = random.pick(awake);
     if (protocol.restart && random.below(2_000) === 0) return restart(protocol, s, host);
@@ -90,7 +91,7 @@ export function take<State, Message>(
   action: Action<State, Message>,
   given: Given<Message>,
   choice: unknown,
-): Act<State, Message> | undefined {
+): SystemStep<State, Message> | undefined {
   const before = hosts[host] as State;
   if (guardOf(action, before, given, choice) !== undefined) return undefined;
   const step = stepOf(action, before, given, choice);
@@ -103,7 +104,7 @@ export function restart<State, Message>(
   protocol: Protocol<State, Message>,
   { hosts }: SystemState<State, Message>,
   host: number,
-): Act<State, Message> | undefined {
+): SystemStep<State, Message> | undefined {
   const before = hosts[host] as State;
   const state = protocol.restart?.(before);
   if (state === undefined) return undefined;

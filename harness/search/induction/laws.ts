@@ -5,10 +5,17 @@
  * it is about: every packet, every host, the whole. What goes by one number is one law, wherever it
  * is asked.
  */
-import { firstBroken, type Laws, lawList } from '../../../refinement/framework/laws.ts';
-import type { SystemRefinement, Whole } from '../../../refinement/framework/systemRefinement.ts';
+import {
+  firstBroken,
+  invariantCheck,
+  type NamedInvariants,
+} from '../../../refinement/framework/invariantCheck.ts';
+import type {
+  GlobalState,
+  SystemRefinement,
+} from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
-import { forAll, type Refusal, type Verdict } from '../../../spec/framework/verdict.ts';
+import { forAll, type Verdict, type Violation } from '../../../spec/framework/verdict.ts';
 import type { SystemState } from './systemState.ts';
 
 /** Each step of the system is one of the specification, or a stutter. */
@@ -22,21 +29,21 @@ export interface View<State, Message, Ghost> extends SystemState<State, Message>
 }
 
 type Check<State, Message, Ghost> = (
-  whole: Whole<State, Ghost>,
+  whole: GlobalState<State, Ghost>,
   sent: readonly Packet<Message>[],
 ) => Verdict;
 
 /** A law that is broken, and why. */
 export interface Broken {
   readonly law: string;
-  readonly refusal: Refusal;
+  readonly refusal: Violation;
 }
 
 export class NumberedLaws<State, Message, Ghost, Spec> {
   /** Whether all invariants hold, which is quicker than to ask one after the other. */
   readonly #allHold: (view: View<State, Message, Ghost>) => boolean;
   readonly #checks = new Map<string, Check<State, Message, Ghost>[]>();
-  readonly #steps: Laws<[before: State, after: State]>;
+  readonly #steps: NamedInvariants<[before: State, after: State]>;
 
   constructor(refinement: SystemRefinement<State, Message, Ghost, Spec>) {
     const { correspondence, packetInvariants, hostInvariants } = refinement;
@@ -55,9 +62,9 @@ export class NumberedLaws<State, Message, Ghost, Spec> {
     }
     this.#add(B4, ({ ghost }, sent) => forAll(sent, (packet) => correspondence(packet, ghost)));
     this.#steps = refinement.stepInvariants;
-    const packets = lawList(packetInvariants);
-    const hosts = lawList(hostInvariants);
-    const systems = lawList(systemInvariants);
+    const packets = invariantCheck(packetInvariants);
+    const hosts = invariantCheck(hostInvariants);
+    const systems = invariantCheck(systemInvariants);
     this.#allHold = ({ hosts: states, sent, ghost }) => {
       const whole = { states, ghost };
       return (

@@ -17,7 +17,7 @@ import {
   type CheckedClass,
   checkedService,
 } from '../../../refinement/apps/checkedService.ts';
-import { ApplicationRefusal } from '../../../refinement/framework/refusal.ts';
+import { ApplicationViolation } from '../../../refinement/framework/violation.ts';
 import type { Application } from '../../../spec/apps/application.ts';
 import { type Arbitrary, ownArbitrary } from '../../search/campaign/arbitrary.ts';
 import { refusalOf } from '../../search/campaign/behaviourRun.ts';
@@ -62,7 +62,7 @@ export interface Change {
 }
 
 export interface ServiceFinding {
-  readonly refusal: ApplicationRefusal;
+  readonly refusal: ApplicationViolation;
   /** The shortest sequence that was found to be refused; the refusal is that of this one. */
   readonly events: readonly ServiceEvent[];
   /** With it the same sequences come again. */
@@ -87,7 +87,7 @@ export function checkService<S extends Service>(
   const details = fc.check(property, { numRuns: runs, ...seed });
   if (!details.failed) return undefined;
   const refusal = details.errorInstance;
-  if (!(refusal instanceof ApplicationRefusal)) throw refusal;
+  if (!(refusal instanceof ApplicationViolation)) throw refusal;
   return { refusal, events: details.counterexample?.[0] ?? [], seed: details.seed };
 }
 
@@ -102,7 +102,7 @@ export function checkEvents(
     const refusal = refusalOf(() =>
       runEvents(checkedService(serviceClass, application, { every }), events),
     );
-    return refusal instanceof ApplicationRefusal ? { refusal, events } : undefined;
+    return refusal instanceof ApplicationViolation ? { refusal, events } : undefined;
   };
   let found = check(all);
   for (const size of [32, 8, 1, 1]) {
@@ -187,7 +187,7 @@ function restored<S extends Service>(
   try {
     return serviceClass.deserialize(bytes);
   } catch (error) {
-    if (error instanceof ApplicationRefusal) throw error;
+    if (error instanceof ApplicationViolation) throw error;
     return undefined;
   }
 }

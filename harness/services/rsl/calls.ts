@@ -13,7 +13,7 @@
  * them is executed: either may have been, and the replies do not tell which.
  */
 import type { CallModel, History } from '../../../refinement/framework/linearizability.ts';
-import { HistoryRefusal } from '../../../refinement/framework/refusal.ts';
+import { HistoryViolation } from '../../../refinement/framework/violation.ts';
 import { counterCalls } from '../../../refinement/rsl/histories/counter.ts';
 import { KeyValueCalls } from '../../../refinement/rsl/histories/keyValue.ts';
 import { StoreCalls } from '../../../refinement/rsl/histories/store.ts';
@@ -95,11 +95,11 @@ export class RslHistoryRecorder extends HistoryRecorder {
     const call = this.#calls.get(dst)?.get(seqno);
     const place = { host: src, step: this.reported.now, action: `answers ${dst}#${seqno}` };
     if (call === undefined) {
-      throw new HistoryRefusal(place, { failed: 'every reply answers a request' }, []);
+      throw new HistoryViolation(place, { failed: 'every reply answers a request' }, []);
     }
     if (call.answers.some((answer) => answer.reply === reply)) return;
     if (call.answers.length > 0 && !call.isRead) {
-      throw new HistoryRefusal(place, { failed: 'a request has one answer' }, []);
+      throw new HistoryViolation(place, { failed: 'a request has one answer' }, []);
     }
     call.answers.push({ completed: this.reported.moment(), reply });
   }

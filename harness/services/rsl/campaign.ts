@@ -24,7 +24,7 @@ import {
   type CampaignOptions,
   type CampaignService,
   fixesNothing,
-  type Shape,
+  type TestCase,
 } from '../../search/campaign/services.ts';
 import {
   type DescribedSettings,
@@ -147,7 +147,7 @@ function withCombinations(options: CampaignOptions<RslSettings>) {
     [1, CROWDED],
     [5, HASTY],
   ]);
-  return ({ config, plan }: Shape<RslConfig>): Shape<RslConfig> => {
+  return ({ config, plan }: TestCase<RslConfig>): TestCase<RslConfig> => {
     const combination = combinations.get((plan.seed >>> 0) % COMBINED_EVERY);
     // The transactions of many clients have too many orders to find out whether one explains all replies.
     const isTooComplex = combination === CROWDED && config.application === 'store';
@@ -173,7 +173,7 @@ const SPARE = 3;
  */
 function withMembers(options: CampaignOptions<RslSettings>) {
   const { hosts, steps = DEFAULT_STEPS, settings: { members, window, clients } = {} } = options;
-  return ({ config, plan }: Shape<RslConfig>): Shape<RslConfig> => {
+  return ({ config, plan }: TestCase<RslConfig>): TestCase<RslConfig> => {
     const isChosen =
       (plan.seed >>> 0) % CHANGING_EVERY === 3 || plan.seed % CHANGING_WITH_LIBRARY_EVERY === 0;
     if (!(members ?? (isChosen && hosts === undefined)) || config.parameters.compatible)
@@ -269,7 +269,7 @@ const LAGGING_EVERY = 8;
  */
 const withLagging =
   (options: CampaignOptions<RslSettings>) =>
-  ({ config, plan }: Shape<RslConfig>): Shape<RslConfig> => {
+  ({ config, plan }: TestCase<RslConfig>): TestCase<RslConfig> => {
     if (!fixesNothing(options) || (plan.seed >>> 0) % LAGGING_EVERY !== 2) return { config, plan };
     const parameters = {
       ...{ ...DEFAULT, durable: true, maxLogLength: 16, maxBatchSize: 1 },

@@ -4,7 +4,7 @@ import { CounterService } from '../../../impl/apps/counter.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import { behavioursOf, type Outcome } from '../../search/campaign/behaviour.ts';
 import type { Schedule } from '../../search/campaign/schedule.ts';
-import type { CampaignOptions, Shape } from '../../search/campaign/services.ts';
+import type { CampaignOptions, TestCase } from '../../search/campaign/services.ts';
 import { checkArbitraryStates } from '../../simulation/arbitraryStates.ts';
 import { clientInBytes, hostsInBytes, STRANGERS_IN_BYTES } from '../../simulation/names.ts';
 import { Random } from '../../simulation/random.ts';
@@ -20,7 +20,7 @@ const NOTHING: Schedule = { events: [] };
 const shapesOf = (options: CampaignOptions<RslSettings>, seed: number, runs: number) =>
   fc.sample(rslHostCampaign.shapes(options), { seed, numRuns: runs });
 
-const run = ({ config, plan }: Shape<RslConfig>, keep = {}): Outcome =>
+const run = ({ config, plan }: TestCase<RslConfig>, keep = {}): Outcome =>
   rslHostCampaign.behaviours(config).run(plan, keep);
 
 describe('running replicas, simulated', () => {

@@ -6,7 +6,7 @@
 import { handOver } from '../../../protocol/rsl/election.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
-import type { Act } from '../../../refinement/framework/systemRefinement.ts';
+import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
 import { clause, type Verdict } from '../../../spec/framework/verdict.ts';
 import { isBeforeVoted, isInFlight } from './goals.ts';
 
@@ -14,7 +14,7 @@ export const HANDS_OVER = 'a leader that is told to stop hands over';
 export const ONE_IN_FLIGHT = 'a leader has one operation of a client in flight at a time';
 
 export function leaderRules(
-  { action, before, step }: Act<Replica, Message>,
+  { action, before, step }: SystemStep<Replica, Message>,
   isToStop: boolean,
 ): Verdict {
   if (isToStop && !before.constants.parameters.compatible) {

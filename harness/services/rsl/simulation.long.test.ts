@@ -6,7 +6,11 @@ import { runBatch } from '../../search/campaign/batch.ts';
 import type { Behaviours, Outcome } from '../../search/campaign/behaviour.ts';
 import { mistakesNamed } from '../../search/campaign/mistake.ts';
 import type { Schedule, ScheduledEvent } from '../../search/campaign/schedule.ts';
-import { type AnyCampaignService, anyService, type Shape } from '../../search/campaign/services.ts';
+import {
+  type AnyCampaignService,
+  anyService,
+  type TestCase,
+} from '../../search/campaign/services.ts';
 import type { Change } from '../../simulation/changes.ts';
 import { expectShrinks, firstRefused, testSimulation } from '../../testing/simulationSuite.ts';
 import { rslProtocolCampaign } from './campaign.ts';
@@ -35,7 +39,7 @@ const shapesOf = (
   runs: number,
 ) => fc.sample(rslProtocolCampaign.shapes(options), { seed, numRuns: runs });
 
-const run = ({ config, plan }: Shape<RslConfig>, keep = {}): Outcome =>
+const run = ({ config, plan }: TestCase<RslConfig>, keep = {}): Outcome =>
   RSL.behaviours(config).run(plan, keep);
 
 const never = (events: readonly ScheduledEvent[], kind: string): boolean =>

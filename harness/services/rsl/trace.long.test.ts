@@ -4,7 +4,7 @@ import { KeyValueService } from '../../../impl/apps/keyValue.ts';
 import type { ServiceClass } from '../../../impl/apps/service.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../impl/rsl/parameters.ts';
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
-import { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
+import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { INCREMENT } from '../../../spec/apps/counter.ts';
 import { encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import { checkTraces, type TraceReport } from '../../released/builtIn.ts';
@@ -45,7 +45,7 @@ const FEW = { maxCachedReplies: 2 };
 const why = ({ refusal }: TraceReport): string => {
   const cause = refusal?.cause;
   if (cause === undefined) return 'legal';
-  if (!(cause instanceof BoundaryRefusal)) return cause.message;
+  if (!(cause instanceof BoundaryViolation)) return cause.message;
   return `${cause.boundary}: ${cause.clause} ${cause.difference?.path ?? ''}`;
 };
 

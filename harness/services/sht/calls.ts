@@ -16,7 +16,7 @@
 import type { Content } from '../../../protocol/sht/messages.ts';
 import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { CallModel, History } from '../../../refinement/framework/linearizability.ts';
-import { HistoryRefusal } from '../../../refinement/framework/refusal.ts';
+import { HistoryViolation } from '../../../refinement/framework/violation.ts';
 import { HashTableCalls } from '../../../refinement/sht/histories/hashTable.ts';
 import { readContent, readMessage, writeContent } from '../../../refinement/sht/wire.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
@@ -222,7 +222,7 @@ export class ShtHistoryRecorder extends HistoryRecorder {
 
   #refuse(host: EndPoint, client: EndPoint, failed: string): void {
     const place = { host, step: this.reported.now, action: `answers ${client}` };
-    throw new HistoryRefusal(place, { failed }, []);
+    throw new HistoryViolation(place, { failed }, []);
   }
 }
 

@@ -21,7 +21,7 @@ import {
   type CampaignOptions,
   type CampaignService,
   fixesNothing,
-  type Shape,
+  type TestCase,
 } from '../../search/campaign/services.ts';
 import {
   type DescribedSettings,
@@ -188,7 +188,7 @@ const FORGETTING_EVERY = 4;
 /** Hosts with room for one participant besides all hosts. Decides by other digits of the seed. */
 const withForgetting =
   (options: CampaignOptions<ShtSettings>) =>
-  ({ config, plan }: Shape<ShtConfig>): Shape<ShtConfig> => {
+  ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => {
     const isChosen = Math.floor(plan.seed / LIBRARY_EVERY) % FORGETTING_EVERY === 0;
     const isPossible = !config.parameters.compatible && options.settings?.peers === undefined;
     if (config.clientLibrary === undefined || !isChosen || !isPossible) return { config, plan };
@@ -203,7 +203,7 @@ const LONG_VALUES_STEPS = 20;
 /** Decides by the seed, and only where no option says otherwise. */
 const withLongValues =
   (options: CampaignOptions<ShtSettings>) =>
-  ({ config, plan }: Shape<ShtConfig>): Shape<ShtConfig> => {
+  ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => {
     if (!fixesNothing(options) || (plan.seed >>> 0) % LONG_VALUES_EVERY !== 1)
       return { config, plan };
     const few = { hosts: 1, clients: 1, keys: 2 };

@@ -3,7 +3,7 @@ import { ShtHost } from '../../../impl/sht/host.ts';
 import { type Content, KEY_INF, KEY_ZERO, marshal } from '../../../impl/sht/messages.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../impl/sht/parameters.ts';
 import { SERVICE_TYPE } from '../../../impl/sht/server.ts';
-import { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
+import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { checkTraces, type TraceReport } from '../../released/builtIn.ts';
 import { endPoint, RECORDED, RecordedHosts } from '../../testing/recordedHosts.ts';
 import { forge, type Line, withDirectory } from '../../testing/traces.ts';
@@ -63,7 +63,7 @@ function checked(
 const why = ({ refusal }: TraceReport): string => {
   const cause = refusal?.cause;
   if (cause === undefined) return 'legal';
-  if (!(cause instanceof BoundaryRefusal)) return cause.message;
+  if (!(cause instanceof BoundaryViolation)) return cause.message;
   return `${cause.boundary}: ${cause.clause} ${cause.difference?.path ?? ''}`;
 };
 

@@ -7,7 +7,7 @@
  */
 import { u64 } from '../../../impl/framework/marshal.ts';
 import { encodeFrame, FrameReader } from '../../../impl/network/frame.ts';
-import { isGreeting } from '../../../impl/network/greeting.ts';
+import { isGreeting } from '../../../impl/network/hello.ts';
 import {
   getRequest as keyValueGet,
   setRequest as keyValueSet,

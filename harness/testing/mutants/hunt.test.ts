@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { SystemRefusal } from '../../../refinement/framework/refusal.ts';
+import { SystemViolation } from '../../../refinement/framework/violation.ts';
 import { serviceNamed } from '../../released/builtIn.ts';
 import type { Behaviours, Outcome } from '../../search/campaign/behaviour.ts';
 import type { AnyCampaignService } from '../../search/campaign/services.ts';
@@ -9,7 +9,7 @@ import { hunt } from './hunt.ts';
 
 const ORDER = { options: {}, seed: 1, limit: 10, shrinking: 10 };
 
-const refusal = new SystemRefusal(
+const refusal = new SystemViolation(
   { host: 'a', step: 0, action: 'begins' },
   { failed: 'R1', because: [{ failed: 'all is well' }] },
 );

@@ -6,11 +6,11 @@
  * it, and does not go on for ever.
  */
 import fc from 'fast-check';
-import type { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
 import { ALLOWED } from '../../../refinement/framework/systemMonitor.ts';
+import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import type { Behaviours, Keep } from '../../search/campaign/behaviour.ts';
 import { unlessStopped } from '../../search/campaign/search.ts';
-import type { CampaignOptions, Shape } from '../../search/campaign/services.ts';
+import type { CampaignOptions, TestCase } from '../../search/campaign/services.ts';
 import { shrinkAll, timeLimit } from '../../search/campaign/shrink.ts';
 import type { Refused, TestDriver } from './mutant.ts';
 
@@ -77,12 +77,12 @@ export function hunt(service: TestDriver, request: HuntRequest): KillResult {
 function* shapesFor(
   service: TestDriver,
   { options, seed, first }: HuntRequest,
-): Generator<readonly [number, Shape<unknown>]> {
+): Generator<readonly [number, TestCase<unknown>]> {
   const kinds = [options].flat().map((each) => service.shapes(each));
   const shapes = kinds.length === 1 ? (kinds[0] as (typeof kinds)[number]) : fc.oneof(...kinds);
   const batch = (at: number) => fc.sample(shapes, { seed: seed + at, numRuns: BATCH });
   if (first !== undefined) {
-    yield [first, batch(Math.floor(first / BATCH))[first % BATCH] as Shape<unknown>];
+    yield [first, batch(Math.floor(first / BATCH))[first % BATCH] as TestCase<unknown>];
   }
   for (let at = 0; ; at++) {
     for (const [place, shape] of batch(at).entries()) yield [at * BATCH + place, shape];
@@ -90,7 +90,7 @@ function* shapesFor(
 }
 
 /** What a behaviour of this shape is refused for, if it is. */
-function refusalOf(behaviours: Behaviours, { plan }: Shape<unknown>, signal: Keep['signal']) {
+function refusalOf(behaviours: Behaviours, { plan }: TestCase<unknown>, signal: Keep['signal']) {
   const twice = (plan.seed >>> 0) % REPEAT === 0;
   const { refusal, seen, digest, anyState } = behaviours.run(plan, { digest: twice, signal });
   const { steps } = seen;
@@ -103,7 +103,7 @@ function refusalOf(behaviours: Behaviours, { plan }: Shape<unknown>, signal: Kee
 }
 
 /** Mutants name the specification where it refuses them, even if an invariant is shown before it. */
-const reasonOf = ({ boundary, clause, others }: BoundaryRefusal) => ({
+const reasonOf = ({ boundary, clause, others }: BoundaryViolation) => ({
   boundary,
   clause: others.find((other) => other.startsWith(ALLOWED)) ?? clause,
 });
@@ -111,7 +111,7 @@ const reasonOf = ({ boundary, clause, others }: BoundaryRefusal) => ({
 /** How many events remain when a refused behaviour has been cut down for so many seconds. */
 function lengthOf(
   service: TestDriver,
-  shape: Shape<unknown>,
+  shape: TestCase<unknown>,
   { shrinking, onShrunk }: HuntRequest,
 ): number | undefined {
   if (shrinking === 0) return undefined;

@@ -38,8 +38,8 @@ const LONG = 'impl/storage/longRecords.ts';
 const NODE_DISK = 'impl/storage/nodeDisk.ts';
 const QUEUE = 'impl/storage/writeAhead.ts';
 const RECOVERY = 'impl/storage/recovery.ts';
-const STATE = 'impl/storage/store.ts';
-const STORE = 'impl/storage/store.ts';
+const STATE = 'impl/storage/durableStore.ts';
+const STORE = 'impl/storage/durableStore.ts';
 
 const { lost, changed, refused, stalled } = CLAUSES;
 

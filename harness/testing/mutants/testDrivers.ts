@@ -8,7 +8,7 @@
 import fc from 'fast-check';
 import { type Protocol, unchanged } from '../../../protocol/framework/action.ts';
 import { type HostRefinement, HostStepChecker } from '../../../refinement/framework/hostStep.ts';
-import { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
+import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { emptyOutcome, type Outcome } from '../../search/campaign/behaviour.ts';
 import type { AnyCampaignService, CampaignService } from '../../search/campaign/services.ts';
 import type { AnyChange } from '../../simulation/changes.ts';
@@ -99,11 +99,11 @@ export const withChange = (
 
 function outcomeOf(act: () => number): Outcome {
   let steps = 0;
-  let refusal: BoundaryRefusal | undefined;
+  let refusal: BoundaryViolation | undefined;
   try {
     steps = act();
   } catch (error) {
-    if (!(error instanceof BoundaryRefusal)) throw error;
+    if (!(error instanceof BoundaryViolation)) throw error;
     refusal = error;
   }
   const empty = emptyOutcome();

@@ -24,7 +24,7 @@ import type { Replica } from '../../../impl/rsl/replica.ts';
 import { ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import type { ShtHost } from '../../../impl/sht/host.ts';
-import { Store } from '../../../impl/storage/store.ts';
+import { DurableStore } from '../../../impl/storage/durableStore.ts';
 import { StoreUsers } from '../../../impl/store/users.ts';
 import { until } from '../transports.ts';
 import {
@@ -40,9 +40,9 @@ import {
 /** The hosts that run, by their end points. */
 const hosts = new Map<string, DurableHost>();
 
-const open = Store.open;
-Store.open = (disk, identity, id) => {
-  const store = open.call(Store, disk, identity, id, { longLogBytes: 1_500 });
+const open = DurableStore.open;
+DurableStore.open = (disk, identity, id) => {
+  const store = open.call(DurableStore, disk, identity, id, { longLogBytes: 1_500 });
   const recover = store.recover;
   store.recover = (host, progress) => {
     hosts.set(identity.host, host);

@@ -5,10 +5,10 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { DurableHost } from '../../../impl/framework/durable.ts';
+import { DurableStore } from '../../../impl/storage/durableStore.ts';
 import { readManifest, type StoreIdentity } from '../../../impl/storage/manifest.ts';
 import { NodeDisk } from '../../../impl/storage/nodeDisk.ts';
 import { openManifest, recoverHost } from '../../../impl/storage/recovery.ts';
-import { Store } from '../../../impl/storage/store.ts';
 import { verifyData } from '../../commands/data/verify.ts';
 import { builtInSystems } from '../../system/registry.ts';
 import election from '../election.ts';
@@ -45,7 +45,7 @@ function identityOf(stored: Stored, server: number): StoreIdentity {
 /** What a server remembers that is started with the data in a folder, and stopped. */
 const restarted = (stored: Stored, server: number, path: string): unknown =>
   valuesOf(stored, server, (host) => {
-    const store = Store.open(new NodeDisk(path), identityOf(stored, server), 'new');
+    const store = DurableStore.open(new NodeDisk(path), identityOf(stored, server), 'new');
     store.recover(host);
     store.close();
   });

@@ -14,7 +14,7 @@ import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { Difference } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import type { Verdict } from '../../../spec/framework/verdict.ts';
-import type { Move, Parcel, World } from '../../simulation/world.ts';
+import type { Move, SimPacket, World } from '../../simulation/world.ts';
 import { partingOf } from './compareModel.ts';
 import { fromItfValue, toItfValue } from './itfValue.ts';
 import { type Fields, isFields, type ModelState, type ModelStep } from './modelTrace.ts';
@@ -36,7 +36,7 @@ const ROLES = ['host', 'to', 'from', 'action'];
 
 const NOT_SENT: Verdict = { failed: 'such a message has been sent' };
 
-export class ModelFollower<Said, P extends Parcel<Said>> {
+export class ModelFollower<Said, P extends SimPacket<Said>> {
   readonly #world: World<Said, P>;
   readonly #sent: P[] = [];
   readonly #received = new Set<P>();

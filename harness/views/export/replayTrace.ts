@@ -5,7 +5,7 @@
  * behaviour again, and is compared with that.
  */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { BoundaryRefusal } from '../../../refinement/framework/refusal.ts';
+import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { difference, showBoth } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
@@ -20,7 +20,7 @@ import type { Snapshot } from './snapshot.ts';
 /** What a system has made of a trace. */
 interface Followed {
   readonly record: BehaviourRecord;
-  readonly refusal: BoundaryRefusal | undefined;
+  readonly refusal: BoundaryViolation | undefined;
   /** Where the system does not do as the trace says, if anywhere. */
   readonly parting: Parting | undefined;
   /** The variables of the trace that were compared, and those that the system does not have. */

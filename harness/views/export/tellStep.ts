@@ -1,6 +1,6 @@
 /** # A recorded step in a few words, for exported files */
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
-import type { Refusal } from '../../../spec/framework/verdict.ts';
+import type { Violation } from '../../../spec/framework/verdict.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import { nameOf } from '../../evidence/record/story.ts';
 
@@ -28,5 +28,5 @@ export function tellOutcome({ steps, initial, refusal }: BehaviourRecord, place:
   return after === undefined || after.text === before?.text ? '' : `→ ${after.text}`;
 }
 
-const innermost = ({ failed, because: [first] = [] }: Refusal): string =>
+const innermost = ({ failed, because: [first] = [] }: Violation): string =>
   first === undefined ? failed : innermost(first);

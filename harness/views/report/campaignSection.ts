@@ -1,6 +1,6 @@
 /** # What a campaign has seen: what was checked, what happened, and what never did */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
-import { type Boundary, betweenAt } from '../../../refinement/framework/refusal.ts';
+import { type Boundary, betweenAt } from '../../../refinement/framework/violation.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
 import { refusingClause } from '../../search/campaign/coverage.ts';
 import { formatNeverRun, gapsIn } from '../../search/campaign/gaps.ts';

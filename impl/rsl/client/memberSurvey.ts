@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import type { ServerIdentity, ServiceIdentity } from '../../identity/identity.ts';
-import type { NamedParameters } from '../../network/greeting.ts';
+import type { NamedParameters } from '../../network/hello.ts';
 
 const count = z.int().min(0);
 const places = z.array(count);

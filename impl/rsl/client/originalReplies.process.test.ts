@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { replyMessage } from '../../../harness/testing/fakeReplicas.ts';
 import { framed, onFrames } from '../../../harness/testing/originalSockets.ts';
 import { endPointOf } from '../../identity/identity.ts';
-import { isGreeting } from '../../network/greeting.ts';
+import { isGreeting } from '../../network/hello.ts';
 import { RslClient } from './client.ts';
 
 test('the rest of a message of the original comes without waiting for an acknowledgement', async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { VirtualTimers } from '../../../harness/simulation/virtualTimers.ts';
 import { HOST_NAMES, RunningShtHosts } from '../../../harness/testing/runningShtHosts.ts';
-import type { Greeting } from '../../network/greeting.ts';
+import type { Hello } from '../../network/hello.ts';
 import { type Content, type Message, marshal, parse } from '../messages.ts';
 import { Conversation } from './conversation.ts';
 import { type Asked, askOne, ShtHosts } from './hosts.ts';
@@ -98,7 +98,7 @@ describe('somebody whose key was used before', () => {
 });
 
 /** A conversation with a host that says and greets what a test has it say, at first what the original does. */
-function talkToHost(first: Greeting = {}) {
+function talkToHost(first: Hello = {}) {
   let greeting = first;
   let sent: (Message | undefined)[] = [];
   const network = {
@@ -149,7 +149,7 @@ function talkToHost(first: Greeting = {}) {
       talk.received(marshal({ type: 'answer', seqno, contents }));
       timers.pass(0);
     },
-    greet(next: Greeting) {
+    greet(next: Hello) {
       greeting = next;
       talk.greeted();
     },

@@ -23,7 +23,7 @@
 import type { ClientNetwork } from '../../client/network.ts';
 import { Alarm, Backoff, silentUntil } from '../../client/retry.ts';
 import { atEndOfTurn, type Timers } from '../../framework/timers.ts';
-import type { Greeting } from '../../network/greeting.ts';
+import type { Hello } from '../../network/hello.ts';
 import { type Message, marshal } from '../messages.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import { noCounts } from './counters.ts';
@@ -115,7 +115,7 @@ export class Conversation {
     return this.#kind.isOriginal;
   }
 
-  get #greeting(): Greeting {
+  get #greeting(): Hello {
     return this.#network.greeting?.(this.#host) ?? {};
   }
 

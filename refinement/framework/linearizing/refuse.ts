@@ -4,7 +4,7 @@
  * Explains why the calls of a partition cannot be put in order: names the first reply for which that is so, and a few
  * calls that show it.
  */
-import { HistoryRefusal } from '../refusal.ts';
+import { HistoryViolation } from '../violation.ts';
 import { NO_STATE, type ShownMachine } from './machine.ts';
 import type { CallTable } from './timeline.ts';
 
@@ -27,13 +27,13 @@ export interface Stuck extends Cause {
   readonly showTime: (time: number) => string;
 }
 
-export function refuse(machine: ShownMachine, stuck: Stuck): HistoryRefusal {
+export function refuse(machine: ShownMachine, stuck: Stuck): HistoryViolation {
   const { table, clients, partition, law, row, rows = [] } = stuck;
   const op = table.op[row] as number;
   const completed = table.completed[row] as number;
   const answered = table.completed.filter((time) => time < completed).length;
   const writers = writersFor(machine, table, rows);
-  const refusal = new HistoryRefusal(
+  const refusal = new HistoryViolation(
     {
       host: clients[table.client[row] as number] as string,
       step: answered,

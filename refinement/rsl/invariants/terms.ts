@@ -21,7 +21,7 @@ import { differingKeys } from '../../../spec/framework/arrivalMap.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { forAll, type Verdict } from '../../../spec/framework/verdict.ts';
 import { type Invariants, quantifiers, SENT, type Statement } from '../../framework/quantifiers.ts';
-import { type Act, RESTART } from '../../framework/systemRefinement.ts';
+import { RESTART, type SystemStep } from '../../framework/systemRefinement.ts';
 import type { Ghost } from '../ghost.ts';
 import { supporters } from '../operation.ts';
 import { atMost, below, same } from '../values.ts';
@@ -191,8 +191,8 @@ export function everyVoteBelowPromise(
 
 const everyAct = (
   parts: readonly (keyof Replica)[],
-  isMeant: (act: Act<Replica, Message>) => boolean,
-  holds: (act: Act<Replica, Message>, ghost: Ghost) => Verdict,
+  isMeant: (act: SystemStep<Replica, Message>) => boolean,
+  holds: (act: SystemStep<Replica, Message>, ghost: Ghost) => Verdict,
 ): RslStatement => ({
   dependsOn: parts,
   ofHost: (_state, ghost, _index, before) =>
@@ -204,14 +204,14 @@ const everyAct = (
 /** Every step that changes this part of a replica without receiving a packet, restarts excepted. */
 export const everyLocalStep = (
   part: keyof Replica,
-  holds: (act: Act<Replica, Message>, ghost: Ghost) => Verdict,
+  holds: (act: SystemStep<Replica, Message>, ghost: Ghost) => Verdict,
 ): RslStatement =>
   everyAct([part], ({ packet, action }) => packet === undefined && action !== RESTART, holds);
 
 /** Every step that changes one of these parts of a replica and reads its clock, as far as the reading is known. */
 export const everyTimedStep = (
   parts: readonly (keyof Replica)[],
-  holds: (act: Act<Replica, Message>, now: number, ghost: Ghost) => Verdict,
+  holds: (act: SystemStep<Replica, Message>, now: number, ghost: Ghost) => Verdict,
 ): RslStatement =>
   everyAct(
     parts,

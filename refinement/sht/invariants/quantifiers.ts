@@ -18,7 +18,7 @@ import type { Peer } from '../../../protocol/sht/singleDelivery.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { forAll, type Verdict } from '../../../spec/framework/verdict.ts';
 import { type Invariants, quantifiers, SENT, type Statement } from '../../framework/quantifiers.ts';
-import type { Act } from '../../framework/systemRefinement.ts';
+import type { SystemStep } from '../../framework/systemRefinement.ts';
 import { contains, lastSent, peerOf } from '../definitions.ts';
 import { type Ghost, servedIn } from '../ghost.ts';
 import { claimsKey, type HostKeys } from '../keyLocations.ts';
@@ -176,7 +176,7 @@ export const everyProcessing = (holds: (processing: Processing) => Verdict): Sht
 });
 
 /** The requests of an `ask` that were processed in a step, each after the sets before it. */
-function* processedAtOnce(act: Act<Host, Message>): Generator<Processing> {
+function* processedAtOnce(act: SystemStep<Host, Message>): Generator<Processing> {
   const { before, packet, step } = act;
   let { table } = before;
   for (const { request, answer } of servedIn(act)) {

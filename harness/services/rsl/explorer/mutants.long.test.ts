@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Message, Vote } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import type { Refusal } from '../../../../spec/framework/verdict.ts';
+import type { Violation } from '../../../../spec/framework/verdict.ts';
 import { mistakesNamed } from '../../../search/campaign/mistake.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { withoutInvariants } from '../../../search/explorer/variant.ts';
@@ -20,7 +20,7 @@ const size = (replicas: number, operations: number, ballots: number, restarts = 
   restarts,
 });
 
-const path = ({ failed, because = [] }: Refusal): string[] => [
+const path = ({ failed, because = [] }: Violation): string[] => [
   failed,
   ...(because[0] ? path(because[0]) : []),
 ];

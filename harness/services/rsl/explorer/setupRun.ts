@@ -5,7 +5,10 @@
  * are taken here one after the other, and each must be possible. So every instance begins in a reachable state.
  */
 import { choicesOf } from '../../../../protocol/framework/steps.ts';
-import type { Act, SystemRefinement } from '../../../../refinement/framework/systemRefinement.ts';
+import type {
+  SystemRefinement,
+  SystemStep,
+} from '../../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
 import type { Beginning } from '../../../search/explorer/systemModel.ts';
 import { restart, stateAfter, take } from '../../../search/induction/event.ts';
@@ -75,7 +78,7 @@ export class SetupRun<State, Message extends object, Ghost, Spec> {
     this.#follow(action && take(this.#s, place, action, given, choice), name);
   }
 
-  #follow(act: Act<State, Message> | undefined, name: string): void {
+  #follow(act: SystemStep<State, Message> | undefined, name: string): void {
     if (act === undefined) throw new Error(`the setup run fails: ${name} cannot happen`);
     this.#s = stateAfter(this.#s, act);
   }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { firstBroken, lawList } from '../../../../refinement/framework/laws.ts';
-import { type Act, RESTART } from '../../../../refinement/framework/systemRefinement.ts';
+import { firstBroken, invariantCheck } from '../../../../refinement/framework/invariantCheck.ts';
+import { RESTART, type SystemStep } from '../../../../refinement/framework/systemRefinement.ts';
 import type { Ghost } from '../../../../refinement/rsl/ghost.ts';
 import type { Verdict } from '../../../../spec/framework/verdict.ts';
 import { actsIn, stateAfter } from '../../../search/induction/event.ts';
@@ -19,23 +19,23 @@ import { rslModel, SMALL_CONFIGS, type SmallConfig } from './model.ts';
 function askedAfter(
   laws: RslRefinement,
   before: View<Replica, Message, Ghost>,
-  act: Act<Replica, Message>,
+  act: SystemStep<Replica, Message>,
 ): Verdict {
   const { host, action, step } = act;
   const ghost = laws.act(laws.copy(before.ghost), act);
   const whole = { states: stateAfter(before, act).hosts, ghost };
   const [s, t] = [laws.spec(before.ghost), laws.spec(ghost)];
-  const hosts = lawList(laws.hostInvariants);
-  const packets = lawList(laws.packetInvariants);
+  const hosts = invariantCheck(laws.hostInvariants);
+  const packets = invariantCheck(laws.packetInvariants);
   return (
     (s === t ? undefined : laws.next(s, t))
     ?? (action === RESTART
       ? undefined
-      : firstBroken(lawList(laws.stepInvariants), act.before, step.state))
+      : firstBroken(invariantCheck(laws.stepInvariants), act.before, step.state))
     ?? firstOf(s === t ? [host] : whole.states.keys(), (place) =>
       firstBroken(hosts, whole.states[place] as Replica, whole, place),
     )
-    ?? firstBroken(lawList(laws.systemInvariants), whole)
+    ?? firstBroken(invariantCheck(laws.systemInvariants), whole)
     ?? firstOf(
       newPackets(before.sent, step.sends),
       (sent) => laws.correspondence(sent, ghost) ?? firstBroken(packets, sent, whole),

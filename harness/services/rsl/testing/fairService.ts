@@ -13,7 +13,7 @@ import { INCREMENT } from '../../../../spec/apps/counter.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
 import type { State } from '../../../../spec/replication/service.ts';
 import { ProtocolWorld } from '../../../simulation/protocolWorld.ts';
-import type { Parcel } from '../../../simulation/world.ts';
+import type { SimPacket } from '../../../simulation/world.ts';
 import { rslProtocol } from '../hosts.ts';
 import type { RslChange } from '../mistakes/terms.ts';
 
@@ -23,12 +23,12 @@ const ROUND = 5;
 export class FairService {
   readonly world: ProtocolWorld<Replica, Message, Ghost, State>;
   /** Whether a packet gets lost; tests may change this at any time. */
-  loses: (parcel: Parcel<Message>) => boolean = () => false;
+  loses: (parcel: SimPacket<Message>) => boolean = () => false;
   /** How long a packet takes, in milliseconds, besides waiting for the next round. */
   latency = 0;
   time = 0;
   /** Packets in flight, in the order in which they arrive while the latency is the same. */
-  #inFlight: { readonly parcel: Parcel<Message>; readonly due: number }[] = [];
+  #inFlight: { readonly parcel: SimPacket<Message>; readonly due: number }[] = [];
   /** The latest request of each client that was answered. */
   readonly #answered = new Map<EndPoint, number>();
 
@@ -82,13 +82,13 @@ export class FairService {
     this.time += ROUND;
   }
 
-  #step(host: number, parcel: Parcel<Message> | undefined): boolean {
+  #step(host: number, parcel: SimPacket<Message> | undefined): boolean {
     const sends = this.world.step(host, parcel, this.time, undefined);
     this.#post(sends ?? []);
     return sends !== undefined;
   }
 
-  #post(parcels: readonly Parcel<Message>[]): void {
+  #post(parcels: readonly SimPacket<Message>[]): void {
     const due = this.time + this.latency;
     for (const parcel of parcels) {
       const { dst, msg } = parcel;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Refusal } from '../../../../spec/framework/verdict.ts';
+import type { Violation } from '../../../../spec/framework/verdict.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { withoutInvariants } from '../../../search/explorer/variant.ts';
 import { MISTAKES } from '../mistakes.ts';
@@ -39,7 +39,7 @@ function huntIn(name: string, change: Change) {
   };
 }
 
-const path = ({ failed, because = [] }: Refusal): string[] => [
+const path = ({ failed, because = [] }: Violation): string[] => [
   failed,
   ...(because[0] ? path(because[0]) : []),
 ];

@@ -54,7 +54,7 @@ interface Saving {
   readonly done: () => void;
 }
 
-export class Store implements Storage {
+export class DurableStore implements Storage {
   readonly #disk: Disk;
   readonly #options: StoreOptions;
   /** Whether nothing was ever stored: the host begins as a new one does. */
@@ -99,12 +99,15 @@ export class Store implements Storage {
     identity: StoreIdentity,
     newId: string,
     options: Partial<StoreOptions> = {},
-  ): Store {
+  ): DurableStore {
     const found = openManifest(disk);
     if (found !== undefined) requireSameIdentity(found, identity);
     const format = Math.max(found?.format ?? 1, identity.format ?? 1);
     const manifest = { id: newId, logs: [], ...found, ...identity, format };
-    return new Store(disk, manifest, found === undefined, { ...DEFAULT_OPTIONS, ...options });
+    return new DurableStore(disk, manifest, found === undefined, {
+      ...DEFAULT_OPTIONS,
+      ...options,
+    });
   }
 
   /** Tells this store from every other. */

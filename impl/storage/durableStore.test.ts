@@ -8,9 +8,9 @@ import { Ledger } from '../../harness/testing/ledger.ts';
 import { DAMAGE_NAMES, damaged, IDENTITY, StoreRun } from '../../harness/testing/storeRuns.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { type Disk, takeNow } from './disk.ts';
+import { DurableStore } from './durableStore.ts';
 import { type Manifest, readManifest, writeManifest } from './manifest.ts';
 import { NodeDisk } from './nodeDisk.ts';
-import { Store } from './store.ts';
 
 const SEEDS = Array.from({ length: 50 }, (_, index) => index + 1);
 
@@ -54,7 +54,7 @@ describe('a store', () => {
 
   test('is refused if a later release has written it', () => {
     const disk = new SimulatedDisk();
-    Store.open(disk, IDENTITY, 'id').recover(new Ledger());
+    DurableStore.open(disk, IDENTITY, 'id').recover(new Ledger());
     const manifest = readManifest(disk) as Manifest;
     takeNow(writeManifest(disk, { ...manifest, format: 5 }));
     expect(recovered(disk)).toMatch(
@@ -64,7 +64,7 @@ describe('a store', () => {
 
   test('does not blame the release for a record that needs one that was not written', () => {
     const disk = new SimulatedDisk();
-    const store = Store.open(disk, IDENTITY, 'id');
+    const store = DurableStore.open(disk, IDENTITY, 'id');
     store.recover(new Ledger());
     store.write([Buffer.from('second')]);
     const host = Object.assign(new Ledger(), {
@@ -72,7 +72,7 @@ describe('a store', () => {
         throw new RangeError('no first');
       },
     });
-    expect(() => Store.open(disk, IDENTITY, 'id').recover(host)).toThrow(
+    expect(() => DurableStore.open(disk, IDENTITY, 'id').recover(host)).toThrow(
       /^The store is inconsistent at batch 1 of its log: no first\. .* left out a record/,
     );
   });
@@ -99,7 +99,7 @@ describe('a store', () => {
 function recovered(disk: Disk): readonly string[] | string {
   const ledger = new Ledger();
   try {
-    const store = Store.open(disk, IDENTITY, 'id');
+    const store = DurableStore.open(disk, IDENTITY, 'id');
     store.recover(ledger);
     store.close();
     return ledger.records;

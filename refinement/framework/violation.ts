@@ -6,7 +6,7 @@
  */
 import type { Difference } from '../../spec/framework/difference.ts';
 import { showBoth } from '../../spec/framework/difference.ts';
-import { explain, type Refusal } from '../../spec/framework/verdict.ts';
+import { explain, type Violation } from '../../spec/framework/verdict.ts';
 import type { History } from './linearizability.ts';
 
 /** The boundaries between the levels, and what is compared at each; liveness; and what whole programs must not do. */
@@ -29,8 +29,8 @@ export type Boundary = keyof typeof BOUNDARIES;
 export const betweenAt = (boundary: Boundary, level: string): string =>
   boundary === 'B3' && level === 'program' ? 'observations to specification' : BOUNDARIES[boundary];
 
-/** Where in a behaviour a refusal happened. */
-export interface Place {
+/** Where in a behaviour a violation occurred. */
+export interface StepLocation {
   /** The host, or another participant that acted. */
   readonly host: string;
   /** How many steps of the behaviour were checked before this one. */
@@ -40,21 +40,21 @@ export interface Place {
   readonly about?: string;
 }
 
-export abstract class BoundaryRefusal extends Error {
+export abstract class BoundaryViolation extends Error {
   abstract readonly boundary: Boundary;
-  place: Place;
+  place: StepLocation;
   /** Further lines that help a reader to see why. */
   story: readonly string[] = [];
   /** Other clauses that fail in the same step, in the order in which they are checked. */
   others: readonly string[] = [];
   /** What is compared, if that is not the usual at this boundary. */
   declare between?: string;
-  readonly refusal: Refusal;
+  readonly refusal: Violation;
   readonly difference: Difference | undefined;
 
-  constructor(place: Place, refusal: Refusal, difference?: Difference) {
+  constructor(location: StepLocation, refusal: Violation, difference?: Difference) {
     super();
-    this.place = place;
+    this.place = location;
     this.refusal = refusal;
     this.difference = difference;
   }
@@ -68,7 +68,7 @@ export abstract class BoundaryRefusal extends Error {
   /** The innermost clause that failed, after the names of those that contain it. */
   get clause(): string {
     const names: string[] = [];
-    for (let r: Refusal | undefined = this.refusal; r !== undefined; r = r.because?.[0]) {
+    for (let r: Violation | undefined = this.refusal; r !== undefined; r = r.because?.[0]) {
       names.push(r.failed);
     }
     return names.join(': ');
@@ -93,26 +93,31 @@ export abstract class BoundaryRefusal extends Error {
 }
 
 /** B0: the implementation reads or writes bytes differently from the wire format. */
-export class WireRefusal extends BoundaryRefusal {
+export class WireViolation extends BoundaryViolation {
   readonly boundary = 'B0';
   override readonly name = 'WireRefusal';
 }
 
 /** B1: a step of a running host that is no step of the protocol. */
-export class HostRefusal extends BoundaryRefusal {
+export class HostViolation extends BoundaryViolation {
   readonly boundary = 'B1';
   override readonly name = 'HostRefusal';
   /** The state of the host after the step according to the protocol, if it allows the step. */
   readonly after: unknown;
 
-  constructor(place: Place, refusal: Refusal, difference?: Difference, after?: unknown) {
-    super(place, refusal, difference);
+  constructor(
+    location: StepLocation,
+    refusal: Violation,
+    difference?: Difference,
+    after?: unknown,
+  ) {
+    super(location, refusal, difference);
     this.after = after;
   }
 }
 
 /** B2: the order of the operations does not make the step atomic. */
-export class IoOrderRefusal extends BoundaryRefusal {
+export class IoOrderViolation extends BoundaryViolation {
   readonly boundary = 'B2';
   override readonly name = 'IoOrderRefusal';
 }
@@ -121,19 +126,19 @@ export class IoOrderRefusal extends BoundaryRefusal {
  * B3: a step of the system that is no step of the specification, or a state that breaks an
  * invariant.
  */
-export class SystemRefusal extends BoundaryRefusal {
+export class SystemViolation extends BoundaryViolation {
   readonly boundary = 'B3';
   override readonly name = 'SystemRefusal';
 }
 
 /** B4: a packet that contradicts the specification. */
-export class PacketRefusal extends BoundaryRefusal {
+export class PacketViolation extends BoundaryViolation {
   readonly boundary = 'B4';
   override readonly name = 'PacketRefusal';
 }
 
 /** B5: a host has started again in a state that its protocol does not allow. */
-export class RecoveryRefusal extends BoundaryRefusal {
+export class RecoveryViolation extends BoundaryViolation {
   readonly boundary = 'B5';
   override readonly name = 'RecoveryRefusal';
   /** The action whose effect the host has forgotten, if it is known. */
@@ -141,13 +146,13 @@ export class RecoveryRefusal extends BoundaryRefusal {
 }
 
 /** B6: a running application does something else than its specification. */
-export class ApplicationRefusal extends BoundaryRefusal {
+export class ApplicationViolation extends BoundaryViolation {
   readonly boundary = 'B6';
   override readonly name = 'ApplicationRefusal';
 }
 
 /** B7: no single machine can have given these replies. */
-export class HistoryRefusal extends BoundaryRefusal {
+export class HistoryViolation extends BoundaryViolation {
   readonly boundary = 'B7';
   override readonly name = 'HistoryRefusal';
   /**
@@ -164,20 +169,20 @@ export class HistoryRefusal extends BoundaryRefusal {
   /** The whole history, if all of it was checked. */
   history: History | undefined;
 
-  constructor(place: Place, refusal: Refusal, story: readonly string[]) {
-    super(place, refusal);
+  constructor(location: StepLocation, refusal: Violation, story: readonly string[]) {
+    super(location, refusal);
     this.story = story;
   }
 }
 
 /** Liveness: something did not happen in time. */
-export class LivenessRefusal extends BoundaryRefusal {
+export class LivenessViolation extends BoundaryViolation {
   readonly boundary = 'liveness';
   override readonly name = 'LivenessRefusal';
 }
 
 /** Runtime: a whole program has ended, hangs, or does what cannot be simulated. */
-export class RuntimeRefusal extends BoundaryRefusal {
+export class RuntimeViolation extends BoundaryViolation {
   readonly boundary = 'runtime';
   override readonly name = 'RuntimeRefusal';
 }

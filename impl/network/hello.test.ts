@@ -4,15 +4,15 @@ import { RELEASE } from '../commandLine/release.ts';
 import { marshal } from '../lock/messages.ts';
 import {
   difference,
-  encodeGreeting,
-  type Greeting,
+  encodeHello,
   GreetingReader,
+  type Hello,
   isGreeting,
   type NamedParameters,
-} from './greeting.ts';
+} from './hello.ts';
 
 /** What a reader makes of frames: all greetings that are complete. */
-function read(frames: readonly Uint8Array[]): Greeting[] {
+function read(frames: readonly Uint8Array[]): Hello[] {
   const reader = new GreetingReader();
   return frames.flatMap((frame) => reader.read(frame) ?? []);
 }
@@ -33,16 +33,16 @@ describe('a greeting', () => {
     );
     fc.assert(
       fc.property(greeting, fc.integer({ min: 9, max: 300 }), (sent, longest) => {
-        const frames = encodeGreeting(sent, longest);
+        const frames = encodeHello(sent, longest);
         expect(frames.every((frame) => isGreeting(frame) && frame.length <= longest)).toBe(true);
         expect(read(frames)).toEqual([{ version: RELEASE, ...sent }]);
       }),
     );
-    expect(() => encodeGreeting({}, 8)).toThrow(RangeError);
+    expect(() => encodeHello({}, 8)).toThrow(RangeError);
   });
 
   test('is one frame where the receiver takes long ones', () => {
-    expect(encodeGreeting({ longestRequest: 5 })).toHaveLength(1);
+    expect(encodeHello({ longestRequest: 5 })).toHaveLength(1);
   });
 
   test('is no message, and no message is one', () => {
@@ -51,7 +51,7 @@ describe('a greeting', () => {
     expect(isGreeting(Buffer.from('Greetin'))).toBe(false);
     expect(isGreeting(Buffer.from('Greetin!'))).toBe(false);
     // To programs that do not know greetings, the first eight bytes are the number of a case.
-    const [frame] = encodeGreeting({});
+    const [frame] = encodeHello({});
     expect(Buffer.from(frame ?? []).readBigUInt64BE()).toBeGreaterThan(2n ** 62n);
   });
 
@@ -62,9 +62,7 @@ describe('a greeting', () => {
 
   test('shows nothing but text', () => {
     const escapes = '\u001b[2J\u0007evil\r\n\u202e';
-    const [greeting] = read(
-      encodeGreeting({ refusal: escapes, parameters: { [escapes]: escapes } }),
-    );
+    const [greeting] = read(encodeHello({ refusal: escapes, parameters: { [escapes]: escapes } }));
     const shown = '\\u001b[2J\\u0007evil\\r\\n\\u202e';
     expect(greeting?.refusal).toBe(shown);
     expect(greeting?.parameters).toEqual({ [shown]: shown });
@@ -76,7 +74,7 @@ describe('a greeting', () => {
     ['an empty frame', saying('')],
     ['more than 64 KiB', saying(`{"version":"${'x'.repeat(64 * 1024)}"}\n`)],
   ])('that is %s says nothing, and the next is read', (_, frame) => {
-    expect(read([frame, ...encodeGreeting({ refusal: 'full' })])).toEqual([
+    expect(read([frame, ...encodeHello({ refusal: 'full' })])).toEqual([
       {},
       { version: RELEASE, refusal: 'full' },
     ]);
@@ -119,7 +117,7 @@ describe('the parameters of two servers', () => {
     );
   });
 
-  test.each<[string, Greeting, string]>([
+  test.each<[string, Hello, string]>([
     [
       'one has another value',
       { parameters: { ...own, window: 7 } },

@@ -1,22 +1,22 @@
 import { describe, expect, test } from 'vitest';
 import {
-  ApplicationRefusal,
+  ApplicationViolation,
   BOUNDARIES,
-  BoundaryRefusal,
-  HistoryRefusal,
-  HostRefusal,
-  IoOrderRefusal,
-  LivenessRefusal,
-  PacketRefusal,
-  RecoveryRefusal,
-  RuntimeRefusal,
-  SystemRefusal,
-  WireRefusal,
-} from './refusal.ts';
+  BoundaryViolation,
+  HistoryViolation,
+  HostViolation,
+  IoOrderViolation,
+  LivenessViolation,
+  PacketViolation,
+  RecoveryViolation,
+  RuntimeViolation,
+  SystemViolation,
+  WireViolation,
+} from './violation.ts';
 
-const EXAMPLES: readonly [BoundaryRefusal, string, string][] = [
+const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
   [
-    new WireRefusal(
+    new WireViolation(
       { host: 'b', step: 3, action: 'accept' },
       { failed: 'the implementation parses the bytes as the wire format defines' },
       { path: '.epoch', expected: 2, actual: 144115188075855870 },
@@ -29,7 +29,7 @@ const EXAMPLES: readonly [BoundaryRefusal, string, string][] = [
     actual    144115188075855870`,
   ],
   [
-    new HostRefusal(
+    new HostViolation(
       { host: 'b', step: 12, action: 'accept' },
       { failed: 'the action is enabled', because: [{ failed: 'the sender is a host' }] },
     ),
@@ -39,7 +39,7 @@ const EXAMPLES: readonly [BoundaryRefusal, string, string][] = [
     ✗ the sender is a host`,
   ],
   [
-    new IoOrderRefusal(
+    new IoOrderViolation(
       { host: 'a', step: 0, action: 'grant' },
       { failed: 'receives first', because: [{ failed: 'this one did S R' }] },
     ),
@@ -49,7 +49,7 @@ const EXAMPLES: readonly [BoundaryRefusal, string, string][] = [
     ✗ this one did S R`,
   ],
   [
-    new SystemRefusal(
+    new SystemViolation(
       { host: 'a', step: 5, action: 'grant', about: 'c' },
       { failed: 'L3', because: [{ failed: 'only the last holder in history holds the lock' }] },
     ),
@@ -60,7 +60,7 @@ const EXAMPLES: readonly [BoundaryRefusal, string, string][] = [
     about     c`,
   ],
   [
-    new PacketRefusal(
+    new PacketViolation(
       { host: 'b', step: 7, action: 'accept', about: 'b>a:locked(9)' },
       { failed: 'the epoch has begun' },
     ),
@@ -70,7 +70,7 @@ const EXAMPLES: readonly [BoundaryRefusal, string, string][] = [
     about     b>a:locked(9)`,
   ],
   [
-    new RecoveryRefusal(
+    new RecoveryViolation(
       { host: 'a', step: 4, action: 'restart' },
       { failed: 'the host keeps its epoch' },
       { path: '.epoch', expected: 2, actual: 1 },
@@ -83,7 +83,7 @@ const EXAMPLES: readonly [BoundaryRefusal, string, string][] = [
     actual    1`,
   ],
   [
-    new ApplicationRefusal(
+    new ApplicationViolation(
       { host: 'KV', step: 3, action: 'handleRequest' },
       { failed: 'the reply is that of the application' },
       { path: 'the bytes', expected: Uint8Array.of(1), actual: Uint8Array.of(2) },
@@ -96,7 +96,7 @@ const EXAMPLES: readonly [BoundaryRefusal, string, string][] = [
     actual    1 bytes 02`,
   ],
   [
-    new HistoryRefusal(
+    new HistoryViolation(
       { host: 'client3', step: 12, action: 'get', about: 'key "x"' },
       { failed: 'the history is linearizable' },
       ['    answer    nothing', '  This call cannot be explained:'],
@@ -109,7 +109,7 @@ const EXAMPLES: readonly [BoundaryRefusal, string, string][] = [
   This call cannot be explained:`,
   ],
   [
-    new LivenessRefusal(
+    new LivenessViolation(
       { host: 'a, c', step: 99, action: 'wait' },
       { failed: 'every host comes to accept in time' },
     ),
@@ -118,7 +118,7 @@ const EXAMPLES: readonly [BoundaryRefusal, string, string][] = [
   ✗ every host comes to accept in time`,
   ],
   [
-    new RuntimeRefusal({ host: 'db', step: 0, action: 'start' }, { failed: 'db does not exit' }),
+    new RuntimeViolation({ host: 'db', step: 0, action: 'start' }, { failed: 'db does not exit' }),
     'RuntimeRefusal',
     `runtime (a program to what its process may do) refuses step 0, db start
   ✗ db does not exit`,
@@ -129,7 +129,7 @@ describe('a refusal', () => {
   test.each(EXAMPLES)('%s says where, what and why', (refusal, name, text) => {
     expect(refusal.message).toBe(text);
     expect(String(refusal)).toBe(`${name}: ${text}`);
-    expect(refusal).toBeInstanceOf(BoundaryRefusal);
+    expect(refusal).toBeInstanceOf(BoundaryViolation);
     expect(refusal).toBeInstanceOf(Error);
   });
 
@@ -141,13 +141,13 @@ describe('a refusal', () => {
   test('names the innermost clause after those that contain it', () => {
     const place = { host: 'a', step: 0, action: 'grant' };
     const inner = { failed: 'one', because: [{ failed: 'two' }, { failed: 'other' }] };
-    expect(new SystemRefusal(place, inner).clause).toBe('one: two');
-    expect(new SystemRefusal(place, { failed: 'alone', because: [] }).clause).toBe('alone');
+    expect(new SystemViolation(place, inner).clause).toBe('one: two');
+    expect(new SystemViolation(place, { failed: 'alone', because: [] }).clause).toBe('alone');
   });
 
   test('shows what is not there as nothing, and long values cut short', () => {
     const difference = { path: '.votes[0]', expected: undefined, actual: 'x'.repeat(999) };
-    const { message } = new HostRefusal(
+    const { message } = new HostViolation(
       { host: 'a', step: 0, action: 'vote' },
       { failed: 'equal' },
       difference,

@@ -3,31 +3,33 @@
  *
  * Tables that have invariants under their numbers, which reports and other documents use.
  */
-import type { Refusal, Verdict } from '../../spec/framework/verdict.ts';
+import type { Verdict, Violation } from '../../spec/framework/verdict.ts';
 
-export type Laws<Subject extends readonly unknown[]> = Readonly<
+export type NamedInvariants<Subject extends readonly unknown[]> = Readonly<
   Record<string, (...subject: Subject) => Verdict>
 >;
 
 /** A table that can be checked quickly. It gives the first invariant that does not hold, under its number. */
-export type LawList<Subject extends readonly unknown[]> = (
+export type InvariantCheck<Subject extends readonly unknown[]> = (
   ...subject: Subject
-) => Refusal | undefined;
+) => Violation | undefined;
 
 const FASTER = new WeakMap<object, unknown>();
 
 /** A table with a way to check it that is faster than to evaluate one invariant after the other. */
 export function withCheck<Subject extends readonly unknown[]>(
-  laws: Laws<Subject>,
-  check: LawList<Subject>,
-): Laws<Subject> {
-  FASTER.set(laws, check);
-  return laws;
+  invariants: NamedInvariants<Subject>,
+  check: InvariantCheck<Subject>,
+): NamedInvariants<Subject> {
+  FASTER.set(invariants, check);
+  return invariants;
 }
 
-export function lawList<Subject extends readonly unknown[]>(laws: Laws<Subject>): LawList<Subject> {
-  const entries = Object.entries(laws);
-  const check: LawList<Subject> = (...subject) => {
+export function invariantCheck<Subject extends readonly unknown[]>(
+  invariants: NamedInvariants<Subject>,
+): InvariantCheck<Subject> {
+  const entries = Object.entries(invariants);
+  const check: InvariantCheck<Subject> = (...subject) => {
     for (const [number, holds] of entries) {
       const refusal = holds(...subject);
       // An invariant with a single clause may have the same name as the clause.
@@ -36,23 +38,23 @@ export function lawList<Subject extends readonly unknown[]>(laws: Laws<Subject>)
     }
     return undefined;
   };
-  return (FASTER.get(laws) as LawList<Subject> | undefined) ?? check;
+  return (FASTER.get(invariants) as InvariantCheck<Subject> | undefined) ?? check;
 }
 
 /** The first invariant that does not hold. */
 export const firstBroken = <Subject extends readonly unknown[]>(
-  laws: LawList<Subject>,
+  invariants: InvariantCheck<Subject>,
   ...subject: Subject
-): Refusal | undefined => laws(...subject);
+): Violation | undefined => invariants(...subject);
 
 /** All invariants that do not hold in a state that is already refused. One that cannot read that state is left out. */
 export const allBroken = <Subject extends readonly unknown[]>(
-  laws: Laws<Subject>,
+  invariants: NamedInvariants<Subject>,
   ...subject: Subject
-): readonly Refusal[] =>
-  Object.entries(laws).flatMap(([number, holds]) => {
+): readonly Violation[] =>
+  Object.entries(invariants).flatMap(([number, holds]) => {
     try {
-      return lawList({ [number]: holds })(...subject) ?? [];
+      return invariantCheck({ [number]: holds })(...subject) ?? [];
     } catch {
       return [];
     }

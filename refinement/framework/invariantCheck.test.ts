@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { clause } from '../../spec/framework/verdict.ts';
-import { firstBroken, lawList, withCheck } from './laws.ts';
+import { firstBroken, invariantCheck, withCheck } from './invariantCheck.ts';
 
 const asked: string[] = [];
 const law = (number: string, holds: (n: number, limit: number) => boolean) => {
@@ -9,7 +9,7 @@ const law = (number: string, holds: (n: number, limit: number) => boolean) => {
     return clause(`${number} holds`, holds(n, limit));
   };
 };
-const LAWS = lawList({
+const LAWS = invariantCheck({
   X1: law('X1', (n) => n > 0),
   X2: law('X2', (n, limit) => n < limit),
   X3: law('X3', (n) => n % 2 === 0),
@@ -35,6 +35,6 @@ test('a table may have a faster way to check it', () => {
   const table = withCheck({ X1: (n: number) => clause('no', n > 0) }, (n) =>
     n > 0 ? undefined : broken,
   );
-  expect(firstBroken(lawList(table), 0)).toBe(broken);
-  expect(firstBroken(lawList({ ...table }), 0)).toEqual(broken);
+  expect(firstBroken(invariantCheck(table), 0)).toBe(broken);
+  expect(firstBroken(invariantCheck({ ...table }), 0)).toEqual(broken);
 });

@@ -26,7 +26,7 @@ export type ParameterValue = string | number | boolean;
 /** Options by their names. */
 export type NamedParameters = Readonly<Record<string, ParameterValue>>;
 
-export interface Greeting {
+export interface Hello {
   /** The version of the program. */
   readonly version?: string | undefined;
   /** What all servers of the service must be given alike. */
@@ -94,10 +94,7 @@ export function isGreeting(frame: Uint8Array): boolean {
 }
 
 /** The payloads that carry a greeting to a peer that takes none longer than `longest` bytes. */
-export function encodeGreeting(
-  greeting: Greeting,
-  longest = Number.POSITIVE_INFINITY,
-): Uint8Array[] {
+export function encodeHello(greeting: Hello, longest = Number.POSITIVE_INFINITY): Uint8Array[] {
   const content = { format: FORMAT, version: RELEASE, ...greeting };
   const text = new TextEncoder().encode(`${JSON.stringify(content)}\n`);
   const room = Math.min(longest - MARK.length, MAX_GREETING);
@@ -119,7 +116,7 @@ export class GreetingReader {
   #text: Uint8Array = NOTHING;
 
   /** Takes a frame that {@link isGreeting}; gives the greeting when this completes it. */
-  read(frame: Uint8Array): Greeting | undefined {
+  read(frame: Uint8Array): Hello | undefined {
     const piece = frame.subarray(MARK.length);
     const isWhole = piece.at(-1) === NEWLINE;
     const size = this.#text.length + piece.length;
@@ -160,7 +157,7 @@ const greetingShape = z.object({
 });
 
 /** What cannot be read says nothing. */
-function parseGreeting(bytes: Uint8Array): Greeting {
+function parseGreeting(bytes: Uint8Array): Hello {
   try {
     return greetingShape.parse(JSON.parse(new TextDecoder().decode(bytes)));
   } catch {
@@ -172,7 +169,7 @@ function parseGreeting(bytes: Uint8Array): Greeting {
  * In what the parameters of another server differ from one's own, as the end of a sentence that
  * begins with its name; nothing if they agree.
  */
-export function difference(own: NamedParameters, greeting: Greeting): string | undefined {
+export function difference(own: NamedParameters, greeting: Hello): string | undefined {
   const { parameters, version } = greeting;
   if (parameters === undefined) return 'does not tell its parameters';
   const [here, there] = [new Map(Object.entries(own)), new Map(Object.entries(parameters))];
