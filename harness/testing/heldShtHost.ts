@@ -4,7 +4,7 @@
  * The host that runs in production, which takes a step when the test says so. What it sends is kept
  * for the test to look at.
  */
-import { type Links, ShtHost } from '../../impl/sht/host.ts';
+import { type HostLinks, ShtHost } from '../../impl/sht/host.ts';
 import { type Content, type Message, marshal, parse } from '../../impl/sht/messages.ts';
 import { DEFAULT, type Parameters } from '../../impl/sht/parameters.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -22,7 +22,7 @@ interface Sent {
 
 interface HeldOptions {
   readonly me?: EndPoint;
-  readonly links?: Links;
+  readonly links?: HostLinks;
   readonly administrators?: readonly EndPoint[];
   /** Makes the host durable. */
   readonly storage?: MemoryStorage;

@@ -41,7 +41,7 @@ export interface Hello {
   readonly takesQuestions?: boolean | undefined;
   /** Whether a replica of the server takes requests as reads; see `impl/rsl/reads.ts`. */
   readonly takesReads?: boolean | undefined;
-  /** Whether a host of the server takes several requests in one message; see `impl/sht/asking.ts`. */
+  /** Whether a host of the server takes several requests in one message; see `impl/sht/batchedRequests.ts`. */
   readonly takesAsks?: boolean | undefined;
   /** Whether a replica takes proposals that say what is chosen; see `impl/rsl/proposer.ts`. */
   readonly takesChosen?: boolean | undefined;

@@ -1,20 +1,19 @@
 /**
  * # Hosts and administrators
  *
- * What a host knows of its service from the start and never changes.
+ * The static configuration of a host.
  *
- * Follows Impl/SHT/{ConstantsState,Parameters}.i.dfy of IronFleet; departs from it in administrators
- * and in other names of hosts.
+ * Follows Impl/SHT/{ConstantsState,Parameters}.i.dfy of IronFleet, and adds administrators and host aliases.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Parameters } from './parameters.ts';
 
 export interface Configuration {
-  /** In their order; the first begins with all keys. */
+  /** The first host initially owns all keys. */
   readonly hosts: readonly EndPoint[];
-  /** The clients that may have keys moved; without it all may, as in the original. */
+  /** The clients that may move keys. If absent, every client may, as in the original. */
   readonly administrators?: readonly EndPoint[] | undefined;
-  /** Other names by which orders may call hosts. */
+  /** Alternative host names that shard commands may use. */
   readonly aliases?: ReadonlyMap<EndPoint, EndPoint> | undefined;
 }
 
@@ -25,7 +24,7 @@ export class Constants {
   readonly #administrators: ReadonlySet<EndPoint> | undefined;
   readonly #aliases: ReadonlyMap<EndPoint, EndPoint> | undefined;
 
-  /** Throws a RangeError if `me` is no host. */
+  /** Throws a RangeError if `me` is not one of the hosts. */
   constructor(me: EndPoint, configuration: Configuration, parameters: Parameters) {
     const { hosts, administrators, aliases } = configuration;
     if (!hosts.includes(me)) throw new RangeError(`${me} is not one of the hosts`);
@@ -40,8 +39,8 @@ export class Constants {
     return this.#administrators?.has(id) ?? true;
   }
 
-  /** Whom a name in an order means. */
-  hostNamed(name: EndPoint): EndPoint {
+  /** Returns the host that `name` is an alias of, or `name` itself. */
+  resolveAlias(name: EndPoint): EndPoint {
     return this.#aliases?.get(name) ?? name;
   }
 }

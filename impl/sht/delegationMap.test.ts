@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { DelegationMap } from './delegationMap.ts';
 import { type Bound, KEY_INF, KEY_ZERO, type Key, type KeyRange } from './messages.ts';
 
-/** Few keys, so that bounds meet. */
+/** A small set of keys, so that bounds often coincide. */
 const KEYS: readonly Key[] = [0n, 1n, 2n, 3n, 2n ** 32n, 2n ** 63n, KEY_INF - 2n, KEY_INF - 1n];
 const bound: fc.Arbitrary<Bound> = fc.constantFrom(KEY_ZERO, ...KEYS, KEY_INF);
 const range: fc.Arbitrary<KeyRange> = fc.record({ low: bound, high: bound });
@@ -11,17 +11,19 @@ const owner = fc.constantFrom('a', 'b', 'c');
 
 const contains = ({ low, high }: KeyRange, key: Key): boolean => low <= key && key < high;
 
-test('a map says of every key whom it was given to last', () => {
+test('maps every key to the owner that it was last assigned to', () => {
   const moves = fc.array(fc.record({ range, owner }), { maxLength: 8 });
   fc.assert(
-    fc.property(moves, range, owner, (moved, asked, someone) => {
+    fc.property(moves, range, owner, (history, queried, candidate) => {
       const map = DelegationMap.allTo('a');
-      for (const move of moved) map.assign(move.range, move.owner);
+      for (const move of history) map.assign(move.range, move.owner);
       const ownerOf = (key: Key): string =>
-        moved.findLast((move) => contains(move.range, key))?.owner ?? 'a';
+        history.findLast((move) => contains(move.range, key))?.owner ?? 'a';
       expect(KEYS.map((key) => map.ownerOf(key))).toEqual(KEYS.map(ownerOf));
-      const all = KEYS.filter((key) => contains(asked, key));
-      expect(map.ownsAll(asked, someone)).toBe(all.every((key) => ownerOf(key) === someone));
+      const queriedKeys = KEYS.filter((key) => contains(queried, key));
+      expect(map.ownsAll(queried, candidate)).toBe(
+        queriedKeys.every((key) => ownerOf(key) === candidate),
+      );
     }),
     { numRuns: 2000 },
   );

@@ -1,12 +1,11 @@
 /**
  * # The delegation map
  *
- * Which host has which keys, as far as this one knows: a list of ranges, of which each begins at its
- * lower bound and ends where the next one begins. The first begins at key 0, bounds rise, and
- * neighbours have different owners. A key's range is found by halving; ranges that move piece by
- * piece are joined again, so the list stays as short as can be.
+ * One host's view of which host owns which keys. It is a list of ranges, each of which extends from its lower bound to
+ * the next range. The first starts at key 0, the bounds are ascending, and adjacent ranges have different owners.
+ * Lookup is by binary search. Ranges that move in chunks are merged again, so the list stays minimal.
  *
- * Follows Impl/SHT/Delegations.i.dfy of IronFleet; departs from it in that neighbours are joined.
+ * Follows Impl/SHT/Delegations.i.dfy of IronFleet, except that adjacent ranges are merged.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { KEY_INF, type Key, type KeyRange, type OwnedRange } from './messages.ts';
@@ -16,12 +15,12 @@ const FIRST_KEY: Key = 0n;
 export class DelegationMap {
   readonly #ranges: OwnedRange[];
 
-  /** The map in which one host has everything. */
+  /** Returns a map in which `owner` owns all keys. */
   static allTo(owner: EndPoint): DelegationMap {
     return new DelegationMap([{ low: FIRST_KEY, owner }]);
   }
 
-  /** A map of these ranges, which must be as described above. */
+  /** `ranges` must satisfy the invariants in the header. */
   constructor(ranges: Iterable<OwnedRange>) {
     this.#ranges = [...ranges];
   }
@@ -30,8 +29,8 @@ export class DelegationMap {
     return this.#ranges;
   }
 
-  /** The place of the range that holds a key. */
-  placeOf(key: Key): number {
+  /** Returns the index of the range that contains `key`. */
+  indexOf(key: Key): number {
     const ranges = this.#ranges;
     let [from, to] = [0, ranges.length - 1];
     while (from < to) {
@@ -43,42 +42,42 @@ export class DelegationMap {
   }
 
   ownerOf(key: Key): EndPoint {
-    return (this.#ranges[this.placeOf(key)] as OwnedRange).owner;
+    return (this.#ranges[this.indexOf(key)] as OwnedRange).owner;
   }
 
-  /** Whether a host has every key of a range; of one without keys it has. */
+  /** True if `owner` owns every key of `range`, or the range is empty. */
   ownsAll(range: KeyRange, owner: EndPoint): boolean {
     const low = firstKeyOf(range);
     if (range.high <= low) return true;
     const ranges = this.#ranges;
-    for (let place = this.placeOf(low); place < ranges.length; place++) {
-      const each = ranges[place] as OwnedRange;
-      if (each.low >= range.high) break;
-      if (each.owner !== owner) return false;
+    for (let index = this.indexOf(low); index < ranges.length; index++) {
+      const current = ranges[index] as OwnedRange;
+      if (current.low >= range.high) break;
+      if (current.owner !== owner) return false;
     }
     return true;
   }
 
-  /** From now on a host has every key of a range. */
+  /** Makes `owner` the owner of every key of `range`. */
   assign(range: KeyRange, owner: EndPoint): void {
     const low = firstKeyOf(range);
     const { high } = range;
     if (high <= low) return;
     const ranges = this.#ranges;
-    const found = this.placeOf(low);
-    // The first range that gives something up, and the first that begins behind.
-    const from = (ranges[found] as OwnedRange).low < low ? found + 1 : found;
-    const last = high < KEY_INF ? this.placeOf(high) : ranges.length - 1;
-    const next = ranges[last] as OwnedRange;
-    const to = high < KEY_INF && next.low === high ? last : last + 1;
-    const put: OwnedRange[] = [];
-    if (ranges[from - 1]?.owner !== owner) put.push({ low, owner });
-    const after = high < KEY_INF ? next.owner : owner;
-    // What is left of the last range, unless it begins there itself; either may belong to `owner`.
+    const lowIndex = this.indexOf(low);
+    // The ranges at indices [from, to) start inside `range` and are replaced.
+    const from = (ranges[lowIndex] as OwnedRange).low < low ? lowIndex + 1 : lowIndex;
+    const last = high < KEY_INF ? this.indexOf(high) : ranges.length - 1;
+    const lastRange = ranges[last] as OwnedRange;
+    const to = high < KEY_INF && lastRange.low === high ? last : last + 1;
+    const replacement: OwnedRange[] = [];
+    if (ranges[from - 1]?.owner !== owner) replacement.push({ low, owner });
+    const ownerAfter = high < KEY_INF ? lastRange.owner : owner;
+    // Keep the remainder of the last range if it has another owner. Merge a range of `owner` that starts at `high`.
     let end = to;
-    if (after !== owner && to === last + 1) put.push({ low: high, owner: after });
-    if (after === owner && to === last) end = last + 1;
-    ranges.splice(from, end - from, ...put);
+    if (ownerAfter !== owner && to === last + 1) replacement.push({ low: high, owner: ownerAfter });
+    if (ownerAfter === owner && to === last) end = last + 1;
+    ranges.splice(from, end - from, ...replacement);
   }
 }
 

@@ -1,40 +1,39 @@
 /**
  * # Forgetting clients
  *
- * A host that has as many peers as it may have forgets all clients when a new one comes. It keeps the
- * highest number of their messages, so that none of those is ever accepted again: new clients, and
- * those that come back, begin after it.
+ * When a new client arrives and the peer table is full, the host forgets all clients. It keeps their highest sequence
+ * number, so that none of their messages is ever accepted again. New and returning clients start after that number.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Constants } from './configuration.ts';
 import type { Peer } from './peer.ts';
 
 /**
- * How many numbers are left out: of what a client has sent and the host did not accept before it
- * forgot the client, nothing may be taken for a new beginning.
+ * How many sequence numbers are skipped. A message that a client sent before it was forgotten, and that the host had
+ * not accepted, must not be mistaken for the first message of a new session.
  */
-const LEFT_OUT = 2 ** 20;
+const SEQNO_GAP = 2 ** 20;
 
-export interface Forgetting {
+export interface ForgettingHost {
   readonly constants: Constants;
   peers: Map<EndPoint, Peer>;
-  /** The numbers up to this one are those of clients that were forgotten. */
+  /** Sequence numbers up to this one belong to forgotten clients. */
   forgotten: number;
 }
 
-/** Says whether there is room for a new client now; if not, no client is forgotten. */
-export function forgetClients(h: Forgetting): boolean {
+/** Returns true if a new client now fits into the peer table. Otherwise no client is forgotten. */
+export function forgetClients(h: ForgettingHost): boolean {
   const { hosts, parameters } = h.constants;
   if (parameters.compatible || !parameters.forgetsClients) return false;
-  const left = new Map<EndPoint, Peer>();
+  const remaining = new Map<EndPoint, Peer>();
   let highest = h.forgotten;
   for (const [id, peer] of h.peers) {
-    if (hosts.has(id)) left.set(id, peer);
+    if (hosts.has(id)) remaining.set(id, peer);
     else highest = Math.max(highest, peer.accepted, peer.lastSent);
   }
-  const forgotten = highest + LEFT_OUT;
-  if (left.size >= parameters.maxPeers || forgotten >= parameters.maxSeqno) return false;
+  const forgotten = highest + SEQNO_GAP;
+  if (remaining.size >= parameters.maxPeers || forgotten >= parameters.maxSeqno) return false;
   h.forgotten = forgotten;
-  h.peers = left;
+  h.peers = remaining;
   return true;
 }

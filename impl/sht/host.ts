@@ -1,110 +1,109 @@
 /**
- * # The host that runs
+ * # The SHT host
  *
- * A host of the hash table, and what makes it act. A message that it has accepted is processed
- * before anything else; otherwise a packet is received, if that is what it was woken for, or else
- * the next piece of a range that is to move is handed on, or what was not acknowledged is sent
- * again. When there is nothing to do it sleeps.
+ * A host of the sharded hash table, and its scheduler. In order of priority, a step processes the accepted message,
+ * receives the packet that woke the host, delegates the next chunk of a moving range, or resends unacknowledged
+ * messages. With nothing to do, the host sleeps.
  *
- * With a storage it is durable: it writes down what journal.ts says, and now and then its whole state.
- * After a restart a message that it has accepted is processed at once, which leaves no other record.
+ * With a storage the host is durable: it writes the log records described in journal.ts, and periodically a snapshot.
+ * After a restart, an accepted message is processed immediately, which needs no further record.
  *
- * Follows Impl/SHT/HostModel.i.dfy and Impl/LiveSHT/SchedulerModel.i.dfy of IronFleet; departs from
- * them in that actions have no fixed turns, in that no packet is thrown away because a message is
- * waiting, and in that orders are carried out bit by bit.
+ * Follows Impl/SHT/HostModel.i.dfy and Impl/LiveSHT/SchedulerModel.i.dfy of IronFleet, with three differences: actions
+ * are not scheduled round-robin, no packet is dropped because a message is pending, and shard commands are executed in
+ * chunks.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { DurableHost, RecordParts, Storage } from '../framework/durable.ts';
 import type { Io, Received, Wake } from '../framework/io.ts';
 import { type Configuration, Constants } from './configuration.ts';
 import { DelegationMap } from './delegationMap.ts';
-import type { HostState, Waiting } from './hostState.ts';
+import type { PendingMessage, ShtHostState } from './hostState.ts';
 import { type HostSummary, summarize } from './hostState.ts';
-import { recordOf, recordOfDelegation, redo, silently } from './journal.ts';
-import { type Content, type Key, type Order, type Value, valueBytes } from './messages.ts';
-import { delegate, mayDelegate, placeOfNext } from './moving.ts';
+import { recordOf, recordOfDelegation, redo, replayIo } from './journal.ts';
+import { type Content, type Key, type ShardCommand, type Value, valueBytes } from './messages.ts';
+import { delegate, mayDelegate, nextCommandIndex } from './moving.ts';
 import type { Parameters } from './parameters.ts';
 import { Peer } from './peer.ts';
-import { isStuck, type Processing, processWaiting } from './processing.ts';
-import { type Receiving, receive } from './receiving.ts';
+import { isStuck, type ProcessingHost, processPending } from './processing.ts';
+import { type ReceivingHost, receive } from './receiving.ts';
 import { firstUnacked, hasUnacknowledged, resend } from './resending.ts';
+import { PeersSnapshot, restoreSnapshot, snapshotOf } from './snapshot.ts';
 import { ENTRY_BYTES, Table } from './table.ts';
-import { PeersAtOnce, restoreWholeState, wholeStateOf } from './wholeState.ts';
 
-/** What a host counts besides its actions, from its start. */
+/** Event counts since the host started. Actions are counted separately. */
 class Counters implements Readonly<Record<string, number>> {
   readonly [name: string]: number;
-  /** Packets whose bytes are no message. */
+  /** Packets that could not be parsed. */
   malformed = 0;
-  /** Messages that came before the next of their sender. */
+  /** Messages whose sequence number was higher than expected. */
   tooEarly = 0;
-  /** Requests that were left to be sent again, as their client leaves too much unacknowledged. */
+  /** Requests that must be resent because their client had too many unacknowledged answers. */
   notListening = 0;
-  /** Writes for which the store had no room. */
+  /** Writes rejected because the store was full. */
   writesRefused = 0;
-  /** Messages of those for whom there was no room any more. */
+  /** Messages dropped because the peer table was full. */
   turnedAway = 0;
   /** Messages sent again. */
   resent = 0;
   keysHandedOn = 0;
   keysAdopted = 0;
-  /** How often a client was made to wait because it was sent very much, or much again. */
+  /** How often a client was throttled after a large answer or retransmission. */
   clientsHeld = 0;
 }
 
-/** Hears how a host serves clients. */
-export type Observer = Receiving['observer'] & {
-  /** A client was sent values of so many bytes at once; only told of {@link LONG} ones. */
+/** Callbacks that report how the host serves clients. */
+export type ShtHostObserver = ReceivingHost['observer'] & {
+  /** Called when a client was sent at least {@link LONG_ANSWER_BYTES} of values in one step. */
   answeredAtLength?(client: EndPoint, bytes: number): void;
-  /** A client is not served, for there is no room to remember anything of it. */
+  /** Called when a client is not served because the peer table is full. */
   turnedAway?(client: EndPoint): void;
 };
 
-/** What a host is told of its connections with other hosts. */
-export type Links = Processing['links'];
+/** The state of the connections to other hosts. */
+export type HostLinks = ProcessingHost['links'];
 
 /** Every host is connected with every other. */
-const ALL_CONNECTED: Links = { isRefused: () => false, isConnected: () => true };
+const ALL_CONNECTED: HostLinks = { isRefused: () => false, isConnected: () => true };
 
-/** How long keys that are to move wait while clients ask, after each piece of them, in milliseconds. */
+/** The pause after each delegated chunk while clients are being served. */
 const PAUSE_MS = 8;
 
-/** So many bytes of values take much longer than all else about an answer. */
-export const LONG = 512 * 1024;
+/** From this size on, the values dominate the time that an answer takes. */
+export const LONG_ANSWER_BYTES = 512 * 1024;
 
-export class ShtHost implements DurableHost, HostState {
+export class ShtHost implements DurableHost, ShtHostState {
   readonly constants: Constants;
-  observer: Observer;
-  readonly links: Links;
-  /** Absent where the host forgets all when it stops. */
+  observer: ShtHostObserver;
+  readonly links: HostLinks;
+  /** Undefined if the host is not durable. */
   readonly storage: Storage | undefined;
   readonly counters = new Counters();
   delegationMap: DelegationMap;
   readonly table = new Table();
   peers = new Map<EndPoint, Peer>();
   forgotten = 0;
-  received: Waiting | undefined = undefined;
-  orders: readonly Order[] = [];
+  received: PendingMessage | undefined = undefined;
+  orders: readonly ShardCommand[] = [];
   numDelegations = 1;
   resentAt = 0;
   noted: ReadonlyMap<EndPoint, number> = new Map();
   readonly declinedOrders = new WeakSet<Uint8Array>();
-  /** The peers of the whole state that is being saved. */
-  #peersAtOnce: PeersAtOnce | undefined;
-  /** When it last looked whether the recipients of its orders are connected, by its clock. */
-  #lookedAt = Number.NEGATIVE_INFINITY;
-  /** Whether a client was answered since a piece of keys was handed on, and whether the next one waits for that. */
+  /** The peers of the snapshot that is being saved. */
+  #peersSnapshot: PeersSnapshot | undefined;
+  /** When the host last checked whether the recipients of its shard commands are connected. */
+  #linksCheckedAt = Number.NEGATIVE_INFINITY;
+  /** True if a client was answered since the last chunk was delegated. The next chunk is then followed by a pause. */
   #hasServed = false;
   #isPausing = false;
-  /** When that is over, by its clock; −∞ as long as the clock was not read for that. */
+  /** When the pause ends, by the host's clock; −∞ until the clock has been read. */
   #resumesAt = Number.NEGATIVE_INFINITY;
 
-  /** Throws a RangeError if `me` is no host. */
+  /** Throws a RangeError if `me` is not one of the hosts. */
   constructor(
     me: EndPoint,
     configuration: Configuration,
     parameters: Parameters,
-    observer: Observer = {},
+    observer: ShtHostObserver = {},
     links = ALL_CONNECTED,
     storage?: Storage,
   ) {
@@ -115,47 +114,47 @@ export class ShtHost implements DurableHost, HostState {
     this.delegationMap = DelegationMap.allTo(configuration.hosts[0] ?? me);
   }
 
-  /** A message that was accepted is processed before the next one can be. */
+  /** An accepted message must be processed before the next one is received. */
   get isBusy(): boolean {
     return this.received !== undefined && !isStuck(this, this.received);
   }
 
-  /** Clients go first, and keys that are to move after them. */
+  /** True if the due work is moving keys, which has a lower priority than serving clients. */
   get isPatient(): boolean {
     return this.orders.length > 0 && !this.isBusy;
   }
 
   step(io: Io, wake: Wake): string {
-    const action = this.#act(io, wake);
+    const action = this.#runAction(io, wake);
     if (this.storage?.isLong) this.#save(this.storage);
     return action;
   }
 
-  #act(io: Io, wake: Wake): string {
-    if (this.received !== undefined && this.isBusy) return processWaiting(this, io, this.received);
+  #runAction(io: Io, wake: Wake): string {
+    if (this.received !== undefined && this.isBusy) return processPending(this, io, this.received);
     if (wake === 'packet') return receive(this, io);
-    const place = this.#placeOfNext;
-    if (place !== undefined) {
+    const index = this.#nextCommandIndex;
+    if (index !== undefined) {
       if (this.#isPausing) return this.#pause(io.readClock());
-      this.storage?.write(recordOfDelegation(place));
+      this.storage?.write(recordOfDelegation(index));
       this.#isPausing = this.#hasServed;
       this.#hasServed = false;
-      return delegate(this, io, place);
+      return delegate(this, io, index);
     }
-    if (!this.#isHoldingKeys) return resend(this, io);
-    this.#lookedAt = io.readClock();
+    if (!this.#isWaitingForRecipient) return resend(this, io);
+    this.#linksCheckedAt = io.readClock();
     return 'idle';
   }
 
   nextDeadline(): number {
     if (this.isBusy) return Number.NEGATIVE_INFINITY;
-    if (this.#placeOfNext !== undefined) return this.#resumesAt;
+    if (this.#nextCommandIndex !== undefined) return this.#resumesAt;
     const { resendPeriod } = this.constants.parameters;
-    if (this.#isHoldingKeys) return this.#lookedAt + resendPeriod;
+    if (this.#isWaitingForRecipient) return this.#linksCheckedAt + resendPeriod;
     return hasUnacknowledged(this) ? this.resentAt + resendPeriod : Number.POSITIVE_INFINITY;
   }
 
-  /** Leaves time for clients between one piece of keys and the next. */
+  /** Leaves time for clients between two chunks. */
   #pause(now: number): string {
     if (this.#resumesAt === Number.NEGATIVE_INFINITY) this.#resumesAt = now + PAUSE_MS;
     else if (now >= this.#resumesAt || now < this.#resumesAt - PAUSE_MS) {
@@ -166,36 +165,36 @@ export class ShtHost implements DurableHost, HostState {
   }
 
   /**
-   * Keys are handed on only while the storage is quiet: then the records are in the order of the steps.
-   * This is so after each batch of packets.
+   * Keys are delegated only when every logged packet has been received (`isQuiet`), so that the records stay in the
+   * order of the steps. This holds after each batch of packets.
    */
-  get #placeOfNext(): number | undefined {
-    return this.storage?.isQuiet === false ? undefined : placeOfNext(this);
+  get #nextCommandIndex(): number | undefined {
+    return this.storage?.isQuiet === false ? undefined : nextCommandIndex(this);
   }
 
-  /** Whether all that is left to do is to wait until the recipient of an order is connected. */
-  get #isHoldingKeys(): boolean {
+  /** True if the only work left is to wait for the recipient of a shard command to connect. */
+  get #isWaitingForRecipient(): boolean {
     return this.orders.length > 0 && mayDelegate(this) && !hasUnacknowledged(this);
   }
 
   #save(storage: Storage): void {
     if (!storage.isQuiet || this.isBusy) return;
-    storage.save(wholeStateOf(this), () => {
-      this.#peersAtOnce = undefined;
+    storage.save(snapshotOf(this), () => {
+      this.#peersSnapshot = undefined;
     });
   }
 
-  peersNow(): PeersAtOnce {
-    this.#peersAtOnce = new PeersAtOnce(this.peers);
-    return this.#peersAtOnce;
+  peersNow(): PeersSnapshot {
+    this.#peersSnapshot = new PeersSnapshot(this.peers);
+    return this.#peersSnapshot;
   }
 
   recordOf(packet: Received): RecordParts | undefined {
     return recordOf(this, packet);
   }
 
-  restore(pieces: Iterable<Uint8Array>): void {
-    restoreWholeState(this, pieces);
+  restore(chunks: Iterable<Uint8Array>): void {
+    restoreSnapshot(this, chunks);
   }
 
   redo(record: Uint8Array): void {
@@ -215,7 +214,7 @@ export class ShtHost implements DurableHost, HostState {
 
   #processWaiting(): void {
     if (this.received !== undefined && this.isBusy) {
-      processWaiting(this, silently(undefined), this.received);
+      processPending(this, replayIo(undefined), this.received);
     }
   }
 
@@ -239,31 +238,31 @@ export class ShtHost implements DurableHost, HostState {
   }
 
   /**
-   * Whether a key may have this value within the budget of the table. What takes no more than the
-   * value before always may.
+   * True if setting `key` to `value` fits into the store's budget. A value that is no longer than the old one always
+   * fits.
    */
   hasRoom(key: Key, value: Value | undefined): boolean {
     if (value === undefined) return true;
     const { table, constants } = this;
-    const room = constants.parameters.maxStoreBytes - table.bytes;
-    if (ENTRY_BYTES + value.length <= room) return true;
-    const before = table.get(key);
-    return before !== undefined && value.length - before.length <= Math.max(0, room);
+    const freeBytes = constants.parameters.maxStoreBytes - table.bytes;
+    if (ENTRY_BYTES + value.length <= freeBytes) return true;
+    const oldValue = table.get(key);
+    return oldValue !== undefined && value.length - oldValue.length <= Math.max(0, freeBytes);
   }
 
   /**
-   * Whether other hosts have handed on more than there is room for. They get no acknowledgements
-   * then, and so hand on nothing more until there is room again.
+   * True if delegations have pushed the table over its budget. Other hosts then get no acknowledgements, so they stop
+   * delegating until space is freed.
    */
   get isBeyondBudget(): boolean {
     const { maxStoreBytes, compatible } = this.constants.parameters;
     return !compatible && this.table.bytes > maxStoreBytes;
   }
 
-  /** What is remembered of a peer, from now on if nothing was; to be asked for before it changes. */
+  /** Returns a peer's state, creating it if necessary. Must be called before that state is modified. */
   peerOf(id: EndPoint, known = this.peers.get(id)): Peer {
     if (known) {
-      this.#peersAtOnce?.keep(id, known);
+      this.#peersSnapshot?.preserve(id, known);
       return known;
     }
     const peer = this.stranger(id);
@@ -271,7 +270,7 @@ export class ShtHost implements DurableHost, HostState {
     return peer;
   }
 
-  /** What the host would remember of a peer that it does not know. */
+  /** Returns the initial state for an unknown peer, without storing it. */
   stranger(id: EndPoint): Peer {
     return new Peer(this.constants.hosts.has(id) ? 0 : this.forgotten);
   }
@@ -287,12 +286,12 @@ export class ShtHost implements DurableHost, HostState {
   }
 
   tell(io: Io, dst: EndPoint, content: Content): void {
-    this.peerOf(dst).tell(io, dst, content);
+    this.peerOf(dst).send(io, dst, content);
     if (content.type === 'reply') this.noteLength(dst, valueBytes(content));
   }
 
   noteLength(client: EndPoint, bytes: number): void {
     this.#hasServed = true;
-    if (bytes >= LONG) this.observer.answeredAtLength?.(client, bytes);
+    if (bytes >= LONG_ANSWER_BYTES) this.observer.answeredAtLength?.(client, bytes);
   }
 }

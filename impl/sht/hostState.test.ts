@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { HeldShtHost } from '../../harness/testing/heldShtHost.ts';
 import { KEY_INF, KEY_ZERO } from './messages.ts';
 
-test('a host is told in a few numbers, which JSON can carry', () => {
+test('summarises a host in a few JSON-safe numbers', () => {
   const held = new HeldShtHost();
   expect(held.host.snapshot()).toEqual({
     keys: 0,
@@ -28,7 +28,7 @@ test('a host is told in a few numbers, which JSON can carry', () => {
     keys: 1,
     ranges: 2,
     peers: 3,
-    // Two pieces; what clients have not acknowledged does not count.
+    // Two chunks. Unacknowledged answers to clients are not counted.
     unacked: 2,
     waiting: true,
     orders: 1,

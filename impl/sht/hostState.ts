@@ -1,10 +1,10 @@
 /**
- * # What a running host shows of itself
+ * # The observable state of a host
  *
- * Enough to compare it with a host of the protocol after any step, read where it lies.
+ * A read-only view, without copying, that is enough to compare the host with the protocol's host after any step.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Key, Order, OwnedRange, SingleMessage, Value } from './messages.ts';
+import type { Key, OwnedRange, ShardCommand, SingleMessage, Value } from './messages.ts';
 
 export interface PeerState {
   readonly accepted: number;
@@ -14,53 +14,54 @@ export interface PeerState {
 }
 
 /** A message that was accepted and is still to be processed, with its sender. */
-export interface Waiting {
+export interface PendingMessage {
   readonly src: EndPoint;
   readonly msg: SingleMessage;
-  /** Of an order, whether it was found to be declined when it arrived. */
+  /** True for a shard command that was declined on arrival. */
   readonly isDeclined?: boolean;
 }
 
-export interface HostState {
+export interface ShtHostState {
   readonly delegationMap: { readonly ranges: readonly OwnedRange[] };
-  /** Its entries come in the order of their keys. */
+  /** Iterates in key order. */
   readonly table: Iterable<readonly [Key, Value]> & {
     readonly size: number;
     get(key: Key): Value | undefined;
   };
   /** In the order of first contact. */
   readonly peers: ReadonlyMap<EndPoint, PeerState>;
-  /** The numbers up to this one are those of clients that were forgotten. */
+  /** Sequence numbers up to this one belong to forgotten clients. */
   readonly forgotten: number;
-  readonly received: Waiting | undefined;
-  /** What is to be handed on, the oldest first; the array is another after each change. */
-  readonly orders: readonly Order[];
+  readonly received: PendingMessage | undefined;
+  /** Pending shard commands, oldest first. Every change replaces the array. */
+  readonly orders: readonly ShardCommand[];
   readonly numDelegations: number;
   readonly resentAt: number;
+  /** The first unacknowledged sequence number of each host at `resentAt`. */
   readonly noted: ReadonlyMap<EndPoint, number>;
 }
 
 export type HostSummary = ReturnType<typeof summarize>;
 
 /**
- * A host in a few numbers. What a trace keeps of a host after each step: numbers and sizes, which JSON can carry, and
- * no keys. The packets tell the rest, and these numbers check it.
+ * Returns the summary that a trace records after each step: JSON-safe counts and sizes, and no keys. The rest of the
+ * state follows from the packets, and the summary cross-checks it.
  */
-export function summarize(h: HostState, hosts: Iterable<EndPoint>) {
+export function summarize(h: ShtHostState, hosts: Iterable<EndPoint>) {
   let unacked = 0;
   for (const host of hosts) unacked += h.peers.get(host)?.unacked.length ?? 0;
   return {
     keys: h.table.size,
     ranges: h.delegationMap.ranges.length,
     peers: h.peers.size,
-    /** How many messages all other hosts together have not acknowledged. */
+    /** The total number of messages that other hosts have not acknowledged. */
     unacked,
     /** Whether a message waits to be processed. */
     waiting: h.received !== undefined,
     orders: h.orders.length,
     numDelegations: h.numDelegations,
     resentAt: h.resentAt,
-    /** How many hosts had not acknowledged everything when it last looked. */
+    /** The number of hosts that had unacknowledged messages at `resentAt`. */
     noted: h.noted.size,
   };
 }

@@ -5,8 +5,8 @@ import {
   KEY_INF,
   KEY_ZERO,
   MAX_END_POINT_BYTES,
-  MAX_RANGES_TOLD,
   MAX_SAMPLES,
+  MAX_STATUS_RANGES,
   type Message,
   marshal,
   marshalContent,
@@ -25,12 +25,12 @@ const bound = fc.oneof(key, fc.constantFrom(KEY_ZERO, KEY_INF));
 const range = fc.record({ low: bound, high: bound });
 const value = fc
   .oneof(fc.uint8Array({ maxLength: 8 }), fc.uint8Array({ maxLength: 99 }))
-  .map((drawn) => Buffer.from(drawn).toString('latin1'));
+  .map((bytes) => Buffer.from(bytes).toString('latin1'));
 const optional = fc.option(value, { nil: undefined });
 const endPoint = fc
   .oneof(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ minLength: 32, maxLength: 32 }))
   .map((name) => Buffer.from(name).toString('hex'));
-const order = fc.record({ range, recipient: endPoint });
+const shardCommand = fc.record({ range, recipient: endPoint });
 
 const type = <T extends string>(name: T) => fc.constant(name);
 const content: fc.Arbitrary<Content> = fc.oneof(
@@ -50,7 +50,7 @@ const content: fc.Arbitrary<Content> = fc.oneof(
     keys: number,
     ranges: fc.array(fc.record({ low: bound, owner: endPoint }), { maxLength: 3 }),
     until: bound,
-    orders: fc.array(order, { maxLength: 3 }),
+    orders: fc.array(shardCommand, { maxLength: 3 }),
     samples: fc.array(key, { maxLength: 5 }),
   }),
   fc.record({ type: type('refusal'), reason: fc.constantFrom(...REASONS) }),
@@ -66,73 +66,73 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: type('beginAfter'), seqno: number, last: number }) },
 );
 
-const ADDITIONS = 'numbersRequest numbers beginAfter statusRequest status refusal'.split(' ');
-const isAddition = (msg: Message): boolean =>
-  ADDITIONS.includes(msg.type === 'single' ? msg.content.type : msg.type);
+const EXTENSION_TYPES = 'numbersRequest numbers beginAfter statusRequest status refusal'.split(' ');
+const isExtension = (msg: Message): boolean =>
+  EXTENSION_TYPES.includes(msg.type === 'single' ? msg.content.type : msg.type);
 
-test('what is written is read, wherever it lies', () => {
+test('a message round-trips at any buffer offset', () => {
   fc.assert(
     fc.property(message, fc.nat(9), (msg, offset) => {
-      const written = marshal(msg);
-      const elsewhere = new Uint8Array(offset + written.length);
-      elsewhere.set(written, offset);
-      expect(parse(elsewhere.subarray(offset), false)).toEqual(msg);
-      expect(parse(written, true)).toEqual(isAddition(msg) ? undefined : msg);
+      const encoded = marshal(msg);
+      const padded = new Uint8Array(offset + encoded.length);
+      padded.set(encoded, offset);
+      expect(parse(padded.subarray(offset), false)).toEqual(msg);
+      expect(parse(encoded, true)).toEqual(isExtension(msg) ? undefined : msg);
     }),
     { numRuns: 2000 },
   );
 });
 
-test('what a message carries is written and read by itself, too', () => {
+test('a payload round-trips by itself', () => {
   fc.assert(
     fc.property(content, (inner) => {
-      const written = marshalContent(inner);
-      expect(parseContent(written)).toEqual(inner);
-      expect(parseContent(Buffer.concat([written, Uint8Array.of(0)]))).toBeUndefined();
-      const whole = marshal({ type: 'single', seqno: 1, dst: 'ab', content: inner });
-      expect(Buffer.compare(whole.subarray(25), written)).toBe(0);
+      const encoded = marshalContent(inner);
+      expect(parseContent(encoded)).toEqual(inner);
+      expect(parseContent(Buffer.concat([encoded, Uint8Array.of(0)]))).toBeUndefined();
+      const fullMessage = marshal({ type: 'single', seqno: 1, dst: 'ab', content: inner });
+      expect(Buffer.compare(fullMessage.subarray(25), encoded)).toBe(0);
     }),
   );
 });
 
-test('with a byte less or a byte more it is nothing', () => {
+test('a truncated message, or one with a trailing byte, is malformed', () => {
   fc.assert(
-    fc.property(message, fc.nat(), (msg, draw) => {
-      const written = marshal(msg);
-      expect(parse(written.subarray(0, draw % written.length), false)).toBeUndefined();
-      expect(parse(Buffer.concat([written, Uint8Array.of(0)]))).toBeUndefined();
+    fc.property(message, fc.nat(), (msg, cut) => {
+      const encoded = marshal(msg);
+      expect(parse(encoded.subarray(0, cut % encoded.length), false)).toBeUndefined();
+      expect(parse(Buffer.concat([encoded, Uint8Array.of(0)]))).toBeUndefined();
     }),
   );
 });
 
-test('any bytes are read without a complaint, and mean what is written in as many bytes', () => {
-  const wild = fc.oneof(
+test('parsing arbitrary bytes never throws, and the result marshals to the same length', () => {
+  const fuzzedBytes = fc.oneof(
     fc.uint8Array({ maxLength: 80 }),
-    fc.tuple(message, fc.nat(), fc.nat(255)).map(([msg, at, byte]) => {
-      const written = Uint8Array.from(marshal(msg));
-      written[at % written.length] = byte;
-      return written;
+    fc.tuple(message, fc.nat(), fc.nat(255)).map(([msg, offset, byte]) => {
+      const encoded = Uint8Array.from(marshal(msg));
+      encoded[offset % encoded.length] = byte;
+      return encoded;
     }),
   );
   fc.assert(
-    fc.property(wild, (drawn) => {
-      const msg = parse(drawn, false);
+    fc.property(fuzzedBytes, (bytes) => {
+      const msg = parse(bytes, false);
       if (msg === undefined) return;
-      // Only what is behind all keys has more than one spelling.
-      const written = marshal(msg);
-      expect(written.length).toBe(drawn.length);
-      expect(parse(written, false)).toEqual(msg);
+      // Only KEY_INF has more than one encoding.
+      const encoded = marshal(msg);
+      expect(encoded.length).toBe(bytes.length);
+      expect(parse(encoded, false)).toEqual(msg);
     }),
     { numRuns: 2000 },
   );
 });
 
-test('what cannot be carried is not written', () => {
-  const carrying = (inner: Content, dst = 'ab'): Message => {
+test('marshalling throws for values that cannot be encoded', () => {
+  const single = (inner: Content, dst = 'ab'): Message => {
     return { type: 'single', seqno: 1, dst, content: inner };
   };
   const get: Content = { type: 'get', key: 1n };
-  const named = (id: string): Content => ({ type: 'redirect', key: 1n, owner: id });
+  const redirectTo = (id: string): Content => ({ type: 'redirect', key: 1n, owner: id });
   const status = (ranges: number, samples: number): Content => ({
     type: 'status',
     keys: 0,
@@ -141,15 +141,17 @@ test('what cannot be carried is not written', () => {
     orders: [],
     samples: Array.from({ length: samples }, () => 0n),
   });
-  expect(marshal(carrying(status(MAX_RANGES_TOLD, MAX_SAMPLES)))).toBeInstanceOf(Uint8Array);
-  expect(() => marshal(carrying(status(MAX_RANGES_TOLD + 1, 0)))).toThrow('257 elements');
-  expect(() => marshal(carrying(status(0, MAX_SAMPLES + 1)))).toThrow('1025 elements');
-  expect(() => marshal(carrying(get, '00'.repeat(MAX_END_POINT_BYTES + 1)))).toThrow('end point');
-  expect(() => marshal(carrying(named('00'.repeat(MAX_END_POINT_BYTES + 1))))).toThrow('end point');
-  expect(() => marshal(carrying(get, 'a'))).toThrow(RangeError);
-  expect(() => marshal(carrying(named('AB')))).toThrow(RangeError);
-  expect(() => marshal(carrying({ type: 'get', key: KEY_INF }))).toThrow('2^64 - 1');
-  expect(() => marshal(carrying({ type: 'get', key: KEY_ZERO }))).toThrow('2^64 - 1');
+  expect(marshal(single(status(MAX_STATUS_RANGES, MAX_SAMPLES)))).toBeInstanceOf(Uint8Array);
+  expect(() => marshal(single(status(MAX_STATUS_RANGES + 1, 0)))).toThrow('257 elements');
+  expect(() => marshal(single(status(0, MAX_SAMPLES + 1)))).toThrow('1025 elements');
+  expect(() => marshal(single(get, '00'.repeat(MAX_END_POINT_BYTES + 1)))).toThrow('end point');
+  expect(() => marshal(single(redirectTo('00'.repeat(MAX_END_POINT_BYTES + 1))))).toThrow(
+    'end point',
+  );
+  expect(() => marshal(single(get, 'a'))).toThrow(RangeError);
+  expect(() => marshal(single(redirectTo('AB')))).toThrow(RangeError);
+  expect(() => marshal(single({ type: 'get', key: KEY_INF }))).toThrow('2^64 - 1');
+  expect(() => marshal(single({ type: 'get', key: KEY_ZERO }))).toThrow('2^64 - 1');
   expect(() => marshal({ type: 'ack', seqno: 2 ** 53 })).toThrow('whole number');
   expect(() => marshal({ type: 'numbers', accepted: 0.5, acked: 0 })).toThrow('whole number');
 });

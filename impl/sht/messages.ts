@@ -1,16 +1,14 @@
 /**
  * # Messages of the hash table
  *
- * What hosts and clients say to one another, as bytes and as the running code holds it. Keys are numbers
- * of 64 bits, exactly. Values are byte strings, one character a byte: they cost no more memory than their
- * bytes, and cannot be changed.
+ * The messages between hosts and clients: their types and their wire format. Keys are exact 64-bit integers. Values are
+ * byte strings, one character per byte: they are immutable and need no more memory than their bytes.
  *
- * Bytes come from strangers: whatever is not exactly one message is none. What cannot be written throws a
- * RangeError before it is seen; no host holds such a thing.
+ * Input is untrusted: anything that is not exactly one message is malformed. Marshalling a value that cannot be encoded
+ * throws a RangeError before anything is sent; no host holds such a value.
  *
- * Follows Impl/SHT/{CMessage,PacketParsing}.i.dfy of IronFleet; the cases that it does not have come after
- * its own. Departs from it in that numbers other than keys make a message none if they are above
- * `Number.MAX_SAFE_INTEGER`.
+ * Follows Impl/SHT/{CMessage,PacketParsing}.i.dfy of IronFleet; added cases come after the original ones. Unlike there,
+ * a number above `Number.MAX_SAFE_INTEGER` makes a message malformed, unless it is a key.
  */
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -28,7 +26,7 @@ import {
   u64Exact,
   type ValueOf,
 } from '../framework/marshal.ts';
-import { type Entries, PackedEntries } from './packedEntries.ts';
+import { PackedEntries, type TableEntries } from './packedEntries.ts';
 
 /** 0n … 2⁶⁴−1. */
 export type Key = bigint;
@@ -37,11 +35,11 @@ export type Value = Bytes;
 /** A key, {@link KEY_ZERO} or {@link KEY_INF}. */
 export type Bound = bigint;
 
-/** Before all keys, and behind all keys. */
+/** The bounds below and above all keys. */
 export const KEY_ZERO: Bound = -1n;
 export const KEY_INF: Bound = 1n << 64n;
 
-/** Why a host does not do what it was asked. On the wire, its place in this list. */
+/** Why a host rejects a request. A reason is encoded as its index in this list. */
 export const REASONS = [
   'the value is too long',
   'only an administrator may move keys',
@@ -56,20 +54,19 @@ export const REASONS = [
 ] as const;
 export type Reason = (typeof REASONS)[number];
 
-/** How many ranges and samples a status tells of at most. */
-export const MAX_RANGES_TOLD = 256;
+/** The maximum numbers of ranges and samples in a status. */
+export const MAX_STATUS_RANGES = 256;
 export const MAX_SAMPLES = 1_024;
 
-/** How many requests an `ask` has at most. */
-export const MAX_ASKED = 4_096;
+/** The maximum number of requests in an `ask` message. */
+export const MAX_BATCH_REQUESTS = 4_096;
 
-/** How many bytes the name of an end point may have. */
 export const MAX_END_POINT_BYTES = 0x10_0000 - 1;
 
 const VALUE: Codec<Value> = {
   minSize: 8,
   size: ({ length }) => 8 + length,
-  write: (value, bytes, at) => writeBytes(value, bytes, u64.write(value.length, bytes, at)),
+  write: (value, bytes, offset) => writeBytes(value, bytes, u64.write(value.length, bytes, offset)),
   read(input) {
     const length = u64.read(input);
     if (length === undefined || length > input.bytes.length - input.at) return undefined;
@@ -78,23 +75,23 @@ const VALUE: Codec<Value> = {
   },
 };
 
-/** How the original writes {@link KEY_INF}. */
+/** The original's encoding of {@link KEY_INF}. */
 const INFINITE = 42;
 
-/** 0 and a key; or 1 and a number, which is 0 before all keys, and any other behind them. */
+/** Tag 0 and a key, or tag 1 and a number: 0 for {@link KEY_ZERO}, anything else for {@link KEY_INF}. */
 const BOUND: Codec<Bound> = {
   minSize: 16,
   size: (bound) => (bound === KEY_ZERO || bound === KEY_INF ? 16 : 8 + u64Exact.size(bound)),
-  write(bound, bytes, at) {
-    if (bound === KEY_ZERO) return u64.write(0, bytes, u64.write(1, bytes, at));
-    if (bound === KEY_INF) return u64.write(INFINITE, bytes, u64.write(1, bytes, at));
-    return u64Exact.write(bound, bytes, u64.write(0, bytes, at));
+  write(bound, bytes, offset) {
+    if (bound === KEY_ZERO) return u64.write(0, bytes, u64.write(1, bytes, offset));
+    if (bound === KEY_INF) return u64.write(INFINITE, bytes, u64.write(1, bytes, offset));
+    return u64Exact.write(bound, bytes, u64.write(0, bytes, offset));
   },
   read(input) {
-    const isNoKey = u64.read(input);
+    const tag = u64.read(input);
     const number = u64Exact.read(input);
-    if (number === undefined || isNoKey === undefined || isNoKey > 1) return undefined;
-    if (isNoKey === 0) return number;
+    if (number === undefined || tag === undefined || tag > 1) return undefined;
+    if (tag === 0) return number;
     return number === 0n ? KEY_ZERO : KEY_INF;
   },
 };
@@ -103,7 +100,7 @@ const BOUND: Codec<Bound> = {
 const RANGE = tuple({ low: BOUND, high: BOUND });
 export type KeyRange = ValueOf<typeof RANGE>;
 
-/** The name of a host, which is not written if it is too long. */
+/** The end point of a host. Marshalling throws if it is too long. */
 const HOST: Codec<EndPoint> = {
   ...endPoint,
   size(id) {
@@ -113,7 +110,7 @@ const HOST: Codec<EndPoint> = {
   },
 };
 
-/** The same, and too long a name makes the message none. */
+/** Like {@link HOST}, but parsing also fails if the end point is too long. */
 const DESTINATION: Codec<EndPoint> = {
   ...HOST,
   read(input) {
@@ -122,18 +119,19 @@ const DESTINATION: Codec<EndPoint> = {
   },
 };
 
-const ORDER = { range: RANGE, recipient: HOST };
-const ORDERS = tuple(ORDER);
-export type Order = ValueOf<typeof ORDERS>;
+const SHARD_COMMAND_FIELDS = { range: RANGE, recipient: HOST };
+const SHARD_COMMAND = tuple(SHARD_COMMAND_FIELDS);
+export type ShardCommand = ValueOf<typeof SHARD_COMMAND>;
 
-/** What is said of the keys from `low` on, up to the next range. */
+/** The owner of the keys from `low` up to the next range. */
 const OWNED_RANGE = tuple({ low: BOUND, owner: HOST });
 export type OwnedRange = ValueOf<typeof OWNED_RANGE>;
 
 const ENTRY: Codec<readonly [Key, Value]> = {
   minSize: 16,
   size: ([key, value]) => u64Exact.size(key) + VALUE.size(value),
-  write: ([key, value], bytes, at) => VALUE.write(value, bytes, u64Exact.write(key, bytes, at)),
+  write: ([key, value], bytes, offset) =>
+    VALUE.write(value, bytes, u64Exact.write(key, bytes, offset)),
   read(input) {
     const key = u64Exact.read(input);
     const value = VALUE.read(input);
@@ -141,35 +139,39 @@ const ENTRY: Codec<readonly [Key, Value]> = {
   },
 };
 
-/** From this number on entries stay as they came, if little else came in the same memory. */
-const MANY = 64;
+/** At least this many entries stay packed in the message, provided that they fill half of its underlying buffer. */
+const MIN_PACKED_ENTRIES = 64;
 
-const EACH_ENTRY = array(ENTRY);
-const ENTRIES: Codec<Entries> = {
-  ...(EACH_ENTRY as unknown as Codec<Entries>),
+const ENTRY_ARRAY = array(ENTRY);
+const ENTRIES: Codec<TableEntries> = {
+  ...(ENTRY_ARRAY as unknown as Codec<TableEntries>),
   read(input) {
-    const { bytes, at } = input;
+    const { bytes, at: offset } = input;
     const length = u64.read(input) ?? 0;
-    const isMost = bytes.buffer.byteLength <= 2 * (bytes.length - at);
-    if (length >= MANY && length * ENTRY.minSize <= bytes.length - at && isMost) {
+    const fillsHalfOfBuffer = bytes.buffer.byteLength <= 2 * (bytes.length - offset);
+    if (
+      length >= MIN_PACKED_ENTRIES
+      && length * ENTRY.minSize <= bytes.length - offset
+      && fillsHalfOfBuffer
+    ) {
       return PackedEntries.read(input, length);
     }
-    input.at = at;
-    return EACH_ENTRY.read(input);
+    input.at = offset;
+    return ENTRY_ARRAY.read(input);
   },
 };
 
 const REASON: Codec<Reason> = {
   minSize: 8,
   size: () => 8,
-  write: (reason, bytes, at) => u64.write(REASONS.indexOf(reason), bytes, at),
+  write: (reason, bytes, offset) => u64.write(REASONS.indexOf(reason), bytes, offset),
   read: (input) => REASONS[u64.read(input) ?? REASONS.length],
 };
 
-/** What a client may ask for together with others. */
+/** The requests that can be batched. */
 const REQUESTS = {
   get: { key: u64Exact },
-  /** To nothing, to delete it. */
+  /** An absent value deletes the key. */
   set: { key: u64Exact, value: optional(VALUE) },
 };
 const ANY_REQUEST = taggedUnion(REQUESTS);
@@ -177,58 +179,58 @@ export type Request = ValueOf<typeof ANY_REQUEST>;
 
 const MAYBE_VALUE = optional(VALUE);
 
-/** The same, read in a third of the time: requests are most of what a host reads. */
+/** Like {@link ANY_REQUEST}, but parsed three times as fast. Requests are the bulk of a host's input. */
 const REQUEST: Codec<Request> = {
   ...ANY_REQUEST,
   read(input) {
-    const place = u64.read(input);
+    const tag = u64.read(input);
     const key = u64Exact.read(input);
     if (key === undefined) return undefined;
-    if (place === 0) return { type: 'get', key };
-    return place === 1 ? { type: 'set', key, value: MAYBE_VALUE.read(input) } : undefined;
+    if (tag === 0) return { type: 'get', key };
+    return tag === 1 ? { type: 'set', key, value: MAYBE_VALUE.read(input) } : undefined;
   },
 };
 
-/** What single messages carry. */
+/** The payload of a single message. */
 export const CONTENT = taggedUnion({
   ...REQUESTS,
   reply: { key: u64Exact, value: MAYBE_VALUE },
   redirect: { key: u64Exact, owner: HOST },
-  shard: ORDER,
-  /** The keys of a range, with all that the table has there, in the order of the message. */
+  shard: SHARD_COMMAND_FIELDS,
+  /** Transfers a range with all of its entries, which keep the order that they have in the message. */
   delegate: { range: RANGE, entries: ENTRIES },
   statusRequest: { from: BOUND, samples: u64 },
-  /** What a host says of itself. */
+  /** The reply to `statusRequest`. */
   status: {
     /** How many keys the host's table has. */
     keys: u64,
-    /** The owners of keys, as far as the host knows, from the asked bound up to `until`. */
-    ranges: array(OWNED_RANGE, MAX_RANGES_TOLD),
+    /** The host's delegation map, from the requested bound up to `until`. */
+    ranges: array(OWNED_RANGE, MAX_STATUS_RANGES),
     until: BOUND,
-    /** What the host is about to hand on. */
-    orders: array(ORDERS),
+    /** The host's pending shard commands. */
+    orders: array(SHARD_COMMAND),
     /** Keys of its table, evenly spread over it. */
     samples: array(u64Exact, MAX_SAMPLES),
   },
   refusal: { reason: REASON },
-  /** A set is done. */
+  /** A set has succeeded. */
   done: {},
 });
 export type Content = ValueOf<typeof CONTENT>;
 export type Status = Extract<Content, { readonly type: 'status' }>;
 
-/** The same, for replies are most of what a host writes. */
+/** Like {@link CONTENT}, with a fast path for replies, which are the bulk of a host's output. */
 const ANSWER: Codec<Content> = {
   ...CONTENT,
   size: (content) =>
     content.type === 'reply' ? 16 + MAYBE_VALUE.size(content.value) : CONTENT.size(content),
-  write(content, bytes, at) {
-    if (content.type !== 'reply') return CONTENT.write(content, bytes, at);
-    const start = u64Exact.write(content.key, bytes, u64.write(REPLY, bytes, at));
+  write(content, bytes, offset) {
+    if (content.type !== 'reply') return CONTENT.write(content, bytes, offset);
+    const start = u64Exact.write(content.key, bytes, u64.write(REPLY_TAG, bytes, offset));
     return MAYBE_VALUE.write(content.value, bytes, start);
   },
 };
-const REPLY = 2;
+const REPLY_TAG = 2;
 
 export const MESSAGE = taggedUnion({
   /** `dst` is the destination that its sender claims; ignored. */
@@ -237,21 +239,21 @@ export const MESSAGE = taggedUnion({
   numbersRequest: {},
   numbers: { accepted: u64, acked: u64 },
   /**
-   * The message with this number is not accepted, as its sender is unknown: all numbers between the two
-   * begin after `last`.
+   * Message `seqno` was not accepted because its sender is unknown. Sequence numbers in both directions start after
+   * `last`.
    */
   beginAfter: { seqno: u64, last: u64 },
-  /** Requests, numbered from `seqno` on. All answers up to number `arrived` have come. */
-  ask: { seqno: u64, arrived: u64, requests: array(REQUEST, MAX_ASKED) },
-  /** What is answered to them, numbered from `seqno` on. */
-  answer: { seqno: u64, contents: array(ANSWER, MAX_ASKED) },
+  /** A batch of requests, numbered from `seqno`. Also acknowledges all answers up to `arrived`. */
+  ask: { seqno: u64, arrived: u64, requests: array(REQUEST, MAX_BATCH_REQUESTS) },
+  /** A batch of answers, numbered from `seqno`. */
+  answer: { seqno: u64, contents: array(ANSWER, MAX_BATCH_REQUESTS) },
 });
 export type Message = ValueOf<typeof MESSAGE>;
 export type SingleMessage = Extract<Message, { readonly type: 'single' }>;
-export type Ask = Extract<Message, { readonly type: 'ask' }>;
+export type BatchMessage = Extract<Message, { readonly type: 'ask' }>;
 
-/** What the original does not know. */
-const ADDITIONS: ReadonlySet<string> = new Set<(Content | Message)['type']>([
+/** The message types that the original IronFleet does not have. */
+const EXTENSION_TYPES: ReadonlySet<string> = new Set<(Content | Message)['type']>([
   'numbersRequest',
   'numbers',
   'beginAfter',
@@ -271,7 +273,7 @@ const write = <T>(codec: Codec<T>, value: T): Uint8Array => {
 
 export const marshal = (msg: Message): Uint8Array => write(MESSAGE, msg);
 
-/** The bytes of what a single message carries, by themselves: those of the original's inner one. */
+/** Marshals only the payload of a single message, which is the original's inner message. */
 export const marshalContent = (content: Content): Uint8Array => write(CONTENT, content);
 
 function read<T>(codec: Codec<T>, bytes: Uint8Array): T | undefined {
@@ -281,51 +283,52 @@ function read<T>(codec: Codec<T>, bytes: Uint8Array): T | undefined {
 }
 
 /**
- * The message that these bytes are, if they are exactly one; `compatible` says to read only what
- * the original does.
+ * Returns `undefined` unless `bytes` is exactly one message. With `compatible`, accepts only the original's message
+ * types.
  */
 export function parse(bytes: Uint8Array, compatible: boolean): Message | undefined {
   const msg = read(MESSAGE, bytes);
   if (!compatible || msg === undefined) return msg;
-  return ADDITIONS.has(msg.type === 'single' ? msg.content.type : msg.type) ? undefined : msg;
+  return EXTENSION_TYPES.has(msg.type === 'single' ? msg.content.type : msg.type) ? undefined : msg;
 }
 
-/** What bytes mean that are the inside of a single message, if they are exactly that. */
+/** Returns `undefined` unless `bytes` is exactly the payload of a single message. */
 export const parseContent = (bytes: Uint8Array): Content | undefined => read(CONTENT, bytes);
 
-/** What bytes say of numbers, if they are a message that has some; the rest of it is not read. */
-export interface Numbered {
+/** The sequence numbers in a packet, read without parsing the rest of it. */
+export interface PacketSeqnos {
+  /** True for a shard command. */
   readonly isOrder: boolean;
-  /** The number of the last thing that they bring, or 0. */
+  /** The sequence number of the last payload in the packet, or 0. */
   readonly last: number;
-  /** The number up to which they acknowledge what has come, or 0. */
+  /** The highest sequence number that the packet acknowledges, or 0. */
   readonly arrived: number;
 }
 
-export function numbersIn(bytes: Uint8Array): Numbered | undefined {
+export function peekSeqnos(bytes: Uint8Array): PacketSeqnos | undefined {
   const input: Input = { bytes, at: 0 };
   const type = u64.read(input);
   const seqno = u64.read(input);
-  const third = u64.read(input) ?? 0;
+  const thirdWord = u64.read(input) ?? 0;
   if (seqno === undefined) return undefined;
   switch (type) {
     case 0:
-      // Behind the name of the destination.
-      input.at += third;
+      // Skip the destination.
+      input.at += thirdWord;
       return { isOrder: u64.read(input) === 4, last: seqno, arrived: 0 };
     case 1:
       return { isOrder: false, last: 0, arrived: seqno };
     case 5: {
-      // It makes its sender known, even if it has no request, or none with a number from 1 on.
+      // A batch registers its sender as a peer, even if it has no request with a positive sequence number.
       const last = Math.max(1, seqno + (u64.read(input) || 1) - 1);
-      return { isOrder: false, last, arrived: third };
+      return { isOrder: false, last, arrived: thirdWord };
     }
     default:
       return undefined;
   }
 }
 
-/** The bytes of a message's values, by which what waits is measured. */
+/** Returns the total size of the values in a payload. Limits on unacknowledged data use this measure. */
 export function valueBytes(content: Content): number {
   switch (content.type) {
     case 'set':

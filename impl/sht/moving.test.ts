@@ -10,31 +10,31 @@ const delegation = (range: KeyRange, ...entries: [bigint, string][]): Content =>
   entries,
 });
 
-function filled(count: bigint, parameters = {}, valueAt = (_: bigint) => 'v'): HeldShtHost {
+function hostWithKeys(count: bigint, parameters = {}, valueAt = (_: bigint) => 'v'): HeldShtHost {
   const held = new HeldShtHost(parameters);
   for (let key = 0n; key < count; key++) held.host.table.set(key, valueAt(key));
   return held;
 }
 
-/** What the host hands on while everything is acknowledged at once: ranges and how many keys. */
-function handedOn(held: HeldShtHost, recipient = 'b0'): (readonly [KeyRange, number])[] {
-  const pieces: (readonly [KeyRange, number])[] = [];
+/** Runs the host, acknowledging each delegation immediately. Returns the range and key count of each chunk. */
+function drainDelegations(held: HeldShtHost, recipient = 'b0'): (readonly [KeyRange, number])[] {
+  const chunks: (readonly [KeyRange, number])[] = [];
   while (held.host.nextDeadline() === Number.NEGATIVE_INFINITY) {
     expect(held.step(0, 'deadline')).toBe('delegate');
     for (const content of held.said()) {
-      if (content.type === 'delegate') pieces.push([content.range, content.entries.length]);
+      if (content.type === 'delegate') chunks.push([content.range, content.entries.length]);
     }
     held.hear(recipient, { type: 'ack', seqno: held.host.peers.get(recipient)?.lastSent ?? 0 });
   }
-  return pieces;
+  return chunks;
 }
 
-test('a range is handed on piece by piece, as many keys as may be in each', () => {
-  const held = filled(8n);
+test('delegates a range in chunks of at most maxDelegationKeys', () => {
+  const held = hostWithKeys(8n);
   expect(held.ask('01', shard(ALL))).toBe('shard');
   expect(held.host.orders).toEqual([{ range: ALL, recipient: 'b0' }]);
   expect(held.host.table.size).toBe(8);
-  expect(handedOn(held)).toEqual([
+  expect(drainDelegations(held)).toEqual([
     [{ low: KEY_ZERO, high: 3n }, 3],
     [{ low: 3n, high: 6n }, 3],
     [{ low: 6n, high: KEY_INF }, 2],
@@ -47,10 +47,10 @@ test('a range is handed on piece by piece, as many keys as may be in each', () =
   expect(host.counters.keysHandedOn).toBe(8);
 });
 
-test('and as many bytes, but one key at least', () => {
-  const held = filled(5n, { maxValueBytes: 100 }, (key) => 'x'.repeat(key === 1n ? 50 : 5));
+test('limits a chunk to maxDelegationBytes, but includes at least one key', () => {
+  const held = hostWithKeys(5n, { maxValueBytes: 100 }, (key) => 'x'.repeat(key === 1n ? 50 : 5));
   held.ask('01', shard({ low: 0n, high: 5n }));
-  expect(handedOn(held)).toEqual([
+  expect(drainDelegations(held)).toEqual([
     [{ low: 0n, high: 1n }, 1],
     [{ low: 1n, high: 2n }, 1],
     [{ low: 2n, high: 4n }, 2],
@@ -58,37 +58,45 @@ test('and as many bytes, but one key at least', () => {
   ]);
 });
 
-test('only so many are on their way to one host; meanwhile another gets its own', () => {
-  const held = filled(30n);
+test('limits the delegations in flight separately for each recipient', () => {
+  const held = hostWithKeys(30n);
   held.ask('01', shard({ low: 0n, high: 15n }, 'b0'));
   held.ask('01', shard({ low: 15n, high: 30n }, 'c0'));
   held.sent();
-  const taken = [];
+  const actions = [];
   while (held.host.nextDeadline() === Number.NEGATIVE_INFINITY)
-    taken.push(held.step(0, 'deadline'));
-  expect(taken).toEqual(['delegate', 'delegate', 'delegate', 'delegate']);
+    actions.push(held.step(0, 'deadline'));
+  expect(actions).toEqual(['delegate', 'delegate', 'delegate', 'delegate']);
   expect(held.sent().map(({ dst }) => dst)).toEqual(['b0', 'b0', 'c0', 'c0']);
   held.hear('c0', { type: 'ack', seqno: 1 });
   expect(held.step(0, 'deadline')).toBe('delegate');
   expect(held.sent()).toMatchObject([{ dst: 'c0' }]);
 });
 
-test.each([8, -1])('after a client was served, the next piece waits until %i ms later', (later) => {
-  const held = filled(30n, { maxDelegationsUnderWay: 9 });
-  const act = () => held.step(0, 'deadline');
-  expect(held.host.isPatient).toBe(false);
-  held.ask('01', shard(ALL));
-  held.ask('02', { type: 'get', key: 29n });
-  expect([held.host.isPatient, act(), act(), act()]).toEqual([true, 'delegate', 'idle', 'idle']);
-  expect(held.host.nextDeadline()).toBe(held.now + 8);
-  // A clock that was set back ends the pause, too.
-  held.now += later;
-  expect([act(), act(), act()]).toEqual(['idle', 'delegate', 'delegate']);
-  expect(held.host.nextDeadline()).toBe(Number.NEGATIVE_INFINITY);
-});
+test.each([8, -1])(
+  'after serving a client, delays the next chunk until the clock has moved by %i ms',
+  (delay) => {
+    const held = hostWithKeys(30n, { maxDelegationsUnderWay: 9 });
+    const step = () => held.step(0, 'deadline');
+    expect(held.host.isPatient).toBe(false);
+    held.ask('01', shard(ALL));
+    held.ask('02', { type: 'get', key: 29n });
+    expect([held.host.isPatient, step(), step(), step()]).toEqual([
+      true,
+      'delegate',
+      'idle',
+      'idle',
+    ]);
+    expect(held.host.nextDeadline()).toBe(held.now + 8);
+    // A clock that was set back ends the pause, too.
+    held.now += delay;
+    expect([step(), step(), step()]).toEqual(['idle', 'delegate', 'delegate']);
+    expect(held.host.nextDeadline()).toBe(Number.NEGATIVE_INFINITY);
+  },
+);
 
-test('the original hands on at once what one message can carry, and nothing else', () => {
-  const held = filled(4n, { compatible: true });
+test('in compatible mode, delegates a range immediately, and only if it fits into one message', () => {
+  const held = hostWithKeys(4n, { compatible: true });
   expect(held.ask('01', shard(ALL))).toBe('discard');
   expect(held.said()).toEqual([]);
   expect(held.ask('01', shard({ low: 1n, high: 9n }))).toBe('shard');
@@ -100,8 +108,8 @@ test('the original hands on at once what one message can carry, and nothing else
   expect(held.host.orders).toEqual([]);
 });
 
-test('it counts a delegation for which no number is left, and keeps the keys', () => {
-  const held = filled(2n, { compatible: true, maxSeqno: 1 });
+test('in compatible mode, counts a delegation but keeps the keys if no sequence number is left', () => {
+  const held = hostWithKeys(2n, { compatible: true, maxSeqno: 1 });
   expect(held.ask('01', shard({ low: 0n, high: 1n }))).toBe('shard');
   expect(held.ask('02', shard({ low: 1n, high: 2n }))).toBe('shard');
   expect(held.host.numDelegations).toBe(3);
@@ -109,7 +117,7 @@ test('it counts a delegation for which no number is left, and keeps the keys', (
   expect(held.host.isMine(1n)).toBe(true);
 });
 
-test('an order is refused: there are too many, or too many ranges', () => {
+test('rejects a shard command if there are too many commands or ranges', () => {
   const held = new HeldShtHost();
   for (const low of [0n, 10n]) held.ask('01', shard({ low, high: low + 1n }));
   expect(held.ask('02', shard({ low: 20n, high: 21n }))).toBe('refuse');
@@ -122,14 +130,14 @@ test('an order is refused: there are too many, or too many ranges', () => {
   }
 });
 
-test('where there are administrators, only they may give orders', () => {
+test('accepts shard commands only from administrators, if any are configured', () => {
   const held = new HeldShtHost({}, { administrators: ['ad'] });
   expect(held.ask('01', shard(ALL))).toBe('refuse');
   expect(held.said()).toMatchObject([{ reason: 'only an administrator may move keys' }]);
   expect(held.ask('ad', shard(ALL))).toBe('shard');
 });
 
-test('what another host hands on is adopted: the range is as the message says', () => {
+test('adopting a delegation replaces the contents of its range', () => {
   const held = new HeldShtHost({}, { me: 'c0' });
   const { host } = held;
   host.table.set(12n, 'old');
@@ -145,7 +153,7 @@ test('what another host hands on is adopted: the range is as the message says', 
   expect(host.counters.keysAdopted).toBe(2);
 });
 
-test('of a repeated key the first value counts', () => {
+test('keeps the first value of a duplicate key', () => {
   const held = new HeldShtHost();
   const range = { low: 0n, high: 9n };
   expect(held.ask('b0', delegation(range, [5n, 'a'], [4n, 'b'], [5n, 'd'], [3n, 'c']))).toBe(
@@ -159,11 +167,11 @@ test.each([
   ['with a repeated key', 2n ** 32n + 99n],
   ['with a key whose low half is too low', 2n ** 32n],
   ['with a key whose high half is too low', 500n],
-])('a long delegation %s is adopted as a short one is', (_, last) => {
+])('a long delegation %s is adopted like a short one', (_, last) => {
   const held = new HeldShtHost();
-  const keys = [...Array.from({ length: 99 }, (_, place) => 2n ** 32n + BigInt(place + 1)), last];
-  const entries = keys.map((key, place): [bigint, string] => [key, `${place}`]);
-  // Entries stay in their message only if it has its memory to itself.
+  const keys = [...Array.from({ length: 99 }, (_, index) => 2n ** 32n + BigInt(index + 1)), last];
+  const entries = keys.map((key, index): [bigint, string] => [key, `${index}`]);
+  // Entries stay packed only if the message has a buffer of its own.
   const content = delegation(ALL, ...entries);
   held.hear('b0', Uint8Array.from(marshal({ type: 'single', seqno: 1, dst: 'a0', content })));
   expect(held.step(0, 'deadline')).toBe('adopt');
@@ -171,7 +179,7 @@ test.each([
   expect([...held.host.table]).toEqual(expected);
 });
 
-test('whatever a host hands on is adopted, beyond the limits of this host, too', () => {
+test('adopts a delegation from a host even if it exceeds the local limits', () => {
   const held = new HeldShtHost();
   const { maxDelegationKeys, maxValueBytes } = held.host.constants.parameters;
   const long = 'x'.repeat(maxValueBytes + 1);
@@ -183,32 +191,32 @@ test('whatever a host hands on is adopted, beyond the limits of this host, too',
   expect(held.ask('02', delegation({ low: 0n, high: 9n }))).toBe('discard');
 });
 
-test('an order is refused if its recipient was started with other options', () => {
+test('declines a shard command if the recipient was started with other options', () => {
   const links = { isRefused: (host: string) => host === 'b0', isConnected: () => true };
-  const ask = (parameters: object, recipient: string) => {
+  const sendShard = (parameters: object, recipient: string) => {
     const held = new HeldShtHost(parameters, { links });
     return [held.ask('01', shard({ low: 0n, high: 5n }, recipient)), held.said()[0]];
   };
   const refusal = { type: 'refusal', reason: 'the recipient was started with other options' };
-  expect(ask({}, 'b0')).toEqual(['decline', refusal]);
-  expect(ask({}, 'beef')).toEqual(['decline', refusal]);
-  expect(ask({}, 'c0')).toEqual(['shard', undefined]);
-  expect(ask({ compatible: true }, 'b0')[0]).toBe('shard');
+  expect(sendShard({}, 'b0')).toEqual(['decline', refusal]);
+  expect(sendShard({}, 'beef')).toEqual(['decline', refusal]);
+  expect(sendShard({}, 'c0')).toEqual(['shard', undefined]);
+  expect(sendShard({ compatible: true }, 'b0')[0]).toBe('shard');
 });
 
-test('a host that is handed more than it has room for adopts it, and lets others wait', () => {
+test('adopts a delegation beyond its budget, then withholds acknowledgements from hosts', () => {
   const held = new HeldShtHost({ maxStoreBytes: 100 });
-  const comes = delegation({ low: 0n, high: 9n }, [1n, 'a'], [2n, 'b']);
+  const incoming = delegation({ low: 0n, high: 9n }, [1n, 'a'], [2n, 'b']);
   const acks = () => held.sent().filter(({ msg }) => msg?.type === 'ack').length;
-  expect([held.ask('b0', comes), acks()]).toEqual(['adopt', 1]);
-  expect([held.ask('b0', comes), acks()]).toEqual(['adopt', 0]);
-  const again = { type: 'single', seqno: 2, dst: '', content: comes } as const;
-  expect([held.hear('b0', again), acks()]).toEqual(['acceptAgain', 0]);
+  expect([held.ask('b0', incoming), acks()]).toEqual(['adopt', 1]);
+  expect([held.ask('b0', incoming), acks()]).toEqual(['adopt', 0]);
+  const duplicate = { type: 'single', seqno: 2, dst: '', content: incoming } as const;
+  expect([held.hear('b0', duplicate), acks()]).toEqual(['acceptAgain', 0]);
   expect([held.ask('01', { type: 'set', key: 1n, value: undefined }), acks()]).toEqual(['set', 1]);
-  expect([held.hear('b0', again), acks()]).toEqual(['acceptAgain', 1]);
+  expect([held.hear('b0', duplicate), acks()]).toEqual(['acceptAgain', 1]);
 });
 
-test('a host that has taken part in too many delegations keeps the next for ever', () => {
+test('never processes another shard command after reaching maxDelegations', () => {
   const held = new HeldShtHost({ maxDelegations: 4 });
   expect(held.ask('01', shard({ low: 0n, high: 1n }))).toBe('shard');
   expect(held.step(0, 'deadline')).toBe('delegate');

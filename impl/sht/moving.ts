@@ -1,59 +1,64 @@
 /**
  * # Moving keys
  *
- * A host that has taken an order hands the keys of a range to another host, piece by piece: each
- * piece is a message with the range and all that the table has there, and from that instant the keys
- * are no longer the host's own. The recipient adopts them when the message comes.
+ * A host that has accepted a shard command delegates the range to another host in chunks. Each chunk is a message with
+ * a subrange and all of its entries. The sender stops owning those keys as it sends the message, and the recipient
+ * adopts them when it arrives.
  *
- * Follows NextShard and NextDelegate of Impl/SHT/HostModel.i.dfy of IronFleet; departs from them in
- * pieces, in who may give orders, and in that what will not do has a reason.
+ * Follows NextShard and NextDelegate of Impl/SHT/HostModel.i.dfy of IronFleet. Adds chunks, administrators, and a
+ * reason for each rejected command.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
 import type { DelegationMap } from './delegationMap.ts';
-import type { Content, Key, KeyRange, Order, Reason, Value } from './messages.ts';
-import { type Entries, PackedEntries } from './packedEntries.ts';
-import type { Telling } from './role.ts';
+import type { SendingHost } from './hostView.ts';
+import type { Content, Key, KeyRange, Reason, ShardCommand, Value } from './messages.ts';
+import { PackedEntries, type TableEntries } from './packedEntries.ts';
 import type { Table } from './table.ts';
 
-/** What is seen of a host when keys move. */
-export interface Moving extends Telling {
+/** The part of a host that is needed to move keys. */
+export interface MovingHost extends SendingHost {
   readonly delegationMap: DelegationMap;
   readonly table: Table;
-  orders: readonly Order[];
+  /** Pending shard commands, oldest first. */
+  orders: readonly ShardCommand[];
   numDelegations: number;
   readonly counters: { keysHandedOn: number; keysAdopted: number };
   readonly links: {
-    /** Whether keys that are handed on now are likely to arrive. */
+    /** True if a delegation sent to `host` now is likely to arrive. */
     isConnected(host: EndPoint): boolean;
   };
 }
 
-/** Whether a host of so many delegations may still take part in another. */
+/** True if the host is still below its limit of delegations. */
 export const mayDelegate = ({
   constants,
   numDelegations,
-}: Pick<Moving, 'constants' | 'numDelegations'>): boolean =>
+}: Pick<MovingHost, 'constants' | 'numDelegations'>): boolean =>
   numDelegations < constants.parameters.maxDelegations - 2;
 
 const isEmpty = ({ low, high }: KeyRange): boolean => high <= low;
 
 const overlap = (a: KeyRange, b: KeyRange): boolean => a.low < b.high && b.low < a.high;
 
-/** Why an order will not do; nothing if it will. */
-export function objectionTo(h: Moving, order: Order, src: EndPoint): Reason | undefined {
+/** Returns why a shard command must be rejected, or `undefined` if it is valid. */
+export function rejectionReason(
+  h: MovingHost,
+  command: ShardCommand,
+  src: EndPoint,
+): Reason | undefined {
   const { constants, delegationMap, orders } = h;
   const { me, hosts, parameters } = constants;
-  const { range } = order;
-  const recipient = constants.hostNamed(order.recipient);
+  const { range } = command;
+  const recipient = constants.resolveAlias(command.recipient);
   if (!constants.isAdministrator(src)) return 'only an administrator may move keys';
   if (isEmpty(range)) return 'the range is empty';
   if (!hosts.has(recipient)) return 'the recipient is no host';
   if (recipient === me) return 'the recipient is this host itself';
   if (!delegationMap.ownsAll(range, me)) return 'the keys are not all here';
   if (parameters.compatible) {
-    const isTooMuch = h.table.count(range.low, range.high) > parameters.maxDelegationKeys;
-    return isTooMuch ? 'there are too many orders' : undefined;
+    const hasTooManyKeys = h.table.count(range.low, range.high) > parameters.maxDelegationKeys;
+    return hasTooManyKeys ? 'there are too many orders' : undefined;
   }
   if (orders.some((other) => overlap(other.range, range))) {
     return 'some of the keys are on the move already';
@@ -63,30 +68,32 @@ export function objectionTo(h: Moving, order: Order, src: EndPoint): Reason | un
   return isFull ? 'there are too many orders' : undefined;
 }
 
-/**
- * Remembers an order that will do. The original carries it out at once, as one message can hold it.
- */
-export function takeOrder(h: Moving, io: Io, { range, recipient: name }: Order): string {
+/** Queues a valid shard command. In compatible mode the range fits into one message and is delegated immediately. */
+export function acceptCommand(
+  h: MovingHost,
+  io: Io,
+  { range, recipient: name }: ShardCommand,
+): string {
   const { constants } = h;
-  const recipient = constants.hostNamed(name);
+  const recipient = constants.resolveAlias(name);
   if (constants.parameters.compatible)
-    handOver(h, io, range, recipient, h.table.within(range.low, range.high));
+    sendDelegation(h, io, range, recipient, h.table.within(range.low, range.high));
   else h.orders = [...h.orders, { range, recipient }];
   return 'shard';
 }
 
-/** The keys of a range go to another host, with all entries that the table has there. */
-function handOver(
-  h: Moving,
+/** Transfers a range and all of its entries to `recipient`. */
+function sendDelegation(
+  h: MovingHost,
   io: Io,
   range: KeyRange,
   recipient: EndPoint,
-  within: Iterable<readonly [Key, Value]>,
+  rangeEntries: Iterable<readonly [Key, Value]>,
 ): void {
   h.numDelegations++;
-  // The original counts a delegation even where no number is left for it.
+  // The original counts a delegation even if no sequence number is left for it.
   if (!h.mayTell(recipient)) return;
-  const entries = [...within];
+  const entries = [...rangeEntries];
   h.delegationMap.assign(range, recipient);
   h.table.clear(range.low, range.high);
   h.counters.keysHandedOn += entries.length;
@@ -94,54 +101,54 @@ function handOver(
 }
 
 /**
- * The place of the oldest order whose next piece may be handed on, if there is one. The keys of one
- * whose recipient is not connected stay here, where clients find them.
+ * Returns the index of the oldest shard command whose next chunk can be sent, if any. While a recipient is
+ * disconnected, its keys stay here, where clients can reach them.
  */
-export function placeOfNext(h: Moving): number | undefined {
+export function nextCommandIndex(h: MovingHost): number | undefined {
   const { orders, peers, constants } = h;
   if (orders.length === 0 || !mayDelegate(h)) return undefined;
   const { maxDelegationsUnderWay } = constants.parameters;
-  const place = orders.findIndex(({ recipient }) => {
-    const underWay = peers.get(recipient)?.unacked.length ?? 0;
+  const index = orders.findIndex(({ recipient }) => {
+    const inFlight = peers.get(recipient)?.unacked.length ?? 0;
     return (
-      underWay < maxDelegationsUnderWay && h.mayTell(recipient) && h.links.isConnected(recipient)
+      inFlight < maxDelegationsUnderWay && h.mayTell(recipient) && h.links.isConnected(recipient)
     );
   });
-  return place < 0 ? undefined : place;
+  return index < 0 ? undefined : index;
 }
 
-/** Hands on the next piece of the order at a place. */
-export function delegate(h: Moving, io: Io, place: number): string {
+/** Delegates the next chunk of the shard command at `index`. */
+export function delegate(h: MovingHost, io: Io, index: number): string {
   const { maxDelegationKeys, maxDelegationBytes } = h.constants.parameters;
-  const { range, recipient } = h.orders[place] as Order;
+  const { range, recipient } = h.orders[index] as ShardCommand;
   const { low, high } = range;
-  const piece = h.table.beginning(low, high, maxDelegationKeys, maxDelegationBytes);
-  const { entries, next = high } = piece;
+  const chunk = h.table.prefix(low, high, maxDelegationKeys, maxDelegationBytes);
+  const { entries, next = high } = chunk;
   h.orders =
     next === high
-      ? h.orders.toSpliced(place, 1)
-      : h.orders.with(place, { range: { low: next, high }, recipient });
-  handOver(h, io, { low, high: next }, recipient, entries);
+      ? h.orders.toSpliced(index, 1)
+      : h.orders.with(index, { range: { low: next, high }, recipient });
+  sendDelegation(h, io, { low, high: next }, recipient, entries);
   return 'delegate';
 }
 
 type Delegation = Extract<Content, { readonly type: 'delegate' }>;
 
-/** Each key once, with the first of its entries. */
-function withoutRepetitions(entries: Entries): Entries {
-  if (entries instanceof PackedEntries && entries.rises) return entries;
+/** Keeps only the first entry for each key. */
+function withoutDuplicates(entries: TableEntries): TableEntries {
+  if (entries instanceof PackedEntries && entries.isAscending) return entries;
   const first = new Map<Key, Value>();
   for (const [key, value] of entries) if (!first.has(key)) first.set(key, value);
   return [...first];
 }
 
 /**
- * The keys that another host hands on are this host's own from now on, with what they have, however
- * much that is: the delegation has been acknowledged, so no other host has them any more.
+ * Takes ownership of a delegated range and its entries, however large they are: the delegation has been acknowledged,
+ * so no other host has them any more.
  */
-export function adopt(h: Moving, delegation: Delegation): string {
+export function adopt(h: MovingHost, delegation: Delegation): string {
   const { range } = delegation;
-  const entries = withoutRepetitions(delegation.entries);
+  const entries = withoutDuplicates(delegation.entries);
   h.delegationMap.assign(range, h.constants.me);
   h.table.clear(range.low, range.high);
   h.table.add(entries);

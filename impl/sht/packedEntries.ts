@@ -1,30 +1,29 @@
 /**
- * # Entries as they came
+ * # Packed entries
  *
- * The entries of a long delegation, in the bytes of its message. To make a string of each value at once would
- * keep the platform busy for long, most of all with moving so many new objects about in memory. Here a value
- * becomes a string when it is asked for.
+ * The entries of a long delegation, left in the bytes of its message. Decoding all values to strings up front would
+ * stall the process, mainly because the garbage collector has to move so many new objects. Instead, each value is
+ * decoded on access.
  */
 import { readBytes } from '../framework/byteStrings.ts';
 import type { Input } from '../framework/marshal.ts';
 import type { Key, Value } from './messages.ts';
 
-/** Several entries with their keys. */
-export interface Entries extends Iterable<readonly [Key, Value]> {
+export interface TableEntries extends Iterable<readonly [Key, Value]> {
   readonly length: number;
 }
 
-/** What an entry has before its value: the key, and how long the value is. */
-const HEADER = 16;
+/** Each value is preceded by its key and its length. */
+const HEADER_BYTES = 16;
 
-export class PackedEntries implements Entries {
+export class PackedEntries implements TableEntries {
   readonly length: number;
-  /** The high and the low half of each key in turn. */
+  /** The high and low 32 bits of each key, interleaved. */
   readonly halves: Uint32Array;
-  /** Whether each key is above the one before. */
-  readonly rises: boolean;
+  /** True if the keys are strictly ascending. */
+  readonly isAscending: boolean;
   readonly #bytes: Uint8Array;
-  /** Where each value begins, and where one more would. */
+  /** The offset of each value, plus a sentinel for the value that would follow the last. */
   readonly #starts: Uint32Array;
 
   private constructor(bytes: Uint8Array, halves: Uint32Array, starts: Uint32Array) {
@@ -32,28 +31,28 @@ export class PackedEntries implements Entries {
     this.#starts = starts;
     this.halves = halves;
     this.length = starts.length - 1;
-    this.rises = rises(halves);
+    this.isAscending = isAscending(halves);
   }
 
-  /** Takes so many entries from the front of the input, if they are there. */
+  /** Reads `length` entries. Returns `undefined` if the input is too short. */
   static read(input: Input, length: number): PackedEntries | undefined {
     const { bytes } = input;
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const halves = new Uint32Array(2 * length);
     const starts = new Uint32Array(length + 1);
-    let { at } = input;
+    let { at: offset } = input;
     for (let index = 0; index < length; index++) {
-      if (at + HEADER > bytes.length) return undefined;
-      halves[2 * index] = view.getUint32(at);
-      halves[2 * index + 1] = view.getUint32(at + 4);
-      const size = view.getUint32(at + 12);
-      at += HEADER;
-      starts[index] = at;
-      if (view.getUint32(at - 8) !== 0 || size > bytes.length - at) return undefined;
-      at += size;
+      if (offset + HEADER_BYTES > bytes.length) return undefined;
+      halves[2 * index] = view.getUint32(offset);
+      halves[2 * index + 1] = view.getUint32(offset + 4);
+      const size = view.getUint32(offset + 12);
+      offset += HEADER_BYTES;
+      starts[index] = offset;
+      if (view.getUint32(offset - 8) !== 0 || size > bytes.length - offset) return undefined;
+      offset += size;
     }
-    starts[length] = at + HEADER;
-    input.at = at;
+    starts[length] = offset + HEADER_BYTES;
+    input.at = offset;
     return new PackedEntries(bytes, halves, starts);
   }
 
@@ -62,9 +61,9 @@ export class PackedEntries implements Entries {
     return readBytes(this.#bytes, start, start + this.lengthAt(index));
   }
 
-  /** How many bytes a value has. */
+  /** Returns the length of a value in bytes. */
   lengthAt(index: number): number {
-    return (this.#starts[index + 1] as number) - HEADER - (this.#starts[index] as number);
+    return (this.#starts[index + 1] as number) - HEADER_BYTES - (this.#starts[index] as number);
   }
 
   *[Symbol.iterator](): Generator<readonly [Key, Value]> {
@@ -75,11 +74,12 @@ export class PackedEntries implements Entries {
   }
 }
 
-function rises(halves: Uint32Array): boolean {
-  for (let at = 2; at < halves.length; at += 2) {
-    const [before, high] = [halves[at - 2] as number, halves[at] as number];
-    if (high < before) return false;
-    if (high === before && (halves[at + 1] as number) <= (halves[at - 1] as number)) return false;
+function isAscending(halves: Uint32Array): boolean {
+  for (let index = 2; index < halves.length; index += 2) {
+    const [previousHigh, high] = [halves[index - 2] as number, halves[index] as number];
+    if (high < previousHigh) return false;
+    if (high === previousHigh && (halves[index + 1] as number) <= (halves[index - 1] as number))
+      return false;
   }
   return true;
 }

@@ -1,4 +1,4 @@
-/** # The numbers by which a host goes: the same at all hosts of a service. */
+/** # Host parameters, which must be the same on all hosts of a service. */
 export {
   COMPATIBLE,
   DEFAULT,

@@ -1,8 +1,8 @@
 /**
  * # Peers
  *
- * What a host must remember of each of its peers so that everything comes once and in order: which
- * numbers it has accepted, and what it has sent that is not acknowledged.
+ * The per-peer state for exactly-once, in-order delivery: the sequence numbers accepted from the peer, and the messages
+ * that it has not yet acknowledged.
  *
  * Follows Impl/SHT/SingleDelivery{State,Model}.i.dfy of IronFleet.
  */
@@ -11,54 +11,54 @@ import type { Io } from '../framework/io.ts';
 import { type Content, marshal, type SingleMessage, valueBytes } from './messages.ts';
 
 export class Peer {
-  /** The highest number accepted from it. */
+  /** The highest sequence number accepted from the peer. */
   accepted: number;
-  /** The highest of our numbers that it has acknowledged. */
+  /** The highest sequence number that the peer has acknowledged. */
   acked: number;
-  /** What it was sent since, in the order of its numbers, which have no gaps. */
+  /** The messages sent after `acked`, with consecutive sequence numbers. */
   unacked: SingleMessage[] = [];
-  /** How many bytes of values there are in that. */
+  /** The total size of the values in `unacked`. */
   unackedBytes = 0;
 
-  /** Numbers begin after this one, in both directions. */
+  /** Sequence numbers in both directions start after `last`. */
   constructor(last = 0) {
     this.accepted = last;
     this.acked = last;
   }
 
-  /** The highest number that we have given to a message for it. */
+  /** The highest sequence number sent to the peer. */
   get lastSent(): number {
     return this.acked + this.unacked.length;
   }
 
-  /** Keeps something new that it is sent, under the next number. */
-  keep(dst: EndPoint, content: Content): SingleMessage {
+  /** Appends a message with the next sequence number to `unacked`, without sending it. */
+  enqueue(dst: EndPoint, content: Content): SingleMessage {
     const msg: SingleMessage = { type: 'single', seqno: this.lastSent + 1, dst, content };
     this.unacked.push(msg);
     this.unackedBytes += valueBytes(content);
     return msg;
   }
 
-  /** Sends it something new, and keeps that. */
-  tell(io: Io, dst: EndPoint, content: Content): void {
-    io.send(dst, marshal(this.keep(dst, content)));
+  /** Sends a new message and keeps it until it is acknowledged. */
+  send(io: Io, dst: EndPoint, content: Content): void {
+    io.send(dst, marshal(this.enqueue(dst, content)));
   }
 
-  /** Sends it the first `most` of what it has not acknowledged once more; says how many. */
-  tellAgain(io: Io, dst: EndPoint, most: number): number {
-    const count = Math.min(most, this.unacked.length);
-    for (let place = 0; place < count; place++) {
-      io.send(dst, marshal(this.unacked[place] as SingleMessage));
+  /** Resends up to `limit` of the oldest unacknowledged messages. Returns how many were sent. */
+  resend(io: Io, dst: EndPoint, limit: number): number {
+    const count = Math.min(limit, this.unacked.length);
+    for (let index = 0; index < count; index++) {
+      io.send(dst, marshal(this.unacked[index] as SingleMessage));
     }
     return count;
   }
 
-  /** It has acknowledged all numbers up to `seqno`, which is news. */
+  /** Drops the messages up to `seqno`, which must be greater than `acked`. */
   acknowledge(seqno: number): void {
     const count = Math.min(seqno - this.acked, this.unacked.length);
     this.acked = seqno;
-    for (let place = 0; place < count; place++) {
-      this.unackedBytes -= valueBytes((this.unacked[place] as SingleMessage).content);
+    for (let index = 0; index < count; index++) {
+      this.unackedBytes -= valueBytes((this.unacked[index] as SingleMessage).content);
     }
     if (count === this.unacked.length) this.unacked.length = 0;
     else if (count === 1) this.unacked.shift();

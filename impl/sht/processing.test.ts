@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest';
 import { HeldShtHost } from '../../harness/testing/heldShtHost.ts';
-import { type Content, KEY_INF, KEY_ZERO, MAX_RANGES_TOLD } from './messages.ts';
+import { type Content, KEY_INF, KEY_ZERO, MAX_STATUS_RANGES } from './messages.ts';
 
 const get = (key: bigint): Content => ({ type: 'get', key });
 const set = (key: bigint, value: string | undefined): Content => ({ type: 'set', key, value });
-const MINE = { low: 10n, high: 20n };
+const OWNED_RANGE = { low: 10n, high: 20n };
 
-/** A host that has keys 10 to 19 only. */
-function withSome(parameters = {}): HeldShtHost {
+/** Returns a host that owns only keys 10 to 19. */
+function hostWithRange(parameters = {}): HeldShtHost {
   const held = new HeldShtHost(parameters);
   held.host.delegationMap.assign({ low: KEY_ZERO, high: KEY_INF }, 'b0');
-  held.host.delegationMap.assign(MINE, 'a0');
+  held.host.delegationMap.assign(OWNED_RANGE, 'a0');
   return held;
 }
 
-test('keys are exact to the last of 64 bits', () => {
+test('distinguishes keys in all 64 bits', () => {
   const held = new HeldShtHost();
   held.ask('01', set(KEY_INF - 1n, 'a'));
   held.ask('01', set(KEY_INF - 2n, 'b'));
@@ -23,21 +23,21 @@ test('keys are exact to the last of 64 bits', () => {
   expect(held.said()).toEqual([{ type: 'reply', key: KEY_INF - 1n, value: 'a' }]);
 });
 
-test('a value that is too long is refused, whoever has the key; the original says nothing', () => {
+test('rejects an oversized value regardless of the key’s owner, silently in compatible mode', () => {
   for (const key of [10n, 20n]) {
-    const held = withSome();
+    const held = hostWithRange();
     expect(held.ask('01', set(key, '123456789'))).toBe('refuse');
     expect(held.said()).toEqual([{ type: 'refusal', reason: 'the value is too long' }]);
-    const original = withSome({ compatible: true });
+    const original = hostWithRange({ compatible: true });
     expect(original.ask('01', set(key, '123456789'))).toBe('discard');
     expect(original.said()).toEqual([]);
     expect(original.host.table.size).toBe(0);
   }
 });
 
-test('a full host refuses what would take more room, and does everything else', () => {
-  const held = withSome({ maxStoreBytes: 2 * 64 + 3 });
-  const asked: readonly (readonly [Content, string])[] = [
+test('a full host rejects only writes that need more space', () => {
+  const held = hostWithRange({ maxStoreBytes: 2 * 64 + 3 });
+  const cases: readonly (readonly [Content, string])[] = [
     [set(10n, 'ab'), 'set'],
     [set(11n, 'cd'), 'refuse'],
     [set(11n, 'c'), 'set'],
@@ -49,7 +49,7 @@ test('a full host refuses what would take more room, and does everything else', 
     [set(10n, undefined), 'set'],
     [set(12n, 'ef'), 'set'],
   ];
-  for (const [content, action] of asked) {
+  for (const [content, action] of cases) {
     expect([content, held.ask('01', content)]).toEqual([content, action]);
     held.hear('01', { type: 'ack', seqno: held.host.peers.get('01')?.lastSent ?? 0 });
   }
@@ -59,38 +59,38 @@ test('a full host refuses what would take more room, and does everything else', 
     [11n, 'c'],
     [12n, 'ef'],
   ]);
-  const original = withSome({ compatible: true, maxStoreBytes: 64 });
+  const original = hostWithRange({ compatible: true, maxStoreBytes: 64 });
   expect(original.ask('01', set(10n, 'a'))).toBe('discard');
 });
 
-test('where no number is left for the answer, nothing is done', () => {
-  const held = withSome({ maxSeqno: 2 });
+test('discards a request if no sequence number is left for its answer', () => {
+  const held = hostWithRange({ maxSeqno: 2 });
   expect(held.ask('01', set(10n, 'a'))).toBe('set');
   expect(held.ask('01', get(10n))).toBe('get');
-  const asked = [get(10n), set(11n, 'b'), get(20n), set(20n, ''), set(10n, '123456789')];
+  const requests = [get(10n), set(11n, 'b'), get(20n), set(20n, ''), set(10n, '123456789')];
   held.hear('01', { type: 'ack', seqno: 2 });
-  expect(asked.map((content) => held.ask('01', content))).toEqual(asked.map(() => 'discard'));
+  expect(requests.map((content) => held.ask('01', content))).toEqual(requests.map(() => 'discard'));
   expect([...held.host.table]).toEqual([[10n, 'a']]);
 });
 
-test('of very many ranges it tells those from the bound on', () => {
+test('a status lists a limited number of ranges, starting at the requested bound', () => {
   const held = new HeldShtHost();
   for (let low = 1n; low < 1_000n; low += 2n) {
     held.host.delegationMap.assign({ low, high: low + 1n }, 'b0');
   }
-  const told = (from: bigint) => {
+  const statusFrom = (from: bigint) => {
     held.ask('01', { type: 'statusRequest', from, samples: 0 });
     held.hear('01', { type: 'ack', seqno: held.host.peers.get('01')?.lastSent ?? 0 });
     const [status] = held.said();
     return status?.type === 'status' ? [status.ranges.length, status.until] : [];
   };
-  expect(told(KEY_ZERO)).toEqual([MAX_RANGES_TOLD, 256n]);
-  expect(told(256n)).toEqual([MAX_RANGES_TOLD, 512n]);
-  expect(told(900n)).toEqual([101, KEY_INF]);
-  expect(told(KEY_INF)).toEqual([1, KEY_INF]);
+  expect(statusFrom(KEY_ZERO)).toEqual([MAX_STATUS_RANGES, 256n]);
+  expect(statusFrom(256n)).toEqual([MAX_STATUS_RANGES, 512n]);
+  expect(statusFrom(900n)).toEqual([101, KEY_INF]);
+  expect(statusFrom(KEY_INF)).toEqual([1, KEY_INF]);
 });
 
-test('which keys there are is for administrators', () => {
+test('only administrators receive key samples', () => {
   const held = new HeldShtHost({}, { administrators: ['ad'] });
   held.ask('01', set(7n, 'x'));
   held.sent();

@@ -1,74 +1,74 @@
 /**
  * # Processing
  *
- * What a host does with a message that it has accepted. A get or a set is answered, whether the key
- * is here or elsewhere; an order is taken, and a delegation adopted. What cannot be done is refused
- * with a reason, or just done with, as the original does it.
+ * Processes an accepted message. A get or a set is answered or redirected, a shard command is queued, and a delegation
+ * is adopted. An invalid request is rejected with a reason, or silently discarded in compatible mode.
  *
  * Follows Impl/SHT/HostModel.i.dfy of IronFleet.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Storage } from '../framework/durable.ts';
 import type { Io } from '../framework/io.ts';
-import type { Waiting } from './hostState.ts';
+import type { PendingMessage } from './hostState.ts';
 import {
   type Bound,
   type Content,
   KEY_INF,
   type Key,
-  MAX_RANGES_TOLD,
   MAX_SAMPLES,
-  type Order,
+  MAX_STATUS_RANGES,
   type Reason,
   type Request,
+  type ShardCommand,
   type Status,
   type Value,
 } from './messages.ts';
-import { adopt, type Moving, mayDelegate, objectionTo, takeOrder } from './moving.ts';
+import { acceptCommand, adopt, type MovingHost, mayDelegate, rejectionReason } from './moving.ts';
 
-/** What is seen of a host when it processes a message. */
-export interface Processing extends Moving {
-  received: Waiting | undefined;
-  readonly counters: Moving['counters'] & { writesRefused: number };
+/** The part of a host that is needed to process a message. */
+export interface ProcessingHost extends MovingHost {
+  received: PendingMessage | undefined;
+  readonly counters: MovingHost['counters'] & { writesRefused: number };
   readonly storage: Storage | undefined;
-  readonly links: Moving['links'] & {
-    /** Whether a host would not take keys from this one, because the two have other options. */
+  readonly links: MovingHost['links'] & {
+    /** True if `host` would reject keys from this host because their options differ. */
     isRefused(host: EndPoint): boolean;
   };
   isMine(key: Key): boolean;
+  /** True if the write fits into the store's budget. */
   hasRoom(key: Key, value: Value | undefined): boolean;
 }
 
-/** Whether a host is at its end: the message that waits would be one delegation too many. */
-export function isStuck(h: Processing, { msg: { content } }: Waiting): boolean {
+/** True if the pending message can never be processed, because it would exceed the limit of delegations. */
+export function isStuck(h: ProcessingHost, { msg: { content } }: PendingMessage): boolean {
   return (content.type === 'shard' || content.type === 'delegate') && !mayDelegate(h);
 }
 
-/** Deals with the message that is waiting, and returns the name of the action. */
-export function processWaiting(h: Processing, io: Io, waiting: Waiting): string {
-  const { src, msg } = waiting;
+/** Processes the pending message. Returns the name of the action. */
+export function processPending(h: ProcessingHost, io: Io, pending: PendingMessage): string {
+  const { src, msg } = pending;
   const { content } = msg;
   h.received = undefined;
   switch (content.type) {
     case 'get':
     case 'set':
-      return answer(h, io, src, content);
+      return answerSingle(h, io, src, content);
     case 'shard': {
-      const reason = objectionTo(h, content, src);
-      if (reason !== undefined) return refuse(h, io, src, reason);
-      return isDeclined(h, waiting, content) ? decline(h, io, src) : takeOrder(h, io, content);
+      const reason = rejectionReason(h, content, src);
+      if (reason !== undefined) return reject(h, io, src, reason);
+      return isDeclined(h, pending, content) ? decline(h, io, src) : acceptCommand(h, io, content);
     }
     case 'delegate':
       return h.constants.hosts.has(src) ? adopt(h, content) : 'discard';
     case 'statusRequest':
-      return tellStatus(h, io, src, content.from, content.samples);
+      return sendStatus(h, io, src, content.from, content.samples);
     default:
       return 'discard';
   }
 }
 
-/** Does what a client asks about a key, and gives the answer: to a set that is done, only that it is. */
-export function respond(h: Processing, request: Request): Content {
+/** Executes a get or a set and returns the answer. A successful set returns just `done`. */
+export function executeRequest(h: ProcessingHost, request: Request): Content {
   const { key } = request;
   const { me, parameters } = h.constants;
   const value = request.type === 'set' ? request.value : undefined;
@@ -89,65 +89,75 @@ export function respond(h: Processing, request: Request): Content {
 
 const DONE = { type: 'done' } as const;
 
-/** The answer to a request that came alone has the value that was set. */
-function answer(h: Processing, io: Io, src: EndPoint, request: Request): string {
+/** Answers an unbatched request. The reply to such a set echoes the value. */
+function answerSingle(h: ProcessingHost, io: Io, src: EndPoint, request: Request): string {
   if (!h.mayTell(src)) return 'discard';
-  const content = respond(h, request);
-  if (content.type === 'refusal') return refuse(h, io, src, content.reason);
+  const content = executeRequest(h, request);
+  if (content.type === 'refusal') return reject(h, io, src, content.reason);
   const isSet = content.type === 'done' && request.type === 'set';
   h.tell(io, src, isSet ? { type: 'reply', key: request.key, value: request.value } : content);
   return content.type === 'redirect' ? 'redirect' : request.type;
 }
 
-function refuse(h: Processing, io: Io, src: EndPoint, reason: Reason): string {
+function reject(h: ProcessingHost, io: Io, src: EndPoint, reason: Reason): string {
   if (h.constants.parameters.compatible || !h.mayTell(src)) return 'discard';
   h.tell(io, src, { type: 'refusal', reason });
   return 'refuse';
 }
 
-/** Whether an order would do, and its recipient would not take the keys. */
-const isDeclined = (h: Processing, { src, isDeclined }: Waiting, { recipient }: Order): boolean =>
+/** True if an otherwise valid shard command names a recipient that would reject the keys. */
+const isDeclined = (
+  h: ProcessingHost,
+  { src, isDeclined }: PendingMessage,
+  { recipient }: ShardCommand,
+): boolean =>
   !h.constants.parameters.compatible
   && h.mayTell(src)
   && (h.storage === undefined
-    ? h.links.isRefused(h.constants.hostNamed(recipient))
+    ? h.links.isRefused(h.constants.resolveAlias(recipient))
     : isDeclined === true);
 
-function decline(h: Processing, io: Io, src: EndPoint): string {
+function decline(h: ProcessingHost, io: Io, src: EndPoint): string {
   h.tell(io, src, { type: 'refusal', reason: 'the recipient was started with other options' });
   return 'decline';
 }
 
-function tellStatus(h: Processing, io: Io, src: EndPoint, from: Bound, samples: number): string {
+function sendStatus(
+  h: ProcessingHost,
+  io: Io,
+  src: EndPoint,
+  from: Bound,
+  samples: number,
+): string {
   const { constants } = h;
   if (constants.parameters.compatible || !h.mayTell(src)) return 'discard';
-  // Which keys there are is for administrators only.
+  // Only administrators may see which keys exist.
   h.tell(io, src, statusOf(h, from, constants.isAdministrator(src) ? samples : 0));
   return 'tellStatus';
 }
 
 function statusOf(
-  { delegationMap, table, orders }: Processing,
+  { delegationMap, table, orders }: ProcessingHost,
   from: Bound,
-  wanted: number,
+  sampleCount: number,
 ): Status {
   const { ranges } = delegationMap;
-  const first = delegationMap.placeOf(from);
+  const first = delegationMap.indexOf(from);
   return {
     type: 'status',
     keys: table.size,
-    ranges: ranges.slice(first, first + MAX_RANGES_TOLD),
-    until: ranges[first + MAX_RANGES_TOLD]?.low ?? KEY_INF,
+    ranges: ranges.slice(first, first + MAX_STATUS_RANGES),
+    until: ranges[first + MAX_STATUS_RANGES]?.low ?? KEY_INF,
     orders,
-    samples: samplesOf(table, wanted),
+    samples: samplesOf(table, sampleCount),
   };
 }
 
-/** So many keys of the table, or all if it has fewer, at even distances. */
-function samplesOf(table: Processing['table'], wanted: number): Key[] {
+/** Returns up to `sampleCount` evenly spaced keys of the table. */
+function samplesOf(table: ProcessingHost['table'], sampleCount: number): Key[] {
   const { size } = table;
-  const count = Math.min(wanted, MAX_SAMPLES, size);
-  return table.ranked(
-    Array.from({ length: count }, (_, place) => Math.floor((place * size) / count)),
+  const count = Math.min(sampleCount, MAX_SAMPLES, size);
+  return table.keysAtRanks(
+    Array.from({ length: count }, (_, index) => Math.floor((index * size) / count)),
   );
 }

@@ -10,7 +10,7 @@ const get = (seqno: number, key = 5n): Message => ({
 });
 const ack = (seqno: number): Message => ({ type: 'ack', seqno });
 
-test('nothing is taken before its turn, and nothing twice', () => {
+test('accepts messages in order and only once', () => {
   const held = new HeldShtHost();
   expect(held.hear('01', get(2))).toBe('ignore');
   expect(held.host.counters.tooEarly).toBe(1);
@@ -23,7 +23,7 @@ test('nothing is taken before its turn, and nothing twice', () => {
   expect(held.host.received).toBeUndefined();
 });
 
-test('the original believes whatever is acknowledged', () => {
+test('in compatible mode, accepts acknowledgements of messages that were never sent', () => {
   const held = new HeldShtHost({ compatible: true });
   held.ask('01', { type: 'get', key: 1n });
   expect(held.hear('01', ack(7))).toBe('hearAck');
@@ -32,7 +32,7 @@ test('the original believes whatever is acknowledged', () => {
   expect(held.host.peers.get('02')).toMatchObject({ acked: 7, accepted: 0 });
 });
 
-test('a client that leaves too much unacknowledged must wait, a host need not', () => {
+test('ignores a client, but not a host, with too many unacknowledged answers', () => {
   const held = new HeldShtHost();
   for (const key of [1n, 2n, 3n, 4n]) {
     expect(held.ask('01', { type: 'get', key })).toBe('get');
@@ -45,7 +45,7 @@ test('a client that leaves too much unacknowledged must wait, a host need not', 
   expect(held.ask('01', { type: 'get', key: 5n })).toBe('get');
 });
 
-test('and so must one that leaves too many bytes unacknowledged', () => {
+test('ignores a client with too many unacknowledged bytes', () => {
   const held = new HeldShtHost();
   held.ask('01', { type: 'set', key: 1n, value: '12345678' });
   held.ask('01', { type: 'set', key: 1n, value: '1234' });
@@ -58,17 +58,17 @@ test('and so must one that leaves too many bytes unacknowledged', () => {
 test.each([
   ['the original', { compatible: true }],
   ['the first release', { forgetsClients: false }],
-])('as in %s, so many are remembered, and hosts besides', (_, parameters) => {
+])('like %s, admits at most maxPeers clients, but always admits hosts', (_, parameters) => {
   const held = new HeldShtHost(parameters);
   const clients = ['01', '02', '03', '04', '05', '06'];
-  const taken = clients.map((client) => held.ask(client, { type: 'get', key: 1n }));
-  expect(taken).toEqual(['get', 'get', 'get', 'get', 'get', 'ignore']);
+  const actions = clients.map((client) => held.ask(client, { type: 'get', key: 1n }));
+  expect(actions).toEqual(['get', 'get', 'get', 'get', 'get', 'ignore']);
   expect(held.host.counters.turnedAway).toBe(1);
   expect(held.ask('b0', { type: 'get', key: 1n })).toBe('get');
   expect(held.ask('01', { type: 'get', key: 1n })).toBe('get');
 });
 
-test('what means nothing is counted', () => {
+test('counts malformed packets', () => {
   const held = new HeldShtHost();
   expect(held.hear('01', Uint8Array.of(1))).toBe('ignore');
   expect(held.host.counters.malformed).toBe(1);

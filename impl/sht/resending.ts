@@ -1,31 +1,30 @@
 /**
- * # Sending again
+ * # Retransmission
  *
- * Now and then, every other host is sent again what it has left unacknowledged since the last time.
- * A client gets nothing again unless it asks for it: so nothing is sent for ever to clients that left.
+ * Periodically resends messages that another host has left unacknowledged since the previous round. Answers are resent
+ * only when the client retries, so nothing is sent for ever to a client that has left.
  *
- * Follows Impl/LiveSHT/SchedulerModel.i.dfy of IronFleet; departs from it in that it goes by the
- * clock, and in that not everything is sent again.
+ * Follows Impl/LiveSHT/SchedulerModel.i.dfy of IronFleet, except that it uses a timer and does not resend everything.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
-import type { Knowing } from './role.ts';
+import type { ShtHostView } from './hostView.ts';
 
-interface Resending extends Knowing {
+interface ResendingHost extends ShtHostView {
   resentAt: number;
-  /** The first number that each host had not acknowledged then. */
+  /** The first unacknowledged sequence number of each host at `resentAt`. */
   noted: ReadonlyMap<EndPoint, number>;
   readonly counters: { resent: number };
 }
 
-/** Whether a host has not acknowledged everything. */
-export function hasUnacknowledged({ constants, peers }: Knowing): boolean {
+/** True if a message to any host is unacknowledged. */
+export function hasUnacknowledged({ constants, peers }: ShtHostView): boolean {
   for (const id of constants.hosts) if ((peers.get(id)?.unacked.length ?? 0) > 0) return true;
   return false;
 }
 
-/** The first unacknowledged number of each host that has one. */
-export function firstUnacked({ constants, peers }: Knowing): ReadonlyMap<EndPoint, number> {
+/** Returns the first unacknowledged sequence number of each host that has one. */
+export function firstUnacked({ constants, peers }: ShtHostView): ReadonlyMap<EndPoint, number> {
   const first = new Map<EndPoint, number>();
   for (const id of constants.hosts) {
     const seqno = peers.get(id)?.unacked[0]?.seqno;
@@ -34,21 +33,21 @@ export function firstUnacked({ constants, peers }: Knowing): ReadonlyMap<EndPoin
   return first;
 }
 
-export function resend(h: Resending, io: Io): string {
+export function resend(h: ResendingHost, io: Io): string {
   if (!hasUnacknowledged(h)) return 'idle';
   const { hosts, parameters } = h.constants;
   const now = io.readClock();
   if (Math.abs(now - h.resentAt) < parameters.resendPeriod) return 'idle';
-  const noted = new Map<EndPoint, number>();
+  const firstSeqnos = new Map<EndPoint, number>();
   for (const [id, peer] of h.peers) {
     const first = peer.unacked[0]?.seqno;
     if (first === undefined || !hosts.has(id)) continue;
-    noted.set(id, first);
+    firstSeqnos.set(id, first);
     if (h.noted.get(id) === first) {
-      h.counters.resent += peer.tellAgain(io, id, parameters.maxResent);
+      h.counters.resent += peer.resend(io, id, parameters.maxResent);
     }
   }
   h.resentAt = now;
-  h.noted = noted;
+  h.noted = firstSeqnos;
   return 'resend';
 }

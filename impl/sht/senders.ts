@@ -1,23 +1,23 @@
 /**
- * # Whose messages a host takes
+ * # Admission control
  *
- * What it asks about their sender, before it accepts anything.
+ * The checks that a sender must pass before a host accepts its message.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { ShtHostView } from './hostView.ts';
 import type { Peer } from './peer.ts';
-import type { Knowing } from './role.ts';
 
-/** Whether there is room to remember this peer. Hosts always have room. */
-export const isWelcome = (
-  { constants, peers }: Knowing,
+/** True if the sender is in the peer table or fits into it. Hosts are always admitted. */
+export const canAdmit = (
+  { constants, peers }: ShtHostView,
   src: EndPoint,
   peer: Peer | undefined,
 ): boolean =>
   peer !== undefined || peers.size < constants.parameters.maxPeers || constants.hosts.has(src);
 
-/** Whether a peer leaves so little unacknowledged that it may ask for more. */
-export function isListening(
-  { constants }: Knowing,
+/** True if the sender is below the limits on unacknowledged answers. Hosts are exempt. */
+export function isWindowOpen(
+  { constants }: ShtHostView,
   src: EndPoint,
   peer: Peer | undefined,
 ): boolean {

@@ -19,7 +19,7 @@ const service: ServiceIdentity = {
   useSsl: false,
 };
 
-test('the hosts are the servers in their order, and the first begins with all keys', () => {
+test('the hosts are the servers in order, and the first initially owns all keys', () => {
   const configuration = configurationOf(service);
   expect(configuration.hosts).toEqual([first, second]);
   const [a, b] = [first, second].map((me) => new ShtHost(me, configuration, DEFAULT));
@@ -27,16 +27,16 @@ test('the hosts are the servers in their order, and the first begins with all ke
   expect(() => new ShtHost('ab', configuration, DEFAULT)).toThrow('ab is not one of the hosts');
 });
 
-test('a host may be called by its public key, as the original’s client does', () => {
+test('a host can be named by its public key, as the original’s client does', () => {
   const { constants } = new ShtHost(first, configurationOf(service), DEFAULT);
-  expect(constants.hostNamed('040506')).toBe(second);
-  expect(constants.hostNamed(second)).toBe(second);
-  expect(constants.hostNamed('0405')).toBe('0405');
+  expect(constants.resolveAlias('040506')).toBe(second);
+  expect(constants.resolveAlias(second)).toBe(second);
+  expect(constants.resolveAlias('0405')).toBe('0405');
 });
 
-test('administrators are those of the service file; without them everybody is one', () => {
-  const isAdministrator = (id: string, given: ServiceIdentity): boolean =>
-    new ShtHost(first, configurationOf(given), DEFAULT).constants.isAdministrator(id);
+test('administrators come from the service file; without a list, every client is one', () => {
+  const isAdministrator = (id: string, identity: ServiceIdentity): boolean =>
+    new ShtHost(first, configurationOf(identity), DEFAULT).constants.isAdministrator(id);
   expect(isAdministrator('01', service)).toBe(true);
   const administrators = [{ friendlyName: 'A', publicKey: Uint8Array.of(9), endPoint: 'ad' }];
   expect(isAdministrator('01', { ...service, administrators })).toBe(false);

@@ -1,10 +1,10 @@
 /**
  * # The server of the hash table
  *
- * One host of the service, on the network.
+ * Runs one host of the service on the network.
  *
- * Follows IronSHTServer/Program.cs of IronFleet, with its arguments and its output; departs from it
- * in the options that it adds, and in that it fails with an exit code.
+ * Follows IronSHTServer/Program.cs of IronFleet, with the same arguments and output. Adds options, and an exit code on
+ * failure.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { ServiceIdentity } from '../identity/identity.ts';
@@ -27,55 +27,54 @@ import { parseServerOptions } from './serverOptions.ts';
 
 export type { ServerArguments as ShtServerArguments } from '../server/serverArguments.ts';
 
-/** What a service file must say for this program to serve it. */
+/** The service type that the service file must have. */
 export const SERVICE_TYPE = 'IronSHT';
 
 /**
- * Two names of end points, which may be long, and whatever else a message has besides entries, in
- * bytes.
+ * An upper bound on the size of a message without its entries: two end points, which may be long, and the fixed fields.
  */
-const OVERHEAD = 2 * MAX_END_POINT_BYTES + 1024;
+const OVERHEAD_BYTES = 2 * MAX_END_POINT_BYTES + 1024;
 
 /**
- * The longest delegation, in bytes, that any options of the sender allow. This host's own options do
- * not matter: a delegation that is cut off never arrives, and its keys are lost.
+ * The longest delegation that any options of the sender allow. This host's own options do not matter: a delegation that
+ * exceeds the limit never arrives, and its keys are lost.
  */
-const LONGEST_DELEGATION =
-  OVERHEAD + 16 * PARAMETERS.maxDelegationKeys.most + PARAMETERS.maxDelegationBytes.most;
+const MAX_DELEGATION_MESSAGE_BYTES =
+  OVERHEAD_BYTES + 16 * PARAMETERS.maxDelegationKeys.most + PARAMETERS.maxDelegationBytes.most;
 
 /**
- * A set is refused with a reason if its value is too long. If it is still longer than this, the
- * connection is closed, since the host would have to hold all of it to answer.
+ * A set whose value is too long is rejected with a reason. Above this size the connection is closed instead, since the
+ * host would have to buffer the entire request to answer it.
  */
-const longestRequest = ({ maxValueBytes }: Parameters): number =>
-  OVERHEAD + 4 * Math.max(maxValueBytes, 4 * 1024 * 1024);
+const maxRequestBytes = ({ maxValueBytes }: Parameters): number =>
+  OVERHEAD_BYTES + 4 * Math.max(maxValueBytes, 4 * 1024 * 1024);
 
 /**
- * Runs one host until it is told to stop; gives the exit code. Throws a {@link UsageError} if the
- * arguments or the files will not do, or the server cannot listen or record.
+ * Runs one host until it is stopped. Returns the exit code. Throws a {@link UsageError} if the arguments or files are
+ * invalid, or the server cannot listen or record.
  */
 export async function runShtServer(
   { options, ...files }: ServerArguments,
   surroundings: Surroundings,
 ): Promise<0 | 1> {
   const warn = announceStart('IronSHTServer', options, surroundings);
-  const first = parseServerOptions(options);
-  const final = await whenFilesAreThere({ options, ...files }, first, surroundings);
-  const stored = storedStateBytes(parseServerOptions(final).data);
-  const given = parseServerOptions(final, stored ?? defaultStateBytes());
-  const { parameters } = given;
-  checkStateBytes(parameters.maxStoreBytes, warn, memoryOfProcess(), stored);
-  const common = commonSettings(SERVICE_TYPE, files, given);
+  const initialOptions = parseServerOptions(options);
+  const finalArgs = await whenFilesAreThere({ options, ...files }, initialOptions, surroundings);
+  const storedBytes = storedStateBytes(parseServerOptions(finalArgs).data);
+  const parsed = parseServerOptions(finalArgs, storedBytes ?? defaultStateBytes());
+  const { parameters } = parsed;
+  checkStateBytes(parameters.maxStoreBytes, warn, memoryOfProcess(), storedBytes);
+  const common = commonSettings(SERVICE_TYPE, files, parsed);
   const { service, me, data } = common;
   const configuration = configurationOf(service);
   const { administrators, aliases } = configuration;
   return serve(
     {
       ...common,
-      resp: respSettings(given),
+      resp: respSettings(parsed),
       acceptClients: true,
-      longestMessage: LONGEST_DELEGATION,
-      longestRequest: longestRequest(parameters),
+      longestMessage: MAX_DELEGATION_MESSAGE_BYTES,
+      longestRequest: maxRequestBytes(parameters),
       dataFormat: 3,
       parameters: {
         ...parameters,
@@ -93,8 +92,8 @@ export async function runShtServer(
 }
 
 /**
- * What a service file says to its hosts. The original's client names hosts by their public keys
- * where it orders keys to be moved.
+ * Builds the host configuration from a service file. Public keys become aliases, because the original's client uses
+ * them to name hosts in shard commands.
  */
 export function configurationOf({ servers, administrators }: ServiceIdentity) {
   const aliases = new Map<EndPoint, EndPoint>();

@@ -4,7 +4,7 @@ import { asOptions } from '../server/sharedOptions.ts';
 import { COMPATIBLE, DEFAULT, PARAMETERS } from './parameters.ts';
 import { parseServerOptions } from './serverOptions.ts';
 
-test('servers tell each other what release 0.2 does, so that both serve together in an upgrade', () => {
+test('the shared options match those of release 0.2, so that a rolling upgrade works', () => {
   expect(asOptions(DEFAULT, PARAMETERS)).toEqual({
     compatible: false,
     valuebytes: 1_048_576,
@@ -22,17 +22,17 @@ test('servers tell each other what release 0.2 does, so that both serve together
   });
 });
 
-describe('the options of a server', () => {
-  test('are the original’s, with its values, where nothing is given', () => {
+describe('server options', () => {
+  test('default to the default parameters', () => {
     expect(parseServerOptions([])).toEqual({ parameters: DEFAULT });
   });
 
-  test('with compatible=true are the original’s parameters', () => {
+  test('select the original’s parameters with compatible=true', () => {
     expect(parseServerOptions(['compatible=true']).parameters).toEqual(COMPATIBLE);
     expect(parseServerOptions(['compatible=false']).parameters).toEqual(DEFAULT);
   });
 
-  test('each reach the parameter that they are for', () => {
+  test('each set the corresponding parameter', () => {
     const { parameters } = parseServerOptions([
       'storebytes=12',
       ...['valuebytes=1', 'DelegationKeys=2', 'delegationbytes=3', 'underway=4', 'orders=5'],
@@ -55,14 +55,14 @@ describe('the options of a server', () => {
     });
   });
 
-  test('have the budget that fits into this process, unless they say another', () => {
+  test('use the process’s store budget unless storebytes is set', () => {
     const budgetOf = (...args: string[]) => parseServerOptions(args, 99).parameters.maxStoreBytes;
     expect(budgetOf()).toBe(99);
     expect(budgetOf('compatible=true')).toBe(99);
     expect(budgetOf('storebytes=1k')).toBe(1_024);
   });
 
-  test('change what the original has, too, where it could follow', () => {
+  test('can be changed in compatible mode, within the original’s limits', () => {
     const args = ['compatible=true', 'valuebytes=100', 'delegationkeys=10', 'resend=50'];
     expect(parseServerOptions(args).parameters).toEqual({
       ...COMPATIBLE,
@@ -83,7 +83,7 @@ describe('the options of a server', () => {
     [/delegationbytes= cannot be used with comp/, 'compatible=true', 'delegationbytes=9'],
     [/orders= cannot be used with compatible=true/, 'compatible=true', 'orders=9'],
     [/ranges= cannot be used with compatible=true/, 'compatible=true', 'ranges=9'],
-  ])('are refused with %s', (message, ...args) => {
+  ])('are rejected with %s', (message, ...args) => {
     expect(() => parseServerOptions(args)).toThrow(UsageError);
     expect(() => parseServerOptions(args)).toThrow(message);
   });

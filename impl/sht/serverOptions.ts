@@ -1,8 +1,8 @@
 /**
- * # What a server of the hash table can be told
+ * # Options of the SHT server
  *
- * The options of the original's server, and what this project adds. Those that set parameters stand in the table of
- * these.
+ * The original server's options, and those that this project adds. Options that set protocol parameters are defined in
+ * `PARAMETERS`.
  */
 import { parseKeyValues, text } from '../commandLine/keyValue.ts';
 import { RESP_OPTIONS } from '../resp/options.ts';
@@ -16,31 +16,26 @@ export const ORIGINAL = { ...ORIGINAL_OPTIONS, ...PROFILE };
 export const OTHERS = {
   ...COMMON_OPTIONS,
   ...RESP_OPTIONS,
-  data: option(
-    text,
-    'DIR',
-    'keep the table in this folder, to be started again by the same command',
-  ),
+  data: option(text, 'DIR', 'store the table in this folder; restart with the same command'),
 };
 
-/** All hosts of a service must be given these alike. */
+/** Options that must be the same on all hosts of a service. */
 export const SHARED = sharedOptions(
   PARAMETERS,
-  'do only what the original does, to share keys with it',
+  'behave like the original IronFleet, to share keys with it',
 );
 
 const OPTIONS = { ...ORIGINAL, ...OTHERS, ...SHARED };
 
-/** The keys of the options. */
 export const SERVER_KEYS = Object.keys(OPTIONS);
 
 /**
- * Reads the options of a server, `key=value` each. Throws a {@link UsageError}. The budget of its table
- * is `storeBytes`, unless the options say another.
+ * Parses `key=value` arguments. Throws a {@link UsageError} if they are invalid. `storeBytes` is the default budget of
+ * the table.
  */
 export function parseServerOptions(args: readonly string[], storeBytes = DEFAULT.maxStoreBytes) {
-  const given = parseKeyValues(args, OPTIONS);
-  if (given.compatible) requireOriginal(given, PARAMETERS);
-  const base = { ...(given.compatible ? COMPATIBLE : DEFAULT), maxStoreBytes: storeBytes };
-  return { ...given, parameters: withOptions(base, given, PARAMETERS) };
+  const parsed = parseKeyValues(args, OPTIONS);
+  if (parsed.compatible) requireOriginal(parsed, PARAMETERS);
+  const base = { ...(parsed.compatible ? COMPATIBLE : DEFAULT), maxStoreBytes: storeBytes };
+  return { ...parsed, parameters: withOptions(base, parsed, PARAMETERS) };
 }

@@ -4,9 +4,9 @@ import { type Bound, KEY_INF, KEY_ZERO, type Key } from './messages.ts';
 import { PackedEntries } from './packedEntries.ts';
 import { Table } from './table.ts';
 
-const LAST = KEY_INF - 1n;
+const MAX_KEY = KEY_INF - 1n;
 
-/** What a table should be, in the slowest way. */
+/** A naive reference model of the table. */
 class Model {
   readonly map = new Map<Key, string>();
 
@@ -16,7 +16,7 @@ class Model {
   }
 }
 
-/** Entries in the bytes of a message. */
+/** Encodes entries as in a message, and reads them back packed. */
 function packed(entries: readonly (readonly [Key, string])[]): PackedEntries {
   const parts = entries.map(([k, v]) => {
     const bytes = Buffer.alloc(16 + v.length, v.length > 0 ? `${'-'.repeat(16)}${v}` : 0);
@@ -31,7 +31,7 @@ function packed(entries: readonly (readonly [Key, string])[]): PackedEntries {
   return read;
 }
 
-test('entries that are not all there are none', () => {
+test('truncated packed entries are rejected', () => {
   const bytes = Buffer.alloc(40);
   bytes.writeBigUInt64BE(5n, 8);
   expect(PackedEntries.read({ bytes: bytes.subarray(0, 21), at: 0 }, 1)?.length).toBe(1);
@@ -46,41 +46,41 @@ test('entries that are not all there are none', () => {
   expect(PackedEntries.read({ bytes, at: 0 }, 1)).toBeUndefined();
 });
 
-/** Few keys, of which some differ in their low halves only and some in their high ones. */
+/** A small set of keys. Some differ only in their low halves, others in their high halves. */
 const key = fc
   .tuple(fc.nat(3), fc.nat(40))
   .map(([half, rest]) => (BigInt(half) << 32n) + BigInt(rest) * 0x0600_0000n)
-  .chain((drawn) => fc.constantFrom(drawn, drawn + 1n, LAST - drawn));
+  .chain((base) => fc.constantFrom(base, base + 1n, MAX_KEY - base));
 const bound: fc.Arbitrary<Bound> = fc.oneof(key, fc.constantFrom(KEY_ZERO, KEY_INF));
 const value = fc.string({ maxLength: 5 });
 
-type Act = (table: Table, model: Model) => void;
-const act: fc.Arbitrary<Act> = fc.oneof(
+type Operation = (table: Table, model: Model) => void;
+const operation: fc.Arbitrary<Operation> = fc.oneof(
   fc.tuple(key, value).map(
-    ([k, v]): Act =>
+    ([k, v]): Operation =>
       (table, { map }) => {
         table.set(k, v);
         map.set(k, v);
       },
   ),
-  // Many in a row, either way, so that blocks fill and split.
+  // A run of ascending or descending keys, so that blocks fill and split.
   fc.tuple(key, fc.nat(700), fc.boolean()).map(
-    ([k, count, rising]): Act =>
+    ([k, count, isAscending]): Operation =>
       (table, { map }) => {
         for (let step = 0n; step < count; step++) {
-          const next = BigInt.asUintN(64, k + (rising ? step : -step) * 0x1000_0001n);
+          const next = BigInt.asUintN(64, k + (isAscending ? step : -step) * 0x1000_0001n);
           table.set(next, `${step}`);
           map.set(next, `${step}`);
         }
       },
   ),
-  // Many that another host has handed on, some of them in the way of others.
+  // A delegation, which may overlap existing keys.
   fc.tuple(key, fc.nat(700), fc.constantFrom(1n, 0x100n, 0x1000_0001n), fc.boolean()).map(
-    ([k, count, distance, clears]): Act =>
+    ([k, count, distance, clears]): Operation =>
       (table, model) => {
         const keys = Array.from({ length: count }, (_, step) => k + BigInt(step) * distance);
         const entries = keys
-          .filter((each) => each <= LAST)
+          .filter((each) => each <= MAX_KEY)
           .map((each) => [each, `p${each}`] as const);
         if (clears) {
           table.clear(k, KEY_INF);
@@ -91,24 +91,24 @@ const act: fc.Arbitrary<Act> = fc.oneof(
       },
   ),
   key.map(
-    (k): Act =>
+    (k): Operation =>
       (table, { map }) => {
         table.delete(k);
         map.delete(k);
       },
   ),
   fc.nat(5).map(
-    (kept): Act =>
+    (keptResidue): Operation =>
       (table, model) => {
-        for (const [place, [k]] of model.within(KEY_ZERO, KEY_INF).entries()) {
-          if (place % 6 === kept) continue;
+        for (const [index, [k]] of model.within(KEY_ZERO, KEY_INF).entries()) {
+          if (index % 6 === keptResidue) continue;
           table.delete(k);
           model.map.delete(k);
         }
       },
   ),
   fc.tuple(bound, bound).map(
-    ([low, high]): Act =>
+    ([low, high]): Operation =>
       (table, model) => {
         table.clear(low, high);
         for (const [k] of model.within(low, high)) model.map.delete(k);
@@ -116,66 +116,76 @@ const act: fc.Arbitrary<Act> = fc.oneof(
   ),
 );
 
-test('a table is a map whose keys are in order, whatever is done to it', () => {
+test('a table behaves like an ordered map under any sequence of operations', () => {
   fc.assert(
-    fc.property(fc.array(act, { maxLength: 12 }), key, bound, bound, (acts, k, low, high) => {
-      const [table, model] = [new Table(), new Model()];
-      for (const each of acts) {
-        each(table, model);
-        expect(table.size).toBe(model.map.size);
-        expect(table.get(k)).toBe(model.map.get(k));
-        const bytes = [...model.map.values()].reduce((sum, each) => sum + 64 + each.length, 0);
-        expect(table.bytes).toBe(bytes);
-      }
-      const all = model.within(KEY_ZERO, KEY_INF);
-      expect([...table]).toEqual(all);
-      expect(all.filter(([each, has]) => table.get(each) !== has)).toEqual([]);
-      const inside = model.within(low, high);
-      expect([...table.within(low, high)]).toEqual(inside);
-      expect(table.count(low, high)).toBe(inside.length);
-    }),
+    fc.property(
+      fc.array(operation, { maxLength: 12 }),
+      key,
+      bound,
+      bound,
+      (operations, k, low, high) => {
+        const [table, model] = [new Table(), new Model()];
+        for (const apply of operations) {
+          apply(table, model);
+          expect(table.size).toBe(model.map.size);
+          expect(table.get(k)).toBe(model.map.get(k));
+          const bytes = [...model.map.values()].reduce((sum, each) => sum + 64 + each.length, 0);
+          expect(table.bytes).toBe(bytes);
+        }
+        const all = model.within(KEY_ZERO, KEY_INF);
+        expect([...table]).toEqual(all);
+        expect(all.filter(([each, expected]) => table.get(each) !== expected)).toEqual([]);
+        const inside = model.within(low, high);
+        expect([...table.within(low, high)]).toEqual(inside);
+        expect(table.count(low, high)).toBe(inside.length);
+      },
+    ),
     { numRuns: 200 },
   );
 });
 
-const numbered = (count: number, valueAt: (place: number) => string): Table => {
+const tableWithKeys = (count: number, valueAt: (index: number) => string): Table => {
   const table = new Table();
-  for (let place = 0; place < count; place++) table.set(BigInt(place) * 10n, valueAt(place));
+  for (let index = 0; index < count; index++) table.set(BigInt(index) * 10n, valueAt(index));
   return table;
 };
 
-test('a snapshot has what the table had, whatever is done to the table since', () => {
+test('a snapshot is unaffected by later operations', () => {
   fc.assert(
-    fc.property(fc.array(act, { maxLength: 8 }), fc.array(act, { maxLength: 4 }), (acts, later) => {
-      const [table, model] = [new Table(), new Model()];
-      for (const each of acts) each(table, model);
-      const before = model.within(KEY_ZERO, KEY_INF);
-      const snapshots = [table.snapshot(), table.snapshot()];
-      for (const each of later) each(table, model);
-      for (const snapshot of snapshots) expect([...snapshot]).toEqual(before);
-      expect([...table]).toEqual(model.within(KEY_ZERO, KEY_INF));
-    }),
+    fc.property(
+      fc.array(operation, { maxLength: 8 }),
+      fc.array(operation, { maxLength: 4 }),
+      (operations, later) => {
+        const [table, model] = [new Table(), new Model()];
+        for (const each of operations) each(table, model);
+        const before = model.within(KEY_ZERO, KEY_INF);
+        const snapshots = [table.snapshot(), table.snapshot()];
+        for (const each of later) each(table, model);
+        for (const snapshot of snapshots) expect([...snapshot]).toEqual(before);
+        expect([...table]).toEqual(model.within(KEY_ZERO, KEY_INF));
+      },
+    ),
     { numRuns: 200 },
   );
 });
 
-test('the beginning of a range has as many keys as it may', () => {
-  const table = numbered(1_000, () => 'ab');
+test('a prefix has at most maxKeys keys', () => {
+  const table = tableWithKeys(1_000, () => 'ab');
   const keysOf = (low: Bound, high: Bound, maxKeys: number, maxBytes = Infinity) => {
-    const { entries, next } = table.beginning(low, high, maxKeys, maxBytes);
+    const { entries, next } = table.prefix(low, high, maxKeys, maxBytes);
     return [entries.map(([each]) => each), next];
   };
   expect(keysOf(KEY_ZERO, KEY_INF, 2)).toEqual([[0n, 10n], 20n]);
   expect(keysOf(5n, 40n, 3)).toEqual([[10n, 20n, 30n], undefined]);
   expect(keysOf(5n, 41n, 3)).toEqual([[10n, 20n, 30n], 40n]);
   expect(keysOf(11n, 19n, 3)).toEqual([[], undefined]);
-  expect(table.beginning(KEY_ZERO, KEY_INF, 400, Infinity).entries.length).toBe(400);
+  expect(table.prefix(KEY_ZERO, KEY_INF, 400, Infinity).entries.length).toBe(400);
 });
 
-test('and as many bytes, but one key at least', () => {
-  const table = numbered(5, (place) => 'x'.repeat(place));
+test('a prefix has at most maxBytes bytes, but at least one key', () => {
+  const table = tableWithKeys(5, (index) => 'x'.repeat(index));
   const count = (low: Bound, maxBytes: number): number =>
-    table.beginning(low, KEY_INF, 9, maxBytes).entries.length;
+    table.prefix(low, KEY_INF, 9, maxBytes).entries.length;
   expect(count(0n, 0)).toBe(1);
   expect(count(0n, 2)).toBe(2);
   expect(count(0n, 3)).toBe(3);
@@ -185,9 +195,9 @@ test('and as many bytes, but one key at least', () => {
 });
 
 test('keys are found by their ranks', () => {
-  const table = numbered(1_000, () => '');
-  expect(table.ranked([])).toEqual([]);
-  expect(table.ranked([0, 1, 255, 256, 257, 512, 999])).toEqual([
+  const table = tableWithKeys(1_000, () => '');
+  expect(table.keysAtRanks([])).toEqual([]);
+  expect(table.keysAtRanks([0, 1, 255, 256, 257, 512, 999])).toEqual([
     0n,
     10n,
     2_550n,
@@ -197,5 +207,5 @@ test('keys are found by their ranks', () => {
     9_990n,
   ]);
   table.clear(100n, 9_900n);
-  expect(table.ranked([9, 10, 19])).toEqual([90n, 9_900n, 9_990n]);
+  expect(table.keysAtRanks([9, 10, 19])).toEqual([90n, 9_900n, 9_990n]);
 });

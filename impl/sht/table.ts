@@ -1,61 +1,59 @@
 /**
  * # The table
  *
- * The keys that have a value, with their values, in the order of the keys. They lie in blocks, and
- * what is before the first key of each block is known, so a key is found by halving twice; to put
- * one in or take one out moves what follows it in its block, and to have a range moved takes out
- * whole blocks. Nothing ever walks through all keys, and nothing stands still to make room, as a
- * large `Map` does whenever it doubles.
+ * An ordered map from keys to values. Entries are stored in sorted blocks, with an index of the blocks' lower bounds,
+ * so a lookup is two binary searches. An insertion or deletion shifts entries within one block, and moving a range
+ * removes entire blocks. No operation scans all keys, and the table never stalls to grow, as a large `Map` does
+ * whenever it doubles.
  *
- * A key is kept as the two halves of its 64 bits, which are compared as they are; as a `bigint` it
- * would be an object. So an entry takes some twenty bytes besides its value.
+ * A key is stored and compared as two 32-bit halves, because a `bigint` would be a heap object. An entry therefore
+ * takes about twenty bytes besides its value.
  */
 import { type Bound, KEY_INF, type Key, type Value } from './messages.ts';
-import { type Entries, PackedEntries } from './packedEntries.ts';
+import { PackedEntries, type TableEntries } from './packedEntries.ts';
 
-// The blocks of a table. Some of the entries in their order. What another host has handed on stays in the bytes of
-// its message, until much of the block has changed.
+// A block holds consecutive entries in key order. Values delegated by another host stay packed in the bytes of their
+// message until much of the block has changed.
 
 export interface Block {
-  /** The high and the low half of each key in turn. */
+  /** The high and low 32 bits of each key, interleaved. */
   readonly halves: Uint32Array;
-  /** The values, as many as keys; nothing where `packed` has it. */
+  /** One value per key; `undefined` if the value is still in `packed`. */
   readonly values: (Value | undefined)[];
-  packed?: Packed | undefined;
-  /** The number of the latest snapshot when it was made. An earlier one has it, too. */
+  packed?: PackedValues | undefined;
+  /** The number of snapshots taken before the block was created. Any later snapshot shares the block. */
   readonly since: number;
 }
 
 /** Values in the bytes of a message. */
-interface Packed {
+interface PackedValues {
   readonly entries: PackedEntries;
-  /** The place there of the block's first entry. */
+  /** The index in `entries` of the block's first entry. */
   readonly from: number;
-  /** How many of the values are still there. */
+  /** How many of the block's values are still packed. */
   left: number;
 }
 
-/** What a range has, from its lower end: as much as was asked for. */
-export interface Beginning {
+/** The first entries of a range, up to a size limit. */
+export interface RangePrefix {
   readonly entries: readonly (readonly [Key, Value])[];
   /** The first key that did not fit, if there is one. */
   readonly next: Key | undefined;
 }
 
-/** An empty block, with room for so many entries. */
-export const newBlock = (room: number, since: number): Block => ({
-  halves: new Uint32Array(2 * room),
+export const newBlock = (capacity: number, since: number): Block => ({
+  halves: new Uint32Array(2 * capacity),
   values: [],
   since,
 });
 
-/** Blocks of entries whose values stay in the bytes of a message. */
-export function packedBlocks(entries: PackedEntries, room: number, since: number): Block[] {
+/** Splits `entries` into blocks, leaving the values packed. */
+export function packedBlocks(entries: PackedEntries, capacity: number, since: number): Block[] {
   const { halves, length } = entries;
   const blocks: Block[] = [];
-  for (let from = 0; from < length; from += room) {
-    const count = Math.min(room, length - from);
-    const block = newBlock(room, since);
+  for (let from = 0; from < length; from += capacity) {
+    const count = Math.min(capacity, length - from);
+    const block = newBlock(capacity, since);
     block.halves.set(halves.subarray(2 * from, 2 * (from + count)));
     for (let index = 0; index < count; index++) block.values.push(undefined);
     block.packed = { entries, from, left: count };
@@ -64,20 +62,21 @@ export function packedBlocks(entries: PackedEntries, room: number, since: number
   return blocks;
 }
 
-/** Takes out the entries from one place to before another. */
+/** Removes the entries at indices [from, to). */
 export function remove({ halves, values }: Block, from: number, to: number): void {
   halves.copyWithin(2 * from, 2 * to, 2 * values.length);
   values.splice(from, to - from);
 }
 
 export const valueAt = ({ values, packed }: Block, index: number): Value =>
-  values[index] ?? (packed as Packed).entries.valueAt((packed as Packed).from + index);
+  values[index] ?? (packed as PackedValues).entries.valueAt((packed as PackedValues).from + index);
 
-/** How many bytes a value has. */
+/** Returns the length of a value in bytes. */
 export const lengthAt = ({ values, packed }: Block, index: number): number =>
-  values[index]?.length ?? (packed as Packed).entries.lengthAt((packed as Packed).from + index);
+  values[index]?.length
+  ?? (packed as PackedValues).entries.lengthAt((packed as PackedValues).from + index);
 
-/** From now on a block has all its values itself. */
+/** Decodes all packed values, so that the block no longer refers to the message. */
 export function unpack(block: Block): void {
   for (let index = 0; index < block.values.length; index++) {
     block.values[index] = valueAt(block, index);
@@ -103,40 +102,40 @@ export function keyOf(halves: Uint32Array, index: number): Key {
   return scratch.getBigUint64(0);
 }
 
-/** What an entry takes besides its value, as far as budgets are concerned, in bytes. */
+/** The overhead per entry that counts against the store's budget. */
 export const ENTRY_BYTES = 64;
 
-/** How many entries a block has at most. */
-const BLOCK = 256;
-/** Two neighbours that have no more together become one, and so does an empty one with another. */
-const SPARSE = BLOCK / 2;
+/** The maximum number of entries in a block. */
+const BLOCK_CAPACITY = 256;
+/** Adjacent blocks are merged if they have at most this many entries together, or if one is empty. */
+const MERGE_THRESHOLD = BLOCK_CAPACITY / 2;
 
 export class Table implements Iterable<readonly [Key, Value]> {
-  readonly #blocks: Block[] = [newBlock(BLOCK, 0)];
+  readonly #blocks: Block[] = [newBlock(BLOCK_CAPACITY, 0)];
   #snapshots = 0;
   /**
-   * For each block the halves of a number that none of its keys, and all keys of the blocks before
-   * it, are less than. There is room for more.
+   * For each block, the halves of a bound that is at most its first key and above all keys of earlier blocks. The array
+   * has spare capacity.
    */
-  #least = new Uint32Array(16);
+  #lowerBounds = new Uint32Array(16);
   #size = 0;
   /** The bytes of all values. */
   #valueBytes = 0;
-  /** Where the last search has ended. */
-  #at = 0;
-  #index = 0;
+  /** The position found by the last search. */
+  #blockIndex = 0;
+  #entryIndex = 0;
 
   get size(): number {
     return this.#size;
   }
 
-  /** What all entries take together, in bytes. */
+  /** The total size of all entries, including their overhead. */
   get bytes(): number {
     return this.#valueBytes + ENTRY_BYTES * this.#size;
   }
 
   get(key: Key): Value | undefined {
-    return this.#find(key) ? valueAt(this.#blockAt(this.#at), this.#index) : undefined;
+    return this.#find(key) ? valueAt(this.#blockAt(this.#blockIndex), this.#entryIndex) : undefined;
   }
 
   set(key: Key, value: Value): void {
@@ -146,45 +145,52 @@ export class Table implements Iterable<readonly [Key, Value]> {
       this.#replace(value);
       return;
     }
-    const block = this.#ownBlockAt(this.#at);
+    const block = this.#writableBlockAt(this.#blockIndex);
     this.#size++;
-    if (block.values.length < BLOCK) {
-      insert(block, this.#index, value);
+    if (block.values.length < BLOCK_CAPACITY) {
+      insert(block, this.#entryIndex, value);
       return;
     }
-    const right = this.#split(this.#at, this.#index);
-    const kept = block.values.length;
-    if (this.#index < kept || (this.#index === kept && kept < BLOCK)) {
-      insert(block, this.#index, value);
+    const right = this.#split(this.#blockIndex, this.#entryIndex);
+    const leftCount = block.values.length;
+    if (
+      this.#entryIndex < leftCount
+      || (this.#entryIndex === leftCount && leftCount < BLOCK_CAPACITY)
+    ) {
+      insert(block, this.#entryIndex, value);
     } else {
-      insert(right, this.#index - kept, value);
+      insert(right, this.#entryIndex - leftCount, value);
     }
   }
 
-  /** Another value for the key that was found. */
+  /** Replaces the value at the position of the last search. */
   #replace(value: Value): void {
-    const block = this.#ownBlockAt(this.#at, true);
+    const block = this.#writableBlockAt(this.#blockIndex, true);
     const { values, packed } = block;
-    this.#valueBytes -= lengthAt(block, this.#index);
-    if (packed !== undefined && values[this.#index] === undefined) packed.left--;
-    values[this.#index] = value;
+    this.#valueBytes -= lengthAt(block, this.#entryIndex);
+    if (packed !== undefined && values[this.#entryIndex] === undefined) packed.left--;
+    values[this.#entryIndex] = value;
     if (packed !== undefined && 2 * packed.left < values.length) unpack(block);
   }
 
-  /** Sets several keys. If they rise, and the table has none between them, this takes whole blocks. */
-  add(entries: Entries): void {
-    if (!(entries instanceof PackedEntries && entries.rises && this.#hasGapFor(entries))) {
+  /**
+   * Sets several keys. Inserts entire blocks if the keys are packed and ascending, and the table has none between them.
+   */
+  add(entries: TableEntries): void {
+    if (!(entries instanceof PackedEntries && entries.isAscending && this.#hasGapFor(entries))) {
       for (const [key, value] of entries) this.set(key, value);
       return;
     }
     const { length } = entries;
     for (let index = 0; index < length; index++) this.#valueBytes += entries.lengthAt(index);
-    const added = packedBlocks(entries, BLOCK, this.#snapshots);
+    const added = packedBlocks(entries, BLOCK_CAPACITY, this.#snapshots);
     this.#size += length;
     this.#insertBlocks(added);
   }
 
-  /** Whether no key is from the first to the last of these, before which the search ends. */
+  /**
+   * True if the table has no key in the span of these entries. Leaves the search position where they would be inserted.
+   */
   #hasGapFor({ halves, length }: PackedEntries): boolean {
     if (length === 0) return false;
     const low = keyOf(halves, 0);
@@ -193,62 +199,63 @@ export class Table implements Iterable<readonly [Key, Value]> {
     return isGap;
   }
 
-  /** Puts blocks where the last search has ended. */
+  /** Inserts blocks at the position of the last search. */
   #insertBlocks(added: readonly Block[]): void {
-    const [at, index] = [this.#at, this.#index];
-    const { values, halves } = this.#blockAt(at);
-    const after = newBlock(BLOCK, this.#snapshots);
+    const [blockIndex, index] = [this.#blockIndex, this.#entryIndex];
+    const { values, halves } = this.#blockAt(blockIndex);
+    const after = newBlock(BLOCK_CAPACITY, this.#snapshots);
     if (index < values.length) {
-      const left = this.#ownBlockAt(at);
+      const left = this.#writableBlockAt(blockIndex);
       after.halves.set(halves.subarray(2 * index, 2 * values.length));
       after.values.push(...left.values.splice(index));
     }
     const blocks = after.values.length > 0 ? [...added, after] : added;
     const isEmpty = index === 0;
-    this.#blocks.splice(isEmpty ? at : at + 1, isEmpty ? 1 : 0, ...blocks);
-    const first = isEmpty ? at : at + 1;
+    this.#blocks.splice(isEmpty ? blockIndex : blockIndex + 1, isEmpty ? 1 : 0, ...blocks);
+    const first = isEmpty ? blockIndex : blockIndex + 1;
     const count = this.#blocks.length;
-    if (2 * count > this.#least.length) {
-      const roomier = new Uint32Array(4 * count);
-      roomier.set(this.#least);
-      this.#least = roomier;
+    if (2 * count > this.#lowerBounds.length) {
+      const grown = new Uint32Array(4 * count);
+      grown.set(this.#lowerBounds);
+      this.#lowerBounds = grown;
     }
-    const more = blocks.length - (isEmpty ? 1 : 0);
-    this.#least.copyWithin(
+    const growth = blocks.length - (isEmpty ? 1 : 0);
+    this.#lowerBounds.copyWithin(
       2 * (first + blocks.length),
-      2 * (first + blocks.length - more),
-      2 * (count - more),
+      2 * (first + blocks.length - growth),
+      2 * (count - growth),
     );
-    // The next one may begin later than was known.
-    for (let place = first; place <= first + blocks.length && place < count; place++) {
-      this.#least.set(this.#blockAt(place).halves.subarray(0, 2), 2 * place);
+    // Also update the following block, whose old lower bound may now be too low.
+    for (let next = first; next <= first + blocks.length && next < count; next++) {
+      this.#lowerBounds.set(this.#blockAt(next).halves.subarray(0, 2), 2 * next);
     }
-    this.#join(first + blocks.length - 1);
-    if (first > 0) this.#joinNext(first - 1);
+    this.#merge(first + blocks.length - 1);
+    if (first > 0) this.#mergeNext(first - 1);
   }
 
   delete(key: Key): void {
     if (!this.#find(key)) return;
-    this.#trim(this.#at, this.#index, this.#index + 1);
-    this.#join(this.#at);
+    this.#trim(this.#blockIndex, this.#entryIndex, this.#entryIndex + 1);
+    this.#merge(this.#blockIndex);
   }
 
-  /** How many keys a range has. */
+  /** Returns the number of keys in a range. */
   count(low: Bound, high: Bound): number {
     if (high <= low) return 0;
     this.#seek(low);
-    const [first, from] = [this.#at, this.#index];
+    const [first, from] = [this.#blockIndex, this.#entryIndex];
     this.#seek(high);
-    let count = this.#index - from;
-    for (let at = first; at < this.#at; at++) count += this.#blockAt(at).values.length;
+    let count = this.#entryIndex - from;
+    for (let blockIndex = first; blockIndex < this.#blockIndex; blockIndex++)
+      count += this.#blockAt(blockIndex).values.length;
     return count;
   }
 
   /**
-   * The longest beginning of a range with at most so many keys, and at most so many bytes of
-   * values, though with one key at least if there is one.
+   * Returns the longest prefix of a range with at most `maxKeys` keys and `maxBytes` bytes of values. The first entry
+   * is always included.
    */
-  beginning(low: Bound, high: Bound, maxKeys: number, maxBytes: number): Beginning {
+  prefix(low: Bound, high: Bound, maxKeys: number, maxBytes: number): RangePrefix {
     const entries: (readonly [Key, Value])[] = [];
     let bytes = 0;
     for (const entry of this.within(low, high)) {
@@ -262,43 +269,44 @@ export class Table implements Iterable<readonly [Key, Value]> {
     return { entries, next: undefined };
   }
 
-  /** Takes out all keys of a range. */
+  /** Removes all keys of a range. */
   clear(low: Bound, high: Bound): void {
     if (high <= low) return;
     this.#seek(low);
-    const [first, from] = [this.#at, this.#index];
+    const [first, from] = [this.#blockIndex, this.#entryIndex];
     this.#seek(high);
-    const [last, to] = [this.#at, this.#index];
+    const [last, to] = [this.#blockIndex, this.#entryIndex];
     if (first === last) {
       this.#trim(first, from, to);
     } else {
       this.#trim(last, 0, to);
       this.#trim(first, from, this.#blockAt(first).values.length);
-      for (let at = first + 1; at < last; at++) this.#countOut(at, 0, BLOCK);
+      for (let blockIndex = first + 1; blockIndex < last; blockIndex++)
+        this.#subtractFromTotals(blockIndex, 0, BLOCK_CAPACITY);
       this.#drop(first + 1, last);
     }
-    this.#join(first);
+    this.#merge(first);
   }
 
-  /** The keys with these ranks, which rise, counted from 0. */
-  ranked(ranks: Iterable<number>): Key[] {
+  /** Returns the keys at the given zero-based ranks, which must be ascending. */
+  keysAtRanks(ranks: Iterable<number>): Key[] {
     const keys: Key[] = [];
-    let [at, before] = [0, 0];
+    let [blockIndex, skipped] = [0, 0];
     for (const rank of ranks) {
-      for (; rank - before >= this.#blockAt(at).values.length; at++) {
-        before += this.#blockAt(at).values.length;
+      for (; rank - skipped >= this.#blockAt(blockIndex).values.length; blockIndex++) {
+        skipped += this.#blockAt(blockIndex).values.length;
       }
-      keys.push(keyAt(this.#blockAt(at), rank - before));
+      keys.push(keyAt(this.#blockAt(blockIndex), rank - skipped));
     }
     return keys;
   }
 
-  /** The entries of a range, ascending, as long as the table does not change. */
+  /** Iterates over a range in key order. The table must not change meanwhile. */
   *within(low: Bound, high: Bound): Generator<readonly [Key, Value]> {
     this.#seek(low);
-    let [at, index] = [this.#at, this.#index];
-    for (; at < this.#blocks.length; at++, index = 0) {
-      const block = this.#blockAt(at);
+    let [blockIndex, index] = [this.#blockIndex, this.#entryIndex];
+    for (; blockIndex < this.#blocks.length; blockIndex++, index = 0) {
+      const block = this.#blockAt(blockIndex);
       for (; index < block.values.length; index++) {
         const key = keyAt(block, index);
         if (key >= high) return;
@@ -307,10 +315,7 @@ export class Table implements Iterable<readonly [Key, Value]> {
     }
   }
 
-  /**
-   * The entries as they are now, whatever changes before they are asked for: a block that this has as
-   * well is copied when it changes.
-   */
+  /** Returns the current entries, unaffected by later changes. Shared blocks are copied on write. */
   snapshot(): Iterable<readonly [Key, Value]> {
     this.#snapshots++;
     return entriesOf(this.#blocks.slice());
@@ -320,157 +325,162 @@ export class Table implements Iterable<readonly [Key, Value]> {
     return this.within(0n, KEY_INF);
   }
 
-  #blockAt(at: number): Block {
-    return this.#blocks[at] as Block;
+  #blockAt(blockIndex: number): Block {
+    return this.#blocks[blockIndex] as Block;
   }
 
-  /** A block that may be changed; unless only values are replaced, it has all of them itself. */
-  #ownBlockAt(at: number, isOnlyReplaced = false): Block {
-    const own = this.#copyIfShared(at);
-    if (own.packed !== undefined && !isOnlyReplaced) unpack(own);
-    return own;
+  /** Returns a block that is safe to modify. `keepPacked` is for callers that only replace values. */
+  #writableBlockAt(blockIndex: number, keepPacked = false): Block {
+    const writable = this.#copyIfShared(blockIndex);
+    if (writable.packed !== undefined && !keepPacked) unpack(writable);
+    return writable;
   }
 
-  #copyIfShared(at: number): Block {
-    const block = this.#blockAt(at);
+  #copyIfShared(blockIndex: number): Block {
+    const block = this.#blockAt(blockIndex);
     if (block.since === this.#snapshots) return block;
     const { halves, values, packed } = block;
-    const own = {
+    const writable = {
       halves: halves.slice(),
       values: values.slice(),
       packed: packed && { ...packed },
       since: this.#snapshots,
     };
-    this.#blocks[at] = own;
-    return own;
+    this.#blocks[blockIndex] = writable;
+    return writable;
   }
 
-  /** Finds where a key is, or where it would be, and says whether it is there. */
+  /** Moves the search position to `key`, or to where it would be inserted. Returns true if the key exists. */
   #find(key: Key): boolean {
-    split(key);
+    setSearchKey(key);
     let [from, to] = [0, this.#blocks.length - 1];
-    const least = this.#least;
+    const lowerBounds = this.#lowerBounds;
     while (from < to) {
       const middle = (from + to + 1) >>> 1;
-      const half = least[2 * middle] as number;
+      const half = lowerBounds[2 * middle] as number;
       if (
-        half < wantedHigh
-        || (half === wantedHigh && (least[2 * middle + 1] as number) <= wantedLow)
+        half < searchHigh
+        || (half === searchHigh && (lowerBounds[2 * middle + 1] as number) <= searchLow)
       )
         from = middle;
       else to = middle - 1;
     }
-    this.#at = from;
+    this.#blockIndex = from;
     const { halves, values } = this.#blockAt(from);
     [from, to] = [0, values.length];
     while (from < to) {
       const middle = (from + to) >>> 1;
       const half = halves[2 * middle] as number;
       if (
-        half < wantedHigh
-        || (half === wantedHigh && (halves[2 * middle + 1] as number) < wantedLow)
+        half < searchHigh
+        || (half === searchHigh && (halves[2 * middle + 1] as number) < searchLow)
       ) {
         from = middle + 1;
       } else {
         to = middle;
       }
     }
-    this.#index = from;
+    this.#entryIndex = from;
     return (
-      from < values.length && halves[2 * from] === wantedHigh && halves[2 * from + 1] === wantedLow
+      from < values.length && halves[2 * from] === searchHigh && halves[2 * from + 1] === searchLow
     );
   }
 
-  /** Finds the first key that is not below a bound, or the end. */
+  /** Moves the search position to the first key at or above `bound`, or to the end. */
   #seek(bound: Bound): void {
     if (bound < KEY_INF) {
       this.#find(bound < 0n ? 0n : bound);
       return;
     }
-    this.#at = this.#blocks.length - 1;
-    this.#index = this.#blockAt(this.#at).values.length;
+    this.#blockIndex = this.#blocks.length - 1;
+    this.#entryIndex = this.#blockAt(this.#blockIndex).values.length;
   }
 
   /**
-   * Makes a block of the second half of another, and returns it; of none where the new entry is to
-   * come behind all: keys that rise fill their blocks.
+   * Moves the upper half of a block into a new block, and returns that. When appending to the table the new block
+   * starts empty, so that ascending inserts fill their blocks.
    */
-  #split(at: number, index: number): Block {
-    const left = this.#ownBlockAt(at);
-    const right = newBlock(BLOCK, this.#snapshots);
-    const kept = index === BLOCK && at === this.#blocks.length - 1 ? BLOCK : BLOCK / 2;
-    right.halves.set(left.halves.subarray(2 * kept));
-    right.values.push(...left.values.splice(kept));
+  #split(blockIndex: number, index: number): Block {
+    const left = this.#writableBlockAt(blockIndex);
+    const right = newBlock(BLOCK_CAPACITY, this.#snapshots);
+    const leftCount =
+      index === BLOCK_CAPACITY && blockIndex === this.#blocks.length - 1
+        ? BLOCK_CAPACITY
+        : BLOCK_CAPACITY / 2;
+    right.halves.set(left.halves.subarray(2 * leftCount));
+    right.values.push(...left.values.splice(leftCount));
     const count = this.#blocks.length;
-    if (2 * (count + 1) > this.#least.length) {
-      const roomier = new Uint32Array(2 * this.#least.length);
-      roomier.set(this.#least);
-      this.#least = roomier;
+    if (2 * (count + 1) > this.#lowerBounds.length) {
+      const grown = new Uint32Array(2 * this.#lowerBounds.length);
+      grown.set(this.#lowerBounds);
+      this.#lowerBounds = grown;
     }
-    this.#least.copyWithin(2 * at + 4, 2 * at + 2, 2 * count);
-    // The first key to the right: one that was there, or the one that is to come.
-    this.#least[2 * at + 2] = kept < BLOCK ? (right.halves[0] as number) : wantedHigh;
-    this.#least[2 * at + 3] = kept < BLOCK ? (right.halves[1] as number) : wantedLow;
-    this.#blocks.splice(at + 1, 0, right);
+    this.#lowerBounds.copyWithin(2 * blockIndex + 4, 2 * blockIndex + 2, 2 * count);
+    // The new block's lower bound is its first key, or the key about to be inserted if it is empty.
+    this.#lowerBounds[2 * blockIndex + 2] =
+      leftCount < BLOCK_CAPACITY ? (right.halves[0] as number) : searchHigh;
+    this.#lowerBounds[2 * blockIndex + 3] =
+      leftCount < BLOCK_CAPACITY ? (right.halves[1] as number) : searchLow;
+    this.#blocks.splice(blockIndex + 1, 0, right);
     return right;
   }
 
-  #trim(at: number, from: number, to: number): void {
-    this.#countOut(at, from, to);
-    if (from < to) remove(this.#ownBlockAt(at), from, to);
+  #trim(blockIndex: number, from: number, to: number): void {
+    this.#subtractFromTotals(blockIndex, from, to);
+    if (from < to) remove(this.#writableBlockAt(blockIndex), from, to);
   }
 
-  /** These entries of a block are about to go. */
-  #countOut(at: number, from: number, to: number): void {
-    const block = this.#blockAt(at);
+  /** Updates the size and the byte count for entries that are about to be removed. */
+  #subtractFromTotals(blockIndex: number, from: number, to: number): void {
+    const block = this.#blockAt(blockIndex);
     const end = Math.min(to, block.values.length);
     this.#size -= end - from;
     for (let index = from; index < end; index++) this.#valueBytes -= lengthAt(block, index);
   }
 
-  /** Removes blocks that are empty, or whose entries are counted out already. */
+  /** Removes blocks without updating the totals. */
   #drop(from: number, to: number): void {
     if (from === to) return;
-    this.#least.copyWithin(2 * from, 2 * to, 2 * this.#blocks.length);
+    this.#lowerBounds.copyWithin(2 * from, 2 * to, 2 * this.#blocks.length);
     this.#blocks.splice(from, to - from);
   }
 
-  /** Joins a block with its neighbours where they have become sparse. */
-  #join(at: number): void {
-    this.#joinNext(at);
-    if (at > 0) this.#joinNext(at - 1);
+  /** Merges a block with its neighbours if they are sparse. */
+  #merge(blockIndex: number): void {
+    this.#mergeNext(blockIndex);
+    if (blockIndex > 0) this.#mergeNext(blockIndex - 1);
   }
 
-  #joinNext(at: number): void {
-    const left = this.#blockAt(at);
-    const right = this.#blocks[at + 1];
-    const kept = left.values.length;
+  #mergeNext(blockIndex: number): void {
+    const left = this.#blockAt(blockIndex);
+    const right = this.#blocks[blockIndex + 1];
+    const leftCount = left.values.length;
     if (right === undefined) return;
-    const isSparse = kept + right.values.length <= SPARSE;
-    if (!isSparse && kept > 0 && right.values.length > 0) return;
-    const own = this.#ownBlockAt(at);
-    own.halves.set(right.halves.subarray(0, 2 * right.values.length), 2 * kept);
+    const isSparse = leftCount + right.values.length <= MERGE_THRESHOLD;
+    if (!isSparse && leftCount > 0 && right.values.length > 0) return;
+    const writable = this.#writableBlockAt(blockIndex);
+    writable.halves.set(right.halves.subarray(0, 2 * right.values.length), 2 * leftCount);
     for (let index = 0; index < right.values.length; index++)
-      own.values.push(valueAt(right, index));
-    this.#drop(at + 1, at + 2);
+      writable.values.push(valueAt(right, index));
+    this.#drop(blockIndex + 1, blockIndex + 2);
   }
 }
 
-/** The halves of the key that is being looked for. */
-let wantedHigh = 0;
-let wantedLow = 0;
+/** The halves of the current search key. */
+let searchHigh = 0;
+let searchLow = 0;
 
-function split(key: Key): void {
+function setSearchKey(key: Key): void {
   scratch.setBigUint64(0, key);
-  wantedHigh = scratch.getUint32(0);
-  wantedLow = scratch.getUint32(4);
+  searchHigh = scratch.getUint32(0);
+  searchLow = scratch.getUint32(4);
 }
 
-/** Puts in the entry of the key that has been looked for. */
+/** Inserts an entry for the current search key. */
 function insert({ halves, values }: Block, index: number, value: Value): void {
   halves.copyWithin(2 * index + 2, 2 * index, 2 * values.length);
-  halves[2 * index] = wantedHigh;
-  halves[2 * index + 1] = wantedLow;
+  halves[2 * index] = searchHigh;
+  halves[2 * index + 1] = searchLow;
   if (index === values.length) values.push(value);
   else values.splice(index, 0, value);
 }

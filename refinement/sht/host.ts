@@ -8,7 +8,7 @@
  * only the keys that have changed in the protocol are compared, and the number of keys. From time to time everything
  * remembered is forgotten, so that a forbidden change in place is found, too.
  */
-import type { HostState, PeerState, Waiting } from '../../impl/sht/hostState.ts';
+import type { PeerState, PendingMessage, ShtHostState } from '../../impl/sht/hostState.ts';
 import type * as impl from '../../impl/sht/messages.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import type { KeyRange, Value } from '../../protocol/sht/keys.ts';
@@ -33,7 +33,7 @@ import {
 import { abstractContent } from './messages.ts';
 
 /** Finds where the state of a running host differs from that of the protocol. */
-export const hostComparison = (): Comparison<HostState, Host> =>
+export const hostComparison = (): Comparison<ShtHostState, Host> =>
   comparingEach(() => {
     const one = new OneHost();
     return (actual, expected, known) => one.compare(actual, expected, known);
@@ -59,7 +59,7 @@ class OneHost {
     (actual, expected, known) => this.#samePeers(actual, expected, known),
   );
 
-  compare(actual: HostState, expected: Host, known?: Host): Difference | undefined {
+  compare(actual: ShtHostState, expected: Host, known?: Host): Difference | undefined {
     if (this.#comparisons++ > Math.max(FORGET_AFTER, expected.table.size)) {
       this.#comparisons = 0;
       this.#found.clear();
@@ -70,7 +70,11 @@ class OneHost {
   }
 
   /** Their order changes only if peers are added or forgotten. */
-  #samePeers(actual: HostState['peers'], expected: Peers, known?: Peers): Difference | undefined {
+  #samePeers(
+    actual: ShtHostState['peers'],
+    expected: Peers,
+    known?: Peers,
+  ): Difference | undefined {
     if (actual.size !== this.#inOrder || actual.size !== expected.size) {
       const differs = inOrder([...actual.keys()], [...expected.keys()], same);
       if (differs !== undefined) return within('.keys()', differs);
@@ -93,7 +97,7 @@ class OneHost {
     return differs;
   }
 
-  #sameTable(actual: HostState['table'], expected: OrderedMap<Value>): Difference | undefined {
+  #sameTable(actual: ShtHostState['table'], expected: OrderedMap<Value>): Difference | undefined {
     const known = this.#table;
     this.#table = undefined;
     const differs =
@@ -108,7 +112,7 @@ class OneHost {
 /** Compares what two tables have at some keys. */
 function sameAt(
   keys: Iterable<bigint>,
-  actual: HostState['table'],
+  actual: ShtHostState['table'],
   expected: OrderedMap<Value>,
 ): Difference | undefined {
   for (const key of keys) {
@@ -139,7 +143,7 @@ const inOwnedRange = inFields<impl.OwnedRange, OwnedRange>({ low: same, owner: s
 
 const inRange = inFields<impl.KeyRange, KeyRange>({ low: same, high: same });
 
-const inOrderToMove = inFields<impl.Order, Order>({ range: inRange, recipient: same });
+const inOrderToMove = inFields<impl.ShardCommand, Order>({ range: inRange, recipient: same });
 
 type SameMessage = Comparison<impl.SingleMessage, SingleMessage>;
 
@@ -171,16 +175,16 @@ function peerComparison(sameMessage: SameMessage): Comparison<PeerState, Peer> {
 
 function inHost(
   sameMessage: SameMessage,
-  sameTable: Comparison<HostState['table'], OrderedMap<Value>>,
-  samePeers: Comparison<HostState['peers'], Peers>,
-): Comparison<HostState, Host> {
-  const inWaiting = inFields<Waiting, Packet<SingleMessage>>({
+  sameTable: Comparison<ShtHostState['table'], OrderedMap<Value>>,
+  samePeers: Comparison<ShtHostState['peers'], Peers>,
+): Comparison<ShtHostState, Host> {
+  const inWaiting = inFields<PendingMessage, Packet<SingleMessage>>({
     src: same,
     // A message waits at its destination.
     dst: 'constant',
     msg: sameMessage,
   });
-  return inFields<HostState, Host>({
+  return inFields<ShtHostState, Host>({
     constants: 'constant',
     delegationMap: ({ ranges }, expected, known) => inOrder(ranges, expected, inOwnedRange, known),
     table: sameTable,

@@ -10,7 +10,7 @@
  * Follows `Protocol/SHT/RefinementProof/Refinement.i.dfy`. New are that a request and its reply are one row of the
  * log, and that no request has two replies.
  */
-import type { HostState } from '../../impl/sht/hostState.ts';
+import type { ShtHostState } from '../../impl/sht/hostState.ts';
 import type { Configuration, Parameters } from '../../protocol/sht/configuration.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import type { Message } from '../../protocol/sht/messages.ts';
@@ -108,7 +108,7 @@ export const bytesIn = ({ compatible }: Parameters): Reading => ({
 export const shtRefinement = (
   configuration: Configuration,
   parameters: Parameters,
-): Refinement<HostState, Host, Message, Ghost, service.State> => ({
+): Refinement<ShtHostState, Host, Message, Ghost, service.State> => ({
   ...shtSystem(configuration, parameters),
   ...bytesIn(parameters),
   compare: hostComparison(),

@@ -9,7 +9,7 @@
  */
 import { FREE_FLOW } from '../../../impl/framework/io.ts';
 import { DelegationMap } from '../../../impl/sht/delegationMap.ts';
-import type { Links } from '../../../impl/sht/host.ts';
+import type { HostLinks } from '../../../impl/sht/host.ts';
 import type * as impl from '../../../impl/sht/messages.ts';
 import { PacedHost } from '../../../impl/sht/pacedHost.ts';
 import { Peer } from '../../../impl/sht/peer.ts';
@@ -104,7 +104,7 @@ function* situationsOf(
 }
 
 /** The hosts that a host is connected with, and the ones that it refuses; mostly none. */
-function linksIn({ hosts }: Names, random: Random): Links {
+function linksIn({ hosts }: Names, random: Random): HostLinks {
   const away = random.happens(AWAY) ? random.pick(hosts) : undefined;
   const isRefused = random.happens(0.5);
   return { isRefused: (host) => isRefused && host === away, isConnected: (host) => host !== away };
@@ -211,7 +211,7 @@ function singleIn(scenery: Scenery, seqno: number, dst: EndPoint, random: Random
 }
 
 /** A host that runs, of which a state of the protocol is the abstraction. */
-export function hostIn(state: Host, configuration: Configuration, links?: Links): PacedHost {
+export function hostIn(state: Host, configuration: Configuration, links?: HostLinks): PacedHost {
   const { me, parameters } = state.constants;
   const h = new PacedHost(me, configuration, parameters, {
     ...FREE_FLOW,

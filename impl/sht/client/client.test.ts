@@ -7,7 +7,7 @@ import {
 } from '../../../harness/testing/runningShtHosts.ts';
 import { ME, shtClientScene } from '../../../harness/testing/shtClientScene.ts';
 import type { RequestError } from '../../client/errors.ts';
-import { MAX_RANGES_TOLD } from '../messages.ts';
+import { MAX_STATUS_RANGES } from '../messages.ts';
 import { COMPATIBLE } from '../parameters.ts';
 import { ShtClient, type ShtClientOptions } from './client.ts';
 import { askOne, ShtHosts } from './hosts.ts';
@@ -59,7 +59,7 @@ describe.each([
     const { redirects } = client.counters;
     for (const key of [12, 512, 1012, 1390, 1398]) await get(key);
     expect(client.counters.redirects).toBe(redirects);
-    expect(client.known.ranges).toBeGreaterThan(MAX_RANGES_TOLD);
+    expect(client.known.ranges).toBeGreaterThan(MAX_STATUS_RANGES);
   });
 
   test('believes a host in what is its own, and nobody else in what that host gave away', async () => {

@@ -17,7 +17,7 @@ import {
   KEY_INF,
   KEY_ZERO,
   type KeyRange,
-  MAX_ASKED,
+  MAX_BATCH_REQUESTS,
   type Message,
   marshalContent,
   parse,
@@ -146,7 +146,7 @@ export function readMessage(bytes: Uint8Array): HostMessage | undefined {
 function readAnswers(input: Input): Answers | undefined {
   const seqno = u64.read(input);
   const count = u64.read(input);
-  if (seqno === undefined || !count || count > MAX_ASKED) return undefined;
+  if (seqno === undefined || !count || count > MAX_BATCH_REQUESTS) return undefined;
   const answers: Answer[] = [];
   const copier = new ReplyCopier(input.bytes);
   while (answers.length < count) {

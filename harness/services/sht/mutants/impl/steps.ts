@@ -13,7 +13,7 @@ const MANY_KEYS = { settings: { keys: 40 } } as const;
 
 /** B1. */
 export const steps: readonly ServiceMutant[] = [
-  ...bugsIn('impl/sht/asking.ts', by(SENDS), {
+  ...bugsIn('impl/sht/batchedRequests.ts', by(SENDS), {
     'ask: repeats the first part of a long answer in the second': ['      contents = [];\n', ''],
     'ask: numbers a part of a long answer after it has kept the next reply': [
       ['    peer.keep(dst, content);\n', ''],

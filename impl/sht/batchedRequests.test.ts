@@ -1,13 +1,19 @@
 import { expect, test } from 'vitest';
 import { HeldShtHost } from '../../harness/testing/heldShtHost.ts';
-import { type Content, MAX_ASKED, type Message, marshal, type Request } from './messages.ts';
+import {
+  type Content,
+  MAX_BATCH_REQUESTS,
+  type Message,
+  marshal,
+  type Request,
+} from './messages.ts';
 
 const get = (key: bigint): Request => ({ type: 'get', key });
 const set = (key: bigint, value: string | undefined): Request => ({ type: 'set', key, value });
 const reply = (key: bigint, value: string | undefined): Content => ({ type: 'reply', key, value });
 const DONE: Content = { type: 'done' };
 
-const ask = (seqno: number, arrived: number, ...requests: readonly Request[]): Message => ({
+const batch = (seqno: number, arrived: number, ...requests: readonly Request[]): Message => ({
   type: 'ask',
   seqno,
   arrived,
@@ -18,69 +24,69 @@ const answer = (seqno: number, ...contents: readonly Content[]) => ({
   msg: { type: 'answer', seqno, contents },
 });
 
-test('requests behind one that is missing are left', () => {
+test('ignores a batch that follows a gap in the sequence numbers', () => {
   const held = new HeldShtHost();
-  expect(held.hear('01', ask(2, 0, set(1n, 'a')))).toBe('ignore');
+  expect(held.hear('01', batch(2, 0, set(1n, 'a')))).toBe('ignore');
   expect(held.host.counters.tooEarly).toBe(1);
   expect([held.host.table.size, held.host.peers.size, held.sent()]).toEqual([0, 0, []]);
 });
 
-test('a client is answered only as long as it leaves little unacknowledged, and asks again', () => {
+test('answers until the client’s window is full, and serves the rest when it is resent', () => {
   const held = new HeldShtHost();
   const requests = [1n, 2n, 3n, 4n, 5n, 6n].map((key) => set(key, 'x'));
-  held.hear('01', ask(1, 0, ...requests));
+  held.hear('01', batch(1, 0, ...requests));
   expect(held.sent()).toEqual([answer(1, DONE, DONE, DONE, DONE)]);
   expect([held.host.table.size, held.host.counters.notListening]).toEqual([4, 1]);
-  held.hear('01', ask(5, 4, ...requests.slice(4)));
+  held.hear('01', batch(5, 4, ...requests.slice(4)));
   expect(held.sent()).toEqual([answer(5, DONE, DONE)]);
   held.host.table.set(7n, '12345678');
-  held.hear('01', ask(7, 6, get(7n), get(7n), get(7n)));
+  held.hear('01', batch(7, 6, get(7n), get(7n), get(7n)));
   expect(held.sent()).toEqual([answer(7, reply(7n, '12345678'), reply(7n, '12345678'))]);
 });
 
-test('where no number is left for an answer, nothing is done', () => {
+test('does not execute a request if no sequence number is left for its answer', () => {
   const held = new HeldShtHost({ maxSeqno: 1 });
-  held.hear('01', ask(1, 0, set(1n, 'a'), set(1n, 'b')));
+  held.hear('01', batch(1, 0, set(1n, 'a'), set(1n, 'b')));
   expect(held.sent()).toEqual([answer(1, DONE)]);
   expect([...held.host.table]).toEqual([[1n, 'a']]);
 });
 
-test('long values are answered in several messages, and the host hears how long they are together', () => {
+test('splits long values over several messages and reports their total size to the observer', () => {
   const held = new HeldShtHost({ maxValueBytes: 1e6, maxUnacked: 9, maxUnackedBytes: 1e7 });
-  const told: number[] = [];
-  held.host.observer = { answeredAtLength: (_, bytes) => told.push(bytes) };
+  const reportedBytes: number[] = [];
+  held.host.observer = { answeredAtLength: (_, bytes) => reportedBytes.push(bytes) };
   const [short, long, longest] = [100_000, 200_000, 400_000].map((length) => 'x'.repeat(length));
-  for (const [place, value] of [short, long, longest].entries()) {
-    held.host.table.set(BigInt(place), value as string);
+  for (const [index, value] of [short, long, longest].entries()) {
+    held.host.table.set(BigInt(index), value as string);
   }
-  held.hear('01', ask(1, 0, get(0n), get(0n), get(1n), get(2n), get(9n)));
+  held.hear('01', batch(1, 0, get(0n), get(0n), get(1n), get(2n), get(9n)));
   expect(held.sent()).toEqual([
     answer(1, reply(0n, short), reply(0n, short)),
     answer(3, reply(1n, long)),
     answer(4, reply(2n, longest)),
     answer(5, reply(9n, undefined)),
   ]);
-  expect(told).toEqual([800_000]);
+  expect(reportedBytes).toEqual([800_000]);
 });
 
-test('of a message that is cut off, or has too many requests, nothing is done', () => {
+test('ignores a batch that is truncated or has too many requests', () => {
   const held = new HeldShtHost({ maxUnacked: 1e6 });
-  const bytes = marshal(ask(1, 0, set(1n, 'a'), set(2n, 'b')));
+  const bytes = marshal(batch(1, 0, set(1n, 'a'), set(2n, 'b')));
   for (let end = 0; end < bytes.length; end++) held.hear('01', bytes.subarray(0, end));
   expect(held.host.counters.malformed).toBe(bytes.length);
-  // A get has 16 bytes of zeros.
-  const many = new Uint8Array(32 + 16 * (MAX_ASKED + 1));
-  many.set(marshal(ask(1, 0)));
-  new DataView(many.buffer).setBigUint64(24, BigInt(MAX_ASKED + 1));
-  expect(held.hear('01', many)).toBe('ignore');
+  // A get of key 0 is encoded as 16 zero bytes.
+  const oversized = new Uint8Array(32 + 16 * (MAX_BATCH_REQUESTS + 1));
+  oversized.set(marshal(batch(1, 0)));
+  new DataView(oversized.buffer).setBigUint64(24, BigInt(MAX_BATCH_REQUESTS + 1));
+  expect(held.hear('01', oversized)).toBe('ignore');
   expect(held.host.counters.malformed).toBe(bytes.length + 1);
   expect([held.host.table.size, held.host.peers.size, held.sent()]).toEqual([0, 0, []]);
-  new DataView(many.buffer).setBigUint64(24, BigInt(MAX_ASKED));
-  expect(held.hear('01', many.subarray(0, -16))).toBe('serve');
+  new DataView(oversized.buffer).setBigUint64(24, BigInt(MAX_BATCH_REQUESTS));
+  expect(held.hear('01', oversized.subarray(0, -16))).toBe('serve');
 });
 
-test('the original knows no asks', () => {
+test('treats a batch as malformed in compatible mode', () => {
   const held = new HeldShtHost({ compatible: true });
-  expect(held.hear('01', ask(1, 0, get(1n)))).toBe('ignore');
+  expect(held.hear('01', batch(1, 0, get(1n)))).toBe('ignore');
   expect(held.host.counters.malformed).toBe(1);
 });

@@ -1,0 +1,102 @@
+/**
+ * # Batched requests
+ *
+ * Executes the requests of one `ask` message in order and answers them in one message, all in a single step. A request
+ * that was accepted earlier is not executed again; its answer is resent.
+ */
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { Io } from '../framework/io.ts';
+import { type ForgettingHost, forgetClients } from './forgetting.ts';
+import { type BatchMessage, type Content, marshal, type Request, valueBytes } from './messages.ts';
+import type { Peer } from './peer.ts';
+import { executeRequest, type ProcessingHost } from './processing.ts';
+import { canAdmit, isWindowOpen } from './senders.ts';
+
+/** The part of a host that is needed to serve a client. */
+export interface ServingHost extends ForgettingHost, ProcessingHost {
+  readonly peers: ForgettingHost['peers'];
+  readonly counters: ProcessingHost['counters'] & {
+    tooEarly: number;
+    notListening: number;
+    resent: number;
+  };
+  readonly observer: {
+    /** Called when a client has repeated a request and its unacknowledged answers were resent. */
+    answeredAgain?(client: EndPoint, peer: Peer): void;
+    /** Called when a client that may have been forgotten was sent `beginAfter`. */
+    toldBeginning?(client: EndPoint, seqno: number): void;
+  };
+  peerOf(id: EndPoint, knownPeer?: Peer): Peer;
+  stranger(id: EndPoint): Peer;
+  turnAway(client: EndPoint): void;
+  /** Records that a client was sent `bytes` bytes of values in one step. */
+  noteLength(client: EndPoint, bytes: number): void;
+}
+
+/** The maximum total size of the values in an `answer` message. A single value may exceed it. */
+const MAX_ANSWER_BYTES = 256 * 1024;
+
+export function handleBatch(h: ServingHost, io: Io, src: EndPoint, batch: BatchMessage): string {
+  if (h.received !== undefined) return 'ignore';
+  const { seqno, arrived, requests } = batch;
+  const knownPeer = h.peers.get(src);
+  const sender = knownPeer ?? h.stranger(src);
+  const next = sender.accepted + 1;
+  if (knownPeer === undefined && next > 1 && seqno !== next) {
+    io.send(src, marshal({ type: 'beginAfter', seqno, last: h.forgotten }));
+    h.observer.toldBeginning?.(src, seqno);
+    return 'tellBeginning';
+  }
+  if (seqno > next) h.counters.tooEarly++;
+  if (seqno > next || seqno + requests.length < next) return 'ignore';
+  if (!canAdmit(h, src, knownPeer) && !forgetClients(h)) {
+    h.turnAway(src);
+    return 'ignore';
+  }
+  if (knownPeer === undefined) h.peers.set(src, sender);
+  const peer = h.peerOf(src, sender);
+  if (arrived > peer.acked && arrived <= peer.lastSent) peer.acknowledge(arrived);
+  if (seqno < next) {
+    h.counters.resent += peer.resend(io, src, h.constants.parameters.maxResent);
+    h.observer.answeredAgain?.(src, peer);
+  }
+  serve(h, io, src, peer, seqno < next ? requests.slice(next - seqno) : requests);
+  return 'serve';
+}
+
+/** Executes requests until the client's window of unacknowledged answers is full. Answers in one message if it fits. */
+function serve(
+  h: ServingHost,
+  io: Io,
+  dst: EndPoint,
+  peer: Peer,
+  requests: readonly Request[],
+): void {
+  const { maxSeqno } = h.constants.parameters;
+  const bytesBefore = peer.unackedBytes;
+  let contents: Content[] = [];
+  let bytes = 0;
+  for (const request of requests) {
+    if (!isWindowOpen(h, dst, peer)) {
+      h.counters.notListening++;
+      break;
+    }
+    if (peer.lastSent >= maxSeqno) break;
+    peer.accepted++;
+    const content = executeRequest(h, request);
+    bytes += valueBytes(content);
+    if (bytes > MAX_ANSWER_BYTES && contents.length > 0) {
+      sendAnswers(io, dst, peer, contents);
+      contents = [];
+      bytes = valueBytes(content);
+    }
+    peer.enqueue(dst, content);
+    contents.push(content);
+  }
+  if (contents.length > 0) sendAnswers(io, dst, peer, contents);
+  h.noteLength(dst, peer.unackedBytes - bytesBefore);
+}
+
+/** Sends `contents`, which are the newest entries of the client's unacknowledged queue. */
+const sendAnswers = (io: Io, dst: EndPoint, peer: Peer, contents: readonly Content[]): void =>
+  io.send(dst, marshal({ type: 'answer', seqno: peer.lastSent - contents.length + 1, contents }));
