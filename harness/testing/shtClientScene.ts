@@ -5,8 +5,8 @@
  */
 import type { RequestError } from '../../impl/client/errors.ts';
 import { ShtClient, type ShtClientOptions } from '../../impl/sht/client/client.ts';
-import { orderOne, ShtHosts } from '../../impl/sht/client/hosts.ts';
-import { type Bound, shardOrder } from '../../impl/sht/client/messages.ts';
+import { ShtHosts, sendShardCommand } from '../../impl/sht/client/hosts.ts';
+import { type Bound, shardCommand } from '../../impl/sht/client/messages.ts';
 import { VirtualTimers } from '../simulation/virtualTimers.ts';
 import { HOST_NAMES, type RunningOptions, RunningShtHosts } from './runningShtHosts.ts';
 
@@ -44,8 +44,8 @@ export function shtClientScene(options: ShtClientOptions = {}, running: RunningO
     settled(client.set(key, value === undefined ? undefined : Buffer.from(value)));
   /** Has a host give a range to another. */
   const move = (low: Bound, high: Bound, from: number, to: number): void => {
-    const order = shardOrder({ low, high }, HOST_NAMES[to] ?? '');
-    void orderOne(administrator, from, order, 60_000).then((answer) => {
+    const order = shardCommand({ low, high }, HOST_NAMES[to] ?? '');
+    void sendShardCommand(administrator, from, order, 60_000).then((answer) => {
       if (answer.type === 'refusal') throw new Error(`the order is refused: ${answer.reason}`);
     });
     timers.pass(1000);

@@ -21,7 +21,7 @@ import { type ReceivingHost, receive } from './receiving.ts';
 const HEADER = taggedUnion({
   packet: { src: endPoint },
   declinedOrder: { src: endPoint },
-  delegation: { place: u64 },
+  delegation: { index: u64 },
 });
 
 /** The part of a host that is needed to log packets. */
@@ -62,7 +62,7 @@ function isRecipientIncompatible({ constants, links }: LoggingHost, bytes: Uint8
 
 /** Returns the record for delegating the next chunk of the shard command at `index`. */
 export const recordOfDelegation = (index: number): RecordParts => [
-  marshal(HEADER, { type: 'delegation', place: index }),
+  marshal(HEADER, { type: 'delegation', index }),
 ];
 
 /** Replays the step of a record. Throws a RangeError if the record is invalid. */
@@ -74,9 +74,9 @@ export function redo(h: ReceivingHost & MovingHost, record: Uint8Array): void {
   if (header === undefined) throw unparsable();
   if (header.type === 'delegation') {
     if (input.at < record.length) throw unparsable();
-    if (header.place >= h.orders.length)
-      throw new RangeError(`a record continues order ${header.place}, which no earlier record has`);
-    delegate(h, replayIo(undefined), header.place);
+    if (header.index >= h.orders.length)
+      throw new RangeError(`a record continues order ${header.index}, which no earlier record has`);
+    delegate(h, replayIo(undefined), header.index);
     return;
   }
   const bytes = record.subarray(input.at);

@@ -16,7 +16,7 @@ function setUp(links?: HostLinks) {
     work();
     storage.longFrom = Number.POSITIVE_INFINITY;
   };
-  return { storage, held, act: step, savingIn: withSnapshot };
+  return { storage, held, step, withSnapshot };
 }
 
 const stateOf = (h: ShtHost) => ({
@@ -37,7 +37,7 @@ const shardToB: Content = {
 };
 
 test('a restart restores the state and records each host’s first unacknowledged message', () => {
-  const { held, act: step } = setUp();
+  const { held, step } = setUp();
   for (let key = 0n; key < 4n; key++) held.ask('01', set(key, `${key}`));
   held.hear('01', { type: 'ack', seqno: 3 });
   held.ask('02', shardToB);
@@ -61,7 +61,7 @@ test.each([
 });
 
 test('a batch is logged as one record, even if it is only partly executed', () => {
-  const { held, storage, savingIn: withSnapshot } = setUp();
+  const { held, storage, withSnapshot } = setUp();
   const sendBatch = (
     src: string,
     seqno: number,
@@ -106,7 +106,7 @@ test('a packet that changes no durable state is not logged', () => {
 });
 
 test('keys are delegated only when every logged packet has been received', () => {
-  const { held, storage, act: step } = setUp();
+  const { held, storage, step } = setUp();
   held.ask('02', shardToB);
   storage.isQuiet = false;
   expect(step()).toBe('idle');
@@ -129,16 +129,13 @@ test('a shard command stays declined or accepted even if the connection changes 
 });
 
 test('a declined shard command stays declined if a snapshot is due while it is pending', () => {
-  const { held, savingIn: withSnapshot } = setUp({
-    isRefused: () => true,
-    isConnected: () => false,
-  });
+  const { held, withSnapshot } = setUp({ isRefused: () => true, isConnected: () => false });
   withSnapshot(() => expect(held.ask('02', shardToB)).toBe('decline'));
   expect(held.restart().orders).toEqual([]);
 });
 
 test('a snapshot includes the pending message of a host that has reached maxDelegations', () => {
-  const { held, storage, savingIn: withSnapshot } = setUp();
+  const { held, storage, withSnapshot } = setUp();
   held.host.numDelegations = held.host.constants.parameters.maxDelegations;
   withSnapshot(() => held.ask('02', shardToB));
   expect(storage.saved).toBeGreaterThan(0);
@@ -146,7 +143,7 @@ test('a snapshot includes the pending message of a host that has reached maxDele
 });
 
 test('a snapshot holds the state at its start, in chunks, and the log continues from there', () => {
-  const { held, storage, act: step, savingIn: withSnapshot } = setUp();
+  const { held, storage, step, withSnapshot } = setUp();
   const { host } = held;
   for (let key = 0n; key < 2_000n; key++) host.table.set(key, 'x'.repeat(100));
   held.ask('01', set(0n, 'old'));
@@ -167,7 +164,7 @@ test('a snapshot holds the state at its start, in chunks, and the log continues 
 });
 
 test('forgotten clients stay forgotten, even while a snapshot is being saved', () => {
-  const { held, act: step, savingIn: withSnapshot } = setUp();
+  const { held, step, withSnapshot } = setUp();
   const setFrom = (...clients: readonly string[]): void => {
     for (const client of clients) held.ask(client, set(1n, client));
   };

@@ -1,6 +1,4 @@
-/**
- * # The file of a trace
- */
+/** # Trace files: creating, appending and resuming */
 import {
   constants,
   fstatSync,
@@ -24,13 +22,16 @@ import {
   type TraceHeader,
 } from './traceFormat.ts';
 
-/** Throws a {@link UsageError} if it cannot be created, or if it exists, unless `overwrite`. */
+/**
+ * Returns a file descriptor. Throws a {@link UsageError} if the file cannot be created, or exists and `overwrite` is
+ * false.
+ */
 export function createTraceFile(path: string, overwrite: boolean): number {
-  // Appending goes on at the end of the file also when that was cut.
+  // With O_APPEND, writes go to the end of the file even after it was truncated.
   const { O_WRONLY, O_CREAT, O_APPEND, O_TRUNC, O_EXCL } = constants;
   try {
     makeFolder(dirname(path), constants.X_OK);
-    // An empty file is what a server leaves that was killed before its first line.
+    // A server that was killed before writing its header leaves an empty file.
     const replaces = overwrite || statSync(path, { throwIfNoEntry: false })?.size === 0;
     return openSync(path, O_WRONLY | O_CREAT | O_APPEND | (replaces ? O_TRUNC : O_EXCL));
   } catch (error) {
@@ -43,7 +44,7 @@ export function createTraceFile(path: string, overwrite: boolean): number {
   }
 }
 
-/** The trace of a server that has run before; an empty file if there is none. Throws a {@link UsageError} if it cannot. */
+/** Opens the trace of a restarted server, creating it if it is missing. Throws a {@link UsageError} on failure. */
 export function openTraceFile(path: string): number {
   try {
     makeFolder(dirname(path), constants.X_OK);
@@ -53,169 +54,171 @@ export function openTraceFile(path: string): number {
   }
 }
 
-/** Writes all of this at the end of the file, or nothing. Throws an error if it cannot. */
-export function writeOrCut(file: number, bytes: Buffer): void {
-  let at = 0;
+/** Appends all of `bytes`. On failure, removes the partial write and rethrows. */
+export function appendOrRollBack(fd: number, bytes: Buffer): void {
+  let offset = 0;
   try {
-    while (at < bytes.length) at += writeSync(file, bytes, at);
+    while (offset < bytes.length) offset += writeSync(fd, bytes, offset);
   } catch (error) {
-    cutEnd(file, at);
+    truncateBy(fd, offset);
     throw error;
   }
 }
 
-/** Takes this number of bytes off the end of the file, of which others may have cut the beginning. */
-export function cutEnd(file: number, count: number): void {
+/** Removes the last `count` bytes. Works from the current size, because another process may have truncated the file. */
+export function truncateBy(fd: number, count: number): void {
   if (count === 0) return;
   try {
-    ftruncateSync(file, Math.max(0, fstatSync(file).size - count));
+    ftruncateSync(fd, Math.max(0, fstatSync(fd).size - count));
   } catch {
-    // What does not let itself be cut, such as a pipe, keeps its torn line, and readers will say so.
+    // A file that cannot be truncated, such as a pipe, keeps its torn line, which readers will report.
   }
 }
 
 export const messageOf = (error: unknown): string =>
   error instanceof Error ? error.message : String(error);
 
-/** The buffer is this long, unless it has to be longer for a while. */
-const USUAL_LENGTH = 1024 * 1024;
+/** The buffer grows beyond this size only temporarily. */
+const DEFAULT_BUFFER_BYTES = 1024 * 1024;
 
-/** Of a shorter text it is faster to leave room for the longest encoding than to ask for its length. */
-const SHORT = 16 * 1024;
+/** For shorter text, reserving the worst-case size is faster than computing the encoded length. */
+const SHORT_TEXT_LENGTH = 16 * 1024;
 const BYTES_PER_CHARACTER = 3;
 
-/** Lines that wait to be written. Each is encoded once, in one buffer with the others, and sealed there. */
+/** A write buffer of lines. Each line is encoded once, directly into the buffer, and sealed there with its checksum. */
 export class SealedLines {
   /** The checksum of all lines so far. */
   checksum = 0;
   #buffer = Buffer.allocUnsafe(0);
   #length = 0;
 
-  /** How many bytes wait. */
+  /** The number of buffered bytes. */
   get length(): number {
     return this.#length;
   }
 
   /** Adds a line for a JSON object whose closing brace is left off. */
   add(content: string): void {
-    const longest =
-      content.length < SHORT ? BYTES_PER_CHARACTER * content.length : Buffer.byteLength(content);
-    this.#makeRoom(longest + SEAL_LENGTH + 1);
+    const maxBytes =
+      content.length < SHORT_TEXT_LENGTH
+        ? BYTES_PER_CHARACTER * content.length
+        : Buffer.byteLength(content);
+    this.#reserve(maxBytes + SEAL_LENGTH + 1);
     const start = this.#length;
     const end = start + this.#buffer.write(content, start);
     this.checksum = crc32(this.#buffer.subarray(start, end), this.checksum);
     this.#length = end + this.#buffer.write(`${sealOf(this.checksum)}\n`, end, 'latin1');
   }
 
-  /** Gives the bytes that wait, in memory that the next line uses again. */
+  /** Empties the buffer and returns its contents, which are valid only until the next `add`. */
   take(): Buffer {
-    const taken = this.#buffer.subarray(0, this.#length);
+    const bytes = this.#buffer.subarray(0, this.#length);
     this.#length = 0;
-    if (this.#buffer.length > USUAL_LENGTH) this.#buffer = Buffer.allocUnsafe(0);
-    return taken;
+    if (this.#buffer.length > DEFAULT_BUFFER_BYTES) this.#buffer = Buffer.allocUnsafe(0);
+    return bytes;
   }
 
-  #makeRoom(count: number): void {
+  #reserve(count: number): void {
     const needed = this.#length + count;
     if (needed <= this.#buffer.length) return;
-    const roomier = Buffer.allocUnsafe(Math.max(needed, 2 * this.#length, USUAL_LENGTH));
-    this.#buffer.copy(roomier, 0, 0, this.#length);
-    this.#buffer = roomier;
+    const grown = Buffer.allocUnsafe(Math.max(needed, 2 * this.#length, DEFAULT_BUFFER_BYTES));
+    this.#buffer.copy(grown, 0, 0, this.#length);
+    this.#buffer = grown;
   }
 }
 
-// What a trace has when its server starts again.
+// Resuming a trace after a restart.
 
-/** A trace up to the end of its last whole line. */
-export interface TraceSoFar {
+/** A trace up to the end of its last complete line. */
+export interface ExistingTrace {
   /** The first line, without its newline. */
   readonly header: string;
-  /** The length of all whole lines, in bytes. */
+  /** The length of all complete lines, in bytes. */
   readonly length: number;
-  /** Goes on after them; nothing if the last one is not sealed. */
+  /** The checksum chain after the last line, or `undefined` if that line is not sealed. */
   readonly chain: SealChain | undefined;
-  /** Whether the server went on without recording, as the last line then says. */
+  /** True if the last line reports that the server continued without recording. */
   readonly isIncomplete: boolean;
 }
 
-const CHUNK = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 const NEWLINE = 0x0a;
 
-/** A last line is shorter than this, in bytes. */
-const LONGEST_END = 2 * 1024;
+/** An upper bound on the length of the `end` line. */
+const MAX_END_LINE_BYTES = 2 * 1024;
 
-/** Reads it from an open file; nothing if there is not a single whole line. */
-export function readTraceSoFar(file: number): TraceSoFar | undefined {
-  const length = lastNewline(file, fstatSync(file).size) + 1;
+/** Returns `undefined` if the file has no complete line. */
+export function readExistingTrace(fd: number): ExistingTrace | undefined {
+  const length = lastNewline(fd, fstatSync(fd).size) + 1;
   if (length === 0) return undefined;
-  const end = readAt(file, Math.max(0, length - 1 - LONGEST_END), length - 1);
+  const end = readAt(fd, Math.max(0, length - 1 - MAX_END_LINE_BYTES), length - 1);
   const lastLine = end.subarray(end.lastIndexOf(NEWLINE) + 1).toString();
   return {
-    header: firstLine(file),
+    header: firstLine(fd),
     length,
     chain: SealChain.after(end),
     isIncomplete: lastLine.startsWith('{"end":true') && lastLine.includes('"early":'),
   };
 }
 
-/** The place of the last newline before `end`, or −1. */
-function lastNewline(file: number, end: number): number {
-  for (let to = end; to > 0; to -= CHUNK) {
-    const from = Math.max(0, to - CHUNK);
-    const found = readAt(file, from, to).lastIndexOf(NEWLINE);
-    if (found >= 0) return from + found;
+/** Returns the offset of the last newline before `end`, or −1. */
+function lastNewline(fd: number, end: number): number {
+  for (let to = end; to > 0; to -= CHUNK_BYTES) {
+    const from = Math.max(0, to - CHUNK_BYTES);
+    const index = readAt(fd, from, to).lastIndexOf(NEWLINE);
+    if (index >= 0) return from + index;
   }
   return -1;
 }
 
-function firstLine(file: number): string {
+function firstLine(fd: number): string {
   const chunks: Buffer[] = [];
-  for (let at = 0; ; at += CHUNK) {
-    const chunk = readAt(file, at, at + CHUNK);
+  for (let offset = 0; ; offset += CHUNK_BYTES) {
+    const chunk = readAt(fd, offset, offset + CHUNK_BYTES);
     const end = chunk.indexOf(NEWLINE);
     chunks.push(end < 0 ? chunk : chunk.subarray(0, end));
     if (end >= 0 || chunk.length === 0) return Buffer.concat(chunks).toString();
   }
 }
 
-function readAt(file: number, from: number, to: number): Buffer {
+function readAt(fd: number, from: number, to: number): Buffer {
   const bytes = Buffer.alloc(to - from);
   let length = 0;
   while (length < bytes.length) {
-    const count = readSync(file, bytes, length, bytes.length - length, from + length);
+    const count = readSync(fd, bytes, length, bytes.length - length, from + length);
     if (count === 0) break;
     length += count;
   }
   return bytes.subarray(0, length);
 }
 
-/** Whether its first lines are in another file, as those of a trace that was cut while its server wrote it. */
-export const hasLostBeginning = ({ header, chain }: TraceSoFar): boolean =>
+/** True if the first lines are in another file, as happens when a trace is rotated while its server runs. */
+export const isMissingHeader = ({ header, chain }: ExistingTrace): boolean =>
   chain !== undefined && !header.startsWith(`{"format":"${TRACE_FORMAT}"`);
 
-/** Why a trace so far cannot be gone on with, though it may be that of this server. */
-export function gapAfter(
-  { header, isIncomplete }: TraceSoFar,
-  own: TraceHeader,
+/** Returns why a trace cannot be continued even though it may belong to this server, or `undefined`. */
+export function whyNotResumable(
+  { header, isIncomplete }: ExistingTrace,
+  current: TraceHeader,
 ): string | undefined {
-  if (isIncomplete) return 'misses steps of an earlier run';
-  const { members, ...others } = own;
-  if (members !== undefined && headerOfSame(header, others) !== undefined)
+  if (isIncomplete) return 'is missing steps of an earlier run';
+  const { members, ...others } = current;
+  if (members !== undefined && matchingHeader(header, others) !== undefined)
     return 'is of an earlier release, in which members could not change';
   // A trace is checked against one protocol, from its first step to its last.
-  const all = Object.entries(Object(own.parameters)).filter(([, value]) => value !== undefined);
+  const all = Object.entries(Object(current.parameters)).filter(([, value]) => value !== undefined);
   const known = all.filter(([name]) => header.includes(`"${name}":`));
   const [added] = all.find((each) => !known.includes(each)) ?? [];
-  return added && headerOfSame(header, { ...own, parameters: Object.fromEntries(known) })
+  return added && matchingHeader(header, { ...current, parameters: Object.fromEntries(known) })
     ? `is of an earlier release, whose protocol had no ${added}`
     : undefined;
 }
 
 /**
- * What the first line of a trace says, if it is that of this server with these options. Where members may
- * change, its hosts may be others. It may be of an earlier release.
+ * Parses a header line, and returns it if it belongs to this server with these options. The header may be from an
+ * earlier release and, if membership can change, list different hosts.
  */
-export function headerOfSame(line: string, own: TraceHeader): TraceHeader | undefined {
+export function matchingHeader(line: string, current: TraceHeader): TraceHeader | undefined {
   const identity = ({
     version,
     start,
@@ -226,16 +229,21 @@ export function headerOfSame(line: string, own: TraceHeader): TraceHeader | unde
     ...others
   }: Partial<TraceHeader>) => {
     // Releases write their parameters in different orders.
-    const inOrder = Object.entries(Object(parameters))
+    const sortedParameters = Object.entries(Object(parameters))
       .filter(([, value]) => value !== undefined)
       .sort();
-    return JSON.stringify([hosts[host]?.endPoint, own.members ? [] : hosts, inOrder, others]);
+    return JSON.stringify([
+      hosts[host]?.endPoint,
+      current.members ? [] : hosts,
+      sortedParameters,
+      others,
+    ]);
   };
   try {
     const { seal: _, ...recorded } = JSON.parse(line);
-    const isOfServer =
+    const isResumableVersion =
       recorded.version > TRACE_VERSION && recorded.version <= CONTINUED_TRACE_VERSION;
-    return isOfServer && identity(recorded) === identity(own) ? recorded : undefined;
+    return isResumableVersion && identity(recorded) === identity(current) ? recorded : undefined;
   } catch {
     return undefined;
   }

@@ -16,18 +16,18 @@ const HEADER = {
   start: {},
 };
 
-const QUIET: Io = { receive: () => undefined, readClock: () => 7, send: () => {} };
+const NULL_IO: Io = { receive: () => undefined, readClock: () => 7, send: () => {} };
 
 const linesIn = (path: string): string[] => readFileSync(path, 'utf8').split('\n').slice(0, -1);
 
 describe('recording a trace', () => {
-  test('puts a step into the file when it is flushed, and not before', () => {
+  test('writes steps only when flushed', () => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');
       const writer = TraceWriter.create(path, false);
       writer.begin(HEADER);
       expect(linesIn(path)).toHaveLength(1);
-      const io = writer.watch(QUIET);
+      const io = writer.watch(NULL_IO);
       io.receive();
       io.send('b'.repeat(64), Uint8Array.of(0, 255));
       writer.endStep('act', { n: 1 });
@@ -46,18 +46,18 @@ describe('recording a trace', () => {
     });
   });
 
-  test('says nothing of a step that did not come to its end', () => {
+  test('omits an unfinished step', () => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');
       const writer = TraceWriter.create(path, false);
       writer.begin(HEADER);
-      writer.watch(QUIET).readClock();
+      writer.watch(NULL_IO).readClock();
       writer.close(false);
       expect(linesIn(path)).toHaveLength(1);
     });
   });
 
-  test('leaves no file of a server that did not start', () => {
+  test('removes the file of a server that did not start', () => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');
       const writer = TraceWriter.create(path, false);
@@ -69,7 +69,7 @@ describe('recording a trace', () => {
     });
   });
 
-  test('passes on what the world answers, and what is sent', () => {
+  test('passes all I/O through unchanged', () => {
     withDirectory((directory) => {
       const writer = TraceWriter.create(join(directory, 'x.trace'), false);
       const received = { src: 'a', bytes: Uint8Array.of(1) };
@@ -99,13 +99,15 @@ describe('recording a trace', () => {
     ['state.at is -0', { at: -0 }],
     ['state[0] is undefined', [undefined]],
     ['state is undefined', undefined],
-  ])('stops at a state that JSON cannot carry, and begins with none: %s', (problem, state) => {
+  ])('stops at a non-JSON state, and rejects it as the initial state: %s', (problem, state) => {
     withDirectory((directory) => {
-      const { path, writer, warnings } = begun(directory);
+      const { path, writer, warnings } = startedWriter(directory);
       writer.endStep('act', state);
       writer.endStep('act', {});
       writer.close(true);
-      expect(warnings).toEqual([expect.stringContaining(`${problem}, which JSON cannot carry`)]);
+      expect(warnings).toEqual([
+        expect.stringContaining(`${problem}, which JSON cannot represent`),
+      ]);
       expect(
         linesIn(path)
           .slice(1)
@@ -120,7 +122,7 @@ describe('recording a trace', () => {
     });
   });
 
-  test('takes a state of plain data, and leaves out what is undefined', () => {
+  test('accepts plain data and omits undefined properties', () => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');
       const writer = TraceWriter.create(path, false);
@@ -133,17 +135,19 @@ describe('recording a trace', () => {
   });
 
   test.each<[what: string, step: (writer: TraceWriter) => void]>([
-    ['sends', (writer) => writer.watch(QUIET).send('b', new Uint8Array(2000))],
-    ['has a state', (writer) => writer.endStep('act', 'x'.repeat(4000))],
-  ])('stops at a step that %s too long for a reader, and the host goes on', (_, step) => {
+    ['packet', (writer) => writer.watch(NULL_IO).send('b', new Uint8Array(2000))],
+    ['state', (writer) => writer.endStep('act', 'x'.repeat(4000))],
+  ])('stops at a step whose %s is too long, while the host continues', (_, step) => {
     withDirectory((directory) => {
-      const { path, writer, warnings } = begun(directory, 4000);
+      const { path, writer, warnings } = startedWriter(directory, 4000);
       writer.endStep('act', {});
       expect(writer.hasStopped).toBe(false);
       step(writer);
       expect(writer.hasStopped).toBe(true);
       const sent: unknown[] = [];
-      writer.watch({ ...QUIET, send: (...packet) => sent.push(packet) }).send('b', Uint8Array.of());
+      writer
+        .watch({ ...NULL_IO, send: (...packet) => sent.push(packet) })
+        .send('b', Uint8Array.of());
       expect(sent).toHaveLength(1);
       writer.endStep('act', {});
       writer.close(true);
@@ -157,12 +161,12 @@ describe('recording a trace', () => {
     });
   });
 
-  test('does not let more wait for a flush than fits into memory', () => {
+  test('writes before a flush if the buffer is full', () => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');
       const writer = TraceWriter.create(path, false);
       writer.begin(HEADER);
-      const io = writer.watch(QUIET);
+      const io = writer.watch(NULL_IO);
       for (let step = 0; step < 3; step++) {
         io.send('b', new Uint8Array(4_000_000).fill(step));
         writer.endStep('act', {});
@@ -173,7 +177,7 @@ describe('recording a trace', () => {
     });
   });
 
-  test('keeps a file that exists, unless told otherwise', () => {
+  test('keeps an existing file unless overwrite is set', () => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');
       writeFileSync(path, 'precious');
@@ -184,7 +188,7 @@ describe('recording a trace', () => {
     });
   });
 
-  test('makes the folder of the file, or says why that cannot be', () => {
+  test('creates the parent folder, or reports why it cannot', () => {
     withDirectory((directory) => {
       const trace = join(directory, 'new', 'x.trace');
       TraceWriter.create(trace, false).close(false);
@@ -194,7 +198,7 @@ describe('recording a trace', () => {
     });
   });
 
-  test('of a server that starts again goes on where whole lines end', () => {
+  test('resumes after the last complete line', () => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');
       const run = (writer: TraceWriter, write: number): void => {
@@ -208,14 +212,14 @@ describe('recording a trace', () => {
       TraceWriter.resume(path).discard();
       const kinds = linesIn(path).map((line) => Object.keys(JSON.parse(line))[0]);
       expect(kinds).toEqual(['format', 'action', 'restart', 'action', 'end']);
-      // What was killed before it wrote its first line begins anew.
+      // A trace with a torn header starts from scratch.
       writeFileSync(path, '{"format":"iron');
       run(TraceWriter.resume(path), 0);
       expect(linesIn(path)).toHaveLength(3);
     });
   });
 
-  test('goes on by its own list of hosts where members have changed', () => {
+  test('keeps the recorded host list after a membership change', () => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');
       const [first, second, third] = ['a', 'b', 'c'].map((digit) => digit.repeat(64));
@@ -229,25 +233,29 @@ describe('recording a trace', () => {
       const writer = TraceWriter.create(path, false);
       writer.begin({ ...header, hosts: hosts.slice(0, 2), host: 1 }, 0);
       writer.close(true);
-      const next = TraceWriter.resume(path);
-      next.begin({ ...header, hosts: hosts.slice(1), host: 0 }, 1);
-      const world = next.watch({ receive: () => undefined, readClock: () => 0, send: () => {} });
-      for (const to of [first, second, third]) world.send(to ?? '', Uint8Array.of(1));
-      next.endStep('tell', {});
-      next.close(true);
+      const resumed = TraceWriter.resume(path);
+      resumed.begin({ ...header, hosts: hosts.slice(1), host: 0 }, 1);
+      const watched = resumed.watch({
+        receive: () => undefined,
+        readClock: () => 0,
+        send: () => {},
+      });
+      for (const to of [first, second, third]) watched.send(to ?? '', Uint8Array.of(1));
+      resumed.endStep('send', {});
+      resumed.close(true);
       const { io } = JSON.parse(linesIn(path).at(-2) ?? '');
       expect(io.map(({ dst }: { dst: unknown }) => dst)).toEqual([0, 1, third]);
-      const another = { ...header, hosts, host: 0 };
+      const otherServer = { ...header, hosts, host: 0 };
       const warnings: string[] = [];
-      TraceWriter.resume(path, undefined, (line) => warnings.push(line)).begin(another, 2);
-      expect(warnings).toEqual([expect.stringMatching(/not that of this server/)]);
+      TraceWriter.resume(path, undefined, (line) => warnings.push(line)).begin(otherServer, 2);
+      expect(warnings).toEqual([expect.stringMatching(/belongs to another server/)]);
     });
   });
 
   test.for([
     [{ members: { founders: 3, administrators: [] } }, 'in which members could not change'],
     [{ parameters: { ...HEADER.parameters, forgets: true } }, 'whose protocol had no forgets'],
-  ])('ends where it is of an earlier release: %j', ([added, why]) => {
+  ])('does not resume a trace of an earlier release that lacks %j', ([added, reason]) => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');
       const warnings: string[] = [];
@@ -255,32 +263,32 @@ describe('recording a trace', () => {
       first.begin(HEADER, 0);
       first.close(true);
       const before = readFileSync(path, 'utf8');
-      const next = TraceWriter.resume(path, undefined, (line) => warnings.push(line));
-      next.begin({ ...HEADER, ...added }, 1);
-      next.endStep('act', {});
-      next.close(true);
-      expect(warnings).toEqual([expect.stringContaining(`${why}, so the server`)]);
+      const resumed = TraceWriter.resume(path, undefined, (line) => warnings.push(line));
+      resumed.begin({ ...HEADER, ...added }, 1);
+      resumed.endStep('act', {});
+      resumed.close(true);
+      expect(warnings).toEqual([expect.stringContaining(`${reason}, so the server`)]);
       expect(readFileSync(path, 'utf8')).toBe(before);
     });
   });
 
-  test('leaves a trace of other options alone, and a file that is none', () => {
+  test('does not modify a trace with other options, or a file that is not a trace', () => {
     withDirectory((directory) => {
-      const { path, writer } = begun(directory);
+      const { path, writer } = startedWriter(directory);
       writer.close(true);
-      const others = { ...HEADER, parameters: { hold: 5 } };
+      const otherOptions = { ...HEADER, parameters: { hold: 5 } };
       for (const [header, content] of [
-        [others, readFileSync(path, 'utf8')],
+        [otherOptions, readFileSync(path, 'utf8')],
         [HEADER, 'Dear diary,\n'],
       ] as const) {
         writeFileSync(path, content);
         const warnings: string[] = [];
-        const next = TraceWriter.resume(path, undefined, (line) => warnings.push(line));
-        next.begin(header, 1);
-        next.endStep('act', {});
-        next.close(true);
+        const resumed = TraceWriter.resume(path, undefined, (line) => warnings.push(line));
+        resumed.begin(header, 1);
+        resumed.endStep('act', {});
+        resumed.close(true);
         expect(warnings).toEqual([
-          expect.stringMatching(/not that of this server.* goes on without/),
+          expect.stringMatching(/belongs to another server.* goes on without/),
         ]);
         expect(readFileSync(path, 'utf8')).toBe(content);
       }
@@ -291,18 +299,18 @@ describe('recording a trace', () => {
     ['is missing', (path) => rmSync(path)],
     ['is empty', (path) => truncateSync(path)],
     ['has lost its first line', (path) => writeFileSync(path, `${linesIn(path)[1]}\n`)],
-  ])('begins another file when the one so far %s', (_, harm) => {
+  ])('starts a continuation file if the existing one %s', (_, damage) => {
     withDirectory((directory) => {
-      const { path, writer } = begun(directory);
+      const { path, writer } = startedWriter(directory);
       writer.endStep('act', {});
       writer.close(true);
-      harm(path);
+      damage(path);
       const warnings: string[] = [];
-      const next = TraceWriter.resume(path, undefined, (line) => warnings.push(line));
-      next.begin(HEADER, 7);
-      next.endStep('act', {});
-      next.close(true);
-      expect(warnings).toEqual([expect.stringMatching(/begins anew.*: cat EARLIER LATER/)]);
+      const resumed = TraceWriter.resume(path, undefined, (line) => warnings.push(line));
+      resumed.begin(HEADER, 7);
+      resumed.endStep('act', {});
+      resumed.close(true);
+      expect(warnings).toEqual([expect.stringMatching(/earlier runs.*: cat EARLIER LATER/)]);
       const lines = linesIn(path).map((line) => JSON.parse(line));
       expect(lines.slice(-3)).toMatchObject([
         { restart: 7, start: {} },
@@ -312,9 +320,9 @@ describe('recording a trace', () => {
     });
   });
 
-  test('records on where others have cut the file meanwhile', () => {
+  test('keeps recording after another process truncates the file', () => {
     withDirectory((directory) => {
-      const { path, writer } = begun(directory);
+      const { path, writer } = startedWriter(directory);
       writer.endStep('act', {});
       writer.writeAll();
       truncateSync(path);
@@ -326,18 +334,18 @@ describe('recording a trace', () => {
     });
   });
 
-  test('does not go on where steps of an earlier run are missing', () => {
+  test('does not resume if steps of an earlier run are missing', () => {
     withDirectory((directory) => {
-      const { path, writer } = begun(directory);
+      const { path, writer } = startedWriter(directory);
       writer.endStep('act', Number.NaN);
       writer.close(true);
       const before = readFileSync(path, 'utf8');
       const warnings: string[] = [];
-      const next = TraceWriter.resume(path, undefined, (line) => warnings.push(line));
-      next.begin(HEADER, 1);
-      next.endStep('act', {});
-      next.close(true);
-      expect(warnings).toEqual([expect.stringContaining('misses steps of an earlier run')]);
+      const resumed = TraceWriter.resume(path, undefined, (line) => warnings.push(line));
+      resumed.begin(HEADER, 1);
+      resumed.endStep('act', {});
+      resumed.close(true);
+      expect(warnings).toEqual([expect.stringContaining('is missing steps of an earlier run')]);
       expect(readFileSync(path, 'utf8')).toBe(before);
     });
   });
@@ -350,8 +358,8 @@ describe('recording a trace', () => {
   });
 });
 
-/** A writer that has begun, and what it warns of. */
-function begun(directory: string, maxLine?: number) {
+/** Returns a writer that has written its header, and the list that collects its warnings. */
+function startedWriter(directory: string, maxLine?: number) {
   const path = join(directory, 'x.trace');
   const warnings: string[] = [];
   const writer = TraceWriter.create(path, true, maxLine, (line) => warnings.push(line));
@@ -359,22 +367,22 @@ function begun(directory: string, maxLine?: number) {
   return { path, writer, warnings };
 }
 
-test('the trace is told of a write before it is on disk, with its number', () => {
+test('a write is traced, with its number, before it reaches the disk', () => {
   const events: unknown[] = [];
   const store = {
     position: 6,
     isQuiet: true,
     isLong: false,
     write: (record: unknown) => events.push(record),
-    save: (pieces: unknown) => events.push(pieces),
+    save: (chunks: unknown) => events.push(chunks),
   } as unknown as DurableStore;
   const recorder = { noteWrite: (write: number) => events.push(write) } as TraceWriter;
   const storage = tracedStorage(store, recorder);
   storage.write([Uint8Array.of(1)]);
-  const pieces = [Uint8Array.of(2)].values();
-  storage.save(pieces);
+  const chunks = [Uint8Array.of(2)].values();
+  storage.save(chunks);
   expect(events.slice(0, 2)).toEqual([7, [Uint8Array.of(1)]]);
-  expect(events[2]).toBe(pieces);
+  expect(events[2]).toBe(chunks);
   expect([storage.isQuiet, storage.isLong]).toEqual([true, false]);
   expect(tracedStorage(store, undefined)).toBe(store);
 });

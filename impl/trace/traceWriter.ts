@@ -1,21 +1,19 @@
 /**
  * # Recording a trace
  *
- * Writes down every operation of a host, step by step. What has been recorded since the last flush
- * is written with one call, and the server does so *before* it releases what those steps send. So
- * whatever any host is ever recorded to have received, its sender is recorded to have sent, even if
- * the sender was killed.
+ * Records every I/O operation of a host, step by step. Everything since the last flush is written in one call, *before*
+ * the server releases the packets that those steps sent. So every packet that is recorded as received is also recorded
+ * as sent, even if its sender was killed.
  *
- * Writing leaves it to the system when bytes reach the disk: a trace survives the death of its
- * server, not that of the machine.
+ * The file is not synced to disk: a trace survives a crash of its server, but not of the machine.
  *
- * A durable server that starts again goes on in its trace. What it has written to disk and not yet
- * recorded is found out from the packets that it names before each write.
+ * A durable server continues its trace after a restart. Steps that reached the disk but not the trace are reconstructed
+ * from the packets that are recorded before each write.
  *
- * Its trace may have been moved away meanwhile, or cut. Then it begins another file, which goes on where the first ended.
+ * If the trace was moved or truncated in the meantime, the server starts another file that continues the first.
  *
- * A server that has begun to serve must not end for the sake of its trace, nor stay down if it has served before. When something cannot be
- * recorded, recording stops: the last line then says why, and one warning does.
+ * Tracing must never stop a running server or prevent a restart. When something cannot be recorded, recording stops,
+ * and the reason appears in the last line and in one warning.
  */
 import { closeSync, fstatSync, unlinkSync } from 'node:fs';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -25,18 +23,18 @@ import type { Storage } from '../framework/durable.ts';
 import type { Io, Received } from '../framework/io.ts';
 import type { DurableStore } from '../storage/durableStore.ts';
 import { PayloadWriter } from './payloads.ts';
-import { requireJson, StateWriter } from './stateWriter.ts';
+import { requireJson, StateDeltaWriter } from './stateDeltaWriter.ts';
 import {
+  appendOrRollBack,
   createTraceFile,
-  cutEnd,
-  gapAfter,
-  hasLostBeginning,
-  headerOfSame,
+  isMissingHeader,
+  matchingHeader,
   messageOf,
   openTraceFile,
-  readTraceSoFar,
+  readExistingTrace,
   SealedLines,
-  writeOrCut,
+  truncateBy,
+  whyNotResumable,
 } from './traceFile.ts';
 import {
   COMPACT_TRACE_VERSION,
@@ -47,18 +45,18 @@ import {
   type TraceHeader,
 } from './traceFormat.ts';
 
-/** So many bytes of steps do not wait for the next flush. */
-const MAX_WAITING = 16 * 1024 * 1024;
+/** Beyond this size, buffered steps are written without waiting for a flush. */
+const MAX_BUFFERED_BYTES = 16 * 1024 * 1024;
 
-/** How long steps wait before they are written, at most, in milliseconds. */
-const LATEST_MS = 50;
+/** The maximum time for which a step stays buffered. */
+const MAX_WRITE_DELAY_MS = 50;
 
-/** What a line has besides its operations and its state, and more; also the longest last line. */
-const REST_OF_LINE = 1024;
+/** An upper bound on the size of a line without its operations and state, and on the size of an `end` line. */
+const LINE_OVERHEAD_BYTES = 1024;
 
-/** A place between two lines of the file, where a last line can be written. */
+/** A line boundary in the file, at which an `end` line can be written. */
 interface Mark {
-  /** Bytes before it, all of them whole lines. */
+  /** The offset in bytes. */
   readonly length: number;
   readonly steps: number;
   readonly checksum: number;
@@ -66,19 +64,19 @@ interface Mark {
 
 export class TraceWriter {
   readonly #path: string;
-  readonly #file: number;
+  readonly #fd: number;
   readonly #maxLine: number;
   readonly #warn: (line: string) => void;
-  /** Whether the server has run before, so that the file is not its own to remove. */
+  /** True if the server has run before, in which case the file must not be removed. */
   readonly #isResumed: boolean;
   #payloads = new PayloadWriter();
-  #states = new StateWriter();
+  #states = new StateDeltaWriter();
   readonly #nameOf = new Map<EndPoint, string>();
-  /** Whole lines that are not in the file yet. */
+  /** Complete lines that are not in the file yet. */
   readonly #lines = new SealedLines();
-  /** The operations of the step that is being taken. */
+  /** The operations of the current step. */
   #io = '';
-  /** The source of the packet that this step has received, and what the trace says of its payload. */
+  /** The source and the encoded payload of the packet that the current step received. */
   #packet: readonly [src: EndPoint, payload: string] | undefined;
   /** Whether steps that are not in the file yet have sent anything. */
   #hasSent = false;
@@ -86,26 +84,28 @@ export class TraceWriter {
   /** Steps since the server's start. */
   #steps = 0;
   #hasStopped = false;
-  /** The end of the file, and places before it; from the first one on there is room for a line. */
+  /**
+   * Recent line boundaries, up to the end of the file. Truncating to the first frees enough space for an `end` line.
+   */
   readonly #marks: Mark[] = [];
 
   private constructor(
     path: string,
-    file: number,
+    fd: number,
     maxLine: number,
     warn: (line: string) => void,
     isResumed = false,
   ) {
     this.#path = path;
-    this.#file = file;
+    this.#fd = fd;
     this.#maxLine = maxLine;
     this.#warn = warn;
     this.#isResumed = isResumed;
   }
 
   /**
-   * Creates the file. Throws a {@link UsageError} if it cannot or if the file exists, unless
-   * `overwrite`. `warn` is told if recording stops.
+   * Creates the file. Throws a {@link UsageError} on failure, or if it exists and `overwrite` is false. `warn` is
+   * called if recording stops.
    */
   static create(
     path: string,
@@ -117,8 +117,8 @@ export class TraceWriter {
   }
 
   /**
-   * Opens the trace of a durable server that has run before, or goes on in a new file if there is none. Throws a
-   * {@link UsageError} if it cannot.
+   * Opens the trace of a restarted durable server, or a new file if it is missing. Throws a {@link UsageError} on
+   * failure.
    */
   static resume(
     path: string,
@@ -129,95 +129,103 @@ export class TraceWriter {
   }
 
   /**
-   * Writes the first line, or that the server has started again; `start` is its state. Throws a
-   * TypeError that names the field if JSON cannot carry the parameters or the state, and a
-   * {@link UsageError} if the file cannot take it at the server's first start. Later the server goes on without
-   * recording. A durable server tells the number of its latest `write` to disk.
+   * Writes the header, or a `restart` line. `header.start` is the server's state, and `write` is the number of a
+   * durable server's latest disk write.
+   *
+   * Throws a TypeError that names the field if JSON cannot represent the parameters or the state. If the file cannot be
+   * written, throws a {@link UsageError} at the first start; after a restart, recording is disabled instead.
    */
   begin(header: Omit<TraceHeader, 'format' | 'version'>, write = 0): void {
     requireJson('parameters', header.parameters);
     requireJson('start', header.start);
-    const first: TraceHeader = { format: TRACE_FORMAT, version: COMPACT_TRACE_VERSION, ...header };
-    const soFar = this.#isResumed ? readTraceSoFar(this.#file) : undefined;
-    const gap = soFar && gapAfter(soFar, first);
+    const fullHeader: TraceHeader = {
+      format: TRACE_FORMAT,
+      version: COMPACT_TRACE_VERSION,
+      ...header,
+    };
+    const existing = this.#isResumed ? readExistingTrace(this.#fd) : undefined;
+    const problem = existing && whyNotResumable(existing, fullHeader);
     let { hosts } = header;
-    if (gap !== undefined) {
-      this.#giveUp(gap);
-    } else if (soFar === undefined ? this.#isResumed && write > 0 : hasLostBeginning(soFar)) {
+    if (problem !== undefined) {
+      this.#disable(problem);
+    } else if (existing === undefined ? this.#isResumed && write > 0 : isMissingHeader(existing)) {
       this.#warn(
-        `WARNING - Trace file ${this.#path} begins anew, though this server has run before; to check it, put it `
-          + 'behind the earlier file: cat EARLIER LATER > WHOLE',
+        `WARNING - Trace file ${this.#path} does not include the earlier runs of this server; to check it, append it `
+          + 'to the earlier file: cat EARLIER LATER > WHOLE',
       );
-      this.#addFirst({ ...first, version: CONTINUED_TRACE_VERSION, restart: write }, soFar?.length);
-    } else if (soFar === undefined) {
-      this.#addFirst(first);
+      this.#writeFirstLine(
+        { ...fullHeader, version: CONTINUED_TRACE_VERSION, restart: write },
+        existing?.length,
+      );
+    } else if (existing === undefined) {
+      this.#writeFirstLine(fullHeader);
     } else {
-      const recorded = soFar.chain && headerOfSame(soFar.header, first);
+      const recorded = existing.chain && matchingHeader(existing.header, fullHeader);
       if (recorded === undefined) {
-        this.#giveUp('is not that of this server with these options');
+        this.#disable('belongs to another server or was recorded with other options');
         return;
       }
       const isCompact = recorded.version >= COMPACT_TRACE_VERSION;
       this.#payloads = new PayloadWriter(isCompact);
-      this.#states = new StateWriter(isCompact);
+      this.#states = new StateDeltaWriter(isCompact);
       ({ hosts } = recorded);
-      this.#lines.checksum = soFar.chain?.checksum ?? 0;
-      this.#addFirst({ restart: write, state: header.start }, soFar.length);
+      this.#lines.checksum = existing.chain?.checksum ?? 0;
+      this.#writeFirstLine({ restart: write, state: header.start }, existing.length);
     }
     for (const [index, { endPoint }] of hosts.entries()) this.#nameOf.set(endPoint, `${index}`);
   }
 
-  /** Writes the first line of a run, at this place of the file. */
-  #addFirst(content: object, length = 0): void {
+  /** Truncates the file to `length` and writes the first line of a run. */
+  #writeFirstLine(content: object, length = 0): void {
     this.#lines.add(JSON.stringify(content).slice(0, -1));
     const line = this.#lines.take();
     try {
-      cutEnd(this.#file, fstatSync(this.#file).size - length);
-      writeOrCut(this.#file, line);
+      truncateBy(this.#fd, fstatSync(this.#fd).size - length);
+      appendOrRollBack(this.#fd, line);
     } catch (error) {
       if (this.#isResumed) {
-        this.#giveUp(`could not be written (${messageOf(error)})`);
+        this.#disable(`could not be written (${messageOf(error)})`);
         return;
       }
       throw new UsageError(
         `Could not write to trace file ${this.#path}: ${messageOf(error)}; `
-          + 'make room, or start without trace=',
+          + 'free some disk space, or start without trace=',
       );
     }
     this.#mark(length + line.length);
   }
 
-  /** Records nothing of this run. */
-  #giveUp(why: string): void {
+  /** Disables recording for this run. */
+  #disable(reason: string): void {
     this.#hasStopped = true;
     this.#warn(
-      `WARNING - Trace file ${this.#path} ${why}, so the server goes on without recording`,
+      `WARNING - Trace file ${this.#path} ${reason}, so the server goes on without recording`,
     );
   }
 
-  /** Whether there is no more to record, because something could not be recorded. */
+  /** True if recording has stopped because of an error. */
   get hasStopped(): boolean {
     return this.#hasStopped;
   }
 
-  /** The same world, but what is done to it is recorded as part of the step that is being taken. */
+  /** Wraps `io` so that its operations are recorded as part of the current step. */
   watch(io: Io): Io {
     return {
       receive: () => {
         const received = io.receive();
         if (received) {
           const { src, bytes } = received;
-          this.#packet = [src, this.#notePacket('"R","src"', src, bytes)];
-        } else this.#note('{"op":"T"},');
+          this.#packet = [src, this.#recordPacket('"R","src"', src, bytes)];
+        } else this.#recordOperation('{"op":"T"},');
         return received;
       },
       readClock: () => {
         const now = io.readClock();
-        this.#note(`{"op":"C","now":${JSON.stringify(now)}},`);
+        this.#recordOperation(`{"op":"C","now":${JSON.stringify(now)}},`);
         return now;
       },
       send: (dst, bytes) => {
-        this.#notePacket('"S","dst"', dst, bytes);
+        this.#recordPacket('"S","dst"', dst, bytes);
         this.#hasSent = true;
         io.send(dst, bytes);
       },
@@ -225,56 +233,58 @@ export class TraceWriter {
   }
 
   /**
-   * The step is over. A state consists of records, arrays, texts, finite numbers, booleans and
-   * null, and where a record has `undefined`, the trace has nothing. Recording stops if JSON cannot
-   * carry it, or if the step is too long.
+   * Completes the current step. `state` may contain records, arrays, strings, finite numbers, booleans and null;
+   * `undefined` properties are omitted. Recording stops if JSON cannot represent the state, or if the step is too long.
    */
   endStep(action: string, state: unknown): void {
     if (this.#hasStopped) return;
-    let after: string;
+    let stateJson: string;
     try {
-      after = this.#states.textOf(state);
+      stateJson = this.#states.encode(state);
     } catch (error) {
       this.#stop(messageOf(error));
       return;
     }
     // A character takes at most three bytes.
-    if (!this.#hasRoomFor(3 * after.length)) return;
+    if (!this.#ensureFits(3 * stateJson.length)) return;
     const io = this.#io.slice(0, -1);
     this.#io = '';
     this.#packet = undefined;
-    this.#add(`{"action":${JSON.stringify(action)},"io":[${io}],${after}`);
+    this.#add(`{"action":${JSON.stringify(action)},"io":[${io}],${stateJson}`);
     this.#steps++;
   }
 
   /**
-   * A durable host is about to write to disk, under this number, what these packets change; or, where
-   * none are given, what its present step changes. All steps before that are in the file then.
+   * Records that a durable host is about to make disk write number `write`, with the effects of `packets` or, if there
+   * are none, of the current step. Also writes all earlier steps to the file.
    */
   noteWrite(write: number, packets: readonly Received[] = []): void {
-    const length = packets.reduce((sum, { bytes }) => sum + 2 * bytes.length + REST_OF_LINE, 0);
-    if (this.#hasRoomFor(length)) {
-      // Of the packet of the present step, whose line follows, it says the same as that line.
-      const present = packets.length === 0 && this.#packet ? [this.#packet] : [];
-      const others = packets.map(({ src, bytes }) => [src, this.#payloads.textOf(bytes)] as const);
-      const named = [...present, ...others].map(
-        ([src, payload]) => `{"src":${this.#party(src)},${payload}}`,
+    const length = packets.reduce(
+      (sum, { bytes }) => sum + 2 * bytes.length + LINE_OVERHEAD_BYTES,
+      0,
+    );
+    if (this.#ensureFits(length)) {
+      // Encode the current step's packet exactly as in that step's line, which follows.
+      const current = packets.length === 0 && this.#packet ? [this.#packet] : [];
+      const others = packets.map(({ src, bytes }) => [src, this.#payloads.encode(bytes)] as const);
+      const encoded = [...current, ...others].map(
+        ([src, payload]) => `{"src":${this.#formatParty(src)},${payload}}`,
       );
-      this.#add(`{"write":${write},"packets":[${named}]`);
+      this.#add(`{"write":${write},"packets":[${encoded}]`);
     }
     this.writeAll();
   }
 
   /**
-   * Called before anything that the steps have sent leaves the server. Steps that have sent nothing may be written
-   * a moment later, with others.
+   * Must be called before any sent packet leaves the server. Steps that sent nothing may be written slightly later, in
+   * a batch.
    */
   flush(): void {
     if (this.#hasSent) this.writeAll();
-    else this.#timer ??= setTimeout(() => this.writeAll(), LATEST_MS).unref();
+    else this.#timer ??= setTimeout(() => this.writeAll(), MAX_WRITE_DELAY_MS).unref();
   }
 
-  /** Writes the steps recorded since the last time. If the file cannot take them, it ends there. */
+  /** Writes all buffered steps. If that fails, the trace ends early. */
   writeAll(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -282,7 +292,7 @@ export class TraceWriter {
     if (this.#lines.length === 0) return;
     const bytes = this.#lines.take();
     try {
-      writeOrCut(this.#file, bytes);
+      appendOrRollBack(this.#fd, bytes);
     } catch (error) {
       this.#stop(messageOf(error));
       return;
@@ -290,35 +300,35 @@ export class TraceWriter {
     this.#mark(this.#end.length + bytes.length);
   }
 
-  /** Writes the rest and, if all went well, that nothing follows; then closes the file. */
-  close(ended: boolean): void {
-    if (ended && !this.#hasStopped) this.#add(`{"end":true,"steps":${this.#steps}`);
+  /** Writes the buffered steps and, after a clean shutdown, the `end` line. Then closes the file. */
+  close(isCleanShutdown: boolean): void {
+    if (isCleanShutdown && !this.#hasStopped) this.#add(`{"end":true,"steps":${this.#steps}`);
     this.writeAll();
-    closeSync(this.#file);
+    closeSync(this.#fd);
   }
 
-  /** Closes the file and removes it: the server has not started, and will be started again. */
+  /** Closes the file after a failed start, and removes it if it is new, so that the start can be retried. */
   discard(): void {
-    const isOwn = !this.#isResumed && fstatSync(this.#file).isFile();
-    closeSync(this.#file);
-    if (isOwn) unlinkSync(this.#path);
+    const isRemovable = !this.#isResumed && fstatSync(this.#fd).isFile();
+    closeSync(this.#fd);
+    if (isRemovable) unlinkSync(this.#path);
   }
 
-  /** The end of what is in the file. */
+  /** The mark at the end of the file. */
   get #end(): Mark {
     return this.#marks.at(-1) ?? { length: 0, steps: 0, checksum: 0 };
   }
 
-  /** Remembers the end of the file, now that it is there. */
+  /** Records the new end of the file after a successful write. */
   #mark(length: number): void {
     const marks = this.#marks;
     marks.push({ length, steps: this.#steps, checksum: this.#lines.checksum });
-    while (length - (marks[1]?.length ?? length) >= REST_OF_LINE) marks.shift();
+    while (length - (marks[1]?.length ?? length) >= LINE_OVERHEAD_BYTES) marks.shift();
   }
 
   /**
-   * Ends the trace early. If there is no room for a last line, it takes the place of the last steps:
-   * without it a reader could not tell why other hosts received what this one did not record sending.
+   * Ends the trace early. If the `end` line does not fit, it replaces the last steps: without it, a reader could not
+   * explain why other hosts received packets that this trace never sent.
    */
   #stop(reason: string): void {
     if (this.#hasStopped) return;
@@ -328,7 +338,7 @@ export class TraceWriter {
     this.#io = '';
     const early = oneLine(reason);
     const [first = this.#end] = this.#marks;
-    const written = [this.#end, first].find((mark) => this.#endAt(mark, early));
+    const written = [this.#end, first].find((mark) => this.#writeEndAt(mark, early));
     const { steps } = written ?? this.#end;
     this.#warn(
       `WARNING - Trace file ${this.#path} ends after ${steps} steps, and the server goes on without `
@@ -336,13 +346,13 @@ export class TraceWriter {
     );
   }
 
-  /** Writes the last line at this place; says whether it is there. */
-  #endAt({ length, steps, checksum }: Mark, early: string): boolean {
+  /** Writes the `end` line at a mark. Returns true on success. */
+  #writeEndAt({ length, steps, checksum }: Mark, early: string): boolean {
     const end = JSON.stringify({ end: true, steps, early }).slice(0, -1);
     const line = Buffer.from(`${new SealChain(checksum).seal(end)}\n`);
     try {
-      cutEnd(this.#file, this.#end.length - length);
-      writeOrCut(this.#file, line);
+      truncateBy(this.#fd, this.#end.length - length);
+      appendOrRollBack(this.#fd, line);
       return true;
     } catch {
       return false;
@@ -351,39 +361,42 @@ export class TraceWriter {
 
   /** Adds a line for a JSON object whose closing brace is left off. */
   #add(content: string): void {
-    if (this.#lines.length + content.length > MAX_WAITING) this.writeAll();
+    if (this.#lines.length + content.length > MAX_BUFFERED_BYTES) this.writeAll();
     if (!this.#hasStopped) this.#lines.add(content);
   }
 
-  /** Adds an operation to the step that is being taken. */
-  #note(operation: string): void {
-    if (this.#hasRoomFor(operation.length)) this.#io += operation;
+  /** Adds an operation to the current step. */
+  #recordOperation(operation: string): void {
+    if (this.#ensureFits(operation.length)) this.#io += operation;
   }
 
-  /** Gives what it says of the payload. */
-  #notePacket(operation: string, party: EndPoint, bytes: Uint8Array): string {
-    if (!this.#hasRoomFor(2 * bytes.length)) return '';
-    const payload = this.#payloads.textOf(bytes);
-    this.#io += `{"op":${operation}:${this.#party(party)},${payload}},`;
+  /** Adds a receive or a send to the current step. Returns the encoded payload. */
+  #recordPacket(operation: string, party: EndPoint, bytes: Uint8Array): string {
+    if (!this.#ensureFits(2 * bytes.length)) return '';
+    const payload = this.#payloads.encode(bytes);
+    this.#io += `{"op":${operation}:${this.#formatParty(party)},${payload}},`;
     return payload;
   }
 
-  /** Whether this number of bytes can be added to the step. A longer line could not be read. */
-  #hasRoomFor(bytes: number): boolean {
+  /**
+   * Returns true if `bytes` more fit into the current line. Otherwise stops recording, since a longer line could not be
+   * read.
+   */
+  #ensureFits(bytes: number): boolean {
     if (this.#hasStopped) return false;
-    if (this.#io.length + bytes + REST_OF_LINE <= this.#maxLine) return true;
+    if (this.#io.length + bytes + LINE_OVERHEAD_BYTES <= this.#maxLine) return true;
     this.#stop(`a step of more than ${this.#maxLine} bytes is too long for a trace`);
     return false;
   }
 
-  #party(endPoint: EndPoint): string {
+  #formatParty(endPoint: EndPoint): string {
     return this.#nameOf.get(endPoint) ?? JSON.stringify(endPoint);
   }
 }
 
 /**
- * Before anything is written to disk, the trace is told what it comes from. So no more than that can
- * be on disk without being in the trace.
+ * Wraps a store so that the cause of each write is traced first. Only the steps announced in this way can be on disk
+ * without being in the trace.
  */
 export function tracedStorage(store: DurableStore, recorder: TraceWriter | undefined): Storage {
   if (recorder === undefined) return store;
@@ -398,6 +411,6 @@ export function tracedStorage(store: DurableStore, recorder: TraceWriter | undef
     get isLong() {
       return store.isLong;
     },
-    save: (pieces, done) => store.save(pieces, done),
+    save: (chunks, done) => store.save(chunks, done),
   };
 }

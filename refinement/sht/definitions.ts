@@ -1,9 +1,9 @@
 /**
  * # Definitions for the invariants
  *
- * What it means to be in a range, to own keys by a map, or to be an administrator: each in its simplest form, however
- * slow. The protocol has functions for the same. An invariant that called them would share their mistakes, so
- * invariants import only types and constants from the protocol. The linter refuses anything else.
+ * Range membership, key ownership and administrator rights, each defined in its simplest form, however slow. The
+ * protocol has equivalent functions, but an invariant that called them would share their bugs. So invariants import
+ * only types and constants from the protocol, which the linter enforces.
  */
 import type { Constants } from '../../protocol/sht/configuration.ts';
 import type { DelegationMap } from '../../protocol/sht/delegationMap.ts';
@@ -42,23 +42,23 @@ export const isAdministrator = (
   id: EndPoint,
 ): boolean => administrators === undefined || administrators.includes(id);
 
-/** The host that an order means by a name: an alias, or the host's own name. */
-export const hostNamed = ({ aliases }: Configured<'aliases'>, name: EndPoint): EndPoint =>
+/** Returns the host that `name` is an alias of, or `name` itself. */
+export const resolveAlias = ({ aliases }: Configured<'aliases'>, name: EndPoint): EndPoint =>
   aliases?.get(name) ?? name;
 
 const EMPTY = OrderedMap.empty<Value>();
-const BYTES = new WeakMap<OrderedMap<Value>, number>();
+const VALUE_BYTES_CACHE = new WeakMap<OrderedMap<Value>, number>();
 
-/** The total length of the values in a table. It is found faster if that of a similar table is known. */
+/** The total length of the values in a table. Computed incrementally if the total of `similar` is cached. */
 export function valueBytes(table: OrderedMap<Value>, similar = EMPTY): number {
-  const known = BYTES.get(table);
-  if (known !== undefined) return known;
-  const from = BYTES.has(similar) ? similar : EMPTY;
-  let bytes = BYTES.get(from) ?? 0;
-  for (const key of from.differences(table)) {
-    bytes += (table.get(key)?.length ?? 0) - (from.get(key)?.length ?? 0);
+  const cached = VALUE_BYTES_CACHE.get(table);
+  if (cached !== undefined) return cached;
+  const base = VALUE_BYTES_CACHE.has(similar) ? similar : EMPTY;
+  let bytes = VALUE_BYTES_CACHE.get(base) ?? 0;
+  for (const key of base.differences(table)) {
+    bytes += (table.get(key)?.length ?? 0) - (base.get(key)?.length ?? 0);
   }
-  BYTES.set(table, bytes);
+  VALUE_BYTES_CACHE.set(table, bytes);
   return bytes;
 }
 
@@ -69,8 +69,8 @@ export function bytesOf(content: Content): number {
 }
 
 /**
- * What a host remembers of a peer. With an unknown client, numbers begin after `forgotten`; with an unknown host, at
- * one.
+ * A host's state for a peer. Sequence numbers start after `forgotten` for an unknown client, and at 1 for an unknown
+ * host.
  */
 export function peerOf(
   { constants, peers, forgotten }: Pick<Host, 'constants' | 'peers' | 'forgotten'>,
@@ -80,5 +80,5 @@ export function peerOf(
   return peers.get(id) ?? { accepted: last, acked: last, unacked: [], unackedBytes: 0 };
 }
 
-/** The highest number sent to a peer; numbers have no gaps. */
+/** The highest sequence number sent to a peer. Sequence numbers have no gaps. */
 export const lastSent = ({ acked, unacked }: Peer): number => acked + unacked.length;

@@ -182,7 +182,7 @@ describe('the administrators’ program', () => {
     expect((await admin('move', '10', '20', '2')).stdout).toMatch(/nothing to do/);
     const rebalanced = await admin('rebalance');
     expect(rebalanced.code).toBe(1);
-    expect(rebalanced.stderr).toMatch(/cannot tell its keys/);
+    expect(rebalanced.stderr).toMatch(/cannot report its keys/);
   });
 });
 

@@ -6,11 +6,11 @@ import { parseKeyValues, wordsFirst } from '../../../impl/commandLine/keyValue.t
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { readServiceIdentity, type ServiceIdentity } from '../../../impl/identity/identity.ts';
 import { type ArrangeOptions, ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
-import type { Arrangement } from '../../../impl/sht/client/arranging.ts';
+import type { Arrangement } from '../../../impl/sht/client/arrange.ts';
 import { OrderRefusedError, SilentHostError } from '../../../impl/sht/client/errors.ts';
+import type { MoveTarget } from '../../../impl/sht/client/keyLayout.ts';
 import { KEY_INF, type KeyRange } from '../../../impl/sht/client/messages.ts';
-import { KEYS_ASKED_FOR } from '../../../impl/sht/client/originalMoves.ts';
-import type { Target } from '../../../impl/sht/client/survey.ts';
+import { MAX_PROBED_KEYS } from '../../../impl/sht/client/originalMoves.ts';
 import {
   administrate as administrateAny,
   CHANGE_OPTIONS,
@@ -65,7 +65,7 @@ export function move(args: readonly string[]): Promise<ExitCode> {
 /** Hosts that run in the original's way do not tell how many keys are left. */
 async function moveAsOriginal(
   administrator: ShtAdministrator,
-  target: Target,
+  target: MoveTarget,
   options: Options,
 ): Promise<ExitCode> {
   const pieces = await administrator.moveAsOriginal(target, {
@@ -86,9 +86,9 @@ async function moveAsOriginal(
 
 /** What is known of a range of which nothing had to move. */
 const whatIsThere = ({ low, high }: KeyRange): string =>
-  high - low <= KEYS_ASKED_FOR
+  high - low <= MAX_PROBED_KEYS
     ? 'all these keys already; nothing to do'
-    : `each of the ${showCount(KEYS_ASKED_FOR)} keys that it was asked for, spread evenly over the range, `
+    : `each of the ${showCount(MAX_PROBED_KEYS)} keys that it was asked for, spread evenly over the range, `
       + "so nothing was moved. Hosts that run in the original's way do not tell whether keys between "
       + 'these are elsewhere; to be sure, give a smaller range';
 

@@ -4,10 +4,10 @@
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import type { ServiceIdentity } from '../../../impl/identity/identity.ts';
-import type { Arrangement } from '../../../impl/sht/client/arranging.ts';
+import type { Arrangement } from '../../../impl/sht/client/arrange.ts';
 import type { SilentHostError } from '../../../impl/sht/client/errors.ts';
+import { type HostReport, mergeReports, type Segment } from '../../../impl/sht/client/keyLayout.ts';
 import { KEY_INF, type KeyRange } from '../../../impl/sht/client/messages.ts';
-import { type HostReport, putTogether, type Segment } from '../../../impl/sht/client/survey.ts';
 
 /** What each host says, or why it says nothing. */
 export interface Table {
@@ -73,7 +73,7 @@ function describeOrders({ reports }: Table, names: readonly string[]): readonly 
 }
 
 const segmentsOf = ({ reports }: Table): readonly Segment[] | undefined =>
-  putTogether(
+  mergeReports(
     reports.map((report) =>
       report instanceof Error ? { keys: 0, own: [], orders: [], samples: [] } : report,
     ),

@@ -89,7 +89,9 @@ describe('a client of the hash table', () => {
     const args = [administered.serviceFile, 'workload=f', 'sleep=0'];
     const refused = await ironfleet('sht-client', ...args);
     expect(refused.code).toBe(1);
-    expect(refused.stderr).toContain('refused the order: only an administrator may move keys');
+    expect(refused.stderr).toContain(
+      'rejected the shard command: only an administrator may move keys',
+    );
     const key = `key=${administered.administratorFile(1)}`;
     const done = await ironfleet('sht-client', ...args.slice(0, 2), 'sleep=1', key);
     expect(done).toMatchObject({ code: 0, stderr: '' });

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { BEGINNING } from '../../../impl/trace/payloads.ts';
+import { PREFIX_BYTES } from '../../../impl/trace/payloads.ts';
 import { TraceWriter } from '../../../impl/trace/traceWriter.ts';
 import { endPoint, RecordedLock } from '../../testing/recordedHosts.ts';
 import { forge, linesOf, withDirectory } from '../../testing/traces.ts';
@@ -93,7 +93,7 @@ describe('a trace that does not repeat itself', () => {
       writer.begin(HEADER);
       const io = writer.watch({ receive: () => undefined, readClock: () => 0, send: () => {} });
       const proposal = new Uint8Array(10_000);
-      const vote = Uint8Array.from(proposal).fill(1, 0, BEGINNING);
+      const vote = Uint8Array.from(proposal).fill(1, 0, PREFIX_BYTES);
       for (const bytes of [proposal, proposal, vote, vote, vote]) io.send(endPoint('b'), bytes);
       writer.endStep('act', {});
       writer.close(true);

@@ -3,7 +3,7 @@
  *
  * Gives the whole payloads and states of its steps, which have to come in their order.
  */
-import { BEGINNING, RecentPayloads } from '../../../impl/trace/payloads.ts';
+import { PREFIX_BYTES, RecentPayloads } from '../../../impl/trace/payloads.ts';
 
 /** A payload as a trace has it: perhaps only its beginning, and its length in bytes. */
 interface Written {
@@ -28,7 +28,7 @@ export class Expansion {
       return bytes;
     }
     const known = this.#payloads.get(again);
-    if (known === undefined || bytes.length !== 2 * BEGINNING) return undefined;
+    if (known === undefined || bytes.length !== 2 * PREFIX_BYTES) return undefined;
     return known.startsWith(bytes) ? known : bytes + known.slice(bytes.length);
   }
 

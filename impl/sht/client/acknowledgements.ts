@@ -1,11 +1,11 @@
 /**
- * # What is accepted of a host, and acknowledged
+ * # Delayed acknowledgements
  *
- * A host's answers are accepted in the order of their numbers. They are acknowledged several at a
- * time: one acknowledgement is for all numbers up to its own. What a client asks next may carry it.
+ * A client accepts a host's answers in sequence number order. Acknowledgements are cumulative, so one covers several
+ * answers. It may be piggybacked on the next request.
  */
 
-/** So many answers, or bytes of them, are acknowledged together, and none waits for longer. */
+/** An acknowledgement is due after this many answers, bytes or milliseconds. */
 const ACK_EVERY = 64;
 const ACK_BYTES = 256 * 1024;
 const ACK_MS = 100;
@@ -17,61 +17,60 @@ export class Acknowledgements {
   #acknowledged = 0;
   #bytes = 0;
   #due = NEVER;
-  /** The highest number that has come, in order or not. */
+  /** The highest sequence number received, in order or not. */
   #highest = 0;
 
-  /** The last number that was accepted. */
+  /** The last sequence number accepted. */
   get accepted(): number {
     return this.#accepted;
   }
 
-  /** When to acknowledge. */
+  /** The time at which the next acknowledgement is due. */
   get due(): number {
     return this.#due;
   }
 
   /** Whether anything has been accepted since the last acknowledgement. */
-  get isLate(): boolean {
+  get isPending(): boolean {
     return this.#acknowledged < this.#accepted;
   }
 
-  /** Whether a host that is told nothing else should be told now. */
-  get isMuch(): boolean {
+  /** True if so much is unacknowledged that an acknowledgement should be sent now, unless it can be piggybacked. */
+  get isOverThreshold(): boolean {
     return this.#accepted - this.#acknowledged >= ACK_EVERY || this.#bytes >= ACK_BYTES;
   }
 
-  /** Whether a later answer has come than the next one. */
-  get isMissing(): boolean {
+  /** True if an answer has arrived while an earlier one is missing. */
+  get hasGap(): boolean {
     return this.#highest > this.#accepted;
   }
 
-  /** All numbers up to this one have been accepted and acknowledged. */
-  startAfter(number: number): void {
-    this.#accepted = number;
-    this.#acknowledged = number;
-    this.#highest = number;
+  /** Resets the state: all answers up to `seqno` count as accepted and acknowledged. */
+  startAfter(seqno: number): void {
+    this.#accepted = seqno;
+    this.#acknowledged = seqno;
+    this.#highest = seqno;
     this.#bytes = 0;
     this.#due = NEVER;
   }
 
-  /** An answer has come before the next one. */
-  noteEarly(number: number): void {
-    this.#highest = Math.max(this.#highest, number);
+  recordOutOfOrder(seqno: number): void {
+    this.#highest = Math.max(this.#highest, seqno);
   }
 
-  /** All up to this number are accepted, the last ones in a message of this many bytes. */
-  accept(number: number, bytes: number, now: number): void {
-    this.#accepted = number;
+  /** Accepts all answers up to `seqno`. `bytes` is the size of the message that carried them. */
+  accept(seqno: number, bytes: number, now: number): void {
+    this.#accepted = seqno;
     this.#bytes += bytes;
     if (this.#due === NEVER) this.#due = now + ACK_MS;
   }
 
-  /** Something was sent again that had been accepted: its acknowledgement is lost or late. */
-  hasten(now: number): void {
+  /** Called on a duplicate answer, which shows that its acknowledgement was lost or is late. */
+  makeDue(now: number): void {
     this.#due = now;
   }
 
-  /** The number to acknowledge, which is to be sent at once. */
+  /** Returns the sequence number to acknowledge. The caller must send it immediately. */
   take(): number {
     this.#acknowledged = this.#accepted;
     this.#bytes = 0;
@@ -79,8 +78,8 @@ export class Acknowledgements {
     return this.#accepted;
   }
 
-  /** There is no connection to send it over; the next one begins with an acknowledgement. */
-  putOff(): void {
+  /** Called while disconnected. The next connection starts with an acknowledgement. */
+  defer(): void {
     this.#due = NEVER;
   }
 }

@@ -6,16 +6,15 @@
  *     await administrator.arrange([{ range: { low: 0n, high: 1000n }, recipient: 2 }]);
  *     administrator.close();
  *
- * Sees where keys are, and has them moved: it orders each host that has some of them to hand them to
- * their recipient, and looks again and again until they are there. The program need
- * not stay: hosts carry orders out by themselves. And whatever was moved already, nothing is lost when
- * the same is asked again.
+ * Finds out where keys are, and moves them. It sends a shard command to each host that owns some of the keys, then
+ * polls until they have arrived. The program may exit early, because hosts finish their commands by themselves.
+ * Repeating a move is safe, however far it got.
  *
- * The key of an administrator persists, and with it the numbers of what was said under it. So under
- * such a key hosts are asked first where they are. Two programs must not use one at the same time.
+ * An administrator's key persists, and so do the sequence numbers that hosts keep for it. A session with such a key
+ * therefore starts by fetching them. Two programs must not use the same key concurrently.
  *
- * Hosts that run in the original's way do not tell what they have, so there is no survey of them and
- * no arrangement; {@link ShtAdministrator.moveAsOriginal} has their keys moved.
+ * Hosts in compatible mode do not report their keys, so they can be neither polled nor rebalanced. Use
+ * {@link ShtAdministrator.moveAsOriginal} to move their keys.
  */
 import { type AdministratorOptions, requireAdministrator } from '../../client/caller.ts';
 import { nonce } from '../../framework/nonce.ts';
@@ -24,43 +23,42 @@ import {
   requireServiceType,
   type ServiceIdentity,
 } from '../../identity/identity.ts';
-import { type Arrangement, type ArrangeOptions, arrange, type Progress } from './arranging.ts';
+import { type Arrangement, type ArrangeOptions, arrange, type MoveProgress } from './arrange.ts';
 import { OrderRefusedError, SilentHostError } from './errors.ts';
-import { type Asked, askOne, orderOne, ShtHosts } from './hosts.ts';
+import { type HostResponse, requestFromHost, ShtHosts, sendShardCommand } from './hosts.ts';
+import {
+  evenTargets,
+  type HostReport,
+  isEven,
+  type KeyLayout,
+  type MoveTarget,
+  mergeReports,
+  overlapOf,
+  reportOf,
+} from './keyLayout.ts';
 import {
   getRequest,
   KEY_INF,
   type KeyRange,
   type Reason,
   type Status,
-  shardOrder,
+  shardCommand,
   statusRequest,
 } from './messages.ts';
 import { moveAsOriginal, type OriginalMoveOptions } from './originalMoves.ts';
-import {
-  evenTargets,
-  type HostReport,
-  isEven,
-  overlapOf,
-  putTogether,
-  reportOf,
-  type Survey,
-  type Target,
-} from './survey.ts';
 
-export type { AdministratorOptions, ArrangeOptions, Progress };
+export type { AdministratorOptions, ArrangeOptions, MoveProgress };
 
 const TIMEOUT_MS = 10_000;
 const SETTINGS = { inFlight: 256, inFlightBytes: 1024 * 1024, retry: 1000 };
 
-/** How many keys of each host are told, at most. */
-const SAMPLES = 1024;
+/** The maximum number of sample keys requested from each host. */
+const SAMPLES_PER_HOST = 1024;
 
-/** Between looking and looking again, in milliseconds. */
-const PAUSE_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
-/** So often hosts are asked in vain where keys are before something must be wrong. */
-const ATTEMPTS = 40;
+/** After this many inconsistent status polls, a move in progress is no longer a plausible cause. */
+const MAX_POLL_ATTEMPTS = 40;
 
 export class ShtAdministrator {
   readonly service: ServiceIdentity;
@@ -74,9 +72,9 @@ export class ShtAdministrator {
   }
 
   /**
-   * Connects to the hosts of a service, given as it is or as the path of its service file. Throws a
-   * UsageError if the file cannot be read, or the key is not one of an administrator; and a
-   * ServiceUnreachableError if no host is reached in time.
+   * Connects to the hosts of a service, given as an identity or as the path of its service file. Throws a UsageError if
+   * the file cannot be read or the key is not an administrator's, and a ServiceUnreachableError if no host is reached
+   * in time.
    */
   static async connect(
     service: ServiceIdentity | string,
@@ -96,37 +94,37 @@ export class ShtAdministrator {
     return new ShtAdministrator(identity, hosts, timeout);
   }
 
-  /** Asks all hosts what they have. Throws a {@link SilentHostError} if one does not say it. */
-  async survey(): Promise<Survey> {
+  /** Polls all hosts for the keys that they own. Throws a {@link SilentHostError} if one does not report. */
+  async survey(): Promise<KeyLayout> {
     for (let attempt = 1; ; attempt++) {
       const reports = await Promise.all(
-        this.#hosts.conversations.map((_, host) => this.#reportOf(host)),
+        this.#hosts.conversations.map((_, host) => this.#fetchReport(host)),
       );
-      const survey = putTogether(reports);
-      if (survey !== undefined) return survey;
-      if (attempt === ATTEMPTS) throw this.#doubleOwners(reports);
-      await this.pause(PAUSE_MS);
+      const layout = mergeReports(reports);
+      if (layout !== undefined) return layout;
+      if (attempt === MAX_POLL_ATTEMPTS) throw this.#overlapError(reports);
+      await this.pause(POLL_INTERVAL_MS);
     }
   }
 
-  #doubleOwners(reports: readonly HostReport[]): Error {
+  #overlapError(reports: readonly HostReport[]): Error {
     const { owners = [], low = 0n, high = KEY_INF } = overlapOf(reports) ?? {};
     const names = owners.map((host) => this.nameOf(host)).join(' and ');
     return new Error(
-      `${names} both say that they have keys ${low} to ${high - 1n}, for longer than any move takes: `
-        + 'was one of them started anew without its store?',
+      `${names} have both claimed keys ${low} to ${high - 1n}, for longer than any move should take: `
+        + 'was one of them restarted without its store?',
     );
   }
 
-  /** What one host says; an error where it says nothing, see {@link SilentHostError}. */
+  /** Returns one host's report, or a {@link SilentHostError} if it does not send one. */
   report(host: number): Promise<HostReport | SilentHostError> {
-    return this.#reportOf(host).catch((error: unknown) => {
+    return this.#fetchReport(host).catch((error: unknown) => {
       if (error instanceof SilentHostError) return error;
       throw error;
     });
   }
 
-  /** Whether some host runs in the original's way. Throws a {@link SilentHostError}. */
+  /** True if any host is an original IronFleet host or in compatible mode. Throws a {@link SilentHostError}. */
   async hasOriginals(): Promise<boolean> {
     const originals = await Promise.all(
       this.#hosts.conversations.map((_, host) => this.#isOriginal(host)),
@@ -135,52 +133,54 @@ export class ShtAdministrator {
   }
 
   /**
-   * Has hosts hand on their keys until all recipients have what they should. Throws an
-   * {@link OrderRefusedError} if a host refuses for good, a {@link StuckError} if nothing moves for
-   * too long, and the signal's reason if that is aborted.
+   * Moves keys until each target's recipient owns its range. Throws an {@link OrderRefusedError} if a host permanently
+   * rejects a command, a {@link StuckError} if nothing moves for too long, and the signal's reason if it is aborted.
    */
-  async arrange(targets: readonly Target[], options: ArrangeOptions = {}): Promise<Arrangement> {
+  async arrange(
+    targets: readonly MoveTarget[],
+    options: ArrangeOptions = {},
+  ): Promise<Arrangement> {
     for (const target of targets) this.#requireTarget(target);
     return arrange(this, targets, options);
   }
 
   /**
-   * Shares all keys out evenly, one range for each host; does nothing where they are. Throws as
-   * {@link arrange} does. Says who got what, if anything was done.
+   * Distributes the keys evenly, one range per host. Returns the result, or `undefined` if they are already balanced.
+   * Throws like {@link arrange}.
    */
   async rebalance(options: ArrangeOptions = {}): Promise<Arrangement | undefined> {
-    const survey = await this.survey();
-    if (isEven(survey)) return undefined;
-    const targets = evenTargets(survey);
-    const full = survey.hosts.findIndex(({ keys }) => keys > 0);
-    // Hosts tell samples of their keys only to those who may move them.
-    if (targets.length === 0 && full >= 0) {
-      throw new OrderRefusedError(this.nameOf(full), 'only an administrator may move keys');
+    const layout = await this.survey();
+    if (isEven(layout)) return undefined;
+    const targets = evenTargets(layout);
+    const nonEmptyHost = layout.hosts.findIndex(({ keys }) => keys > 0);
+    // Hosts send key samples only to administrators.
+    if (targets.length === 0 && nonEmptyHost >= 0) {
+      throw new OrderRefusedError(this.nameOf(nonEmptyHost), 'only an administrator may move keys');
     }
     return this.arrange(targets, options);
   }
 
-  /** Orders a host to hand on a range; gives the reason if it refuses. */
+  /** Sends `host` a shard command to delegate `range`. Returns the reason if it is rejected. */
   async order(host: number, range: KeyRange, recipient: number): Promise<Reason | undefined> {
-    await this.#requireModern(host);
-    const answer = await this.#order(host, range, recipient);
+    await this.#requireStatusSupport(host);
+    const answer = await this.#sendCommand(host, range, recipient);
     if (answer.type === 'refusal') return answer.reason;
-    if (answer.type === 'silence' || answer.type === 'lost') throw this.#silence(host);
+    if (answer.type === 'silence' || answer.type === 'lost') throw this.#silentHostError(host);
     return undefined;
   }
 
   /**
-   * Has a range moved where some hosts run in the original's way, and checks that it has arrived;
-   * gives the number of pieces in which it moved. Throws as {@link arrange} does.
+   * Moves a range in a service that has hosts in compatible mode, and checks that it has arrived. Returns the number of
+   * chunks that were moved. Throws like {@link arrange}.
    */
-  async moveAsOriginal(target: Target, options: OriginalMoveOptions = {}): Promise<number> {
+  async moveAsOriginal(target: MoveTarget, options: OriginalMoveOptions = {}): Promise<number> {
     this.#requireTarget(target);
     return moveAsOriginal(
       {
         count: this.service.servers.length,
-        get: (host, key) => this.#ask(host, getRequest(key)),
+        get: (host, key) => this.#request(host, getRequest(key)),
         order: async (host, range, recipient) => {
-          const answer = await this.#order(host, range, recipient);
+          const answer = await this.#sendCommand(host, range, recipient);
           return answer.type === 'refusal' ? answer.reason : undefined;
         },
         numberOf: (endPoint) => this.#hosts.numberOf(endPoint),
@@ -193,17 +193,17 @@ export class ShtAdministrator {
     );
   }
 
-  #ask(host: number, content: Uint8Array): Promise<Asked> {
-    return askOne(this.#hosts, host, content, this.#timeout);
+  #request(host: number, content: Uint8Array): Promise<HostResponse> {
+    return requestFromHost(this.#hosts, host, content, this.#timeout);
   }
 
-  #order(host: number, range: KeyRange, recipient: number): Promise<Asked> {
+  #sendCommand(host: number, range: KeyRange, recipient: number): Promise<HostResponse> {
     const name = this.service.servers[recipient]?.endPoint ?? '';
-    return orderOne(this.#hosts, host, shardOrder(range, name), this.#timeout);
+    return sendShardCommand(this.#hosts, host, shardCommand(range, name), this.#timeout);
   }
 
-  /** JavaScript programs may give bounds and recipients of other types, with which nothing would move. */
-  #requireTarget({ range: { low, high }, recipient }: Target): void {
+  /** JavaScript callers may pass bounds and recipients of the wrong type, with which nothing would move. */
+  #requireTarget({ range: { low, high }, recipient }: MoveTarget): void {
     if (typeof low !== 'bigint' || typeof high !== 'bigint') {
       throw new TypeError('The bounds of a range must be bigints, such as 1000n');
     }
@@ -224,18 +224,18 @@ export class ShtAdministrator {
     return new Promise((resolve) => void this.#hosts.timers.after(ms, resolve));
   }
 
-  /** Ends all connections. Orders are carried out all the same. */
+  /** Closes all connections. Hosts still finish the commands that they have accepted. */
   close(): void {
     this.#hosts.close();
   }
 
-  async #reportOf(host: number): Promise<HostReport> {
-    await this.#requireModern(host);
+  async #fetchReport(host: number): Promise<HostReport> {
+    await this.#requireStatusSupport(host);
     const statuses: Status[] = [];
     for (let from = 0n; from < KEY_INF; from = statuses.at(-1)?.until ?? KEY_INF) {
-      const samples = statuses.length === 0 ? SAMPLES : 0;
-      const status = await this.#ask(host, statusRequest(from, samples));
-      if (status.type !== 'status') throw this.#silence(host);
+      const samples = statuses.length === 0 ? SAMPLES_PER_HOST : 0;
+      const status = await this.#request(host, statusRequest(from, samples));
+      if (status.type !== 'status') throw this.#silentHostError(host);
       statuses.push(status);
     }
     const me = this.service.servers[host]?.endPoint ?? '';
@@ -243,21 +243,21 @@ export class ShtAdministrator {
   }
 
   /** An original host does not answer a status request. */
-  async #requireModern(host: number): Promise<void> {
+  async #requireStatusSupport(host: number): Promise<void> {
     if (await this.#isOriginal(host)) {
       throw new SilentHostError(this.nameOf(host), this.#timeout, undefined, true);
     }
   }
 
   async #isOriginal(host: number): Promise<boolean> {
-    const conversation = this.#hosts.conversations[host];
-    // Any host answers a get, and then it is known which kind it is of.
-    if (conversation?.isOriginal === undefined) await this.#ask(host, getRequest(0n));
-    if (conversation?.isOriginal === undefined) throw this.#silence(host);
-    return conversation.isOriginal;
+    const session = this.#hosts.conversations[host];
+    // Every kind of host answers a get, and the exchange reveals its kind.
+    if (session?.isOriginal === undefined) await this.#request(host, getRequest(0n));
+    if (session?.isOriginal === undefined) throw this.#silentHostError(host);
+    return session.isOriginal;
   }
 
-  #silence(host: number): SilentHostError {
+  #silentHostError(host: number): SilentHostError {
     return new SilentHostError(this.nameOf(host), this.#timeout, this.#hosts.network.trouble(host));
   }
 }

@@ -1,9 +1,9 @@
 /**
- * # A call of the hash table
+ * # A call to the hash table
  *
- * A get or a set from its caller's side: a promise, which is settled once. It is asked of the host
- * that is believed to have the key, and of others as it is redirected, one after another: so there
- * is at most one host at which it may take effect. A redirect says that it took none.
+ * A get or a set as its caller sees it: an operation that is settled once. The call is sent to the presumed owner of
+ * the key, and follows redirects one host at a time. A redirect means that the call had no effect, so there is at most
+ * one host at which it can take effect.
  */
 import type { Abortable } from '../../client/abortListeners.ts';
 import {
@@ -14,69 +14,69 @@ import {
 } from '../../client/errors.ts';
 import type { Entry } from '../../client/linkedList.ts';
 import { AnswerLostError, CutOffError, RefusedError, UnansweredError } from './errors.ts';
-import { REASONS, type Reply, valueIn } from './messages.ts';
-import type { Objection, Outcome, Question } from './questions.ts';
+import { REASONS, type ShtReply, valueIn } from './messages.ts';
+import type { QueuedRequest, RequestRejection, ShtOutcome } from './requestQueue.ts';
 
-/** What a call needs of its client. */
-export interface Calls {
-  /** A host as people read it. */
+/** The part of the client that a call needs. */
+export interface ShtCallContext {
+  /** Returns the display name of a host. */
   nameOf(host: number): string;
-  /** The hosts that are not connected, each with the reason. */
+  /** Lists the disconnected hosts, each with the reason. */
   troubles(): readonly string[];
-  /** It has been redirected by the host that it asked last, to the one with this end point. */
+  /** Called when the call's current host redirects it to the end point `owner`. */
   redirected(call: ShtCall, owner: string): void;
-  /** It is settled. */
+  /** Called when the call is settled. */
   ended(call: ShtCall): void;
 }
 
 /** One of the two functions is called, once. */
 export interface CallSettlement {
-  /** It has taken effect. The bytes of the reply are part of a message, and have to be copied. */
-  readonly replied: (reply: Reply) => void;
+  /** Called when the call has taken effect. The reply's bytes belong to a message and must be copied. */
+  readonly replied: (reply: ShtReply) => void;
   readonly reject: (error: RequestError) => void;
 }
 
-/** What the caller wants. */
-export interface Wish {
+/** The request and the options of a call. */
+export interface ShtCallSpec {
   readonly key: bigint;
   readonly content: Uint8Array;
-  /** In milliseconds, and when that is over. */
+  /** In milliseconds. It expires at `deadline`. */
   readonly timeout: number;
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
 }
 
-export class ShtCall implements Question, Abortable {
+export class ShtCall implements QueuedRequest, Abortable {
   readonly key: bigint;
   readonly content: Uint8Array;
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
-  entry: Entry<Question> | undefined;
-  /** Its place among the calls that are not settled. */
-  open: Entry<ShtCall> | undefined;
-  /** The host that it was handed to last. */
+  entry: Entry<QueuedRequest> | undefined;
+  /** The call's entry in the client's list of unsettled calls. */
+  openEntry: Entry<ShtCall> | undefined;
+  /** The index of the host that the call was last routed to. */
   host = 0;
   /** How often it was redirected. */
   redirects = 0;
-  /** Whether it is not settled. */
+  /** True until the call is settled. */
   isOpen = true;
-  readonly #calls: Calls;
+  readonly #context: ShtCallContext;
   readonly #settlement: CallSettlement;
   readonly #timeout: number;
-  /** Whether it has a number at that host, and no answer. */
+  /** True while the call has a sequence number at `host` but no answer. */
   #isInFlight = false;
 
-  constructor(calls: Calls, settlement: CallSettlement, wish: Wish) {
-    this.key = wish.key;
-    this.content = wish.content;
-    this.deadline = wish.deadline;
-    this.signal = wish.signal;
-    this.#timeout = wish.timeout;
-    this.#calls = calls;
+  constructor(context: ShtCallContext, settlement: CallSettlement, spec: ShtCallSpec) {
+    this.key = spec.key;
+    this.content = spec.content;
+    this.deadline = spec.deadline;
+    this.signal = spec.signal;
+    this.#timeout = spec.timeout;
+    this.#context = context;
     this.#settlement = settlement;
   }
 
-  /** Whether it may take effect, or have taken it. */
+  /** True if the call may have taken effect, or still may. */
   get isInFlight(): boolean {
     return this.#isInFlight;
   }
@@ -85,19 +85,19 @@ export class ShtCall implements Question, Abortable {
     this.#isInFlight = true;
   }
 
-  ended(outcome: Outcome): void {
+  ended(outcome: ShtOutcome): void {
     this.#isInFlight = false;
     if (!this.isOpen) return;
     if (outcome.type === 'reply' || outcome.type === 'done') {
-      this.#end();
+      this.#markSettled();
       this.#settlement.replied(outcome);
       return;
     }
-    const host = this.#calls.nameOf(this.host);
+    const host = this.#context.nameOf(this.host);
     switch (outcome.type) {
       case 'redirect':
         this.redirects++;
-        this.#calls.redirected(this, outcome.owner);
+        this.#context.redirected(this, outcome.owner);
         break;
       case 'refusal':
         this.fail(new RefusedError(host, outcome.reason));
@@ -112,42 +112,42 @@ export class ShtCall implements Question, Abortable {
         this.fail(new CutOffError(host, this.content.length));
         break;
       case 'status':
-        throw new Error('a status is no answer to a get or a set');
+        throw new Error('unexpected status in reply to a get or a set');
     }
   }
 
-  refused(objection: Objection): void {
-    const host = this.#calls.nameOf(this.host);
-    // A host that redirected it has done nothing, nor has one that refuses the client.
+  refused(rejection: RequestRejection): void {
+    const host = this.#context.nameOf(this.host);
+    // Neither a host that redirected the call nor one that rejects the client has executed it.
     const fate = this.#isInFlight || this.redirects > 0 ? 'not executed' : 'never sent';
     this.#isInFlight = false;
-    if (objection.why === 'the client is refused') {
-      this.fail(new ClientRefusedError([`${host}: ${objection.reason}`], fate));
+    if (rejection.why === 'the client is refused') {
+      this.fail(new ClientRefusedError([`${host}: ${rejection.reason}`], fate));
       return;
     }
     const length = valueIn(this.content)?.length;
-    const detail = `, it has ${length} bytes and may have ${objection.longest}`;
+    const detail = `, it has ${length} bytes and the limit is ${rejection.longest}`;
     this.fail(new RefusedError(host, REASONS[0], fate, detail));
   }
 
   timedOut(): void {
-    const asked = this.#isInFlight ? [this.#calls.nameOf(this.host)] : [];
-    this.fail(new RequestTimeoutError(this.#timeout, asked, this.#calls.troubles()));
+    const sentTo = this.#isInFlight ? [this.#context.nameOf(this.host)] : [];
+    this.fail(new RequestTimeoutError(this.#timeout, sentTo, this.#context.troubles()));
   }
 
   abort(): void {
     this.fail(new RequestAbortedError(this.#isInFlight, this.signal?.reason));
   }
 
-  /** Does nothing if it is settled. */
+  /** Has no effect on a call that is already settled. */
   fail(error: RequestError): void {
     if (!this.isOpen) return;
-    this.#end();
+    this.#markSettled();
     this.#settlement.reject(error);
   }
 
-  #end(): void {
+  #markSettled(): void {
     this.isOpen = false;
-    this.#calls.ended(this);
+    this.#context.ended(this);
   }
 }

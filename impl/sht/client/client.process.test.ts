@@ -29,13 +29,13 @@ const text = (value: Uint8Array | undefined): string | undefined =>
   value && Buffer.from(value).toString();
 
 describe('a program that uses the table over TLS', () => {
-  test('finds its keys wherever an administrator has them moved', async () => {
+  test('finds its keys after a rebalance', async () => {
     await service.startAll();
     const client = await ShtClient.connect(service.serviceFile);
     const key = readCredentials(service.administratorFile(1));
     const administrator = await ShtAdministrator.connect(service.serviceFile, { key });
     try {
-      const keys = Array.from({ length: 200 }, (_, at) => BigInt(at) << 56n);
+      const keys = Array.from({ length: 200 }, (_, index) => BigInt(index) << 56n);
       await Promise.all(keys.map((each) => client.set(each, Buffer.from(`${each}`))));
       const arrangement = await administrator.rebalance();
       expect(arrangement?.survey.hosts.map((host) => host.keys).toSorted()).toEqual([66, 67, 67]);
@@ -45,7 +45,7 @@ describe('a program that uses the table over TLS', () => {
       expect(await administrator.rebalance()).toBeUndefined();
       const { redirects } = client.counters;
       for (const each of keys) await client.get(each + 1n);
-      // It knows the ranges, or is told of them at the first.
+      // The client knows the ranges, or learns them at the first redirect.
       expect(client.counters.redirects).toBeLessThanOrEqual(redirects + 4);
       expect(client.known.ranges).toBe(3);
     } finally {
@@ -54,7 +54,7 @@ describe('a program that uses the table over TLS', () => {
     }
   });
 
-  test('loses nothing while a host is paused, and is told which host it waits for in vain', async () => {
+  test('loses nothing while a host is paused, and names an unreachable host on timeout', async () => {
     const single = await TestService.create('IronSHT', join(directory, 'single'), { count: 1 });
     const host = single.start(1);
     await host.printed('[[READY]]');
@@ -62,7 +62,9 @@ describe('a program that uses the table over TLS', () => {
     try {
       await client.set(1, Buffer.from('before'));
       host.pause();
-      const sets = Array.from({ length: 50 }, (_, at) => client.set(at, Buffer.from(`${at}`)));
+      const sets = Array.from({ length: 50 }, (_, index) =>
+        client.set(index, Buffer.from(`${index}`)),
+      );
       await new Promise((resolve) => setTimeout(resolve, 1500));
       host.resume();
       await Promise.all(sets);
@@ -79,12 +81,12 @@ describe('a program that uses the table over TLS', () => {
 });
 
 describe('connecting', () => {
-  test('fails where no host is there', async () => {
+  test('fails if no host is running', async () => {
     const connecting = ShtClient.connect(service.serviceFile, { connectTimeout: 500 });
     await expect(connecting).rejects.toBeInstanceOf(ServiceUnreachableError);
   });
 
-  test('fails at once where it is told to stop', async () => {
+  test('fails immediately when the signal is aborted', async () => {
     const stop = new AbortController();
     const connecting = ShtClient.connect(service.identity, { signal: stop.signal });
     stop.abort(new Error('enough'));

@@ -5,16 +5,16 @@ import type { RequestError } from '../../client/errors.ts';
 import type { ShtClientOptions } from './client.ts';
 
 describe.each([
-  ['take several requests in one message', true],
-  ['are of an earlier release', false],
-])('a client that has much to ask, or bad luck, of hosts that %s', (_, takesAsks) => {
-  const scene = (options: ShtClientOptions = {}, running: RunningOptions = {}) =>
-    shtClientScene(options, { takesAsks, ...running });
+  ['support batches', true],
+  ['run an earlier release', false],
+])('a client under load or faults, with hosts that %s', (_, supportsBatches) => {
+  const setUp = (options: ShtClientOptions = {}, running: RunningOptions = {}) =>
+    shtClientScene(options, { takesAsks: supportsBatches, ...running });
 
-  test('has a limited number of requests in flight with each host, and takes a limited number', async () => {
-    const { timers, hosts, client, settled } = scene({ inFlight: 3, maxRequests: 5 });
+  test('limits the requests in flight per host, and the total number of requests', async () => {
+    const { timers, hosts, client, settled } = setUp({ inFlight: 3, maxRequests: 5 });
     hosts.pause(0, true);
-    const asked = Array.from({ length: 5 }, (_, key) => client.get(key));
+    const pending = Array.from({ length: 5 }, (_, key) => client.get(key));
     expect(await settled(client.get(9))).toMatchObject({
       name: 'QueueFullError',
       fate: 'never sent',
@@ -22,11 +22,11 @@ describe.each([
     timers.pass(100);
     expect(hosts.numbersSent).toEqual([1, 2, 3]);
     hosts.pause(0, false);
-    for (const each of asked) expect(await settled(each)).toBeUndefined();
+    for (const each of pending) expect(await settled(each)).toBeUndefined();
   });
 
-  test('gives up when time is up, says so, and leaves no gap in the numbers', async () => {
-    const { timers, hosts, client, settled, get } = scene({ inFlight: 1, timeout: 500 });
+  test('times out without leaving a gap in the sequence numbers', async () => {
+    const { timers, hosts, client, settled, get } = setUp({ inFlight: 1, timeout: 500 });
     hosts.pause(0, true);
     const errors = [settled(client.set(1, Buffer.from('x'))), settled(client.get(1))];
     expect((await Promise.all(errors)).map((each) => (each as RequestError).fate)).toEqual([
@@ -40,8 +40,8 @@ describe.each([
     expect(client.counters.timeouts).toBe(2);
   });
 
-  test('counts what it has taken rightly, also when an answer comes too late', async () => {
-    const { timers, hosts, client, settled } = scene({ timeout: 500, maxRequestBytes: 35 });
+  test('counts queued bytes correctly when an answer arrives after the timeout', async () => {
+    const { timers, hosts, client, settled } = setUp({ timeout: 500, maxRequestBytes: 35 });
     for (let round = 0; round < 3; round++) {
       hosts.pause(0, true);
       const late = settled(client.get(1));
@@ -54,8 +54,8 @@ describe.each([
     }
   });
 
-  test('can be told to stop waiting, and to close', async () => {
-    const { hosts, client, settled } = scene({ inFlight: 1 });
+  test('fails requests on abort and on close', async () => {
+    const { hosts, client, settled } = setUp({ inFlight: 1 });
     hosts.pause(0, true);
     const stop = new AbortController();
     const [sent, waiting, closed] = [
@@ -71,10 +71,10 @@ describe.each([
     await expect(client.get(1)).rejects.toMatchObject({ name: 'ClientClosedError' });
   });
 
-  test('sends what is unanswered again as soon as it is connected again', async () => {
-    const { timers, hosts, client, settled } = scene({ retry: 1_000_000 });
+  test('resends unanswered requests as soon as it reconnects', async () => {
+    const { timers, hosts, client, settled } = setUp({ retry: 1_000_000 });
     const sets = Array.from({ length: 20 }, (_, key) => client.set(key, Buffer.from(`${key}`)));
-    timers.pass(5); // Some have arrived, and no answer has.
+    timers.pass(5); // Some requests have arrived, but no answers.
     hosts.connectionsOf(ME).disconnect(0);
     timers.pass(50);
     hosts.connectionsOf(ME).connect(0);
@@ -84,8 +84,8 @@ describe.each([
     expect(client.counters.resent).toBeGreaterThan(0);
   });
 
-  test('asks again at once where answers are missing', async () => {
-    const { timers, hosts, client, settled } = scene({}, { parameters: { maxResent: 2 } });
+  test('retries promptly when answers are missing', async () => {
+    const { timers, hosts, client, settled } = setUp({}, { parameters: { maxResent: 2 } });
     const sets = Array.from({ length: 9 }, (_, key) => client.set(key, Buffer.from(`${key}`)));
     timers.pass(11);
     hosts.connectionsOf(ME).disconnect(0);
@@ -98,19 +98,19 @@ describe.each([
     expect(client.counters.gaps).toBeGreaterThan(0);
   });
 
-  test('does not wait for another answer where it cannot read one', async () => {
-    const { hosts, client, settled } = scene();
+  test('treats an unparsable answer as lost', async () => {
+    const { hosts, client, settled } = setUp();
     hosts.pause(0, true);
-    const asked = settled(client.get(1));
-    const words = [0, 1, 0, 8, 99]; // A refusal, for a reason that this release does not know.
+    const pending = settled(client.get(1));
+    const words = [0, 1, 0, 8, 99]; // A rejection with a reason that this release does not know.
     hosts
       .connectionsOf(ME)
       .babble(0, Buffer.concat(words.map((word) => Buffer.from([0, 0, 0, 0, 0, 0, 0, word]))));
-    expect(await asked).toMatchObject({ name: 'AnswerLostError', fate: 'unknown' });
+    expect(await pending).toMatchObject({ name: 'AnswerLostError', fate: 'unknown' });
   });
 
-  test('acknowledges what it is answered, so that hosts need not keep it', async () => {
-    const { timers, hosts, client, get } = scene();
+  test('acknowledges answers, so that hosts can drop them', async () => {
+    const { timers, hosts, client, get } = setUp();
     for (let key = 0; key < 200; key++) await get(key);
     expect(hosts.hosts[0]?.peers.get(ME)?.unacked.length).toBeLessThanOrEqual(64);
     timers.pass(200);
@@ -124,7 +124,7 @@ describe.each([
   });
 
   test('gets large values without ever waiting for a retry', async () => {
-    const { client, settled } = scene(
+    const { client, settled } = setUp(
       { inFlight: 128 },
       { parameters: { maxUnackedBytes: 8_000_000 } },
     );
@@ -134,11 +134,11 @@ describe.each([
     expect(client.counters).toMatchObject({ retries: 0, resent: 0 });
   });
 
-  test('sends nothing again while bytes of a long message move, and does when they stop', () => {
-    const { timers, hosts, client, settled } = scene({ retry: 1000, timeout: 1_000_000 });
+  test('does not retry until the transfer of a long message stalls', () => {
+    const { timers, hosts, client, settled } = setUp({ retry: 1000, timeout: 1_000_000 });
     hosts.pause(0, true);
     void settled(client.set(1, Buffer.from('x')));
-    for (let each = 0; each < 100; each++) {
+    for (let round = 0; round < 100; round++) {
       hosts.connectionsOf(ME).move(0);
       timers.pass(900);
     }

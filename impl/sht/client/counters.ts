@@ -1,19 +1,19 @@
-/** # What conversations count */
+/** # Session counters */
 
-/** All numbers count from the start of the client. */
-export const noCounts = () => ({
+/** All counters are totals since the client started. */
+export const zeroCounters = () => ({
   answers: 0,
-  /** Of these, those to nothing that was asked. */
+  /** Answers that matched no request. Included in `answers`. */
   strays: 0,
   repeatedAnswers: 0,
-  /** Answers that came before others that should have come first. */
+  /** Answers that arrived out of order. */
   gaps: 0,
   malformed: 0,
-  /** How often it was asked again because nothing had come for long, or something was missing. */
+  /** Retries after a timeout or a missing answer. */
   retries: 0,
-  /** How many times a question was sent that had been sent before. */
+  /** Retransmitted requests. */
   resent: 0,
   connectionsLost: 0,
 });
 
-export type ConversationCounters = ReturnType<typeof noCounts>;
+export type HostSessionCounters = ReturnType<typeof zeroCounters>;

@@ -1,21 +1,21 @@
 /**
- * # What can go wrong for a client of the hash table
+ * # Errors of the hash table client
  *
- * Besides what can go wrong for any client.
+ * These add to the errors common to all clients.
  */
 import { type Fate, RequestError } from '../../client/errors.ts';
 
 export { StuckError } from '../../client/errors.ts';
 
-/** The host refuses the request, and says why. */
+/** The host rejected the request, with a reason. */
 export class RefusedError extends RequestError {
   override readonly name = 'RefusedError';
   readonly reason: string;
 
   /** `detail` is the rest of a sentence that begins with the reason. */
   constructor(server: string, reason: string, fate: Fate = 'not executed', detail = '') {
-    const end = fate === 'never sent' ? 'does not take the request' : 'refused the request';
-    super(`${server} ${end}, which was ${fate}: ${reason}${detail}`, fate);
+    const verb = fate === 'never sent' ? 'does not accept the request' : 'rejected the request';
+    super(`${server} ${verb}, which was ${fate}: ${reason}${detail}`, fate);
     this.reason = reason;
   }
 }
@@ -33,88 +33,89 @@ export class CutOffError extends RequestError {
   }
 }
 
-/** The host took the request and did nothing, as the original does with values that are too long. */
+/** The host accepted the request but discarded it, as the original does with values that are too long. */
 export class UnansweredError extends RequestError {
   override readonly name = 'UnansweredError';
 
   constructor(server: string) {
     super(
-      `${server} did nothing about the request, as hosts that run in the original's way do with `
-        + 'values of more than 1,023 bytes, and with what does not fit into a full store',
+      `${server} discarded the request, as hosts in compatible mode do with `
+        + 'values of more than 1,023 bytes, and with writes to a full store',
       'not executed',
     );
   }
 }
 
-/**
- * A connection broke, an answer was lost with it, and the host does not send it again, as those of
- * the original do not.
- */
+/** An answer was lost with a broken connection, and the host does not resend it. Original hosts never do. */
 export class AnswerLostError extends RequestError {
   override readonly name = 'AnswerLostError';
 
   constructor(server: string) {
     super(
-      `An answer of ${server} was lost and is not sent again: the request may have been executed`,
+      `An answer from ${server} was lost and will not be resent: the request may have been executed`,
       'unknown',
     );
   }
 }
 
-/** The key is with a host that the service file does not name. */
+/** The key's owner is not listed in the service file. */
 export class UnknownOwnerError extends RequestError {
   override readonly name = 'UnknownOwnerError';
 
   constructor(server: string, key: bigint) {
     super(
-      `${server} says that a host which the service file does not name has key ${key}; `
+      `${server} reports that a host missing from the service file owns key ${key}; `
         + 'is it the file that the hosts were started with?',
       'not executed',
     );
   }
 }
 
-/** So many requests wait for their turn already that another one is not taken. */
+/** The client has too many unsettled requests to accept another. */
 export class QueueFullError extends RequestError {
   override readonly name = 'QueueFullError';
 
   constructor(requests: number, bytes: number) {
     super(
-      `${requests} requests of ${bytes} bytes wait for their turn already: the request was not sent`,
+      `${requests} requests of ${bytes} bytes are already queued: the request was not sent`,
       'never sent',
     );
   }
 }
 
-/** A host does not tell what it has. */
+/** A host did not report its status. */
 export class SilentHostError extends Error {
   override readonly name = 'SilentHostError';
-  /** What is the matter with it, as the end of a sentence that begins with its name. */
+  /** The problem, phrased to follow the host's name in a sentence. */
   readonly matter: string;
-  /** Whether it runs in the original's way, and so cannot tell. */
+  /** True if the host is in compatible mode, which has no status reports. */
   readonly isOriginal: boolean;
 
-  /** `trouble` is why there is no connection, if there is none. */
-  constructor(server: string, afterMs: number, trouble: string | undefined, isOriginal = false) {
+  /** `connectionError` is the reason why the host is disconnected, if it is. */
+  constructor(
+    server: string,
+    afterMs: number,
+    connectionError: string | undefined,
+    isOriginal = false,
+  ) {
     let matter =
       `did not answer within ${afterMs} ms; it is paused or busy, or another program uses the same `
       + "administrator's key";
-    if (trouble !== undefined) matter = `is not connected: ${trouble}`;
-    if (isOriginal)
-      matter = "runs in the original's way (compatible=true) and cannot tell its keys";
+    if (connectionError !== undefined) matter = `is not connected: ${connectionError}`;
+    if (isOriginal) matter = 'runs in compatible mode (compatible=true) and cannot report its keys';
     super(`${server} ${matter}`);
     this.matter = matter;
     this.isOriginal = isOriginal;
   }
 }
 
-/** A host does not hand on what it was ordered to, and will not. */
+/** A host permanently rejected a shard command. */
 export class OrderRefusedError extends Error {
   override readonly name = 'OrderRefusedError';
   readonly reason: string;
 
   constructor(server: string, reason: string) {
-    super(`${server} refused the order: ${reason}`);
+    super(`${server} rejected the shard command: ${reason}`);
     this.reason = reason;
   }
 }

@@ -1,7 +1,7 @@
 /**
  * # The hosts of a hash table
  *
- * A conversation with each of them. Hosts are numbered from 0, as in the service file.
+ * Holds a client's session with each host. Hosts are numbered from 0, as in the service file.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ConnectionOptions } from '../../client/caller.ts';
@@ -11,52 +11,52 @@ import { ServerLinks } from '../../client/serverLinks.ts';
 import { systemTimers, type Timers } from '../../framework/timers.ts';
 import type { ServiceIdentity } from '../../identity/identity.ts';
 import { transientIdentity } from '../../identity/transientIdentity.ts';
-import { Conversation, type ConversationSettings } from './conversation.ts';
-import { type ConversationCounters, noCounts } from './counters.ts';
+import { type HostSessionCounters, zeroCounters } from './counters.ts';
+import { HostSession, type HostSessionSettings } from './hostSession.ts';
 import { getRequest } from './messages.ts';
-import type { Outcome } from './questions.ts';
+import type { ShtOutcome } from './requestQueue.ts';
 
-export interface ConnectSettings extends ConversationSettings, ConnectionOptions {
+export interface ConnectSettings extends HostSessionSettings, ConnectionOptions {
   readonly connectTimeout: number;
 }
 
 export class ShtHosts {
   readonly timers: Timers;
   readonly network: ClientNetwork;
-  readonly conversations: readonly Conversation[];
-  readonly #first: FirstConnections;
-  readonly #numbers: ReadonlyMap<EndPoint, number>;
+  /** The sessions, by host index. */
+  readonly conversations: readonly HostSession[];
+  readonly #firstConnections: FirstConnections;
+  readonly #indices: ReadonlyMap<EndPoint, number>;
 
   constructor(
     endPoints: readonly EndPoint[],
     network: (listener: NetworkListener) => ClientNetwork,
     timers: Timers,
-    settings: ConversationSettings,
+    settings: HostSessionSettings,
   ) {
     this.timers = timers;
-    this.#first = new FirstConnections(timers);
-    this.#numbers = new Map(endPoints.map((endPoint, host) => [endPoint, host]));
+    this.#firstConnections = new FirstConnections(timers);
+    this.#indices = new Map(endPoints.map((endPoint, host) => [endPoint, host]));
     this.network = network({
       connected: (host) => {
         this.conversations[host]?.connected();
-        this.#first.noteChange();
+        this.#firstConnections.noteChange();
       },
       greeted: (host) => this.conversations[host]?.greeted(),
-      refused: () => this.#first.noteChange(),
+      refused: () => this.#firstConnections.noteChange(),
       disconnected: (host) => this.conversations[host]?.disconnected(),
       drained: (host) => this.conversations[host]?.drained(),
       received: (host, message) => this.conversations[host]?.received(message),
     });
     this.conversations = endPoints.map((endPoint, host) => {
       const dst = Buffer.from(endPoint, 'hex');
-      return new Conversation(this.network, host, dst, settings, timers);
+      return new HostSession(this.network, host, dst, settings, timers);
     });
   }
 
   /**
-   * Connects to the hosts of a service. Settled as soon as one of them is connected and the others
-   * have had a moment. Throws a {@link ServiceUnreachableError} if none is reached in time, and the
-   * signal's reason if that is aborted.
+   * Connects to the hosts of a service. Resolves once one is connected and the others have had a short grace period.
+   * Throws a {@link ServiceUnreachableError} if none is reached in time, and the signal's reason if it is aborted.
    */
   static async connect(service: ServiceIdentity, settings: ConnectSettings): Promise<ShtHosts> {
     const { signal, log, timers = systemTimers, connectTimeout } = settings;
@@ -69,7 +69,12 @@ export class ShtHosts {
       settings,
     );
     try {
-      await hosts.#first.wait(service.friendlyName, hosts.network, connectTimeout, signal);
+      await hosts.#firstConnections.wait(
+        service.friendlyName,
+        hosts.network,
+        connectTimeout,
+        signal,
+      );
     } catch (error) {
       hosts.close();
       throw error;
@@ -82,73 +87,73 @@ export class ShtHosts {
     return troublesOf(this.network);
   }
 
-  /** Of all conversations together. */
-  get counters(): ConversationCounters {
-    const sum = noCounts();
+  /** The totals over all sessions. */
+  get counters(): HostSessionCounters {
+    const sum = zeroCounters();
     for (const { counters } of this.conversations) {
-      for (const name of Object.keys(sum) as (keyof ConversationCounters)[]) {
+      for (const name of Object.keys(sum) as (keyof HostSessionCounters)[]) {
         sum[name] += counters[name];
       }
     }
     return sum;
   }
 
-  /** The number of the host with this end point; nothing if there is none. */
+  /** Returns the index of the host with this end point, if there is one. */
   numberOf(endPoint: EndPoint): number | undefined {
-    return this.#numbers.get(endPoint);
+    return this.#indices.get(endPoint);
   }
 
-  /** A host as people read it. */
+  /** Returns the display name of a host. */
   nameOf(host: number): string {
     return this.network.names[host] ?? `${host}`;
   }
 
-  /** Ends all connections. */
+  /** Closes all connections. */
   close(): void {
-    for (const conversation of this.conversations) conversation.close();
+    for (const session of this.conversations) session.close();
     this.network.close();
   }
 }
 
-/** What became of a question; `silence` if no answer came in time. */
-export type Asked = Outcome | { readonly type: 'silence' };
+/** The outcome of a request, or `silence` on timeout. */
+export type HostResponse = ShtOutcome | { readonly type: 'silence' };
 
-/** Asks one host, and gives its own answer: redirects are not followed. */
-export function askOne(
+/** Sends a request to one host and returns its answer, without following redirects. */
+export function requestFromHost(
   hosts: ShtHosts,
   host: number,
   content: Uint8Array,
   timeout: number,
-): Promise<Asked> {
+): Promise<HostResponse> {
   return new Promise((resolve) => {
-    const question = {
+    const request = {
       content,
-      ended: (outcome: Asked): void => {
+      ended: (outcome: HostResponse): void => {
         cancel();
         resolve(outcome);
       },
     };
     const cancel = hosts.timers.after(timeout, () => {
-      hosts.conversations[host]?.withdraw(question);
+      hosts.conversations[host]?.withdraw(request);
       resolve({ type: 'silence' });
     });
-    hosts.conversations[host]?.ask(question);
+    hosts.conversations[host]?.ask(request);
   });
 }
 
 /**
- * Orders a host to hand a range on. A host answers only an order that it refuses, so it is asked for a
- * key besides: that answer shows that it has dealt with the order.
+ * Sends a shard command. A host answers one only to reject it, so a get follows: its answer shows that the command has
+ * been processed.
  */
-export async function orderOne(
+export async function sendShardCommand(
   hosts: ShtHosts,
   host: number,
-  order: Uint8Array,
+  command: Uint8Array,
   timeout: number,
-): Promise<Asked> {
-  const [ordered, got] = await Promise.all([
-    askOne(hosts, host, order, timeout),
-    askOne(hosts, host, getRequest(0n), timeout),
+): Promise<HostResponse> {
+  const [commandResponse, getResponse] = await Promise.all([
+    requestFromHost(hosts, host, command, timeout),
+    requestFromHost(hosts, host, getRequest(0n), timeout),
   ]);
-  return ordered.type === 'refusal' ? ordered : got;
+  return commandResponse.type === 'refusal' ? commandResponse : getResponse;
 }

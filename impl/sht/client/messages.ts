@@ -1,8 +1,8 @@
 /**
- * # What a client and a host of the hash table say to each other
+ * # Client-side message encoding
  *
- * Messages are those of hosts. But clients keep gets, sets and their replies as bytes, as the original
- * has them, so that a value is copied once:
+ * The wire format is the same as the hosts'. But clients keep gets, sets and replies in the original's encoding, so
+ * that a value is copied only once:
  *
  *     get     u64 0, u64 key
  *     set     u64 1, u64 key, optional value
@@ -29,38 +29,39 @@ import {
 export type { Bound, KeyRange, Reason, Status };
 export { KEY_INF, KEY_ZERO, REASONS };
 
-/** The first number of a content says what it is. */
+/** The tags that identify a payload, in its first word. */
 export const KIND = { get: 0, set: 1, reply: 2, shard: 4, statusRequest: 6, done: 9 } as const;
 
-/** The first number of a message does, too. */
-const CASE = { single: 0, ask: 5, answer: 6 } as const;
+/** The tags that identify a message, in its first word. */
+const MESSAGE_TAG = { single: 0, batch: 5, answer: 6 } as const;
 
-/** What a host answers to a get or a set that has taken effect. */
-export type Reply = ReplyBytes | Extract<Content, { readonly type: 'done' }>;
+/** The answer to a get or a set that has taken effect. */
+export type ShtReply = ReplyBytes | Extract<Content, { readonly type: 'done' }>;
 
-/** What a host answers. */
-export type Answer = Reply | Extract<Content, { readonly type: 'redirect' | 'status' | 'refusal' }>;
+export type ShtAnswer =
+  | ShtReply
+  | Extract<Content, { readonly type: 'redirect' | 'status' | 'refusal' }>;
 
-/** Answers, numbered from `seqno` on, that came in one message. */
-export interface Answers {
+/** The answers in one message, numbered from `seqno`. */
+export interface AnswerBatch {
   readonly type: 'answers';
   readonly seqno: number;
-  /** At least one; in place of one that cannot be read there is nothing. */
-  readonly answers: readonly (Answer | undefined)[];
+  /** Never empty. An unparsable answer is `undefined`. */
+  readonly answers: readonly (ShtAnswer | undefined)[];
 }
 
-/** What a host sends a client. */
+/** A message from a host to a client. */
 export type HostMessage =
-  | Answers
+  | AnswerBatch
   | Extract<Message, { readonly type: 'ack' | 'numbers' | 'beginAfter' }>;
 
-const HEARD: ReadonlySet<string> = new Set(['ack', 'numbers', 'beginAfter']);
+const CONTROL_TYPES: ReadonlySet<string> = new Set(['ack', 'numbers', 'beginAfter']);
 
 /** Where the key of a get, set or reply ends, and an optional value begins. */
-const AFTER_KEY = 16;
+const KEY_END = 16;
 
 export function getRequest(key: bigint): Uint8Array {
-  const content = Buffer.allocUnsafe(AFTER_KEY);
+  const content = Buffer.allocUnsafe(KEY_END);
   writeKey(content, KIND.get, key);
   return content;
 }
@@ -69,24 +70,28 @@ export function getRequest(key: bigint): Uint8Array {
 export function setRequest(key: bigint, value: Uint8Array | undefined): Uint8Array {
   const content = Buffer.allocUnsafe(value === undefined ? 24 : 32 + value.length);
   writeKey(content, KIND.set, key);
-  u64.write(value === undefined ? 1 : 0, content, AFTER_KEY);
+  u64.write(value === undefined ? 1 : 0, content, KEY_END);
   if (value === undefined) return content;
   u64.write(value.length, content, 24);
   content.set(value, 32);
   return content;
 }
 
-/** The order to hand a range to a host. */
-export const shardOrder = ({ low, high }: KeyRange, recipient: EndPoint): Uint8Array =>
-  marshalContent({ type: 'shard', range: { low: bound(low), high: bound(high) }, recipient });
+/** Encodes the command to delegate a range to `recipient`. */
+export const shardCommand = ({ low, high }: KeyRange, recipient: EndPoint): Uint8Array =>
+  marshalContent({
+    type: 'shard',
+    range: { low: clampBound(low), high: clampBound(high) },
+    recipient,
+  });
 
 export const statusRequest = (from: Bound, samples: number): Uint8Array =>
   marshalContent({ type: 'statusRequest', from, samples });
 
-/** A content with its number, for the host whose end point has these bytes. */
+/** Wraps a payload in a single message for the end point `dst`. */
 export function singleMessage(seqno: number, dst: Uint8Array, content: Uint8Array): Uint8Array {
   const message = Buffer.allocUnsafe(24 + dst.length + content.length);
-  u64.write(CASE.single, message, 0);
+  u64.write(MESSAGE_TAG.single, message, 0);
   u64.write(seqno, message, 8);
   u64.write(dst.length, message, 16);
   message.set(dst, 24);
@@ -95,24 +100,24 @@ export function singleMessage(seqno: number, dst: Uint8Array, content: Uint8Arra
 }
 
 /**
- * Gets and sets with their numbers from `seqno` on, in one message; `bytes` is how many they have together.
- * All answers up to number `arrived` have come.
+ * Encodes a batch of gets and sets, numbered from `seqno`, that also acknowledges all answers up to `arrived`. `bytes`
+ * is the total size of `requests`.
  */
-export function askMessage(
+export function batchMessage(
   seqno: number,
   arrived: number,
   requests: readonly Uint8Array[],
   bytes: number,
 ): Uint8Array {
   const message = Buffer.allocUnsafe(32 + bytes);
-  u64.write(CASE.ask, message, 0);
+  u64.write(MESSAGE_TAG.batch, message, 0);
   u64.write(seqno, message, 8);
   u64.write(arrived, message, 16);
   u64.write(requests.length, message, 24);
-  let at = 32;
+  let offset = 32;
   for (const request of requests) {
-    message.set(request, at);
-    at += request.length;
+    message.set(request, offset);
+    offset += request.length;
   }
   return message;
 }
@@ -124,14 +129,14 @@ export const kindOf = (content: Uint8Array): number | undefined =>
 export const keyOf = (content: Uint8Array): bigint =>
   u64Exact.read({ bytes: content, at: 8 }) ?? 0n;
 
-/** What a host has sent; nothing if it is anything else. Nothing of the message is kept. */
+/** Parses a message from a host. Returns `undefined` for anything else. The result does not refer to `bytes`. */
 export function readMessage(bytes: Uint8Array): HostMessage | undefined {
   const input = { bytes, at: 0 };
-  const number = u64.read(input);
-  if (number === CASE.answer) return readAnswers(input);
-  if (number !== CASE.single) {
+  const tag = u64.read(input);
+  if (tag === MESSAGE_TAG.answer) return readAnswers(input);
+  if (tag !== MESSAGE_TAG.single) {
     const msg = parse(bytes, false);
-    return msg !== undefined && HEARD.has(msg.type) ? (msg as HostMessage) : undefined;
+    return msg !== undefined && CONTROL_TYPES.has(msg.type) ? (msg as HostMessage) : undefined;
   }
   const seqno = u64.read(input);
   const length = u64.read(input);
@@ -142,12 +147,12 @@ export function readMessage(bytes: Uint8Array): HostMessage | undefined {
   return { type: 'answers', seqno, answers: [answer] };
 }
 
-/** Where one answer cannot be read, it is not known where the next one begins. */
-function readAnswers(input: Input): Answers | undefined {
+/** One unparsable answer invalidates the batch, because the start of the next one is unknown. */
+function readAnswers(input: Input): AnswerBatch | undefined {
   const seqno = u64.read(input);
   const count = u64.read(input);
   if (seqno === undefined || !count || count > MAX_BATCH_REQUESTS) return undefined;
-  const answers: Answer[] = [];
+  const answers: ShtAnswer[] = [];
   const copier = new ReplyCopier(input.bytes);
   while (answers.length < count) {
     const answer = readNext(input, copier);
@@ -157,52 +162,52 @@ function readAnswers(input: Input): Answers | undefined {
   return input.at === input.bytes.length ? { type: 'answers', seqno, answers } : undefined;
 }
 
-/** What is in a single message of a host; nothing if it is no answer. */
-export function readAnswer(content: Uint8Array): Answer | undefined {
+/** Parses the payload of a single message. Returns `undefined` if it is not an answer. */
+export function readAnswer(content: Uint8Array): ShtAnswer | undefined {
   const input = { bytes: content, at: 0 };
   const answer = readNext(input, new ReplyCopier(content));
   return input.at === content.length ? answer : undefined;
 }
 
-const DONE: Answer = { type: 'done' };
+const DONE: ShtAnswer = { type: 'done' };
 
-function readNext(input: Input, copier: ReplyCopier): Answer | undefined {
-  const { bytes, at } = input;
+function readNext(input: Input, copier: ReplyCopier): ShtAnswer | undefined {
+  const { bytes, at: offset } = input;
   const kind = u64.read(input);
   if (kind === KIND.done) return DONE;
   if (kind === KIND.reply) {
-    input.at = endOfOptional(bytes, at + AFTER_KEY);
-    return input.at > bytes.length ? undefined : copier.take(at, input.at);
+    input.at = endOfOptional(bytes, offset + KEY_END);
+    return input.at > bytes.length ? undefined : copier.take(offset, input.at);
   }
-  input.at = at;
-  const read = CONTENT.read(input);
-  const { type } = read ?? {};
+  input.at = offset;
+  const content = CONTENT.read(input);
+  const { type } = content ?? {};
   return type === 'redirect' || type === 'status' || type === 'refusal'
-    ? (read as Answer)
+    ? (content as ShtAnswer)
     : undefined;
 }
 
-/** The original's reply to a request that was answered like this. */
-export function replyTo(request: Uint8Array, answer: Reply): Uint8Array {
+/** Returns the reply to `request` in the original's encoding. */
+export function replyTo(request: Uint8Array, answer: ShtReply): Uint8Array {
   if (answer.type === 'reply') return answer.content;
   const { buffer, byteOffset, length } = Buffer.from(request);
-  const reply = new Uint8Array(buffer, byteOffset, length); // It repeats the set, but for the first number.
+  const reply = new Uint8Array(buffer, byteOffset, length); // The reply equals the set, except for the tag.
   reply[7] = KIND.reply;
   return reply;
 }
 
-/** The value in a set or a reply that is well-formed; nothing where it is absent. A view. */
+/** Returns a view of the value in a well-formed set or reply, or `undefined` if it has none. */
 export function valueIn(content: Uint8Array): Uint8Array | undefined {
   return content.length === 24 ? undefined : content.subarray(32);
 }
 
 /** Whether a key is followed by an optional value, and nothing else. */
 export const hasOptional = (content: Uint8Array): boolean =>
-  endOfOptional(content, AFTER_KEY) === content.length;
+  endOfOptional(content, KEY_END) === content.length;
 
-/** Where the optional value ends that begins here; infinite if there is none. */
-function endOfOptional(bytes: Uint8Array, at: number): number {
-  const input = { bytes, at };
+/** Returns the end of the optional value at `offset`, or Infinity if it is malformed. */
+function endOfOptional(bytes: Uint8Array, offset: number): number {
+  const input = { bytes, at: offset };
   const absent = u64.read(input);
   if (absent === 1) return input.at;
   const length = absent === 0 ? u64.read(input) : undefined;
@@ -215,20 +220,21 @@ function writeKey(content: Uint8Array, kind: number, key: bigint): void {
   u64Exact.write(key, content, 8);
 }
 
-/** Users may give any number below or above all keys. */
-const bound = (given: Bound): Bound => (given < 0n ? KEY_ZERO : given > KEY_INF ? KEY_INF : given);
+/** Callers may pass any number below or above the key space. */
+const clampBound = (value: Bound): Bound =>
+  value < 0n ? KEY_ZERO : value > KEY_INF ? KEY_INF : value;
 
-// Replies. They are copied out of the message that brings them, for callers keep them, and should not keep with them
-// all that came at the same time. Short ones are copied a few together, which takes much less time.
+// Replies are copied out of their message, so that a caller that keeps one does not retain the entire receive buffer.
+// Short replies share one copy, which is much faster.
 
-/** How many bytes are copied together, at most; of so few Node makes no memory of their own. */
-const MOST_TOGETHER = 4000;
+/** Small enough for Node to allocate the copy from its buffer pool. */
+const MAX_SHARED_COPY_BYTES = 4000;
 
-/** Where a key begins and ends in a request or a reply, and where a value begins. */
-const KEY = 8;
-const VALUE = 32;
+/** Offsets within a request or a reply. */
+const KEY_OFFSET = 8;
+const VALUE_OFFSET = 32;
 
-/** The bytes of a reply. After the key they are a set's bytes after its key, or what a get brings. */
+/** An encoded reply. The key is followed by the optional value that was set or read. */
 export class ReplyBytes {
   readonly type = 'reply';
   readonly length: number;
@@ -242,24 +248,24 @@ export class ReplyBytes {
   }
 
   get content(): Uint8Array {
-    return this.#after(0);
+    return this.#viewFrom(0);
   }
 
   get value(): Uint8Array | undefined {
-    return this.length < VALUE ? undefined : this.#after(VALUE);
+    return this.length < VALUE_OFFSET ? undefined : this.#viewFrom(VALUE_OFFSET);
   }
 
-  /** Compares the bytes, which is faster than to read two keys. */
+  /** Compares bytes, which is faster than decoding both keys. */
   hasKeyOf(request: Uint8Array): boolean {
-    for (let at = KEY; at < AFTER_KEY; at++) {
-      if (this.#bytes[this.#from + at] !== request[at]) return false;
+    for (let offset = KEY_OFFSET; offset < KEY_END; offset++) {
+      if (this.#bytes[this.#from + offset] !== request[offset]) return false;
     }
     return true;
   }
 
-  #after(skipped: number): Uint8Array {
+  #viewFrom(offset: number): Uint8Array {
     const { buffer, byteOffset } = this.#bytes;
-    return new Uint8Array(buffer, byteOffset + this.#from + skipped, this.length - skipped);
+    return new Uint8Array(buffer, byteOffset + this.#from + offset, this.length - offset);
   }
 }
 
@@ -278,7 +284,7 @@ export class ReplyCopier {
   take(from: number, to: number): ReplyBytes {
     if (this.#copy === undefined || to > this.#to) {
       this.#from = from;
-      this.#to = Math.max(to, Math.min(from + MOST_TOGETHER, this.#message.length));
+      this.#to = Math.max(to, Math.min(from + MAX_SHARED_COPY_BYTES, this.#message.length));
       this.#copy = Buffer.allocUnsafe(this.#to - from);
       this.#copy.set(this.#message.subarray(from, this.#to));
     }

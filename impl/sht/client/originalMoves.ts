@@ -1,27 +1,28 @@
 /**
- * # Moving keys between hosts that run in the original's way
+ * # Moving keys between hosts in compatible mode
  *
- * Such a host does not say what it has, nor whether it obeys an order. It hands over a range only if
- * all of it is its own and holds few keys, and then all at once. So after each order it is asked for
- * the first key of the range: a redirect to the recipient shows that the range was handed over. A
- * range that was not is cut in half, and each half is ordered by itself. Before the next order the
- * recipient must answer for that key, because what is on its way must arrive.
+ * Such a host reports neither its keys nor whether it executed a shard command. It delegates a range in a single
+ * message, and only if it owns the entire range and the range has few keys. So each command is followed by a get of the
+ * range's first key: a redirect to the recipient shows that the range was delegated. Otherwise the range is bisected,
+ * and each half is tried separately. The next command waits until the recipient serves that key, to confirm that the
+ * delegation has arrived.
  *
- * The recipient may have both ends of a range and not its middle. So first hosts are asked for the owners of some
- * keys that are spread evenly over the range. What lies between two of these, with both ends at the recipient,
- * is taken to be there.
+ * The recipient may own both ends of a range but not its middle. So the owners of evenly spaced keys are probed first.
+ * A part between two probes is assumed to be at the recipient if both of its ends are.
  */
-import type { ArrangeOptions } from './arranging.ts';
+import type { ArrangeOptions } from './arrange.ts';
 import { OrderRefusedError, StuckError } from './errors.ts';
-import type { Asked } from './hosts.ts';
+import type { HostResponse } from './hosts.ts';
+import type { MoveTarget } from './keyLayout.ts';
 import type { KeyRange } from './messages.ts';
-import type { Target } from './survey.ts';
 
-/** The hosts, each asked directly. */
+/** Direct access to each host, without following redirects. */
 export interface OriginalHosts {
   readonly count: number;
-  get(host: number, key: bigint): Promise<Asked>;
-  /** Settles once the host has dealt with the order; gives the reason if it says that it refused. */
+  get(host: number, key: bigint): Promise<HostResponse>;
+  /**
+   * Sends a shard command, and resolves once the host has processed it. Returns the reason for an explicit rejection.
+   */
   order(host: number, range: KeyRange, recipient: number): Promise<string | undefined>;
   numberOf(endPoint: string): number | undefined;
   nameOf(host: number): string;
@@ -30,100 +31,107 @@ export interface OriginalHosts {
 }
 
 const PAUSE_MS = 20;
-const PATIENCE_MS = 30_000;
+const STALL_TIMEOUT_MS = 30_000;
 
-/** For how many keys of a range hosts are asked for the owner; for all, if the range has no more. */
-export const KEYS_ASKED_FOR = 1024;
-const ASKED_AT_ONCE = 64;
+/** How many keys of a range are probed for their owner. In a smaller range, all are. */
+export const MAX_PROBED_KEYS = 1024;
+const PROBE_CONCURRENCY = 64;
 
-/** Moves a range; gives the number of pieces in which it was handed over, 0 if the recipient had it. */
+/** Moves a range. Returns the number of chunks delegated, which is 0 if the recipient already owned it. */
 export async function moveAsOriginal(
   hosts: OriginalHosts,
-  { range, recipient }: Target,
-  { progress = () => {}, patience = PATIENCE_MS, signal }: OriginalMoveOptions = {},
+  { range, recipient }: MoveTarget,
+  {
+    progress = () => {},
+    patience: stallTimeout = STALL_TIMEOUT_MS,
+    signal,
+  }: OriginalMoveOptions = {},
 ): Promise<number> {
-  const left = (await cutByOwner(hosts, range, patience, signal)).reverse();
+  const remaining = (await splitByOwner(hosts, range, stallTimeout, signal)).reverse();
   let moved = 0;
-  for (let piece = left.pop(); piece !== undefined; piece = left.pop()) {
+  for (let chunk = remaining.pop(); chunk !== undefined; chunk = remaining.pop()) {
     signal?.throwIfAborted();
-    const { low, high } = piece;
+    const { low, high } = chunk;
     const last = high - 1n;
-    const owner = await ownerOf(hosts, low, patience);
+    const owner = await findOwner(hosts, low, stallTimeout);
     if (owner === recipient) {
-      if (low === last || (await ownerOf(hosts, last, patience)) === recipient) continue;
+      if (low === last || (await findOwner(hosts, last, stallTimeout)) === recipient) continue;
     } else {
-      const refusal = await hosts.order(owner, piece, recipient);
-      if (refusal !== undefined) throw new OrderRefusedError(hosts.nameOf(owner), refusal);
-      if ((await ownerOf(hosts, low, patience)) === recipient) {
+      const rejection = await hosts.order(owner, chunk, recipient);
+      if (rejection !== undefined) throw new OrderRefusedError(hosts.nameOf(owner), rejection);
+      if ((await findOwner(hosts, low, stallTimeout)) === recipient) {
         progress(++moved);
         continue;
       }
       if (low === last) {
         throw new OrderRefusedError(
           hosts.nameOf(owner),
-          `it keeps key ${low} and does not say why`,
+          `it kept key ${low} without reporting a reason`,
         );
       }
     }
     const middle = low + (high - low) / 2n;
-    left.push({ low: middle, high }, { low, high: middle });
+    remaining.push({ low: middle, high }, { low, high: middle });
   }
   return moved;
 }
 
-/** Cuts a range wherever one of the keys that are asked for has another owner than the one before. */
-async function cutByOwner(
+/** Splits a range at each probed key whose owner differs from that of the previous probe. */
+async function splitByOwner(
   hosts: OriginalHosts,
   { low, high }: KeyRange,
-  patience: number,
+  stallTimeout: number,
   signal: AbortSignal | undefined,
 ): Promise<KeyRange[]> {
   const length = high - low;
-  const count = length < KEYS_ASKED_FOR ? Number(length) : KEYS_ASKED_FOR;
+  const count = length < MAX_PROBED_KEYS ? Number(length) : MAX_PROBED_KEYS;
   const keys = Array.from(
     { length: count },
-    (_, at) => low + (BigInt(at) * length) / BigInt(count),
+    (_, index) => low + (BigInt(index) * length) / BigInt(count),
   );
-  const pieces: KeyRange[] = [];
-  let begin = low;
-  let before: number | undefined;
-  for (let at = 0; at < count; at += ASKED_AT_ONCE) {
+  const chunks: KeyRange[] = [];
+  let start = low;
+  let previousOwner: number | undefined;
+  for (let offset = 0; offset < count; offset += PROBE_CONCURRENCY) {
     signal?.throwIfAborted();
-    const asked = keys.slice(at, at + ASKED_AT_ONCE);
-    const owners = await Promise.all(asked.map((key) => ownerOf(hosts, key, patience)));
+    const probed = keys.slice(offset, offset + PROBE_CONCURRENCY);
+    const owners = await Promise.all(probed.map((key) => findOwner(hosts, key, stallTimeout)));
     for (const [index, owner] of owners.entries()) {
-      const key = asked[index] ?? high;
-      if (before !== undefined && owner !== before) {
-        pieces.push({ low: begin, high: key });
-        begin = key;
+      const key = probed[index] ?? high;
+      if (previousOwner !== undefined && owner !== previousOwner) {
+        chunks.push({ low: start, high: key });
+        start = key;
       }
-      before = owner;
+      previousOwner = owner;
     }
   }
-  return [...pieces, { low: begin, high }];
+  return [...chunks, { low: start, high }];
 }
 
 export interface OriginalMoveOptions extends Pick<ArrangeOptions, 'patience' | 'signal'> {
-  /** Hears how many pieces have been handed over. */
-  readonly progress?: ((pieces: number) => void) | undefined;
+  /** Called with the number of chunks delegated so far. */
+  readonly progress?: ((chunks: number) => void) | undefined;
 }
 
-/** The host that answers for a key. Redirects lead to it, once the key has arrived there. */
-async function ownerOf(hosts: OriginalHosts, key: bigint, patience: number): Promise<number> {
-  const end = hosts.now() + patience;
+/** Follows redirects to the host that serves `key`, waiting while the key is in transit. */
+async function findOwner(hosts: OriginalHosts, key: bigint, stallTimeout: number): Promise<number> {
+  const deadline = hosts.now() + stallTimeout;
   let host = 0;
   for (let redirects = 1; ; redirects++) {
     const answer = await hosts.get(host, key);
     if (answer.type === 'reply') return host;
     const next = answer.type === 'redirect' ? hosts.numberOf(answer.owner) : undefined;
     if (next === undefined) {
-      throw new StuckError(patience, `${hosts.nameOf(host)} does not say who has key ${key}`);
+      throw new StuckError(
+        stallTimeout,
+        `${hosts.nameOf(host)} did not report the owner of key ${key}`,
+      );
     }
-    if (hosts.now() >= end) {
-      throw new StuckError(patience, `key ${key} does not arrive at ${hosts.nameOf(next)}`);
+    if (hosts.now() >= deadline) {
+      throw new StuckError(stallTimeout, `key ${key} has not arrived at ${hosts.nameOf(next)}`);
     }
     host = next;
-    // A key on its way is redirected from one host to the other and back.
+    // While a key is in transit, sender and recipient redirect to each other.
     if (redirects % hosts.count === 0) await hosts.pause(PAUSE_MS);
   }
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { KEY_INF, KEY_ZERO } from './messages.ts';
-import { Owners } from './owners.ts';
+import { OwnerCache } from './owners.ts';
 
 const owner = fc.nat(3);
 const key = fc.bigInt({ min: 0n, max: 20n });
@@ -10,7 +10,7 @@ const bound = fc.oneof(
   { weight: 1, arbitrary: fc.constant(KEY_INF) },
 );
 
-/** Ranges as a host tells them: sorted, up to somewhere, the first with what was asked for. */
+/** A status from host `by`: sorted ranges that end at `until`. */
 const status = fc
   .record({
     by: owner,
@@ -24,50 +24,50 @@ const status = fc
     if (fromZero) sorted[0] = KEY_ZERO;
     const last = sorted.at(-1) as bigint;
     const until = beyond > last ? beyond : last + 1n;
-    const ranges = sorted.map((low, place) => ({ low, owner: owners[place] as number }));
-    return { type: 'told' as const, by, ranges, until };
+    const ranges = sorted.map((low, index) => ({ low, owner: owners[index] as number }));
+    return { type: 'status' as const, by, ranges, until };
   });
 const redirect = fc.record({ type: fc.constant('redirected' as const), key, owner });
 
-describe('who has which keys, as far as a client knows', () => {
-  test('in the beginning the first host has all', () => {
-    const owners = new Owners();
+describe('the owner cache', () => {
+  test('initially maps all keys to the first host', () => {
+    const owners = new OwnerCache();
     for (const each of [0n, 5n, KEY_INF - 1n]) expect(owners.ownerOf(each)).toBe(0);
   });
 
-  test('is known key by key as if every key were remembered alone', () => {
+  test('agrees with a model that stores each key separately', () => {
     fc.assert(
       fc.property(fc.array(fc.oneof(status, redirect), { maxLength: 20 }), (events) => {
-        const owners = new Owners();
-        const known = new Map<bigint, number>();
-        const all = Array.from({ length: 30 }, (_, at) => BigInt(at));
+        const owners = new OwnerCache();
+        const model = new Map<bigint, number>();
+        const all = Array.from({ length: 30 }, (_, index) => BigInt(index));
         for (const event of events) {
           if (event.type === 'redirected') {
-            owners.redirected(event.key, event.owner);
-            known.set(event.key, event.owner);
+            owners.applyRedirect(event.key, event.owner);
+            model.set(event.key, event.owner);
           } else {
-            owners.told(event.by, event.ranges, event.until);
+            owners.applyStatus(event.by, event.ranges, event.until);
             for (const each of all) {
-              const told = event.ranges.findLast(({ low }) => low <= each);
-              if (told === undefined || each >= event.until) continue;
-              const isOwn = told.owner === event.by;
-              const wasOwn = (known.get(each) ?? 0) === event.by;
-              if (isOwn || wasOwn) known.set(each, told.owner);
+              const reported = event.ranges.findLast(({ low }) => low <= each);
+              if (reported === undefined || each >= event.until) continue;
+              const isOwn = reported.owner === event.by;
+              const wasOwn = (model.get(each) ?? 0) === event.by;
+              if (isOwn || wasOwn) model.set(each, reported.owner);
             }
           }
-          for (const each of all) expect(owners.ownerOf(each)).toBe(known.get(each) ?? 0);
+          for (const each of all) expect(owners.ownerOf(each)).toBe(model.get(each) ?? 0);
         }
       }),
     );
   });
 
-  test('takes no more room than it may', () => {
-    const owners = new Owners();
-    for (let each = 0n; each < 25_000n; each++) owners.redirected(2n * each, 1);
+  test('evicts the oldest keys at its capacity', () => {
+    const owners = new OwnerCache();
+    for (let each = 0n; each < 25_000n; each++) owners.applyRedirect(2n * each, 1);
     expect(owners.keys).toBe(10_000);
     expect(owners.ownerOf(0n)).toBe(0);
     expect(owners.ownerOf(49_998n)).toBe(1);
-    owners.told(0, [{ low: KEY_ZERO, owner: 1 }], KEY_INF);
+    owners.applyStatus(0, [{ low: KEY_ZERO, owner: 1 }], KEY_INF);
     expect([owners.keys, owners.ranges]).toEqual([0, 1]);
     expect(owners.ownerOf(7n)).toBe(1);
   });

@@ -13,7 +13,7 @@ import type { Host } from '../../../protocol/sht/host.ts';
 import type { KeyRange } from '../../../protocol/sht/keys.ts';
 import type { Order } from '../../../protocol/sht/messages.ts';
 import { clause, forAll } from '../../../spec/framework/verdict.ts';
-import { hostNamed, isAdministrator, isEmpty, overlap, ownsAll } from '../definitions.ts';
+import { isAdministrator, isEmpty, overlap, ownsAll, resolveAlias } from '../definitions.ts';
 import { rangesChanged, waitingAt } from '../keyLocations.ts';
 import {
   everyContent,
@@ -32,7 +32,7 @@ function ordersGiven(
 ): readonly Order[] {
   const content = after.received === received ? undefined : received?.msg.content;
   return content?.type === 'shard' && isAdministrator(constants, received?.src ?? '')
-    ? [...orders, { range: content.range, recipient: hostNamed(constants, content.recipient) }]
+    ? [...orders, { range: content.range, recipient: resolveAlias(constants, content.recipient) }]
     : orders;
 }
 

@@ -22,7 +22,6 @@ import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { clause } from '../../../spec/framework/verdict.ts';
 import {
-  hostNamed,
   isAdministrator,
   isEmpty,
   lastSent,
@@ -30,6 +29,7 @@ import {
   ownerAt,
   ownsAll,
   peerOf,
+  resolveAlias,
 } from '../definitions.ts';
 import { isFullFor } from './budget.ts';
 import { everyContent, everyProcessing, everyReply, type ShtInvariants } from './quantifiers.ts';
@@ -46,7 +46,7 @@ function isTrue(reason: Reason, host: Host, request: Content, src: EndPoint): bo
   }
   if (request.type !== 'shard') return false;
   const { low, high } = request.range;
-  const recipient = hostNamed(constants, request.recipient);
+  const recipient = resolveAlias(constants, request.recipient);
   switch (reason) {
     case 'the value is too long':
     case 'the store is full':

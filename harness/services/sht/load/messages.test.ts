@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  askMessage,
+  batchMessage,
   getRequest,
   KEY_INF,
   keyOf,
   readAnswer,
   readMessage,
   setRequest,
-  shardOrder,
+  shardCommand,
   singleMessage,
   valueIn,
 } from '../../../../impl/sht/client/messages.ts';
@@ -58,7 +58,7 @@ describe('a client, which keeps values as bytes, and a host mean the same by the
         const sets = asked.map(([k, v]) => setRequest(k, v));
         const bytes = sets.reduce((sum, { length }) => sum + length, 0);
         const requests = asked.map(([k, v]) => ({ type: 'set', key: k, value: v && latin1(v) }));
-        const message = askMessage(seqno, arrived, sets, bytes);
+        const message = batchMessage(seqno, arrived, sets, bytes);
         expect(parse(message, false)).toEqual({ type: 'ask', seqno, arrived, requests });
       }),
     );
@@ -117,7 +117,7 @@ test('requests are the bytes of the original', () => {
   expect(hex(setRequest(5n, Buffer.from('ab')))).toBe(
     `0000000000000001${five}000000000000000000000000000000026162`,
   );
-  expect(hex(shardOrder({ low: 125n, high: KEY_INF }, 'ab'))).toBe(
+  expect(hex(shardCommand({ low: 125n, high: KEY_INF }, 'ab'))).toBe(
     '0000000000000004' // a shard
       + '0000000000000000000000000000007d' // from key 125
       + '0000000000000001000000000000002a' // to the end

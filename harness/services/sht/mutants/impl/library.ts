@@ -11,10 +11,10 @@ import { RESTLESS } from '../../mistakes/terms.ts';
 
 const CALL = 'impl/sht/client/call.ts';
 const CLIENT = 'impl/sht/client/client.ts';
-const CONVERSATION = 'impl/sht/client/conversation.ts';
+const CONVERSATION = 'impl/sht/client/hostSession.ts';
 const ERRORS = 'impl/client/errors.ts';
 const KINDS = 'impl/sht/client/hostKinds.ts';
-const QUESTIONS = 'impl/sht/client/questions.ts';
+const QUESTIONS = 'impl/sht/client/requestQueue.ts';
 
 /** One key that everybody uses: then little escapes their notice. */
 const BUSY: CampaignOptions = { hosts: 1, settings: { keys: 1, clients: 6 } };

@@ -5,21 +5,21 @@ import { HOST_NAMES, RunningShtHosts } from '../../../harness/testing/runningSht
 import { RequestError } from '../../client/errors.ts';
 import { COMPATIBLE, DEFAULT } from '../parameters.ts';
 import { ShtClient } from './client.ts';
-import { orderOne, ShtHosts } from './hosts.ts';
-import { type Bound, KEY_INF, KEY_ZERO, shardOrder } from './messages.ts';
+import { ShtHosts, sendShardCommand } from './hosts.ts';
+import { type Bound, KEY_INF, KEY_ZERO, shardCommand } from './messages.ts';
 
 const host = fc.nat(HOST_NAMES.length - 1);
-const KEYS = 12n;
-const key = fc.bigInt({ min: 0n, max: KEYS - 1n });
+const KEY_COUNT = 12n;
+const key = fc.bigInt({ min: 0n, max: KEY_COUNT - 1n });
 
-/** What a test does to a client and its hosts, one after another. */
+/** One step of a test: calls, a fault, a move, or the passing of time. */
 const event = fc.oneof(
   {
     weight: 8,
     arbitrary: fc.record({
       type: fc.constant('call' as const),
       keys: fc.array(key, { minLength: 1, maxLength: 12 }),
-      is: fc.constantFrom('get' as const, 'set' as const, 'delete' as const),
+      operation: fc.constantFrom('get' as const, 'set' as const, 'delete' as const),
       timeout: fc.constantFrom(undefined, undefined, 300, 3000),
       abort: fc.constantFrom(undefined, undefined, 0, 30, 500),
     }),
@@ -69,7 +69,7 @@ const event = fc.oneof(
 );
 type Event = typeof event extends fc.Arbitrary<infer T> ? T : never;
 
-const setting = fc.record({
+const testCase = fc.record({
   seed: fc.integer(),
   compatible: fc.boolean(),
   takesAsks: fc.boolean(),
@@ -79,69 +79,70 @@ const setting = fc.record({
   inFlightBytes: fc.constantFrom(1, 100, 1_000_000, 1_000_000),
   maxUnacked: fc.constantFrom(3, 1024),
   maxResent: fc.constantFrom(2, 64),
-  /** With three hosts, the clients make each other be forgotten. */
+  /** With three hosts, the small limits make the clients evict each other. */
   maxPeers: fc.constantFrom(3, 4, 1_000),
   events: fc.array(event, { maxLength: 60, size: 'max' }),
 });
-type Setting = typeof setting extends fc.Arbitrary<infer T> ? T : never;
+type TestCase = typeof testCase extends fc.Arbitrary<infer T> ? T : never;
 
-/** A call of a test, and how it ended. */
-interface Made {
-  readonly is: 'get' | 'set' | 'delete';
+/** A call and its outcome. */
+interface RecordedCall {
+  readonly operation: 'get' | 'set' | 'delete';
   readonly key: bigint;
-  /** What it sets; no other call sets the same. */
+  /** The value to set, unique to this call. */
   readonly value: string;
-  /** How many effects there were before it was made. */
-  readonly since: number;
+  /** The number of effects recorded before the call started. */
+  readonly startedAt: number;
   outcome: string | undefined | RequestError;
   ended: boolean;
   endedAt: number;
 }
 
-const NAME = '01';
+const CLIENT_ID = '01';
 
-/** One client, its hosts, and somebody who has keys moved. */
-class Scene {
+/** One client, its hosts, and an administrator that moves keys. */
+class Cluster {
   readonly timers = new VirtualTimers();
   readonly hosts: RunningShtHosts;
   readonly client: ShtClient;
   readonly administrator: ShtHosts;
-  readonly made: Made[] = [];
+  readonly calls: RecordedCall[] = [];
   readonly #isCompatible: boolean;
 
-  constructor(options: Setting) {
+  constructor(options: TestCase) {
     this.#isCompatible = options.compatible;
     const { compatible, delay, seed, inFlight, inFlightBytes, maxUnacked, maxResent } = options;
-    const { maxPeers, takesAsks } = options;
+    const { maxPeers, takesAsks: supportsBatches } = options;
     const base = compatible ? COMPATIBLE : { ...DEFAULT, maxDelegationKeys: 2, maxPeers };
     const neverAgain = compatible && options.neverAgain;
-    // The original, which never sends again, takes questions however much is unacknowledged.
+    // The original never resends, and accepts requests however many answers are unacknowledged.
     const parameters = { ...base, maxResent, maxUnacked: neverAgain ? 1024 : maxUnacked };
     this.hosts = new RunningShtHosts(this.timers, {
       parameters,
-      takesAsks,
+      takesAsks: supportsBatches,
       delay,
       seed,
       neverAgain,
     });
     const limits = { timeout: Number.POSITIVE_INFINITY, inFlight, inFlightBytes };
-    this.client = ShtClient.over(HOST_NAMES, this.hosts.network(NAME), this.timers, limits);
+    this.client = ShtClient.over(HOST_NAMES, this.hosts.network(CLIENT_ID), this.timers, limits);
     const settings = { inFlight: 9, inFlightBytes: 1000, retry: 100 };
     this.administrator = new ShtHosts(HOST_NAMES, this.hosts.network('ad'), this.timers, settings);
   }
 
-  do(event: Event): void {
+  apply(event: Event): void {
     switch (event.type) {
       case 'call':
-        for (const each of event.keys) this.#call(event.is, each, event.timeout, event.abort);
+        for (const each of event.keys)
+          this.#call(event.operation, each, event.timeout, event.abort);
         break;
       case 'pass':
         this.timers.pass(event.ms);
         break;
       case 'break':
-        this.hosts.connectionsOf(NAME).disconnect(event.host);
+        this.hosts.connectionsOf(CLIENT_ID).disconnect(event.host);
         this.timers.after(event.host * 30, () =>
-          this.hosts.connectionsOf(NAME).connect(event.host),
+          this.hosts.connectionsOf(CLIENT_ID).connect(event.host),
         );
         break;
       case 'release':
@@ -154,104 +155,123 @@ class Scene {
         this.hosts.pause(event.host, event.paused);
         break;
       case 'fill':
-        this.hosts.connectionsOf(NAME).fill(event.host, event.full);
+        this.hosts.connectionsOf(CLIENT_ID).fill(event.host, event.full);
         break;
       case 'babble':
-        this.hosts.connectionsOf(NAME).babble(event.host, event.message);
+        this.hosts.connectionsOf(CLIENT_ID).babble(event.host, event.message);
         break;
     }
   }
 
-  /** Everything works from now on, and there is time enough. */
+  /** Removes all faults and runs long enough for every call to settle. */
   heal(): void {
     for (const [number] of HOST_NAMES.entries()) {
       this.hosts.pause(number, false);
-      this.hosts.connectionsOf(NAME).fill(number, false);
-      this.hosts.connectionsOf(NAME).connect(number);
+      this.hosts.connectionsOf(CLIENT_ID).fill(number, false);
+      this.hosts.connectionsOf(CLIENT_ID).connect(number);
     }
     for (let round = 0; round < 100; round++) this.timers.pass(1000);
   }
 
-  #call(is: Made['is'], at: bigint, timeout?: number, abort?: number): void {
-    const value = `${this.made.length}`;
-    const since = this.hosts.effects.length;
-    const made: Made = { is, key: at, value, since, outcome: '', ended: false, endedAt: 0 };
-    this.made.push(made);
+  #call(
+    operation: RecordedCall['operation'],
+    callKey: bigint,
+    timeout?: number,
+    abort?: number,
+  ): void {
+    const value = `${this.calls.length}`;
+    const startedAt = this.hosts.effects.length;
+    const record: RecordedCall = {
+      operation,
+      key: callKey,
+      value,
+      startedAt,
+      outcome: '',
+      ended: false,
+      endedAt: 0,
+    };
+    this.calls.push(record);
     const stop = new AbortController();
     if (abort !== undefined) this.timers.after(abort, () => stop.abort());
     const options = { timeout, signal: stop.signal };
-    const end = (outcome: Made['outcome']): void => {
-      Object.assign(made, { outcome, ended: true, endedAt: this.hosts.effects.length });
+    const finish = (outcome: RecordedCall['outcome']): void => {
+      Object.assign(record, { outcome, ended: true, endedAt: this.hosts.effects.length });
     };
-    const bytes = is === 'set' ? Buffer.from(value) : undefined;
+    const bytes = operation === 'set' ? Buffer.from(value) : undefined;
     const call =
-      is === 'get'
-        ? this.client.get(at, options).then((got) => end(got && Buffer.from(got).toString()))
-        : this.client.set(at, bytes, options).then(() => end('done'));
-    call.catch(end);
+      operation === 'get'
+        ? this.client
+            .get(callKey, options)
+            .then((got) => finish(got && Buffer.from(got).toString()))
+        : this.client.set(callKey, bytes, options).then(() => finish('done'));
+    call.catch(finish);
   }
 
-  /** A host is started again with what it had, in another release. */
-  #changeRelease(host: number, takesAsks: boolean): void {
-    const connections = this.hosts.connectionsOf(NAME);
+  /** Simulates a host that restarts with its state in another release. */
+  #changeRelease(host: number, supportsBatches: boolean): void {
+    const connections = this.hosts.connectionsOf(CLIENT_ID);
     connections.disconnect(host);
-    if (!this.#isCompatible) connections.greet(host, { takesAsks });
+    if (!this.#isCompatible) connections.greet(host, { takesAsks: supportsBatches });
     connections.connect(host);
   }
 
   #move(low: Bound, high: Bound, from: number, to: number): void {
-    const order = shardOrder({ low, high }, HOST_NAMES[to] ?? '');
-    void orderOne(this.administrator, from, order, 60_000);
+    const order = shardCommand({ low, high }, HOST_NAMES[to] ?? '');
+    void sendShardCommand(this.administrator, from, order, 60_000);
   }
 }
 
-async function run(options: Setting): Promise<Scene> {
-  const scene = new Scene(options);
+async function run(options: TestCase): Promise<Cluster> {
+  const cluster = new Cluster(options);
   for (const each of options.events) {
-    scene.do(each);
+    cluster.apply(each);
     await Promise.resolve();
   }
-  scene.heal();
+  cluster.heal();
   for (let turn = 0; turn < 20; turn++) await Promise.resolve();
-  return scene;
+  return cluster;
 }
 
 /** Every call is settled, and took effect once between its start and its end if it succeeded. */
-function checkCalls({ made, hosts, client }: Scene): void {
+function checkCalls({ calls, hosts, client }: Cluster): void {
   const effects = [...hosts.effects];
-  const mine = effects.filter((effect) => effect.client === NAME);
-  const sets = mine.flatMap(({ request }) => (request.type === 'set' ? [request.value] : []));
-  for (const { is, key: at, value, outcome, ended, since, endedAt } of made) {
+  const clientEffects = effects.filter((effect) => effect.client === CLIENT_ID);
+  const sets = clientEffects.flatMap(({ request }) =>
+    request.type === 'set' ? [request.value] : [],
+  );
+  for (const { operation, key: callKey, value, outcome, ended, startedAt, endedAt } of calls) {
     expect(ended, `call ${value} is settled`).toBe(true);
     if (outcome instanceof Error) expect(outcome).toBeInstanceOf(RequestError);
-    if (is === 'set') {
+    if (operation === 'set') {
       const count = sets.filter((each) => each === value).length;
       expect(count).toBeLessThanOrEqual(1);
       if (outcome === 'done') expect(count).toBe(1);
       if (outcome instanceof RequestError && outcome.fate !== 'unknown') expect(count).toBe(0);
     }
-    if (is === 'get' && !(outcome instanceof Error)) {
-      const during = effects.slice(since, endedAt);
-      const seen = during.filter(({ request }) => request.type === 'get' && request.key === at);
+    if (operation === 'get' && !(outcome instanceof Error)) {
+      const during = effects.slice(startedAt, endedAt);
+      const seen = during.filter(
+        ({ request }) => request.type === 'get' && request.key === callKey,
+      );
       expect(seen.map(({ reply }) => reply)).toContain(outcome);
     }
   }
-  const succeeded = made.filter(({ outcome }) => !(outcome instanceof Error)).length;
-  expect(mine.length).toBeGreaterThanOrEqual(succeeded);
-  const deletes = made.filter(({ is }) => is === 'delete').length;
+  const succeeded = calls.filter(({ outcome }) => !(outcome instanceof Error)).length;
+  expect(clientEffects.length).toBeGreaterThanOrEqual(succeeded);
+  const deletes = calls.filter(({ operation }) => operation === 'delete').length;
   expect(sets.filter((each) => each === undefined).length).toBeLessThanOrEqual(deletes);
   expect(client.unsettled).toBe(0);
 }
 
-test('whatever happens to connections, hosts and keys, calls take effect once and hosts keep no answers', async () => {
+test('under any faults and moves, calls take effect once and all answers are acknowledged', async () => {
   await fc.assert(
-    fc.asyncProperty(setting, async (options) => {
-      const scene = await run(options);
-      checkCalls(scene);
+    fc.asyncProperty(testCase, async (options) => {
+      const cluster = await run(options);
+      checkCalls(cluster);
       // An answer that is lost and never sent again is only acknowledged with the next one.
       if (options.compatible && options.neverAgain) return;
-      for (const { peers } of scene.hosts.hosts)
-        expect(peers.get(NAME)?.unacked.length ?? 0).toBe(0);
+      for (const { peers } of cluster.hosts.hosts)
+        expect(peers.get(CLIENT_ID)?.unacked.length ?? 0).toBe(0);
     }),
     { numRuns: 300 },
   );

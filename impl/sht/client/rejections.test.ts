@@ -1,27 +1,27 @@
 import { describe, expect, test } from 'vitest';
-import { ME, shtClientScene as scene } from '../../../harness/testing/shtClientScene.ts';
+import { ME, shtClientScene as setUp } from '../../../harness/testing/shtClientScene.ts';
 import type { RequestError } from '../../client/errors.ts';
 
 const MIB = 1024 * 1024;
 const TOO_LONG = Buffer.alloc(3 * MIB);
 
 describe('a value that is too long', () => {
-  test('is not sent where the host has told how long one may be', async () => {
-    const { hosts, client, get, set } = scene();
+  test('is not sent if the host has announced its limit', async () => {
+    const { hosts, client, get, set } = setUp();
     hosts.connectionsOf(ME).greet(0, { parameters: { valuebytes: 10 } });
     await expect(client.set(1, Buffer.alloc(11))).rejects.toMatchObject({
       name: 'RefusedError',
       fate: 'never sent',
       reason: 'the value is too long',
-      message: expect.stringContaining('it has 11 bytes and may have 10'),
+      message: expect.stringContaining('it has 11 bytes and the limit is 10'),
     });
     expect(hosts.sent).toEqual([]);
     expect(await set(1, '0123456789')).toBeUndefined();
     expect(await get(1)).toBe('0123456789');
   });
 
-  test('is not sent again for ever to a host that hangs up, and what comes next is', async () => {
-    const { hosts, client, get, set, settled } = scene({}, { longestMessage: 2 * MIB });
+  test('is abandoned if the host keeps hanging up, and later requests succeed', async () => {
+    const { hosts, client, get, set, settled } = setUp({}, { longestMessage: 2 * MIB });
     const before = set(1, 'x');
     const long = settled(client.set(2, TOO_LONG));
     const after = get(1);
@@ -36,10 +36,10 @@ describe('a value that is too long', () => {
     ]);
   });
 
-  test('is sent until it is accepted where connections break, whoever closes them', async () => {
-    const { hosts, client, settled, timers } = scene({ retry: 1_000_000 });
+  test('is resent after any number of disconnects if it is under 1 MiB', async () => {
+    const { hosts, client, settled, timers } = setUp({ retry: 1_000_000 });
     const answer = settled(client.set(2, Buffer.alloc(MIB - 100)));
-    for (let each = 0; each < 20; each++) {
+    for (let round = 0; round < 20; round++) {
       hosts.connectionsOf(ME).disconnect(0);
       hosts.connectionsOf(ME).connect(0);
     }
@@ -48,21 +48,21 @@ describe('a value that is too long', () => {
   });
 });
 
-describe('a host that refuses the client', () => {
-  test('fails at once what it was not sent; others are asked as before', async () => {
-    const { hosts, client, get, settled, move } = scene({ inFlight: 1 });
+describe('when a host rejects the client', () => {
+  test('unsent requests fail immediately, and other hosts are unaffected', async () => {
+    const { hosts, client, get, settled, move } = setUp({ inFlight: 1 });
     move(100n, 200n, 0, 1);
     expect(await get(100)).toBeUndefined();
     hosts.pause(0, true);
     const [sent, waiting] = [settled(client.get(1)), settled(client.get(2))];
     hosts.connectionsOf(ME).greet(0, { refusal: 'it is full' });
-    const refused = {
+    const rejected = {
       name: 'ClientRefusedError',
       fate: 'never sent',
       message: expect.stringContaining('host a0: it is full'),
     };
-    expect(await waiting).toMatchObject(refused);
-    expect(await settled(client.get(3))).toMatchObject(refused);
+    expect(await waiting).toMatchObject(rejected);
+    expect(await settled(client.get(3))).toMatchObject(rejected);
     expect(await get(100)).toBeUndefined();
     hosts.pause(0, false);
     hosts.connectionsOf(ME).greet(0, {});
@@ -71,8 +71,8 @@ describe('a host that refuses the client', () => {
     expect(await get(3)).toBeUndefined();
   });
 
-  test('has not executed the first request that it was sent', async () => {
-    const { timers, hosts, client, get, set } = scene();
+  test('the first request fails as not executed', async () => {
+    const { timers, hosts, client, get, set } = setUp();
     const first = client.set(1, Buffer.from('x')).catch((error: RequestError) => error);
     timers.pass(0);
     expect(hosts.sent.at(-1)?.message).toMatchObject({ type: 'ask', seqno: 1 });
@@ -84,11 +84,11 @@ describe('a host that refuses the client', () => {
     expect(client.counters).toMatchObject({ resent: 0, retries: 0 });
   });
 
-  test('may have executed what it was sent before, if it refuses the next connection', async () => {
-    const { hosts, timers, settled, set, get, client } = scene();
+  test('on a later connection, a request that was already sent may still succeed', async () => {
+    const { hosts, timers, settled, set, get, client } = setUp();
     const first = settled(client.set(1, Buffer.from('x')));
     while (hosts.effects.length === 0) timers.pass(1);
-    // What the host says is lost.
+    // The host's answer is lost.
     hosts.connectionsOf(ME).disconnect(0);
     hosts.connectionsOf(ME).greet(0, { refusal: 'there are too many clients' });
     hosts.connectionsOf(ME).greet(0, {});

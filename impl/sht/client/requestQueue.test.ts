@@ -1,0 +1,45 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { getRequest } from './messages.ts';
+import { type QueuedRequest, ShtRequestQueue } from './requestQueue.ts';
+
+const event = fc.oneof(
+  fc.record({ type: fc.constant('add' as const) }),
+  fc.record({ type: fc.constant('withdraw' as const), index: fc.nat(200) }),
+  fc.record({ type: fc.constant('add again' as const), index: fc.nat(200) }),
+  fc.record({ type: fc.constant('admit' as const), limit: fc.nat(3) }),
+);
+
+test('requests are admitted once each, in order, unless they are withdrawn first', () => {
+  fc.assert(
+    fc.property(fc.array(event, { maxLength: 200, size: 'max' }), (events) => {
+      const queue = new ShtRequestQueue({ inFlight: 9, inFlightBytes: 1000 });
+      const requests: QueuedRequest[] = [];
+      const waiting: QueuedRequest[] = [];
+      const sent: QueuedRequest[] = [];
+      const expected: QueuedRequest[] = [];
+      for (const step of events) {
+        const chosen = 'index' in step ? requests[step.index % requests.length] : undefined;
+        const index = chosen === undefined ? -1 : waiting.indexOf(chosen);
+        if (step.type === 'add') {
+          const request = { content: getRequest(0n), ended() {}, sent: () => sent.push(request) };
+          requests.push(request);
+          waiting.push(request);
+          queue.add(request);
+        } else if (step.type === 'withdraw' && chosen !== undefined) {
+          queue.withdraw(chosen);
+          if (index >= 0) waiting.splice(index, 1);
+        } else if (step.type === 'add again' && chosen !== undefined && index < 0) {
+          queue.add(chosen);
+          waiting.push(chosen);
+        } else if (step.type === 'admit') {
+          queue.admit(step.limit);
+          expected.push(...waiting.splice(0, step.limit));
+          queue.settleBelow(queue.next);
+        }
+      }
+      expect(sent).toEqual(expected);
+      expect(queue.takeWaiting()).toEqual(waiting);
+    }),
+  );
+});
