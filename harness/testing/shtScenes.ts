@@ -10,7 +10,7 @@ import { KEY_INF } from '../../protocol/sht/keys.ts';
 import type { Content, Message, SingleMessage } from '../../protocol/sht/messages.ts';
 import type { Peer } from '../../protocol/sht/singleDelivery.ts';
 import { bytesOf } from '../../refinement/sht/definitions.ts';
-import { Ghost, type Setting } from '../../refinement/sht/ghost.ts';
+import { Ghost, type ShtSetting } from '../../refinement/sht/ghost.ts';
 import { invariants } from '../../refinement/sht/invariants.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { broken, brokenAfterSteps, brokenAt, expectAllTried, expectBroken } from './brokenLaws.ts';
@@ -22,7 +22,7 @@ export interface Scene {
 }
 
 /** The service that a scene is of. */
-function settingOf({ hosts }: Scene): Setting {
+function settingOf({ hosts }: Scene): ShtSetting {
   const { administrators, parameters } = (hosts[0] as Host).constants;
   return { configuration: { hosts: HOSTS, administrators }, parameters };
 }
@@ -154,9 +154,9 @@ export function moved(...entries: [bigint, string][]): Scene {
   });
 }
 
-function ghostOf({ packets, hosts }: Scene, setting: Setting): Ghost {
+function ghostOf({ packets, hosts }: Scene, setting: ShtSetting): Ghost {
   const ghost = new Ghost(setting, hosts);
-  for (const packet of packets) ghost.hear(packet);
+  for (const packet of packets) ghost.onExternalPacket(packet);
   return ghost;
 }
 
@@ -179,7 +179,7 @@ export function brokenBy(before: Host, after: Host, packet?: Packet<Message>): r
   const ghost = new Ghost({ configuration: { hosts: HOSTS }, parameters }, states);
   const unacked = after.peers.get(packet.src)?.unacked ?? [];
   const sends = unacked.map((msg) => ({ src: me, dst: packet.src, msg }));
-  ghost.act({ host: index, action: 'receive', before, packet, step: { state: after, sends } });
+  ghost.onStep({ host: index, action: 'receive', before, packet, step: { state: after, sends } });
   return [...found, ...broken(invariants.hostInvariants, after, { states, ghost }, index)];
 }
 
@@ -198,7 +198,7 @@ function expectWrong(numbers: string, because: string, wrong: Wrong[2]): void {
   if (!('hosts' in wrong)) return;
   const ghost = ghostOf(MOVING, settingOf(wrong));
   const after = brokenAfterSteps(invariants, momentOf(MOVING), momentOf(wrong), ghost, (packet) =>
-    ghost.hear(packet),
+    ghost.onExternalPacket(packet),
   );
   expect(after).toContain(`${numbers.split(' ')[0]}: ${because}`);
 }

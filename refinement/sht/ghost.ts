@@ -1,16 +1,16 @@
 /**
  * # The ghost state of a hash table
  *
- * All single messages sent so far, the state of each host, the place of every key, and the history of the service
- * that follows from this. A step moves few keys, if any. So only the values of these ranges and of changed entries
- * are looked up again; where one differs from the service's table, the step has changed the table. The name of the
- * action does not matter.
+ * Tracks all single messages sent so far, the state of each host, the location of every key, and the service history
+ * that follows from these. A step moves few keys, if any, so only the values of moved ranges and changed entries are
+ * looked up again. If one differs from the service's table, the step has changed that table. The name of the action
+ * does not matter.
  *
  * A request takes effect in the step in which a host processes it and replies to its client. So a row of the log
- * consists of the request that was waiting, or a part of the `ask` that was received, and of the reply to it.
+ * consists of a request, either the waiting one or one from the received batch, and its reply.
  *
- * The ghost state also knows the last step and what it changed. Invariants are evaluated only for that, so they must
- * be checked after every step. Without a last step they are evaluated for everything.
+ * The ghost state also records the last step and what it changed. Invariants are evaluated only on those changes, so
+ * they must be checked after every step. Without a last step they are evaluated on the entire state.
  */
 import type { Configuration, Parameters } from '../../protocol/sht/configuration.ts';
 import type { Host } from '../../protocol/sht/host.ts';
@@ -23,7 +23,7 @@ import type { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import type { Executed, RequestMessage } from '../../spec/sht/service.ts';
 import type { SystemStep } from '../framework/systemRefinement.ts';
 import { lastSent, peerOf } from './definitions.ts';
-import { History } from './history.ts';
+import { ShtHistory } from './history.ts';
 import {
   type Delegation,
   type HostKeys,
@@ -37,38 +37,38 @@ import {
 import { SentMessages } from './sentMessages.ts';
 
 /** The constants of a service. */
-export interface Setting {
+export interface ShtSetting {
   readonly configuration: Configuration;
   readonly parameters: Parameters;
 }
 
-const NOTHING: readonly never[] = [];
+const EMPTY: readonly never[] = [];
 
 export class Ghost {
-  readonly setting: Setting;
+  readonly setting: ShtSetting;
   /** The longest value that any host accepts, and may then delegate to others, in bytes. */
   readonly longestValue: number;
   /** The last step of a host; `undefined` if invariants are to be evaluated for everything. */
   last: SystemStep<Host, Message> | undefined;
-  /** What the host remembers of the peers that this step has changed. */
-  changedPeers: readonly (readonly [id: EndPoint, peer: Peer])[] = NOTHING;
-  /** The ranges of which the step has changed the location. */
-  movedRanges: readonly KeyRange[] = NOTHING;
+  /** The new state of each peer that the step changed. */
+  changedPeers: readonly (readonly [id: EndPoint, peer: Peer])[] = EMPTY;
+  /** The ranges whose location the step changed. */
+  movedRanges: readonly KeyRange[] = EMPTY;
   /** The keys outside of these ranges that the step has changed in the host's table. */
-  changedKeys: readonly Key[] = NOTHING;
+  changedKeys: readonly Key[] = EMPTY;
   /** How many requests had taken effect before the step. */
   executedBefore = 0;
   readonly #indices: ReadonlyMap<EndPoint, number>;
   readonly #hosts: Host[];
   readonly #hostKeys: HostKeys[];
-  /** The delegations in flight from each host to each host, and all of them. */
+  /** The delegations in flight, by sender and recipient. `#delegations` is the flattened list. */
   readonly #inFlight: (readonly Delegation[])[][];
-  #delegations: readonly Delegation[] = NOTHING;
+  #delegations: readonly Delegation[] = EMPTY;
   readonly #sent: SentMessages;
-  readonly #history: History;
+  readonly #history: ShtHistory;
 
   /** A service with hosts in these states, before anything was sent; or a copy of `original`. */
-  constructor(setting: Setting, hosts: readonly Host[], original?: Ghost) {
+  constructor(setting: ShtSetting, hosts: readonly Host[], original?: Ghost) {
     this.setting = setting;
     this.#hosts = [...hosts];
     if (original !== undefined) {
@@ -96,7 +96,7 @@ export class Ghost {
     this.#delegations = this.#inFlight.flat(2);
     this.#sent = new SentMessages();
     const values = valuesWithin(ALL_KEYS, this.#delegations, this.#hostKeys);
-    this.#history = new History(new Set(names), values);
+    this.#history = new ShtHistory(new Set(names), values);
   }
 
   /** A copy that changes independently. */
@@ -104,7 +104,7 @@ export class Ghost {
     return new Ghost(this.setting, this.#hosts, this);
   }
 
-  get history(): History {
+  get history(): ShtHistory {
     return this.#history;
   }
 
@@ -126,48 +126,48 @@ export class Ghost {
     return this.#hostKeys;
   }
 
-  /** The index of a host in the configuration; `undefined` if the end point is no host. */
+  /** Returns the index of a host in the configuration, or `undefined` if the end point is not a host. */
   indexOf(id: EndPoint): number | undefined {
     return this.#indices.get(id);
   }
 
-  /** The requests that a client has sent with the number in a row of the log. */
+  /** Returns the sent requests that match a log row's client, server and sequence number. */
   requestsFor({ client, server, seqno }: Executed): readonly Packet<RequestMessage>[] {
-    return this.#sent.withNumber(client, server, seqno).flatMap(({ content }) => {
+    return this.#sent.withSeqno(client, server, seqno).flatMap(({ content }) => {
       if (content.type !== 'get' && content.type !== 'set') return [];
       return [{ src: client, dst: server, msg: { type: 'request', seqno, request: content } }];
     });
   }
 
-  /** A client or a stranger has sent a packet. */
-  hear(packet: Packet<Message>): void {
+  /** Records a packet sent by a client or a stranger. */
+  onExternalPacket(packet: Packet<Message>): void {
     this.#sent.add(packet);
   }
 
-  /** A host has taken a step. */
-  act(act: SystemStep<Host, Message>): void {
-    const { host, before, step } = act;
-    this.last = act;
+  /** Records a step of a host. */
+  onStep(systemStep: SystemStep<Host, Message>): void {
+    const { host, before, step } = systemStep;
+    this.last = systemStep;
     this.executedBefore = this.#history.state.executed.length;
-    this.movedRanges = NOTHING;
-    this.changedKeys = NOTHING;
-    this.changedPeers = NOTHING;
+    this.movedRanges = EMPTY;
+    this.changedKeys = EMPTY;
+    this.changedPeers = EMPTY;
     for (const packet of step.sends) this.#sent.add(packet);
     if (step.state === before) return;
     this.#hosts[host] = step.state;
     this.changedPeers = changedPeers(before, step.state);
-    this.movedRanges = this.#replace(host, before, step.state);
+    this.movedRanges = this.#updateClaims(host, before, step.state);
     this.changedKeys = changedKeys(before, step.state, this.movedRanges);
-    this.#history.advance(this.#mapAfter(), rowsOf(act));
+    this.#history.advance(this.#mapAfter(), rowsOf(systemStep));
   }
 
-  /** Records which keys a host claims now; gives the ranges that have another location. */
-  #replace(host: number, before: Host, after: Host): readonly KeyRange[] {
+  /** Records which keys a host now claims. Returns the ranges whose location changed. */
+  #updateClaims(host: number, before: Host, after: Host): readonly KeyRange[] {
     const ranges: KeyRange[] = [];
     for (const [id] of this.changedPeers) {
       const other = this.indexOf(id);
       if (other === undefined) continue;
-      ranges.push(...this.#look(host, other), ...this.#look(other, host));
+      ranges.push(...this.#updateInFlight(host, other), ...this.#updateInFlight(other, host));
     }
     if (ranges.length > 0) this.#delegations = this.#inFlight.flat(2);
     const { table, received, delegationMap } = after;
@@ -187,19 +187,16 @@ export class Ghost {
     return ranges;
   }
 
-  /**
-   * Records the delegations in flight between two hosts; gives the ranges of those that are new or
-   * gone.
-   */
-  #look(from: number, to: number): readonly KeyRange[] {
+  /** Records the delegations in flight between two hosts. Returns the ranges of those that were added or removed. */
+  #updateInFlight(from: number, to: number): readonly KeyRange[] {
     const sent = this.#inFlight[from] as (readonly Delegation[])[];
     const old = sent[to] as readonly Delegation[];
-    const now = inFlight(this.#hosts[from] as Host, this.#hosts[to] as Host);
-    if (old.length === 0 && now.length === 0) return NOTHING;
-    sent[to] = now;
+    const current = inFlight(this.#hosts[from] as Host, this.#hosts[to] as Host);
+    if (old.length === 0 && current.length === 0) return EMPTY;
+    sent[to] = current;
     const changed = [
-      ...old.filter((each) => !now.includes(each)),
-      ...now.filter((each) => !old.includes(each)),
+      ...old.filter((each) => !current.includes(each)),
+      ...current.filter((each) => !old.includes(each)),
     ];
     return changed.map(({ range }) => range);
   }
@@ -227,7 +224,7 @@ const keysOf = (h: Host): HostKeys => ({
 });
 
 function changedPeers(before: Host, after: Host): readonly (readonly [EndPoint, Peer])[] {
-  if (before.peers === after.peers) return NOTHING;
+  if (before.peers === after.peers) return EMPTY;
   const changed: [EndPoint, Peer][] = [];
   for (const id of differingKeys(before.peers, after.peers)) {
     const peer = after.peers.get(id);
@@ -238,67 +235,68 @@ function changedPeers(before: Host, after: Host): readonly (readonly [EndPoint, 
 
 /** The keys outside of these ranges that differ in a host's table. */
 function changedKeys(before: Host, after: Host, ranges: readonly KeyRange[]): readonly Key[] {
-  let [old, now] = [before.table, after.table];
-  if (old === now) return NOTHING;
-  for (const { low, high } of ranges) [old, now] = [old.outside(low, high), now.outside(low, high)];
-  return [...old.differences(now)];
+  let [old, current] = [before.table, after.table];
+  if (old === current) return EMPTY;
+  for (const { low, high } of ranges)
+    [old, current] = [old.outside(low, high), current.outside(low, high)];
+  return [...old.differences(current)];
 }
 
-/** A step, whichever host takes it. */
-type Taken = Omit<SystemStep<Host, Message>, 'host'>;
+/** A step without the index of its host. */
+type HostStep = Omit<SystemStep<Host, Message>, 'host'>;
 
-/** A request of an `ask`, with its number, and the answer to it. */
-export interface Served {
+/** A batched request, with its sequence number and its answer. */
+export interface ServedRequest {
   readonly seqno: number;
   readonly request: Request;
   readonly answer: SingleMessage | undefined;
 }
 
-/** The requests of an `ask` that a host has accepted in a step. */
-export function servedIn({ before, packet, step }: Taken): readonly Served[] {
-  if (packet?.msg.type !== 'ask') return NOTHING;
+/** Returns the batched requests that a host accepted in a step. */
+export function servedIn({ before, packet, step }: HostStep): readonly ServedRequest[] {
+  if (packet?.msg.type !== 'ask') return EMPTY;
   const { src, msg } = packet;
   const [old, peer] = [peerOf(before, src), peerOf(step.state, src)];
   const answers = peer.unacked.slice(Math.max(0, lastSent(old) - peer.acked));
   return msg.requests
-    .map((request, place) => ({ seqno: msg.seqno + place, request }))
+    .map((request, index) => ({ seqno: msg.seqno + index, request }))
     .filter(({ seqno }) => seqno > old.accepted && seqno <= peer.accepted)
-    .map((asked, place) => ({ ...asked, answer: answers[place] }));
+    .map((numbered, index) => ({ ...numbered, answer: answers[index] }));
 }
 
-/** The requests that took effect in a step: those that a host has taken up and replied to. */
-export function rowsOf(act: Taken): readonly Executed[] {
-  const { before, packet, step } = act;
+/** Returns the log rows of the requests that the host processed and replied to in a step. */
+export function rowsOf(systemStep: HostStep): readonly Executed[] {
+  const { before, packet, step } = systemStep;
   const { received: waiting } = before;
   const server = before.constants.me;
   if (packet?.msg.type === 'ask') {
     const { src: client } = packet;
-    return servedIn(act).flatMap(({ answer, ...asked }) =>
-      rowOf({ client, server, ...asked }, answer),
+    return servedIn(systemStep).flatMap(({ answer, ...numbered }) =>
+      rowOf({ client, server, ...numbered }, answer),
     );
   }
-  if (waiting === undefined || step.state.received === waiting) return NOTHING;
+  if (waiting === undefined || step.state.received === waiting) return EMPTY;
   const { src: client, msg } = waiting;
   const { seqno, content: request } = msg;
-  if (request.type !== 'get' && request.type !== 'set') return NOTHING;
-  const answer = step.sends.find(({ dst, msg: said }) => dst === client && isReply(said));
+  if (request.type !== 'get' && request.type !== 'set') return EMPTY;
+  const answer = step.sends.find(({ dst, msg: sent }) => dst === client && isReply(sent));
   return rowOf({ client, server, seqno, request }, answer?.msg);
 }
 
-/** The row of a request, if this is a reply to it. `done` stands for a reply with the value that was set. */
+/** Returns the log row of a request if `answer` is a reply. `done` stands for a reply with the value that was set. */
 function rowOf(
-  asked: Omit<Executed, 'reply' | 'replySeqno'>,
+  row: Omit<Executed, 'reply' | 'replySeqno'>,
   answer: Message | undefined,
 ): readonly Executed[] {
-  if (answer === undefined || !isReply(answer)) return NOTHING;
+  if (answer === undefined || !isReply(answer)) return EMPTY;
   const { seqno: replySeqno, content } = answer;
-  const said = content.type === 'done' ? asked.request : content;
-  return [{ ...asked, reply: 'value' in said ? said.value : undefined, replySeqno }];
+  const source = content.type === 'done' ? row.request : content;
+  return [{ ...row, reply: 'value' in source ? source.value : undefined, replySeqno }];
 }
 
-export interface Reply extends SingleMessage {
+export interface ReplyMessage extends SingleMessage {
   readonly content: Extract<Content, { readonly type: 'reply' | 'done' }>;
 }
 
-export const isReply = (msg: Message): msg is Reply =>
+export const isReply = (msg: Message): msg is ReplyMessage =>
   msg.type === 'single' && (msg.content.type === 'reply' || msg.content.type === 'done');

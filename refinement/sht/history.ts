@@ -10,7 +10,7 @@ import { Log } from '../../spec/framework/log.ts';
 import type { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import type * as service from '../../spec/sht/service.ts';
 
-export class History {
+export class ShtHistory {
   #state: service.State;
   /** For each row of the log, the previous row of the same server and client, or −1. */
   #previous: Log<number> = Log.of();
@@ -23,8 +23,8 @@ export class History {
   }
 
   /** A copy that changes independently. */
-  copy(): History {
-    const copy = new History(this.#state.servers, this.#state.map);
+  copy(): ShtHistory {
+    const copy = new ShtHistory(this.#state.servers, this.#state.map);
     copy.#state = this.#state;
     copy.#previous = this.#previous;
     for (const [server, last] of this.#last) copy.#last.set(server, new Map(last));
@@ -55,8 +55,7 @@ export class History {
   }
 
   /**
-   * The index in the log of a server's reply with this number to a client; nothing if it is not
-   * there.
+   * Returns the log index of a server's reply to a client, or `undefined` if there is none with this sequence number.
    */
   positionOf(server: EndPoint, client: EndPoint, replySeqno: number): number | undefined {
     const { executed } = this.#state;

@@ -1,12 +1,12 @@
 /**
  * # Comparing hosts (B1)
  *
- * Compares the state of a running host with the state that the protocol says it is in, field by field and without
- * copies. The order of peers counts, because messages are repeated in this order.
+ * Compares the state of a running host with the corresponding protocol state, field by field and without copying. The
+ * order of peers matters, because messages are resent in that order.
  *
- * Messages never change. So pairs that were found to be equal are remembered, and not compared again. Of the table,
- * only the keys that have changed in the protocol are compared, and the number of keys. From time to time everything
- * remembered is forgotten, so that a forbidden change in place is found, too.
+ * Messages are immutable, so pairs that compared equal are cached. For the table, only its size and the keys that
+ * changed in the protocol are compared. The caches are cleared periodically, so that an illegal mutation is detected
+ * too.
  */
 import type { PeerState, PendingMessage, ShtHostState } from '../../impl/sht/hostState.ts';
 import type * as impl from '../../impl/sht/messages.ts';
@@ -35,127 +35,131 @@ import { abstractContent } from './messages.ts';
 /** Finds where the state of a running host differs from that of the protocol. */
 export const hostComparison = (): Comparison<ShtHostState, Host> =>
   comparingEach(() => {
-    const one = new OneHost();
-    return (actual, expected, known) => one.compare(actual, expected, known);
+    const comparer = new HostComparer();
+    return (actual, expected, known) => comparer.compare(actual, expected, known);
   });
 
-/**
- * After this many comparisons of a host, or as many as its table has keys, everything remembered of it is forgotten.
- */
-const FORGET_AFTER = 64;
+/** A host's caches are cleared after this many comparisons, or as many as its table has keys if that is more. */
+const CACHE_RESET_INTERVAL = 64;
 
 /** Compares one running host after each of its steps. */
-class OneHost {
-  readonly #found = new Map<SingleMessage, impl.SingleMessage>();
-  /** The protocol's table that was last found to be equal; nothing if not known. */
+class HostComparer {
+  readonly #equalMessages = new Map<SingleMessage, impl.SingleMessage>();
+  /** The protocol's table at the last successful comparison, if cached. */
   #table: OrderedMap<Value> | undefined;
   /** How many peers there were when their order was last found to be equal. */
-  #inOrder = -1;
+  #checkedPeerCount = -1;
   #comparisons = 0;
-  readonly #inPeer = peerComparison((actual, expected) => this.#sameMessage(actual, expected));
-  readonly #inAll = inHost(
-    (actual, expected) => this.#sameMessage(actual, expected),
-    (actual, expected) => this.#sameTable(actual, expected),
-    (actual, expected, known) => this.#samePeers(actual, expected, known),
+  readonly #comparePeer = peerComparison((actual, expected) =>
+    this.#compareMessage(actual, expected),
+  );
+  readonly #compareHost = stateComparison(
+    (actual, expected) => this.#compareMessage(actual, expected),
+    (actual, expected) => this.#compareTable(actual, expected),
+    (actual, expected, known) => this.#comparePeers(actual, expected, known),
   );
 
   compare(actual: ShtHostState, expected: Host, known?: Host): Difference | undefined {
-    if (this.#comparisons++ > Math.max(FORGET_AFTER, expected.table.size)) {
+    if (this.#comparisons++ > Math.max(CACHE_RESET_INTERVAL, expected.table.size)) {
       this.#comparisons = 0;
-      this.#found.clear();
+      this.#equalMessages.clear();
       this.#table = undefined;
-      this.#inOrder = -1;
+      this.#checkedPeerCount = -1;
     }
-    return this.#inAll(actual, expected, known);
+    return this.#compareHost(actual, expected, known);
   }
 
-  /** Their order changes only if peers are added or forgotten. */
-  #samePeers(
+  /** The order of peers changes only when some are added or forgotten. */
+  #comparePeers(
     actual: ShtHostState['peers'],
     expected: Peers,
     known?: Peers,
   ): Difference | undefined {
-    if (actual.size !== this.#inOrder || actual.size !== expected.size) {
-      const differs = inOrder([...actual.keys()], [...expected.keys()], same);
-      if (differs !== undefined) return within('.keys()', differs);
-      this.#inOrder = actual.size;
+    if (actual.size !== this.#checkedPeerCount || actual.size !== expected.size) {
+      const mismatch = inOrder([...actual.keys()], [...expected.keys()], same);
+      if (mismatch !== undefined) return within('.keys()', mismatch);
+      this.#checkedPeerCount = actual.size;
     }
     if (expected === known) return undefined;
     for (const [id, peer] of expected) {
       if (known?.get(id) === peer) continue;
       const other = actual.get(id);
-      const differs = other === undefined ? same(other, peer) : this.#inPeer(other, peer);
-      if (differs !== undefined) return within(`.get(${id})`, differs);
+      const mismatch = other === undefined ? same(other, peer) : this.#comparePeer(other, peer);
+      if (mismatch !== undefined) return within(`.get(${id})`, mismatch);
     }
     return undefined;
   }
 
-  #sameMessage(actual: impl.SingleMessage, expected: SingleMessage): Difference | undefined {
-    if (this.#found.get(expected) === actual) return undefined;
-    const differs = inMessage(actual, expected);
-    if (differs === undefined) this.#found.set(expected, actual);
-    return differs;
+  #compareMessage(actual: impl.SingleMessage, expected: SingleMessage): Difference | undefined {
+    if (this.#equalMessages.get(expected) === actual) return undefined;
+    const mismatch = compareMessageFields(actual, expected);
+    if (mismatch === undefined) this.#equalMessages.set(expected, actual);
+    return mismatch;
   }
 
-  #sameTable(actual: ShtHostState['table'], expected: OrderedMap<Value>): Difference | undefined {
+  #compareTable(
+    actual: ShtHostState['table'],
+    expected: OrderedMap<Value>,
+  ): Difference | undefined {
     const known = this.#table;
     this.#table = undefined;
-    const differs =
+    const mismatch =
       known === undefined
-        ? inOrder(actual, expected, inEntry)
-        : (sameAt(known.differences(expected), actual, expected) ?? sameSize(actual, expected));
-    if (differs === undefined) this.#table = expected;
-    return differs;
+        ? inOrder(actual, expected, compareEntry)
+        : (compareAtKeys(known.differences(expected), actual, expected)
+          ?? sameSize(actual, expected));
+    if (mismatch === undefined) this.#table = expected;
+    return mismatch;
   }
 }
 
-/** Compares what two tables have at some keys. */
-function sameAt(
+/** Compares the values of two tables at the given keys. */
+function compareAtKeys(
   keys: Iterable<bigint>,
   actual: ShtHostState['table'],
   expected: OrderedMap<Value>,
 ): Difference | undefined {
   for (const key of keys) {
-    const differs = same(actual.get(key), expected.get(key));
-    if (differs !== undefined) return within(`.get(${key}n)`, differs);
+    const mismatch = same(actual.get(key), expected.get(key));
+    if (mismatch !== undefined) return within(`.get(${key}n)`, mismatch);
   }
   return undefined;
 }
 
-const inEntry: Comparison<readonly [bigint, Value], readonly [bigint, Value]> = (
+const compareEntry: Comparison<readonly [bigint, Value], readonly [bigint, Value]> = (
   [key, actual],
   [expectedKey, expected],
 ) => same(key, expectedKey) ?? same(actual, expected);
 
-const inContent: Comparison<impl.Content, Content> = (actual, expected) => {
+const compareContent: Comparison<impl.Content, Content> = (actual, expected) => {
   const content = abstractContent(actual);
   return equal(expected, content) ? undefined : difference(expected, content);
 };
 
-const inMessage = inFields<impl.SingleMessage, SingleMessage>({
+const compareMessageFields = inFields<impl.SingleMessage, SingleMessage>({
   type: same,
   seqno: same,
   dst: same,
-  content: inContent,
+  content: compareContent,
 });
 
-const inOwnedRange = inFields<impl.OwnedRange, OwnedRange>({ low: same, owner: same });
+const compareOwnedRange = inFields<impl.OwnedRange, OwnedRange>({ low: same, owner: same });
 
-const inRange = inFields<impl.KeyRange, KeyRange>({ low: same, high: same });
+const compareRange = inFields<impl.KeyRange, KeyRange>({ low: same, high: same });
 
-const inOrderToMove = inFields<impl.ShardCommand, Order>({ range: inRange, recipient: same });
+const compareShardCommand = inFields<impl.ShardCommand, Order>({
+  range: compareRange,
+  recipient: same,
+});
 
-type SameMessage = Comparison<impl.SingleMessage, SingleMessage>;
+type MessageComparison = Comparison<impl.SingleMessage, SingleMessage>;
 
-/**
- * Compares peers. Nearly all are equal, which is checked first and quickly; only for others the difference is looked
- * for.
- */
-function peerComparison(sameMessage: SameMessage): Comparison<PeerState, Peer> {
-  const inPeer = inFields<PeerState, Peer>({
+/** Nearly all peers are equal, so a fast equality check runs before the search for a difference. */
+function peerComparison(compareMessage: MessageComparison): Comparison<PeerState, Peer> {
+  const comparePeer = inFields<PeerState, Peer>({
     accepted: same,
     acked: same,
-    unacked: inEach(sameMessage),
+    unacked: inEach(compareMessage),
     unackedBytes: same,
   });
   const isSame = (actual: PeerState, expected: Peer): boolean => {
@@ -165,33 +169,35 @@ function peerComparison(sameMessage: SameMessage): Comparison<PeerState, Peer> {
     if (actual.unacked.length !== length) return false;
     for (let index = 0; index < length; index++) {
       const message = actual.unacked[index] as impl.SingleMessage;
-      if (sameMessage(message, expected.unacked[index] as SingleMessage) !== undefined)
+      if (compareMessage(message, expected.unacked[index] as SingleMessage) !== undefined)
         return false;
     }
     return true;
   };
-  return (actual, expected) => (isSame(actual, expected) ? undefined : inPeer(actual, expected));
+  return (actual, expected) =>
+    isSame(actual, expected) ? undefined : comparePeer(actual, expected);
 }
 
-function inHost(
-  sameMessage: SameMessage,
-  sameTable: Comparison<ShtHostState['table'], OrderedMap<Value>>,
-  samePeers: Comparison<ShtHostState['peers'], Peers>,
+function stateComparison(
+  compareMessage: MessageComparison,
+  compareTable: Comparison<ShtHostState['table'], OrderedMap<Value>>,
+  comparePeers: Comparison<ShtHostState['peers'], Peers>,
 ): Comparison<ShtHostState, Host> {
-  const inWaiting = inFields<PendingMessage, Packet<SingleMessage>>({
+  const comparePending = inFields<PendingMessage, Packet<SingleMessage>>({
     src: same,
     // A message waits at its destination.
     dst: 'constant',
-    msg: sameMessage,
+    msg: compareMessage,
   });
   return inFields<ShtHostState, Host>({
     constants: 'constant',
-    delegationMap: ({ ranges }, expected, known) => inOrder(ranges, expected, inOwnedRange, known),
-    table: sameTable,
-    peers: samePeers,
+    delegationMap: ({ ranges }, expected, known) =>
+      inOrder(ranges, expected, compareOwnedRange, known),
+    table: compareTable,
+    peers: comparePeers,
     forgotten: same,
-    received: ifAny(inWaiting),
-    orders: inEach(inOrderToMove),
+    received: ifAny(comparePending),
+    orders: inEach(compareShardCommand),
     numDelegations: same,
     resentAt: same,
     noted: atEachKey(same),

@@ -1,13 +1,13 @@
 /**
  * # The invariants of a hash table
  *
- * They hold in every reachable state, and say why several hosts look like one table: each key is in one place (S4),
- * and the messages that move it are delivered exactly once (S7 to S13). Each is stated once, in one of these modules,
- * to be read in this order:
+ * They hold in every reachable state, and explain why several hosts look like one table: each key has one location
+ * (S4), and the messages that move it are delivered exactly once (S7 to S13). Each is stated once, in one of these
+ * modules, to be read in this order:
  *
- * 1. `invariants/keys.ts`: each key is in one place (S1 to S6, S14, S26)
+ * 1. `invariants/keys.ts`: each key has one location (S1 to S6, S14, S26)
  * 2. `invariants/delivery.ts`: each message is accepted once and in order (S7 to S13, S17, S19, S22)
- * 3. `invariants/orders.ts`: keys move only by order, and none is lost (S18, S21, S23, S29)
+ * 3. `invariants/orders.ts`: keys move only by shard command, and none is lost (S18, S21, S23, S29)
  * 4. `invariants/statusReplies.ts`: requests are answered, and answers are true (S24, S25, S28)
  * 5. `invariants/bounds.ts`: limits on memory and messages (S15, S16, S20, S27)
  * 6. `invariants/budget.ts`: what a host with a full table accepts (S30)

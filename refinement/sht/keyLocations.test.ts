@@ -6,9 +6,9 @@ import type { Host } from '../../protocol/sht/host.ts';
 import { ALL_KEYS, contains, KEY_INF, KEY_ZERO, type KeyRange } from '../../protocol/sht/keys.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import {
+  containsKey,
   type Delegation,
   type HostKeys,
-  haveKey,
   inFlight,
   rangesChanged,
   rangesOf,
@@ -26,80 +26,81 @@ const range = fc
 const owner = fc.constantFrom('a', 'b', 'c');
 const map: fc.Arbitrary<DelegationMap> = fc
   .array(fc.tuple(range, owner), { maxLength: 6 })
-  .map((given) => given.reduce((all, [each, to]) => assign(all, each, to), allTo('a')));
+  .map((moves) => moves.reduce((owners, [each, to]) => assign(owners, each, to), allTo('a')));
 const table = fc
   .array(fc.tuple(fc.constantFrom(...KEYS), fc.constantFrom('x', 'y')), { maxLength: 8 })
   .map((entries) => OrderedMap.from(entries));
-const piece: fc.Arbitrary<Delegation> = fc
+const anyDelegation: fc.Arbitrary<Delegation> = fc
   .tuple(range, table)
   .map(([each, values]) => ({ type: 'delegate', range: each, table: values }));
 
-const place: fc.Arbitrary<HostKeys> = fc.record({
-  waiting: fc.option(piece, { nil: undefined }),
-  own: map.map((all) => rangesOf(all, 'a')),
+const hostKeys: fc.Arbitrary<HostKeys> = fc.record({
+  waiting: fc.option(anyDelegation, { nil: undefined }),
+  own: map.map((owners) => rangesOf(owners, 'a')),
   table,
 });
 
 describe('the ranges of a map', () => {
-  test('have the keys that are somebody’s own, and no others', () => {
+  test('contain exactly the keys of their owner', () => {
     fc.assert(
-      fc.property(map, owner, fc.constantFrom(...KEYS), (all, who, key) => {
-        expect(haveKey(rangesOf(all, who), key)).toBe(ownerOf(all, key) === who);
+      fc.property(map, owner, fc.constantFrom(...KEYS), (owners, id, key) => {
+        expect(containsKey(rangesOf(owners, id), key)).toBe(ownerOf(owners, key) === id);
       }),
     );
     expect(rangesOf(allTo('a'), 'a')).toEqual([{ low: 0n, high: KEY_INF }]);
     expect(rangesOf(allTo('a'), 'b')).toEqual([]);
   });
 
-  test('that change are those of the keys that come or go', () => {
+  test('change exactly at the keys that an owner gains or loses', () => {
     fc.assert(
-      fc.property(map, map, owner, fc.constantFrom(...KEYS), (before, after, who, key) => {
-        const isChanged = (ownerOf(before, key) === who) !== (ownerOf(after, key) === who);
-        const changed = rangesChanged(before, after, who);
+      fc.property(map, map, owner, fc.constantFrom(...KEYS), (before, after, id, key) => {
+        const isChanged = (ownerOf(before, key) === id) !== (ownerOf(after, key) === id);
+        const changed = rangesChanged(before, after, id);
         expect(changed.some((each) => contains(each, key))).toBe(isChanged);
       }),
     );
   });
 });
 
-describe('what keys have', () => {
-  test('is the same for a range as for each of its keys, whatever the places', () => {
-    const pieces = fc.array(piece, { maxLength: 3 });
-    const places = fc.array(place, { minLength: 1, maxLength: 3 });
+describe('value lookup', () => {
+  test('agrees between a range and its individual keys, wherever they are', () => {
+    const delegations = fc.array(anyDelegation, { maxLength: 3 });
+    const hosts = fc.array(hostKeys, { minLength: 1, maxLength: 3 });
     fc.assert(
-      fc.property(range, pieces, places, (asked, onTheirWay, all) => {
-        const values = valuesWithin(asked, onTheirWay, all);
+      fc.property(range, delegations, hosts, (queried, inTransit, claims) => {
+        const values = valuesWithin(queried, inTransit, claims);
         for (const key of KEYS) {
-          const value = contains(asked, key) ? valueAt(key, onTheirWay, all) : undefined;
+          const value = contains(queried, key) ? valueAt(key, inTransit, claims) : undefined;
           expect(values.get(key)).toBe(value);
         }
       }),
     );
   });
 
-  test('is first what is on its way, then what waits, then what a table has', () => {
-    const piecesOf = (value: string): Delegation => delegation(0n, 2n, [1n, value]) as Delegation;
+  test('prefers a delegation in flight, then a waiting one, then the table', () => {
+    const delegationOf = (value: string): Delegation =>
+      delegation(0n, 2n, [1n, value]) as Delegation;
     const own = [{ low: 0n, high: 3n }];
-    const everywhere = OrderedMap.of([1n, 'stored'], [2n, 'stored']);
-    const stored: HostKeys = { waiting: undefined, own, table: everywhere };
-    const waits: HostKeys = { ...stored, waiting: piecesOf('waits') };
-    expect(valueAt(1n, [piecesOf('flies')], [waits])).toBe('flies');
-    expect(valueAt(1n, [], [waits])).toBe('waits');
-    expect(valueAt(2n, [], [waits])).toBe('stored');
-    expect(valueAt(0n, [], [waits])).toBeUndefined();
+    const storedValues = OrderedMap.of([1n, 'stored'], [2n, 'stored']);
+    const stored: HostKeys = { waiting: undefined, own, table: storedValues };
+    const withWaiting: HostKeys = { ...stored, waiting: delegationOf('waits') };
+    expect(valueAt(1n, [delegationOf('flies')], [withWaiting])).toBe('flies');
+    expect(valueAt(1n, [], [withWaiting])).toBe('waits');
+    expect(valueAt(2n, [], [withWaiting])).toBe('stored');
+    expect(valueAt(0n, [], [withWaiting])).toBeUndefined();
     expect(valueAt(1n, [], [stored])).toBe('stored');
     expect(valueAt(3n, [], [stored])).toBeUndefined();
-    expect([...valuesWithin(ALL_KEYS, [], [waits])]).toEqual([
+    expect([...valuesWithin(ALL_KEYS, [], [withWaiting])]).toEqual([
       [1n, 'waits'],
       [2n, 'stored'],
     ]);
   });
 });
 
-describe('the places of hosts', () => {
+describe('delegations', () => {
   const [a, b, c] = MOVING.hosts as readonly [Host, Host, Host];
 
-  test('are known by what was sent and not accepted, and by what waits', () => {
+  test('are in flight until they are accepted, and then wait at the recipient', () => {
     expect(inFlight(a, b)).toEqual([FLYING.msg.content]);
     // It is unacknowledged, but it has arrived.
     expect(inFlight(a, c)).toEqual([]);
@@ -108,7 +109,7 @@ describe('the places of hosts', () => {
     expect(waitingAt(b)).toBeUndefined();
   });
 
-  test('are not for what a stranger hands on', () => {
+  test('from a stranger are ignored', () => {
     expect(waitingAt({ ...c, received: { ...LANDED, src: 'mallory' } })).toBeUndefined();
   });
 });

@@ -1,11 +1,11 @@
 /**
- * # The places of keys
+ * # The locations of keys
  *
- * A key and its value are in one place: in a delegation in flight, in one that was accepted and waits, or in the
- * table of the host that owns the key by its delegation map. A delegation is in flight while its sender has no
- * acknowledgement and its recipient has not accepted it.
+ * A key and its value have one location: a delegation in flight, an accepted delegation that waits to be processed, or
+ * the table of the host that owns the key according to its delegation map. A delegation is in flight while its sender
+ * has no acknowledgement and its recipient has not accepted it.
  *
- * The places are searched in this order. So a key has one value even if it is in several places, which is an error.
+ * The locations are searched in this order, so a key has one value even if a bug has put it in several.
  *
  * Follows `Protocol/SHT/RefinementProof/{Refinement,InvDefs}.i.dfy` of IronFleet.
  */
@@ -58,27 +58,27 @@ export function waitingAt({
 
 /** The delegations in flight from one host to another, the oldest first. */
 export function inFlight(from: Host, to: Host): readonly Delegation[] {
-  const found: Delegation[] = [];
+  const delegations: Delegation[] = [];
   const { accepted } = peerOf(to, from.constants.me);
   for (const { seqno, content } of peerOf(from, to.constants.me).unacked) {
-    if (content.type === 'delegate' && seqno > accepted) found.push(content);
+    if (content.type === 'delegate' && seqno > accepted) delegations.push(content);
   }
-  return found;
+  return delegations;
 }
 
-/** The index of the first of some ascending ranges that ends after a key. */
+/** Returns the index of the first range that ends after `key`. The ranges must be ascending. */
 const indexAt = (ranges: readonly KeyRange[], key: Bound): number =>
   firstIndex(ranges.length, (index) => (ranges[index] as KeyRange).high > key);
 
-/** Whether one of some ascending ranges contains a key. */
-export function haveKey(ranges: readonly KeyRange[], key: Key): boolean {
+/** True if one of the ascending `ranges` contains `key`. */
+export function containsKey(ranges: readonly KeyRange[], key: Key): boolean {
   const range = ranges[indexAt(ranges, key)];
   return range !== undefined && contains(range, key);
 }
 
 /** Whether a host owns a key by its map, or by a waiting delegation. IronFleet: `HostClaimsKey`. */
 export const claimsKey = ({ own, waiting }: HostKeys, key: Key): boolean =>
-  haveKey(own, key) || (waiting !== undefined && contains(waiting.range, key));
+  containsKey(own, key) || (waiting !== undefined && contains(waiting.range, key));
 
 /** The value of a key. */
 export function valueAt(
@@ -89,7 +89,7 @@ export function valueAt(
   for (const { range, table } of delegations) if (contains(range, key)) return table.get(key);
   for (const { waiting, own, table } of hosts) {
     if (waiting !== undefined && contains(waiting.range, key)) return waiting.table.get(key);
-    if (haveKey(own, key)) return table.get(key);
+    if (containsKey(own, key)) return table.get(key);
   }
   return undefined;
 }
@@ -101,14 +101,14 @@ export function valuesWithin(
   hosts: readonly HostKeys[],
 ): OrderedMap<Value> {
   let values = OrderedMap.empty<Value>();
-  const overwrite = (over: KeyRange, table: OrderedMap<Value>): void => {
-    const low = over.low < range.low ? range.low : over.low;
-    const high = over.high > range.high ? range.high : over.high;
+  const overwrite = (claim: KeyRange, table: OrderedMap<Value>): void => {
+    const low = claim.low < range.low ? range.low : claim.low;
+    const high = claim.high > range.high ? range.high : claim.high;
     if (high <= low) return;
-    const above = table.within(low, high);
-    values = values.size === 0 ? above : values.outside(low, high).merge(above);
+    const claimed = table.within(low, high);
+    values = values.size === 0 ? claimed : values.outside(low, high).merge(claimed);
   };
-  // The place that is searched first is written last.
+  // The location with the highest precedence is written last.
   for (const { waiting, own, table } of hosts.toReversed()) {
     for (let index = indexAt(own, range.low); index < own.length; index++) {
       const each = own[index] as KeyRange;
@@ -130,8 +130,10 @@ export function rangesChanged(
   if (before === after) return [];
   const lows = [...new Set([...before, ...after].map(({ low }) => low))];
   lows.sort((a, b) => (a < b ? -1 : 1));
-  const [old, now] = [rangesOf(before, owner), rangesOf(after, owner)];
+  const [old, current] = [rangesOf(before, owner), rangesOf(after, owner)];
   return lows.flatMap((low, index) =>
-    haveKey(old, low) === haveKey(now, low) ? [] : [{ low, high: lows[index + 1] ?? KEY_INF }],
+    containsKey(old, low) === containsKey(current, low)
+      ? []
+      : [{ low, high: lows[index + 1] ?? KEY_INF }],
   );
 }

@@ -1,8 +1,8 @@
 /**
  * # Messages of the implementation
  *
- * Translates the messages that the implementation reads into those of the protocol. They have the same fields, which
- * the compiler checks, except for the entries of a delegation. Any other difference is refused at B0.
+ * Converts the implementation's messages to the protocol's. Apart from the entries of a delegation they have the same
+ * fields, which the compiler checks. Any other difference is a violation at B0.
  */
 import type * as impl from '../../impl/sht/messages.ts';
 import { parse } from '../../impl/sht/messages.ts';
@@ -23,10 +23,10 @@ export function readMessageAsImpl(bytes: Uint8Array, compatible: boolean): Messa
   }
 }
 
-/** The content of a single message, as the protocol has it. */
+/** Converts the payload of a single message to the protocol's representation. */
 export function abstractContent(content: impl.Content): Content {
   if (content.type !== 'delegate') return content;
   const { type, range, entries } = content;
-  // Of several entries with the same key the first counts.
+  // For a duplicate key, the first entry wins.
   return { type, range, table: OrderedMap.from([...entries].reverse()) };
 }

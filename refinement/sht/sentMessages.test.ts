@@ -6,7 +6,7 @@ const single = (src, dst, seqno, key) => ({
   msg: { type: 'single', seqno, dst, content: { type: 'get', key } },
 });
 
-test('a copy has what was sent before, and neither learns what the other is told later', () => {
+test('a copy has all earlier messages, and later additions to either set stay separate', () => {
   const packets = [
     single('a', 'b', 1, 0),
     single('a', 'b', 1, 1),
@@ -14,7 +14,7 @@ test('a copy has what was sent before, and neither learns what the other is told
     single('a', 'c', 1, 0),
     single('b', 'a', 1, 0),
   ];
-  const known = (sent) => packets.filter(({ src, dst, msg }) => sent.has(src, dst, msg));
+  const packetsIn = (sent) => packets.filter(({ src, dst, msg }) => sent.has(src, dst, msg));
   for (const one of packets.slice(1)) {
     for (const other of packets.slice(1)) {
       const first = new SentMessages();
@@ -24,8 +24,12 @@ test('a copy has what was sent before, and neither learns what the other is told
       const third = second.copy();
       second.add(other);
       first.add(other);
-      const only = (...told) => packets.filter((each) => [packets[0], ...told].includes(each));
-      expect([first, second, third].map(known)).toEqual([only(other), only(one, other), only(one)]);
+      const only = (...added) => packets.filter((each) => [packets[0], ...added].includes(each));
+      expect([first, second, third].map(packetsIn)).toEqual([
+        only(other),
+        only(one, other),
+        only(one),
+      ]);
     }
   }
 });

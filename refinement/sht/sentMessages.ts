@@ -1,79 +1,79 @@
 /**
  * # The single messages sent so far
  *
- * By sender, destination and sequence number. The set only grows. What an `ask` or an `answer` carries counts as if each
- * part had been sent in a message of its own.
+ * Indexed by sender, destination and sequence number. The set only grows. Each item of a batch counts as a separate
+ * message.
  */
 import type { Content, Message, SingleMessage } from '../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
 
-/** The messages of each number; nearly always one. */
-type ByNumber = Map<number, readonly SingleMessage[]>;
+/** Messages by sequence number. There is nearly always just one. */
+type BySeqno = Map<number, readonly SingleMessage[]>;
 
-const NOTHING: readonly never[] = [];
+const EMPTY: readonly never[] = [];
 
-/** The single messages that a packet has, or that its parts would be. */
+/** Returns the single message in a packet, or one for each item of a batch. */
 export function singlesIn({ dst, msg }: Packet<Message>): readonly SingleMessage[] {
   if (msg.type === 'single') return [msg];
-  if (msg.type !== 'ask' && msg.type !== 'answer') return NOTHING;
+  if (msg.type !== 'ask' && msg.type !== 'answer') return EMPTY;
   const contents: readonly Content[] = msg.type === 'ask' ? msg.requests : msg.contents;
-  return contents.map((content, place) => ({
+  return contents.map((content, index) => ({
     type: 'single',
-    seqno: msg.seqno + place,
+    seqno: msg.seqno + index,
     dst,
     content,
   }));
 }
 
 export class SentMessages {
-  #messages = new Map<EndPoint, Map<EndPoint, ByNumber>>();
+  #messages = new Map<EndPoint, Map<EndPoint, BySeqno>>();
   /**
-   * Once it shares its maps with a copy: those that it has made since, and may change. The explorer makes a copy for
-   * each step, and most steps send nothing new.
+   * Copy-on-write: the maps created since the last `copy()`, which may be mutated. Undefined if nothing is shared. The
+   * explorer makes a copy for each step, and few steps send anything new.
    */
-  #own: Set<object> | undefined;
+  #unshared: Set<object> | undefined;
 
   copy(): SentMessages {
     const copy = new SentMessages();
     copy.#messages = this.#messages;
-    copy.#own = new Set();
-    this.#own = new Set();
+    copy.#unshared = new Set();
+    this.#unshared = new Set();
     return copy;
   }
 
-  /** Records what a packet has. */
+  /** Records the messages in a packet. */
   add(packet: Packet<Message>): void {
     const { src, dst } = packet;
     for (const msg of singlesIn(packet)) {
-      const known = this.withNumber(src, dst, msg.seqno);
+      const known = this.withSeqno(src, dst, msg.seqno);
       if (!includes(known, msg)) this.#between(src, dst).set(msg.seqno, [...known, msg]);
     }
   }
 
-  /** All messages with a number from one end point to another, the oldest first. */
-  withNumber(src: EndPoint, dst: EndPoint, seqno: number): readonly SingleMessage[] {
-    return this.#messages.get(src)?.get(dst)?.get(seqno) ?? NOTHING;
+  /** Returns all messages from `src` to `dst` with this sequence number, oldest first. */
+  withSeqno(src: EndPoint, dst: EndPoint, seqno: number): readonly SingleMessage[] {
+    return this.#messages.get(src)?.get(dst)?.get(seqno) ?? EMPTY;
   }
 
   has(src: EndPoint, dst: EndPoint, msg: SingleMessage): boolean {
-    return includes(this.withNumber(src, dst, msg.seqno), msg);
+    return includes(this.withSeqno(src, dst, msg.seqno), msg);
   }
 
-  /** The messages from one end point to another, to be changed. */
-  #between(src: EndPoint, dst: EndPoint): ByNumber {
-    this.#messages = this.#changeable(this.#messages);
-    const sent = this.#changeable(this.#messages.get(src));
-    const byNumber = this.#changeable(sent.get(dst));
-    this.#messages.set(src, sent.set(dst, byNumber));
-    return byNumber;
+  /** Returns a writable map of the messages from `src` to `dst`. */
+  #between(src: EndPoint, dst: EndPoint): BySeqno {
+    this.#messages = this.#writable(this.#messages);
+    const sent = this.#writable(this.#messages.get(src));
+    const bySeqno = this.#writable(sent.get(dst));
+    this.#messages.set(src, sent.set(dst, bySeqno));
+    return bySeqno;
   }
 
-  #changeable<Key, Value>(map: Map<Key, Value> | undefined): Map<Key, Value> {
-    if (map !== undefined && this.#own?.has(map) !== false) return map;
-    const made = new Map(map);
-    this.#own?.add(made);
-    return made;
+  #writable<Key, Value>(map: Map<Key, Value> | undefined): Map<Key, Value> {
+    if (map !== undefined && this.#unshared?.has(map) !== false) return map;
+    const clone = new Map(map);
+    this.#unshared?.add(clone);
+    return clone;
   }
 }
 

@@ -22,8 +22,8 @@ const GET: Request = { type: 'get', key: 1n };
 const SET: Request = { type: 'set', key: 1n, value: 'x' };
 const reply = (value: string | undefined, key = 1n): Content => ({ type: 'reply', key, value });
 
-/** Host a, which has all keys, with which this waits from client x. */
-const waiting = (content: Content): Host =>
+/** Returns host a, which owns all keys, with a message from client x waiting. */
+const hostWaitingWith = (content: Content): Host =>
   host(
     { received: says('x', 'a', 1, content), peers: new Map([['x', peerWith(1, 0)]]) },
     PARAMETERS,
@@ -31,18 +31,23 @@ const waiting = (content: Content): Host =>
     'a',
   );
 
-/** What is known of a service in which host a has taken this step, and what was heard before. */
-function knownAfter(before: Host, step: Step<Host, Message>, ...heard: Packet<Message>[]): Ghost {
+/** Returns the ghost state after the `external` packets were sent and host a took `step`. */
+function ghostAfter(
+  before: Host,
+  step: Step<Host, Message>,
+  ...external: Packet<Message>[]
+): Ghost {
   const others = HOSTS.slice(1).map((me) => host({}, PARAMETERS, {}, me));
   const ghost = new Ghost(SETTING, [before, ...others]);
-  for (const packet of heard) ghost.hear(packet);
-  const packet = heard.find(({ msg }) => msg.type === 'ask');
-  ghost.act({ host: 0, action: 'act', before, packet, step });
+  for (const packet of external) ghost.onExternalPacket(packet);
+  const packet = external.find(({ msg }) => msg.type === 'ask');
+  ghost.onStep({ host: 0, action: 'act', before, packet, step });
   return ghost;
 }
 
-/** Host a deals with what waits and says this to somebody. */
-const answered = (before: Host, dst: string, content: Content) => tell(done(before), dst, content);
+/** The step in which host a processes its waiting message and sends `content` to `dst`. */
+const answerStep = (before: Host, dst: string, content: Content) =>
+  tell(done(before), dst, content);
 
 const sentIn = ({ sends }: Step<Host, Message>): Packet<SingleMessage> =>
   sends[0] as Packet<SingleMessage>;
@@ -53,47 +58,43 @@ describe('a request takes effect', () => {
   test.each<[string, Content, Content, object]>([
     ['a get', GET, reply(undefined), { request: GET, reply: undefined }],
     ['a set', SET, reply('x'), { request: SET, reply: 'x' }],
-  ])('in the step in which a host is done with it and replies: %s', (_, asked, said, rest) => {
-    const before = waiting(asked);
-    const ghost = knownAfter(before, answered(before, 'x', said));
+  ])('in the step in which a host processes it and replies: %s', (_, request, response, rest) => {
+    const before = hostWaitingWith(request);
+    const ghost = ghostAfter(before, answerStep(before, 'x', response));
     expect([...ghost.history.state.executed]).toEqual([{ ...row, ...rest }]);
   });
 
   test.each<[string, Content, (before: Host) => Step<Host, Message>]>([
-    ['is not done with it', GET, (h) => tell(h, 'x', reply(undefined))],
-    [
-      'says something else',
-      GET,
-      (h) => answered(h, 'x', { type: 'redirect', key: 1n, owner: 'b' }),
-    ],
-    ['replies to somebody else', GET, (h) => answered(h, 'y', reply(undefined))],
-    ['says nothing', SET, (h) => ({ state: done(h), sends: [] })],
-    ['was asked nothing', reply('x'), (h) => answered(h, 'x', reply('x'))],
-  ])('but not if the host %s', (_, asked, step) => {
-    const before = waiting(asked);
-    expect(knownAfter(before, step(before)).history.state.executed.length).toBe(0);
+    ['leaves it waiting', GET, (h) => tell(h, 'x', reply(undefined))],
+    ['redirects it', GET, (h) => answerStep(h, 'x', { type: 'redirect', key: 1n, owner: 'b' })],
+    ['replies to another client', GET, (h) => answerStep(h, 'y', reply(undefined))],
+    ['does not answer', SET, (h) => ({ state: done(h), sends: [] })],
+    ['answers a message that is not a request', reply('x'), (h) => answerStep(h, 'x', reply('x'))],
+  ])('but not if the host %s', (_, request, step) => {
+    const before = hostWaitingWith(request);
+    expect(ghostAfter(before, step(before)).history.state.executed.length).toBe(0);
   });
 });
 
-describe('the requests of an ask', () => {
+describe('batched requests', () => {
   const MISSING: Request = { type: 'get', key: 2n };
-  const ask: Packet<Message> = {
+  const batch: Packet<Message> = {
     src: 'x',
     dst: 'a',
     msg: { type: 'ask', seqno: 1, arrived: 0, requests: [SET, GET, MISSING] },
   };
   const row = { client: 'x', server: 'a' };
 
-  /** Host a after so many of them were accepted before. */
-  const serving = (accepted: number) => {
+  /** Serves the batch at host a, which has already accepted its first `accepted` requests. */
+  const serveBatch = (accepted: number) => {
     const peers = new Map([['x', peerWith(accepted, accepted)]]);
     const before = host({ peers }, PARAMETERS, {}, 'a');
-    const step = receive(serve, before, ask.src, ask.msg);
-    return { sends: step.sends, ghost: knownAfter(before, step, ask) };
+    const step = receive(serve, before, batch.src, batch.msg);
+    return { sends: step.sends, ghost: ghostAfter(before, step, batch) };
   };
 
   test('take effect one after the other, in the step in which they are answered', () => {
-    const { sends, ghost } = serving(0);
+    const { sends, ghost } = serveBatch(0);
     expect([...ghost.history.state.executed]).toEqual([
       { ...row, seqno: 1, request: SET, reply: 'x', replySeqno: 1 },
       { ...row, seqno: 2, request: GET, reply: 'x', replySeqno: 2 },
@@ -103,13 +104,13 @@ describe('the requests of an ask', () => {
   });
 
   test('take effect only if they were not accepted before', () => {
-    expect([...serving(2).ghost.history.state.executed]).toEqual([
+    expect([...serveBatch(2).ghost.history.state.executed]).toEqual([
       { ...row, seqno: 3, request: MISSING, reply: undefined, replySeqno: 3 },
     ]);
   });
 
   test('are answered only with what is in the log', () => {
-    const { ghost } = serving(0);
+    const { ghost } = serveBatch(0);
     const answer = (seqno: number, ...contents: readonly Content[]): Packet<Message> => ({
       src: 'a',
       dst: 'x',
@@ -123,15 +124,15 @@ describe('the requests of an ask', () => {
   });
 });
 
-describe('what the world sees (B4)', () => {
-  const asked = says('x', 'a', 1, GET);
-  const before = waiting(GET);
-  const step = answered(before, 'x', reply(undefined));
+describe('packet correspondence (B4)', () => {
+  const request = says('x', 'a', 1, GET);
+  const before = hostWaitingWith(GET);
+  const step = answerStep(before, 'x', reply(undefined));
   const packet = sentIn(step);
   const unexecuted = { failed: 'what a server replies was executed' };
 
-  test('is a reply only to what took effect, the one that it got', () => {
-    const ghost = knownAfter(before, step, asked);
+  test('requires a host’s reply to match a row of the log', () => {
+    const ghost = ghostAfter(before, step, request);
     expect(corresponds(packet, ghost)).toBeUndefined();
     const wrong: readonly Packet<Message>[] = [
       { ...packet, dst: 'y' },
@@ -146,26 +147,26 @@ describe('what the world sees (B4)', () => {
   });
 
   test.each<[string, ...Packet<Message>[]]>([
-    ['nobody'],
-    ['another client', says('y', 'a', 1, GET)],
-    ['its client, another host', says('x', 'b', 1, GET)],
-    ['its client, under another number', says('x', 'a', 2, GET)],
-    ['its client, for another key', says('x', 'a', 1, { ...GET, key: 2n })],
-    ['its client, something else', says('x', 'a', 1, { type: 'set', key: 1n, value: undefined })],
-  ])('is nothing that took effect and was asked for by %s', (_, ...heard) => {
-    const unasked = { failed: 'what was executed was sent by its client to that server' };
-    expect(corresponds(packet, knownAfter(before, step, ...heard))).toEqual(unasked);
-    expect(corresponds(packet, knownAfter(before, step, ...heard, asked))).toBeUndefined();
+    ['nothing was sent'],
+    ['another client sent it', says('y', 'a', 1, GET)],
+    ['it was sent to another host', says('x', 'b', 1, GET)],
+    ['it was sent with another sequence number', says('x', 'a', 2, GET)],
+    ['it was sent with another key', says('x', 'a', 1, { ...GET, key: 2n })],
+    ['another request was sent', says('x', 'a', 1, { type: 'set', key: 1n, value: undefined })],
+  ])('fails for an executed request if %s', (_, ...external) => {
+    const unsent = { failed: 'what was executed was sent by its client to that server' };
+    expect(corresponds(packet, ghostAfter(before, step, ...external))).toEqual(unsent);
+    expect(corresponds(packet, ghostAfter(before, step, ...external, request))).toBeUndefined();
   });
 
-  test('may be old: every reply is found in the log', () => {
-    const ghost = knownAfter(before, step, asked);
+  test('finds old replies in the log', () => {
+    const ghost = ghostAfter(before, step, request);
     for (let seqno = 2; seqno < 9; seqno++) {
-      const next = { ...waiting(GET), peers: new Map([['x', peerWith(seqno, seqno - 1)]]) };
+      const next = { ...hostWaitingWith(GET), peers: new Map([['x', peerWith(seqno, seqno - 1)]]) };
       next.received = says('x', 'a', seqno, GET);
-      ghost.hear(next.received);
-      const later = answered(next, 'x', reply(undefined));
-      ghost.act({ host: 0, action: 'get', before: next, packet: undefined, step: later });
+      ghost.onExternalPacket(next.received);
+      const later = answerStep(next, 'x', reply(undefined));
+      ghost.onStep({ host: 0, action: 'get', before: next, packet: undefined, step: later });
       expect(corresponds(sentIn(later), ghost)).toBeUndefined();
     }
     expect(ghost.history.state.executed.length).toBe(8);
@@ -173,8 +174,8 @@ describe('what the world sees (B4)', () => {
   });
 });
 
-describe('what is known of a service', () => {
-  test('begins with what its hosts have, wherever it is', () => {
+describe('the ghost state', () => {
+  test('starts with the values at all locations', () => {
     const { map } = new Ghost(SETTING, MOVING.hosts).history.state;
     expect([...map]).toEqual([
       [1n, 'one'],
@@ -183,9 +184,9 @@ describe('what is known of a service', () => {
     ]);
   });
 
-  test('grows apart from what was copied of it', () => {
+  test('is independent of its copies', () => {
     const service = shtProtocol(SERVICES[2] as ShtConfig);
-    const copies: { readonly copy: Ghost; readonly spec: State; readonly said: boolean }[] = [];
+    const copies: { readonly copy: Ghost; readonly spec: State; readonly wasSent: boolean }[] = [];
     const last = says('client1', 'a', 1, GET);
     let events = 0;
     const { monitor } = simulate(
@@ -195,8 +196,8 @@ describe('what is known of a service', () => {
           step: (_, ghost) => {
             if (++events % 50 !== 0) return;
             const copy = ghost.copy();
-            const said = copy.sent.has('client1', 'a', last.msg);
-            copies.push({ copy, spec: copy.history.state, said });
+            const wasSent = copy.sent.has('client1', 'a', last.msg);
+            copies.push({ copy, spec: copy.history.state, wasSent });
           },
           sometimes: () => ({}),
         }),
@@ -206,15 +207,21 @@ describe('what is known of a service', () => {
     );
     monitor.hear(last);
     expect(copies.length).toBeGreaterThan(5);
-    for (const { copy, spec, said } of copies) {
+    for (const { copy, spec, wasSent } of copies) {
       expect(difference(spec, copy.history.state)).toBeUndefined();
-      expect(copy.sent.has('client1', 'a', last.msg)).toBe(said);
-      // It goes its own way, and the other does not follow.
+      expect(copy.sent.has('client1', 'a', last.msg)).toBe(wasSent);
+      // Changing the copy must not affect the monitor.
       const before = copy.hosts[0] as Host;
-      const state = { ...before, table: before.table.with(0n, 'astray') };
-      copy.act({ host: 0, action: 'set', before, packet: undefined, step: { state, sends: [] } });
+      const state = { ...before, table: before.table.with(0n, 'diverged') };
+      copy.onStep({
+        host: 0,
+        action: 'set',
+        before,
+        packet: undefined,
+        step: { state, sends: [] },
+      });
     }
-    expect(monitor.spec.map.get(0n)).not.toBe('astray');
+    expect(monitor.spec.map.get(0n)).not.toBe('diverged');
     monitor.checkAll();
   });
 });

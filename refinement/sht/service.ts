@@ -1,14 +1,14 @@
 /**
  * # The sharded hash table refines the hash table
  *
- * The abstraction function: the table has for each key the value that the key has in its present place, with its
- * owner or in a delegation in flight. A request takes effect when a host replies to it. A move does not change any
- * value, so it is a stutter.
+ * The abstraction function maps each key to the value at its current location: its owner's table, or a delegation in
+ * flight. A request takes effect when a host replies to it. A move does not change any value, so it is a stuttering
+ * step.
  *
  * ## Departures from IronFleet
  *
- * Follows `Protocol/SHT/RefinementProof/Refinement.i.dfy`. New are that a request and its reply are one row of the
- * log, and that no request has two replies.
+ * Follows `Protocol/SHT/RefinementProof/Refinement.i.dfy`. Here a request and its reply form one row of the log, and no
+ * request has two replies.
  */
 import type { ShtHostState } from '../../impl/sht/hostState.ts';
 import type { Configuration, Parameters } from '../../protocol/sht/configuration.ts';
@@ -22,7 +22,7 @@ import type { HostRefinement } from '../framework/hostStep.ts';
 import type { Refinement } from '../framework/monitor.ts';
 import { onlyRow } from '../framework/onlyRow.ts';
 import type { SystemRefinement } from '../framework/systemRefinement.ts';
-import { Ghost, isReply, type Reply } from './ghost.ts';
+import { Ghost, isReply, type ReplyMessage } from './ghost.ts';
 import { hostComparison } from './host.ts';
 import { invariants } from './invariants.ts';
 import { readMessageAsImpl } from './messages.ts';
@@ -48,7 +48,7 @@ export function corresponds(packet: Packet<Message>, ghost: Ghost): Verdict {
 /** Whether a reply is in the log. `done` stands for the reply that the log has. */
 function wasExecuted(
   { src, dst }: Packet<Message>,
-  { seqno, content }: Reply,
+  { seqno, content }: ReplyMessage,
   ghost: Ghost,
 ): Verdict {
   const { state } = ghost.history;
@@ -75,11 +75,11 @@ export function shtSystem(
     begin: () => new Ghost({ configuration, parameters }, protocol.hosts.map(protocol.init)),
     copy: (ghost) => ghost.copy(),
     act: (ghost, act) => {
-      ghost.act(act);
+      ghost.onStep(act);
       return ghost;
     },
     hear: (ghost, packet) => {
-      ghost.hear(packet);
+      ghost.onExternalPacket(packet);
       return ghost;
     },
     spec: (ghost) => ghost.history.state,
@@ -87,15 +87,18 @@ export function shtSystem(
     next: service.next,
     correspondence: corresponds,
     ...invariants,
-    // A restart changes nothing that they are about.
+    // A restart changes none of the state that the step invariants constrain.
     restartInvariants: invariants.stepInvariants,
   };
 }
 
-type Reading = Pick<HostRefinement<unknown, Host, Message>, 'read' | 'readAsImpl' | 'invalid'>;
+type MessageReaders = Pick<
+  HostRefinement<unknown, Host, Message>,
+  'read' | 'readAsImpl' | 'invalid'
+>;
 
-/** How bytes are read, by the definition and by the implementation. */
-export const bytesIn = ({ compatible }: Parameters): Reading => ({
+/** The two parsers: the wire format's definition, and the implementation's. */
+export const messageReaders = ({ compatible }: Parameters): MessageReaders => ({
   read: (bytes) => readMessage(bytes, compatible),
   readAsImpl: (bytes) => readMessageAsImpl(bytes, compatible),
   invalid: INVALID,
@@ -110,6 +113,6 @@ export const shtRefinement = (
   parameters: Parameters,
 ): Refinement<ShtHostState, Host, Message, Ghost, service.State> => ({
   ...shtSystem(configuration, parameters),
-  ...bytesIn(parameters),
+  ...messageReaders(parameters),
   compare: hostComparison(),
 });

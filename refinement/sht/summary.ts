@@ -1,9 +1,9 @@
 /**
  * # Comparing hosts with summaries (B1)
  *
- * A trace has no whole states of running hosts, only numbers and sizes. The checker follows the packets with the
- * protocol, which gives the host's whole state, and compares each number with it. What a summary does not show is
- * found later, in what the host sends.
+ * A trace records only counts and sizes, not full host states. The checker replays the packets through the protocol to
+ * compute the full state, and compares each number with it. A difference that the summary hides shows up later, in the
+ * packets that the host sends.
  */
 
 import type { HostSummary } from '../../impl/sht/hostState.ts';
@@ -16,7 +16,7 @@ import { inSummary } from '../framework/comparison.ts';
 import type { Refinement } from '../framework/monitor.ts';
 import { peerOf } from './definitions.ts';
 import type { Ghost } from './ghost.ts';
-import { bytesIn, shtSystem } from './service.ts';
+import { messageReaders, shtSystem } from './service.ts';
 
 /** Finds where a summary differs from a state of the protocol. */
 export const compareSummary = inSummary<HostSummary, Host>({
@@ -44,6 +44,6 @@ export const summaryRefinement = (
   parameters: Parameters,
 ): Refinement<HostSummary, Host, Message, Ghost, State> => ({
   ...shtSystem(configuration, parameters),
-  ...bytesIn(parameters),
+  ...messageReaders(parameters),
   compare: compareSummary,
 });

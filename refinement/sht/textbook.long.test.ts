@@ -13,19 +13,19 @@ import type { Packet } from '../../spec/framework/environment.ts';
 import type { Executed } from '../../spec/sht/service.ts';
 import { BoundaryViolation } from '../framework/violation.ts';
 import { rowsOf } from './ghost.ts';
-import { abstractMoment, corresponds } from './textbook.ts';
+import { abstractState, corresponds } from './textbook.ts';
 
 const STEPS = 400;
 
 /**
- * Whether a monitor refuses a behaviour of a changed protocol. It checks only what each step changes. So every
- * `every` steps, and before the step that it refuses, everything is checked from scratch.
+ * True if the monitor reports a violation in a behaviour of a mutated protocol. The monitor is incremental, so
+ * everything is also checked from scratch every `checkInterval` steps, and before the violating step.
  */
-function isRefused(
+function findsViolation(
   config: ShtConfig,
   change: Change<Host, Message>,
   seed: number,
-  every = 40,
+  checkInterval = 40,
 ): boolean {
   const service = shtProtocol(config);
   const protocol = change(service.refinement.protocol);
@@ -34,9 +34,9 @@ function isRefused(
   const executed: Executed[] = [];
   const { constants } = hosts[0] as Host;
   const setting = { configuration: constants, parameters: config.parameters };
-  const moment = { setting, packets, hosts, executed };
-  // A host may be wrong from the start.
-  if (brokenIn(moment, setting).length > 0) return true;
+  const behaviour = { setting, packets, hosts, executed };
+  // A mutant's initial state may already violate an invariant.
+  if (brokenIn(behaviour, setting).length > 0) return true;
   let steps = 0;
   const watched = {
     ...service,
@@ -46,11 +46,11 @@ function isRefused(
         hosts[act.host] = act.step.state;
         packets.push(...act.step.sends);
         executed.push(...rowsOf(act));
-        if (++steps % every !== 0) return;
-        const spec = abstractMoment(moment);
+        if (++steps % checkInterval !== 0) return;
+        const spec = abstractState(behaviour);
         expect(difference(spec, ghost.history.state)).toBeUndefined();
-        expect(corresponds(moment, spec)).toBeUndefined();
-        expect(brokenIn(moment, setting)).toEqual([]);
+        expect(corresponds(behaviour, spec)).toBeUndefined();
+        expect(brokenIn(behaviour, setting)).toEqual([]);
       },
       sometimes: () => ({}),
     }),
@@ -58,24 +58,24 @@ function isRefused(
   try {
     simulate(watched, seed, STEPS, { hear: (packet) => packets.push(packet) });
     return false;
-  } catch (refusal) {
-    if (!(refusal instanceof BoundaryViolation)) throw refusal;
-    expect(brokenIn(moment, setting)).toEqual([]);
+  } catch (error) {
+    if (!(error instanceof BoundaryViolation)) throw error;
+    expect(brokenIn(behaviour, setting)).toEqual([]);
     return true;
   }
 }
 
 test.each(SAFE)('the ghost state follows a protocol that %s', (_, change) => {
-  for (const config of SERVICES) expect(isRefused(config, change, 1)).toBe(false);
+  for (const config of SERVICES) expect(findsViolation(config, change, 1)).toBe(false);
 });
 
-test('mistakes are refused in the first step that breaks an invariant', () => {
-  // Most mistakes show soonest with three hosts that are not like the original.
+test('mutants are killed at the first step that violates an invariant', () => {
+  // Try three hosts with extensions first: that kills the majority of mutants soonest.
   const services = new Set([SERVICES[2], ...SERVICES]);
-  const refused = MISTAKES.filter(
+  const killed = MISTAKES.filter(
     ({ change, refusedBy }) =>
       refusedBy !== 'liveness'
-      && [...services].some((config) => isRefused(config, change, 1, STEPS)),
+      && [...services].some((config) => findsViolation(config, change, 1, STEPS)),
   );
-  expect(refused.length).toBeGreaterThan(80);
+  expect(killed.length).toBeGreaterThan(80);
 });

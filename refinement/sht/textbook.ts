@@ -1,5 +1,5 @@
 /**
- * # The refinement of a hash table, by the book
+ * # The textbook refinement of a hash table
  *
  * The abstraction function as the theory defines it, from every packet ever sent. It is too slow for a campaign, but
  * short enough to be reviewed. A test shows that the ghost state, which follows each step, agrees with it.
@@ -20,87 +20,90 @@ import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
 import * as service from '../../spec/sht/service.ts';
 import { contains, ownerAt, peerOf } from './definitions.ts';
-import type { Setting } from './ghost.ts';
+import type { ShtSetting } from './ghost.ts';
 import type { Delegation } from './keyLocations.ts';
 import { singlesIn } from './sentMessages.ts';
 
 /** A behaviour so far: all packets sent, the current states of the hosts, and the requests that were replied to. */
-export interface Moment {
-  readonly setting: Setting;
+export interface BehaviourPrefix {
+  readonly setting: ShtSetting;
   readonly packets: readonly Packet<Message>[];
   readonly hosts: readonly Host[];
   readonly executed: readonly service.Executed[];
 }
 
 /** The single messages that hosts have sent. */
-const saidByHosts = ({ setting, packets }: Moment): readonly Packet<SingleMessage>[] =>
+const sentByHosts = ({ setting, packets }: BehaviourPrefix): readonly Packet<SingleMessage>[] =>
   packets.filter(
     (packet): packet is Packet<SingleMessage> =>
       packet.msg.type === 'single' && setting.configuration.hosts.includes(packet.src),
   );
 
 /** The delegations between hosts that were sent and not accepted. */
-const inFlight = (moment: Moment): readonly Delegation[] =>
-  saidByHosts(moment).flatMap(({ src, dst, msg }) => {
+const inFlight = (behaviour: BehaviourPrefix): readonly Delegation[] =>
+  sentByHosts(behaviour).flatMap(({ src, dst, msg }) => {
     const { seqno, content } = msg;
-    const recipient = moment.hosts.find(({ constants }) => constants.me === dst);
+    const recipient = behaviour.hosts.find(({ constants }) => constants.me === dst);
     if (recipient === undefined || content.type !== 'delegate') return [];
     return seqno > peerOf(recipient, src).accepted ? [content] : [];
   });
 
 /** The delegation from another host that waits at a host, if there is one. */
-const buffered = ({ constants, received }: Host): Delegation | undefined =>
+const waitingDelegation = ({ constants, received }: Host): Delegation | undefined =>
   received !== undefined
   && constants.hosts.includes(received.src)
   && received.msg.content.type === 'delegate'
     ? received.msg.content
     : undefined;
 
-const hasByMap = ({ constants, delegationMap }: Host, key: Key): boolean =>
+const ownsByMap = ({ constants, delegationMap }: Host, key: Key): boolean =>
   ownerAt(delegationMap, key) === constants.me;
 
 const hasWaiting = (h: Host, key: Key): boolean => {
-  const delegation = buffered(h);
+  const delegation = waitingDelegation(h);
   return delegation !== undefined && contains(delegation.range, key);
 };
 
-/** The tables in which a key may have a value. The first that has one counts. */
-function* tablesFor(moment: Moment, key: Key): Generator<OrderedMap<Value>> {
-  for (const { range, table } of inFlight(moment)) if (contains(range, key)) yield table;
-  for (const h of moment.hosts) if (hasWaiting(h, key)) yield (buffered(h) as Delegation).table;
-  for (const h of moment.hosts) if (hasByMap(h, key)) yield h.table;
+/** Yields the tables that claim a key, in order of precedence. */
+function* tablesFor(behaviour: BehaviourPrefix, key: Key): Generator<OrderedMap<Value>> {
+  for (const { range, table } of inFlight(behaviour)) if (contains(range, key)) yield table;
+  for (const h of behaviour.hosts)
+    if (hasWaiting(h, key)) yield (waitingDelegation(h) as Delegation).table;
+  for (const h of behaviour.hosts) if (ownsByMap(h, key)) yield h.table;
 }
 
 /** Every key that any table has. */
-const keysOf = (moment: Moment): readonly Key[] =>
-  [...inFlight(moment), ...moment.hosts, ...moment.hosts.flatMap((h) => buffered(h) ?? [])].flatMap(
-    ({ table }) => Array.from(table, ([key]) => key),
-  );
+const keysOf = (behaviour: BehaviourPrefix): readonly Key[] =>
+  [
+    ...inFlight(behaviour),
+    ...behaviour.hosts,
+    ...behaviour.hosts.flatMap((h) => waitingDelegation(h) ?? []),
+  ].flatMap(({ table }) => Array.from(table, ([key]) => key));
 
 /** The state of the service after a behaviour. */
-export function abstractMoment(moment: Moment): service.State {
+export function abstractState(behaviour: BehaviourPrefix): service.State {
   let map = OrderedMap.empty<Value>();
-  for (const key of keysOf(moment)) {
-    const [table] = tablesFor(moment, key);
+  for (const key of keysOf(behaviour)) {
+    const [table] = tablesFor(behaviour, key);
     const value = table?.get(key);
     if (value !== undefined) map = map.with(key, value);
   }
-  const servers = new Set(moment.setting.configuration.hosts);
-  return { servers, map, executed: Log.of(...moment.executed) };
+  const servers = new Set(behaviour.setting.configuration.hosts);
+  return { servers, map, executed: Log.of(...behaviour.executed) };
 }
 
 /** B4: all packets agree with the state of the service. */
-export const corresponds = (moment: Moment, s: service.State): Verdict =>
-  service.correspondence(moment.packets.flatMap(spoken(moment)), s);
+export const corresponds = (behaviour: BehaviourPrefix, s: service.State): Verdict =>
+  service.correspondence(behaviour.packets.flatMap(toSpecPackets(behaviour)), s);
 
-type Spoken = Packet<service.RequestMessage | service.ReplyMessage>;
+type SpecPacket = Packet<service.RequestMessage | service.ReplyMessage>;
 
-/** A packet in the terms of the specification; nothing if it is not about the service. */
-const spoken =
-  ({ executed }: Moment) =>
-  (packet: Packet<Message>): readonly Spoken[] => {
+/** Converts a packet to the specification's requests and replies. Other messages are dropped. */
+const toSpecPackets =
+  ({ executed }: BehaviourPrefix) =>
+  (packet: Packet<Message>): readonly SpecPacket[] => {
     const { src, dst } = packet;
-    return singlesIn(packet).flatMap(({ seqno, content }): readonly Spoken[] => {
+    return singlesIn(packet).flatMap(({ seqno, content }): readonly SpecPacket[] => {
       switch (content.type) {
         case 'get':
         case 'set':
@@ -110,7 +113,7 @@ const spoken =
           return [{ src, dst, msg: { type: 'reply', seqno, key, value } }];
         }
         case 'done': {
-          // It stands for the reply with the value that was set.
+          // `done` stands for the reply with the value that was set.
           const row = executed.find(
             ({ client, server, replySeqno }) =>
               client === dst && server === src && replySeqno === seqno,

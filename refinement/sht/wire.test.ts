@@ -9,24 +9,24 @@ const hex = (text: string): Uint8Array =>
   new Uint8Array(Buffer.from(text.replaceAll(' ', ''), 'hex'));
 const n = (value: number | bigint): string => value.toString(16).padStart(16, '0');
 
-const BOTH = [true, false];
-const MOST = 2n ** 64n - 1n;
+const BOTH_MODES = [true, false];
+const MAX_U64 = 2n ** 64n - 1n;
 
-/** A name of 32 bytes, and how a single message to it with the number 1 begins. */
+/** A 32-byte end point, and the header of a single message to it with sequence number 1. */
 const NAME = 'ab'.repeat(32);
 const HEAD = `${n(0)} ${n(1)} ${n(32)} ${NAME}`;
 const single = (content: Content): Message => ({ type: 'single', seqno: 1, dst: NAME, content });
 
 const ALL = { low: KEY_ZERO, high: KEY_INF };
-const SOME = { low: 125n, high: 175n };
+const RANGE = { low: 125n, high: 175n };
 const ALL_BYTES = `${n(1)} ${n(0)} ${n(1)} ${n(42)}`;
-const SOME_BYTES = `${n(0)} ${n(125)} ${n(0)} ${n(175)}`;
+const RANGE_BYTES = `${n(0)} ${n(125)} ${n(0)} ${n(175)}`;
 
-/** The original's bytes, and what they say; those without a name of their own are its test vectors. */
+/** Encodings of the original IronFleet, including its test vectors, and the messages that they decode to. */
 const VECTORS: readonly (readonly [what: string, bytes: string, Message])[] = [
   ['an acknowledgement', `${n(1)} ${n(1)}`, { type: 'ack', seqno: 1 }],
   ['a get', `${HEAD} ${n(0)} ${n(5)}`, single({ type: 'get', key: 5n })],
-  ['a get of the last key', `${HEAD} ${n(0)} ${n(MOST)}`, single({ type: 'get', key: MOST })],
+  ['a get of the last key', `${HEAD} ${n(0)} ${n(MAX_U64)}`, single({ type: 'get', key: MAX_U64 })],
   [
     'a set',
     `${HEAD} ${n(1)} ${n(5)} ${n(0)} ${n(2)} 6162`,
@@ -43,7 +43,7 @@ const VECTORS: readonly (readonly [what: string, bytes: string, Message])[] = [
     single({ type: 'set', key: 5n, value: undefined }),
   ],
   [
-    'a reply of nothing',
+    'a reply without a value',
     `${HEAD} ${n(2)} ${n(5)} ${n(1)}`,
     single({ type: 'reply', key: 5n, value: undefined }),
   ],
@@ -58,36 +58,36 @@ const VECTORS: readonly (readonly [what: string, bytes: string, Message])[] = [
     single({ type: 'redirect', key: 5n, owner: '0b' }),
   ],
   [
-    'an order for all keys',
+    'a shard command for all keys',
     `${HEAD} ${n(4)} ${ALL_BYTES} ${n(1)} 0b`,
     single({ type: 'shard', range: ALL, recipient: '0b' }),
   ],
   [
-    'an order for some keys, to a name that is long',
-    `${HEAD} ${n(4)} ${SOME_BYTES} ${n(526)} ${'cd'.repeat(526)}`,
-    single({ type: 'shard', range: SOME, recipient: 'cd'.repeat(526) }),
+    'a shard command with a long recipient name',
+    `${HEAD} ${n(4)} ${RANGE_BYTES} ${n(526)} ${'cd'.repeat(526)}`,
+    single({ type: 'shard', range: RANGE, recipient: 'cd'.repeat(526) }),
   ],
   [
-    'a delegation of nothing',
-    `${HEAD} ${n(5)} ${SOME_BYTES} ${n(0)}`,
-    single({ type: 'delegate', range: SOME, table: OrderedMap.empty() }),
+    'an empty delegation',
+    `${HEAD} ${n(5)} ${RANGE_BYTES} ${n(0)}`,
+    single({ type: 'delegate', range: RANGE, table: OrderedMap.empty() }),
   ],
   [
     'a delegation',
-    `${HEAD} ${n(5)} ${SOME_BYTES} ${n(2)} ${n(130)} ${n(1)} ff ${n(140)} ${n(0)}`,
+    `${HEAD} ${n(5)} ${RANGE_BYTES} ${n(2)} ${n(130)} ${n(1)} ff ${n(140)} ${n(0)}`,
     single({
       type: 'delegate',
-      range: SOME,
+      range: RANGE,
       table: OrderedMap.of([130n, '\xff'], [140n, '']),
     }),
   ],
 ];
 
-/** What the original does not know. */
-const NEW: readonly (readonly [what: string, bytes: string, Message])[] = [
+/** Message types that the original does not have. */
+const EXTENSION_VECTORS: readonly (readonly [what: string, bytes: string, Message])[] = [
   ['a request for numbers', n(2), { type: 'numbersRequest' }],
   ['numbers', `${n(3)} ${n(7)} ${n(8)}`, { type: 'numbers', accepted: 7, acked: 8 }],
-  ['where to begin', `${n(4)} ${n(7)} ${n(8)}`, { type: 'beginAfter', seqno: 7, last: 8 }],
+  ['a sequence number reset', `${n(4)} ${n(7)} ${n(8)}`, { type: 'beginAfter', seqno: 7, last: 8 }],
   [
     'a request for a status',
     `${HEAD} ${n(6)} ${n(1)} ${n(0)} ${n(9)}`,
@@ -96,32 +96,32 @@ const NEW: readonly (readonly [what: string, bytes: string, Message])[] = [
   [
     'a status',
     [
-      `${HEAD} ${n(7)} ${n(3)} ${n(2)} ${n(0)} ${n(0)} ${n(1)} 0a ${n(0)} ${n(MOST)} ${n(1)} 0b`,
-      `${n(1)} ${n(42)} ${n(1)} ${SOME_BYTES} ${n(1)} 0c ${n(2)} ${n(1)} ${n(MOST)}`,
+      `${HEAD} ${n(7)} ${n(3)} ${n(2)} ${n(0)} ${n(0)} ${n(1)} 0a ${n(0)} ${n(MAX_U64)} ${n(1)} 0b`,
+      `${n(1)} ${n(42)} ${n(1)} ${RANGE_BYTES} ${n(1)} 0c ${n(2)} ${n(1)} ${n(MAX_U64)}`,
     ].join(' '),
     single({
       type: 'status',
       keys: 3,
       ranges: [
         { low: 0n, owner: '0a' },
-        { low: MOST, owner: '0b' },
+        { low: MAX_U64, owner: '0b' },
       ],
       until: KEY_INF,
-      orders: [{ range: SOME, recipient: '0c' }],
-      samples: [1n, MOST],
+      orders: [{ range: RANGE, recipient: '0c' }],
+      samples: [1n, MAX_U64],
     }),
   ],
   ...REASONS.map(
-    (reason, place) =>
+    (reason, index) =>
       [
-        `a refusal because ${reason}`,
-        `${HEAD} ${n(8)} ${n(place)}`,
+        `a rejection because ${reason}`,
+        `${HEAD} ${n(8)} ${n(index)}`,
         single({ type: 'refusal', reason }),
       ] as const,
   ),
-  ['that a set is done', `${HEAD} ${n(9)}`, single({ type: 'done' })],
+  ['the confirmation of a set', `${HEAD} ${n(9)}`, single({ type: 'done' })],
   [
-    'requests',
+    'a batch of requests',
     `${n(5)} ${n(7)} ${n(4)} ${n(2)} ${n(0)} ${n(5)} ${n(1)} ${n(6)} ${n(0)} ${n(1)} ff`,
     {
       type: 'ask',
@@ -134,7 +134,7 @@ const NEW: readonly (readonly [what: string, bytes: string, Message])[] = [
     },
   ],
   [
-    'answers',
+    'a batch of answers',
     `${n(6)} ${n(5)} ${n(2)} ${n(2)} ${n(5)} ${n(1)} ${n(9)}`,
     {
       type: 'answer',
@@ -145,22 +145,25 @@ const NEW: readonly (readonly [what: string, bytes: string, Message])[] = [
 ];
 
 describe('messages as bytes', () => {
-  test.each(VECTORS)('%s is what the original writes', (_, bytes, msg) => {
-    for (const compatible of BOTH) {
+  test.each(VECTORS)('%s matches the original’s encoding', (_, bytes, msg) => {
+    for (const compatible of BOTH_MODES) {
       expect(readMessage(hex(bytes), compatible)).toEqual(msg);
       expect(writeMessage(msg, compatible)).toEqual(hex(bytes));
       expect(readMessageAsImpl(hex(bytes), compatible)).toEqual(msg);
     }
   });
 
-  test.each(NEW)('%s says nothing to the original, and something to others', (_, bytes, msg) => {
-    expect(readMessage(hex(bytes), false)).toEqual(msg);
-    expect(writeMessage(msg, false)).toEqual(hex(bytes));
-    expect(readMessageAsImpl(hex(bytes), false)).toEqual(msg);
-    expect(readMessage(hex(bytes), true)).toEqual(INVALID);
-    expect(() => writeMessage(msg, true)).toThrow(RangeError);
-    expect(readMessageAsImpl(hex(bytes), true)).toEqual(INVALID);
-  });
+  test.each(EXTENSION_VECTORS)(
+    '%s round-trips, but is invalid in compatible mode',
+    (_, bytes, msg) => {
+      expect(readMessage(hex(bytes), false)).toEqual(msg);
+      expect(writeMessage(msg, false)).toEqual(hex(bytes));
+      expect(readMessageAsImpl(hex(bytes), false)).toEqual(msg);
+      expect(readMessage(hex(bytes), true)).toEqual(INVALID);
+      expect(() => writeMessage(msg, true)).toThrow(RangeError);
+      expect(readMessageAsImpl(hex(bytes), true)).toEqual(INVALID);
+    },
+  );
 
   const longName = (length: number): string =>
     `${n(0)} ${n(1)} ${n(length)} ${'ab'.repeat(length)} ${n(0)} ${n(5)}`;
@@ -171,29 +174,29 @@ describe('messages as bytes', () => {
     `${HEAD} ${n(7)} ${n(0)} ${n(0)} ${n(1)} ${n(1)} ${n(0)} ${n(count)} ${n(1).repeat(count)}`;
 
   test.each([
-    ['nothing at all', ''],
-    ['a case that is none', n(7)],
-    ['a case that is far from being one', n(MOST)],
-    ['a content that is none', `${HEAD} ${n(10)}`],
-    ['an ask for a status', `${n(5)} ${n(1)} ${n(0)} ${n(1)} ${n(6)} ${n(1)} ${n(0)} ${n(9)}`],
+    ['empty input', ''],
+    ['an unknown message tag', n(7)],
+    ['a huge message tag', n(MAX_U64)],
+    ['an unknown payload tag', `${HEAD} ${n(10)}`],
+    ['a batched status request', `${n(5)} ${n(1)} ${n(0)} ${n(1)} ${n(6)} ${n(1)} ${n(0)} ${n(9)}`],
     ['a byte too many', `${n(1)} ${n(1)} 00`],
     ['a byte too few', `${HEAD} ${n(0)} 00000000000005`],
     ['a request for numbers with a field', `${n(2)} ${n(1)}`],
-    ['an acknowledgement beyond what is counted', `${n(1)} ${n(2 ** 53)}`],
-    ['a number beyond what is counted', `${n(0)} ${n(2 ** 53)} ${n(0)} ${n(0)} ${n(5)}`],
-    ['samples beyond what is counted', `${HEAD} ${n(6)} ${n(1)} ${n(0)} ${n(2 ** 53)}`],
+    ['an acknowledgement above the safe integers', `${n(1)} ${n(2 ** 53)}`],
+    ['a sequence number above the safe integers', `${n(0)} ${n(2 ** 53)} ${n(0)} ${n(0)} ${n(5)}`],
+    ['a sample count above the safe integers', `${HEAD} ${n(6)} ${n(1)} ${n(0)} ${n(2 ** 53)}`],
     ['a destination of a mebibyte', longName(0x10_0000)],
-    ['a value that is neither there nor absent', `${HEAD} ${n(1)} ${n(5)} ${n(2)}`],
-    ['a bound that is none', `${HEAD} ${n(4)} ${n(2)} ${n(0)} ${n(1)} ${n(42)} ${n(0)}`],
+    ['an unknown value tag', `${HEAD} ${n(1)} ${n(5)} ${n(2)}`],
+    ['an unknown bound tag', `${HEAD} ${n(4)} ${n(2)} ${n(0)} ${n(1)} ${n(42)} ${n(0)}`],
     [
-      'more entries than there is room for',
-      `${HEAD} ${n(5)} ${SOME_BYTES} ${n(2)} ${n(5)} ${n(0)}`,
+      'an entry count that exceeds the input',
+      `${HEAD} ${n(5)} ${RANGE_BYTES} ${n(2)} ${n(5)} ${n(0)}`,
     ],
-    ['a reason that is none', `${HEAD} ${n(8)} ${n(REASONS.length)}`],
-    ['more ranges than are told at a time', ranges(257)],
-    ['more samples than are told at a time', samples(1_025)],
-  ])('%s says nothing', (_, bytes) => {
-    for (const compatible of BOTH) {
+    ['an unknown reason', `${HEAD} ${n(8)} ${n(REASONS.length)}`],
+    ['a status with too many ranges', ranges(257)],
+    ['a status with too many samples', samples(1_025)],
+  ])('%s is invalid', (_, bytes) => {
+    for (const compatible of BOTH_MODES) {
       expect(readMessage(hex(bytes), compatible)).toEqual(INVALID);
       expect(readMessageAsImpl(hex(bytes), compatible)).toEqual(INVALID);
     }
@@ -201,39 +204,39 @@ describe('messages as bytes', () => {
 
   test.each([
     ['a destination of just less than a mebibyte', longName(0x10_0000 - 1)],
-    ['as many ranges as are told at a time', ranges(256)],
-    ['as many samples as are told at a time', samples(1_024)],
-  ])('%s says something', (_, bytes) => {
+    ['the maximum number of ranges', ranges(256)],
+    ['the maximum number of samples', samples(1_024)],
+  ])('%s is valid', (_, bytes) => {
     expect(readMessage(hex(bytes), false).type).toBe('single');
     expect(readMessageAsImpl(hex(bytes), false)).toEqual(readMessage(hex(bytes), false));
   });
 
-  test('any number but none is behind all keys', () => {
-    const order = hex(`${HEAD} ${n(4)} ${n(1)} ${n(1)} ${n(1)} ${n(MOST)} ${n(0)}`);
+  test('a bound with tag 1 and any non-zero number is KEY_INF', () => {
+    const command = hex(`${HEAD} ${n(4)} ${n(1)} ${n(1)} ${n(1)} ${n(MAX_U64)} ${n(0)}`);
     const range = { low: KEY_INF, high: KEY_INF };
-    expect(readMessage(order, true)).toEqual(single({ type: 'shard', range, recipient: '' }));
-    expect(readMessageAsImpl(order, true)).toEqual(readMessage(order, true));
+    expect(readMessage(command, true)).toEqual(single({ type: 'shard', range, recipient: '' }));
+    expect(readMessageAsImpl(command, true)).toEqual(readMessage(command, true));
   });
 
-  test('of several entries with one key the first counts', () => {
+  test('the first entry wins for a duplicate key', () => {
     const entries = `${n(3)} ${n(7)} ${n(1)} 61 ${n(7)} ${n(1)} 62 ${n(6)} ${n(0)}`;
-    const delegation = hex(`${HEAD} ${n(5)} ${SOME_BYTES} ${entries}`);
+    const delegation = hex(`${HEAD} ${n(5)} ${RANGE_BYTES} ${entries}`);
     const table = OrderedMap.of([6n, ''], [7n, 'a']);
-    const msg = single({ type: 'delegate', range: SOME, table });
+    const msg = single({ type: 'delegate', range: RANGE, table });
     expect(readMessage(delegation, true)).toEqual(msg);
     expect(readMessageAsImpl(delegation, true)).toEqual(msg);
   });
 
-  test('what means nothing, and what is none, is not written', () => {
+  test('encoding throws for invalid messages and fields', () => {
     expect(() => writeMessage(INVALID, false)).toThrow(RangeError);
     expect(() => writeMessage({ type: 'ack', seqno: -1 }, false)).toThrow(RangeError);
     expect(() => writeContent({ type: 'get', key: 2n ** 64n }, false)).toThrow(RangeError);
-    const nobody: Message = {
+    const badDestination: Message = {
       type: 'single',
       seqno: 1,
       dst: 'host',
       content: { type: 'get', key: 0n },
     };
-    expect(() => writeMessage(nobody, false)).toThrow(SyntaxError);
+    expect(() => writeMessage(badDestination, false)).toThrow(SyntaxError);
   });
 });

@@ -57,7 +57,7 @@ export const INVALID: Message = { type: 'invalid' };
 const DESTINATION = endPoint(0x10_0000 - 1);
 
 /** The number with which IronFleet writes the bound after all keys. */
-const BEHIND_ALL = 42n;
+const KEY_INF_CODE = 42n;
 
 const VALUE = union<Value | undefined>([bytes(), NOTHING], (value) =>
   value === undefined ? 1 : 0,
@@ -68,15 +68,15 @@ const BOUND = union<Bound>(
     as(
       EXACT,
       (number) => (number === 0n ? KEY_ZERO : KEY_INF),
-      (bound) => (bound === KEY_ZERO ? 0n : BEHIND_ALL),
+      (bound) => (bound === KEY_ZERO ? 0n : KEY_INF_CODE),
     ),
   ],
   (bound) => (bound === KEY_ZERO || bound === KEY_INF ? 1 : 0),
 );
 const RANGE = record<KeyRange>({ low: BOUND, high: BOUND });
-const ORDER = { range: RANGE, recipient: endPoint() };
+const SHARD_COMMAND = { range: RANGE, recipient: endPoint() };
 
-/** Of several entries with the same key the first counts. */
+/** For a duplicate key, the first entry wins. */
 const TABLE = as(
   list(record({ key: EXACT, value: bytes() })),
   (entries) => OrderedMap.from(entries.toReversed().map(({ key, value }) => [key, value])),
@@ -88,7 +88,7 @@ const ORIGINAL_CONTENTS: Cases<Content> = [
   ['set', { key: EXACT, value: VALUE }],
   ['reply', { key: EXACT, value: VALUE }],
   ['redirect', { key: EXACT, owner: endPoint() }],
-  ['shard', ORDER],
+  ['shard', SHARD_COMMAND],
   ['delegate', { range: RANGE, table: TABLE }],
 ];
 const CONTENTS: Cases<Content> = [
@@ -100,7 +100,7 @@ const CONTENTS: Cases<Content> = [
       keys: COUNT,
       ranges: list(record<OwnedRange>({ low: BOUND, owner: endPoint() }), MAX_RANGES_TOLD),
       until: BOUND,
-      orders: list(record<Order>(ORDER)),
+      orders: list(record<Order>(SHARD_COMMAND)),
       samples: list(EXACT, MAX_SAMPLES),
     },
   ],
@@ -109,7 +109,7 @@ const CONTENTS: Cases<Content> = [
     {
       reason: as(
         COUNT,
-        (place) => REASONS[place],
+        (index) => REASONS[index],
         (reason) => REASONS.indexOf(reason),
       ),
     },
@@ -117,7 +117,7 @@ const CONTENTS: Cases<Content> = [
   ['done', {}],
 ];
 
-/** Each type of content has its own number wherever it stands. */
+/** Batched requests use the same tags as in a single message. */
 const REQUEST = messages<Request>([
   ['get', { key: EXACT }],
   ['set', { key: EXACT, value: VALUE }],
@@ -145,20 +145,20 @@ const MESSAGE = {
 /** The grammar of messages between hosts of this project. */
 export const GRAMMAR = MESSAGE.ours.grammar;
 
-const kind = (compatible: boolean) => (compatible ? 'original' : 'ours');
+const variant = (compatible: boolean) => (compatible ? 'original' : 'ours');
 
-/** The message with these bytes. */
+/** Decodes a message. Malformed bytes yield `INVALID`. */
 export const readMessage = (content: Uint8Array, compatible: boolean): Message =>
-  decode(MESSAGE[kind(compatible)], content) ?? INVALID;
+  decode(MESSAGE[variant(compatible)], content) ?? INVALID;
 
-/** The bytes of a message. Throws a RangeError or a SyntaxError if it cannot be written. */
+/** Encodes a message. Throws a RangeError or a SyntaxError if it has no encoding. */
 export const writeMessage = (msg: Message, compatible: boolean): Uint8Array =>
-  encode(MESSAGE[kind(compatible)], msg);
+  encode(MESSAGE[variant(compatible)], msg);
 
-/** The content of a single message with these bytes; nothing if they are invalid. */
+/** Decodes the payload of a single message. Returns `undefined` if it is malformed. */
 export const readContent = (content: Uint8Array, compatible: boolean): Content | undefined =>
-  decode(CONTENT[kind(compatible)], content);
+  decode(CONTENT[variant(compatible)], content);
 
-/** The bytes of the content of a single message. Throws like `writeMessage`. */
+/** Encodes the payload of a single message. Throws like `writeMessage`. */
 export const writeContent = (content: Content, compatible: boolean): Uint8Array =>
-  encode(CONTENT[kind(compatible)], content);
+  encode(CONTENT[variant(compatible)], content);

@@ -8,8 +8,8 @@ import { ofBytes, toDigits } from '../framework/byteStrings.ts';
 import { abstractContent, readMessageAsImpl } from './messages.ts';
 import { readContent, readMessage, writeContent, writeMessage } from './wire.ts';
 
-const MOST = 2n ** 64n - 1n;
-const key = fc.oneof(fc.bigInt(0n, 3n), fc.bigInt(0n, MOST));
+const MAX_KEY = 2n ** 64n - 1n;
+const key = fc.oneof(fc.bigInt(0n, 3n), fc.bigInt(0n, MAX_KEY));
 const bound = fc.oneof(key, fc.constantFrom(KEY_ZERO, KEY_INF));
 const range = fc.record({ low: bound, high: bound });
 const count = fc.oneof(fc.nat({ max: 3 }), fc.maxSafeNat());
@@ -22,7 +22,7 @@ const valueOrNone = fc.option(value, { nil: undefined });
 const table = fc
   .array(fc.tuple(key, value), { maxLength: 4 })
   .map((entries) => OrderedMap.from(entries));
-const type = <T extends string>(is: T) => fc.constant(is);
+const type = <T extends string>(tag: T) => fc.constant(tag);
 
 const content: fc.Arbitrary<Content> = fc.oneof(
   fc.record({ type: type('get'), key }),
@@ -51,44 +51,44 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: type('beginAfter'), seqno: count, last: count }) },
 );
 
-/** Bytes as they were, or of which something is cut off, added or changed. */
-const damage = fc.oneof(
+/** A function that leaves bytes intact, truncates them, or changes one of them. */
+const corruption = fc.oneof(
   fc.constant((bytes: Uint8Array) => bytes),
-  fc.nat().map((at) => (bytes: Uint8Array) => bytes.subarray(0, at % (bytes.length + 1))),
+  fc.nat().map((offset) => (bytes: Uint8Array) => bytes.subarray(0, offset % (bytes.length + 1))),
   fc.tuple(fc.nat(), fc.oneof(fc.nat({ max: 9 }), fc.nat({ max: 255 }))).map(
-    ([at, byte]) =>
+    ([offset, byte]) =>
       (bytes: Uint8Array) =>
-        bytes.with(at % bytes.length, byte),
+        bytes.with(offset % bytes.length, byte),
   ),
 );
 
 describe('the wire format and the implementation', () => {
-  test('take the same bytes for the same messages, and the same for none', () => {
+  test('agree on valid and corrupted messages', () => {
     const counts = { messages: 0, damaged: 0, none: 0 };
     fc.assert(
-      fc.property(message, damage, fc.boolean(), (msg, harm, compatible) => {
-        const whole = writeMessage(msg, false);
-        expect(readMessage(whole, false)).toEqual(msg);
-        const parsed = parse(whole, false);
-        expect(parsed && marshal(parsed)).toEqual(whole);
-        const bytes = harm(whole);
-        const found = readMessage(bytes, compatible);
-        expect(readMessageAsImpl(bytes, compatible)).toEqual(found);
-        if (found.type === 'invalid') counts.none++;
-        else counts[bytes === whole ? 'messages' : 'damaged']++;
+      fc.property(message, corruption, fc.boolean(), (msg, corrupt, compatible) => {
+        const intact = writeMessage(msg, false);
+        expect(readMessage(intact, false)).toEqual(msg);
+        const parsed = parse(intact, false);
+        expect(parsed && marshal(parsed)).toEqual(intact);
+        const bytes = corrupt(intact);
+        const decoded = readMessage(bytes, compatible);
+        expect(readMessageAsImpl(bytes, compatible)).toEqual(decoded);
+        if (decoded.type === 'invalid') counts.none++;
+        else counts[bytes === intact ? 'messages' : 'damaged']++;
       }),
       { numRuns: 3_000 },
     );
     expect(Math.min(counts.messages, counts.damaged, counts.none)).toBeGreaterThan(200);
   });
 
-  test('take the same for what a single message carries, by itself', () => {
+  test('agree on valid and corrupted payloads', () => {
     fc.assert(
-      fc.property(content, damage, (said, harm) => {
-        const whole = writeContent(said, false);
-        const parsed = parseContent(whole);
-        expect(parsed && marshalContent(parsed)).toEqual(whole);
-        const bytes = harm(whole);
+      fc.property(content, corruption, (payload, corrupt) => {
+        const intact = writeContent(payload, false);
+        const parsed = parseContent(intact);
+        expect(parsed && marshalContent(parsed)).toEqual(intact);
+        const bytes = corrupt(intact);
         const asImpl = parseContent(bytes);
         expect(asImpl && abstractContent(asImpl)).toEqual(readContent(bytes, false));
       }),

@@ -37,7 +37,7 @@ const event = fc.oneof(
     arbitrary: fc.record({
       type: fc.constant('release' as const),
       host,
-      takesAsks: fc.boolean(),
+      supportsBatches: fc.boolean(),
     }),
   },
   {
@@ -72,7 +72,7 @@ type Event = typeof event extends fc.Arbitrary<infer T> ? T : never;
 const testCase = fc.record({
   seed: fc.integer(),
   compatible: fc.boolean(),
-  takesAsks: fc.boolean(),
+  supportsBatches: fc.boolean(),
   neverAgain: fc.boolean(),
   delay: fc.constantFrom(0, 40, 40),
   inFlight: fc.constantFrom(1, 2, 5, 128),
@@ -112,7 +112,7 @@ class Cluster {
   constructor(options: TestCase) {
     this.#isCompatible = options.compatible;
     const { compatible, delay, seed, inFlight, inFlightBytes, maxUnacked, maxResent } = options;
-    const { maxPeers, takesAsks: supportsBatches } = options;
+    const { maxPeers, supportsBatches } = options;
     const base = compatible ? COMPATIBLE : { ...DEFAULT, maxDelegationKeys: 2, maxPeers };
     const neverAgain = compatible && options.neverAgain;
     // The original never resends, and accepts requests however many answers are unacknowledged.
@@ -146,7 +146,7 @@ class Cluster {
         );
         break;
       case 'release':
-        this.#changeRelease(event.host, event.takesAsks);
+        this.#changeRelease(event.host, event.supportsBatches);
         break;
       case 'move':
         this.#move(event.low, event.high, event.from, event.to);

@@ -16,24 +16,25 @@ import { type Call, checkHistory } from '../../framework/linearizability.ts';
 import { readContent, writeContent } from '../wire.ts';
 import { HashTableCalls } from './hashTable.ts';
 
-const say = (content: Content): Bytes => toBytes(writeContent(content, false));
+const encode = (content: Content): Bytes => toBytes(writeContent(content, false));
 
 const X = 5n;
-const get = say({ type: 'get', key: X });
-const set = (value: string | undefined): Bytes => say({ type: 'set', key: X, value });
-const replied = (value: string | undefined, key = X): Bytes => say({ type: 'reply', key, value });
-const refused = say({ type: 'refusal', reason: 'the value is too long' });
-const redirected = say({ type: 'redirect', key: X, owner: '0b' });
+const get = encode({ type: 'get', key: X });
+const set = (value: string | undefined): Bytes => encode({ type: 'set', key: X, value });
+const replied = (value: string | undefined, key = X): Bytes =>
+  encode({ type: 'reply', key, value });
+const rejected = encode({ type: 'refusal', reason: 'the value is too long' });
+const redirected = encode({ type: 'redirect', key: X, owner: '0b' });
 
-/** Who, from when to when, what was asked, and the answer; without one its fate is unknown. */
-type Line = readonly [client: string, from: number, to: number, request: Bytes, reply?: Bytes];
+/** One call with its start and end times. Without a reply, its outcome is unknown. */
+type CallRow = readonly [client: string, from: number, to: number, request: Bytes, reply?: Bytes];
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-const check = (lines: readonly Line[]) =>
+const check = (rows: readonly CallRow[]) =>
   checkHistory(
     new HashTableCalls(),
-    lines.map(
+    rows.map(
       ([client, invoked, to, request, reply]): Call => ({
         client,
         invoked,
@@ -44,9 +45,9 @@ const check = (lines: readonly Line[]) =>
     ),
   );
 
-describe('what clients of a hash table see is linearizable', () => {
-  test.each<[string, ...Line[]]>([
-    ['if nobody asks anything'],
+describe('a hash table history is linearizable', () => {
+  test.each<[string, ...CallRow[]]>([
+    ['if it is empty'],
     [
       'if a get that overlaps with a set sees it, or does not',
       ['a', 0, 9, set('1'), replied('1')],
@@ -54,50 +55,50 @@ describe('what clients of a hash table see is linearizable', () => {
       ['b', 3, 4, get, replied('1')],
     ],
     [
-      'if two sets at a time are seen in the order in which they did not begin',
+      'if concurrent sets take effect in the reverse order of their invocations',
       ['a', 0, 9, set('1'), replied('1')],
       ['b', 1, 9, set(undefined), replied(undefined)],
       ['c', 2, 3, get, replied(undefined)],
       ['c', 4, 5, get, replied('1')],
     ],
     [
-      'if a set of unknown fate took effect, and late',
+      'if a set without a reply took effect late',
       ['a', 0, NEVER, set('1')],
       ['b', 5, 6, get, replied(undefined)],
       ['b', 7, 8, get, replied('1')],
     ],
     [
-      'if sets of unknown fate never took effect',
+      'if sets without a reply never took effect',
       ['a', 0, NEVER, set('1')],
       ['a', 1, NEVER, set(undefined)],
       ['b', 5, 6, get, replied(undefined)],
     ],
     [
-      'if the empty value is one',
+      'if the empty value is distinct from no value',
       ['a', 0, 1, set(''), replied('')],
       ['b', 2, 3, get, replied('')],
       ['b', 4, 5, set(undefined), replied(undefined)],
       ['b', 6, 7, get, replied(undefined)],
     ],
     [
-      'if keys are told apart, up to the last bit',
-      ['a', 0, 1, say({ type: 'set', key: 2n ** 63n, value: '1' }), replied('1', 2n ** 63n)],
-      ['b', 2, 3, say({ type: 'get', key: 2n ** 63n + 1n }), replied(undefined, 2n ** 63n + 1n)],
+      'if keys that differ only in the last bit are independent',
+      ['a', 0, 1, encode({ type: 'set', key: 2n ** 63n, value: '1' }), replied('1', 2n ** 63n)],
+      ['b', 2, 3, encode({ type: 'get', key: 2n ** 63n + 1n }), replied(undefined, 2n ** 63n + 1n)],
     ],
     [
-      'if what was refused or redirected has done nothing',
-      ['a', 0, 1, set('1'), refused],
+      'if rejected and redirected calls had no effect',
+      ['a', 0, 1, set('1'), rejected],
       ['a', 2, 3, set('2'), redirected],
       ['b', 4, 5, get, redirected],
       ['b', 6, 7, get, replied(undefined)],
     ],
-  ])('%s', (_, ...lines) => {
-    expect(check(lines)).toEqual({ verdict: 'linearizable' });
+  ])('%s', (_, ...rows) => {
+    expect(check(rows)).toEqual({ verdict: 'linearizable' });
   });
 });
 
-describe('what clients of a hash table see is refused', () => {
-  test.each<[string, string, ...Line[]]>([
+describe('a hash table history is a violation', () => {
+  test.each<[string, string, ...CallRow[]]>([
     [
       'if a get is stale',
       `B7 (what clients saw to one order of their calls) refuses step 2, c get
@@ -115,7 +116,7 @@ describe('what clients of a hash table see is refused', () => {
       ['c', 4, 5, get, replied('1')],
     ],
     [
-      'if a key that moved has lost what was set',
+      'if a key that moved has lost its value',
       `These 2 calls are in no order, whatever was before them:
     0 – 1  a  set "1": done
     2 – 3  b  get: no value`,
@@ -138,19 +139,19 @@ describe('what clients of a hash table see is refused', () => {
       ['c', 5, 6, get, replied('1')],
     ],
     [
-      'if a value is got that was never set',
+      'if a get returns a value that was never set',
       'This call is in no order, whatever another did',
       ['a', 0, 1, set('1'), replied('1')],
       ['b', 2, 3, get, replied('7')],
     ],
     [
-      'if what was refused took effect',
+      'if a rejected set took effect',
       'This call is in no order',
-      ['a', 0, 1, set('1'), refused],
+      ['a', 0, 1, set('1'), rejected],
       ['b', 2, 3, get, replied('1')],
     ],
     [
-      'if a set of unknown fate is to have taken effect twice',
+      'if a set without a reply took effect twice',
       'get',
       ['a', 0, NEVER, set('1')],
       ['b', 1, 2, get, replied('1')],
@@ -158,39 +159,40 @@ describe('what clients of a hash table see is refused', () => {
       ['b', 5, 6, get, replied('1')],
     ],
     [
-      'if a set is answered with what was there before',
+      'if a set is answered with the previous value',
       '✗ a set is answered with the value set',
       ['a', 0, 1, set('1'), replied(undefined)],
     ],
     [
-      'if somebody gets the answer of another key',
+      'if the reply is for another key',
       '✗ a request is answered for its key',
       ['a', 0, 1, get, replied('1', 6n)],
     ],
-    ['if somebody gets what is no answer', '✗ a request is answered', ['a', 0, 1, get, get]],
-    ['if the answer means nothing', '✗ a request is answered', ['a', 0, 1, get, '\x00']],
-    ['if what is asked means nothing', '✗ a get or a set is asked', ['a', 0, NEVER, '\x00']],
+    ['if the answer has the wrong type', '✗ a request is answered', ['a', 0, 1, get, get]],
+    ['if the answer is malformed', '✗ a request is answered', ['a', 0, 1, get, '\x00']],
+    ['if the request is malformed', '✗ a get or a set is asked', ['a', 0, NEVER, '\x00']],
     [
-      'if it is not asked for a key',
+      'if the request is neither a get nor a set',
       '✗ a get or a set is asked',
-      ['a', 0, NEVER, say({ type: 'statusRequest', from: 0n, samples: 0 })],
+      ['a', 0, NEVER, encode({ type: 'statusRequest', from: 0n, samples: 0 })],
     ],
-  ])('%s', (_, message, ...lines) => {
-    const outcome = check(lines);
+  ])('%s', (_, message, ...rows) => {
+    const outcome = check(rows);
     if (outcome.verdict !== 'refused') throw new Error(`the history is ${outcome.verdict}`);
     expect(outcome.refusal.message).toContain(message);
   });
 });
 
-/** One table, asked one request after the other. */
+/** A sequential reference implementation. */
 const table = application<OrderedMap<string>>({
   name: 'sht',
   initial: OrderedMap.empty(),
   handle: (state, request) => {
-    const asked = readContent(ofBytes(request), false);
-    if (asked?.type === 'get') return { state, reply: replied(state.get(asked.key), asked.key) };
-    if (asked?.type !== 'set') throw new RangeError('this is no request');
-    const { key, value } = asked;
+    const content = readContent(ofBytes(request), false);
+    if (content?.type === 'get')
+      return { state, reply: replied(state.get(content.key), content.key) };
+    if (content?.type !== 'set') throw new RangeError('expected a get or a set');
+    const { key, value } = content;
     return {
       state: value === undefined ? state.without(key) : state.with(key, value),
       reply: replied(value, key),
@@ -203,12 +205,12 @@ const table = application<OrderedMap<string>>({
 const KEY = fc.constantFrom(X, 6n);
 const VALUE = fc.constantFrom('', '1', '2', undefined);
 
-const ASKED: Asked = {
+const WORKLOAD: Asked = {
   application: table,
   model: () => new HashTableCalls(),
   request: fc.oneof(
-    KEY.map((key) => say({ type: 'get', key })),
-    fc.tuple(KEY, VALUE).map(([key, value]) => say({ type: 'set', key, value })),
+    KEY.map((key) => encode({ type: 'get', key })),
+    fc.tuple(KEY, VALUE).map(([key, value]) => encode({ type: 'set', key, value })),
   ),
   reply: fc.tuple(KEY, VALUE).map(([key, value]) => replied(value, key)),
 };
@@ -216,17 +218,17 @@ const ASKED: Asked = {
 describe('histories of a hash table', () => {
   test('are linearizable where calls took effect one after the other', () => {
     fc.assert(
-      fc.property(fc.array(drawnCall(ASKED.request), { maxLength: 40 }), (calls) => {
+      fc.property(fc.array(drawnCall(WORKLOAD.request), { maxLength: 40 }), (calls) => {
         const { verdict } = checkHistory(new HashTableCalls(), seenBy(table, calls));
         expect(verdict).toBe('linearizable');
       }),
     );
   });
 
-  test('are linearizable if and only if there is an order, whatever was answered', () => {
+  test('are linearizable exactly when a valid order exists, for arbitrary replies', () => {
     const verdicts = { linearizable: 0, refused: 0, undecided: 0 };
     fc.assert(
-      fc.property(doubtfulHistory(ASKED), (history) => {
+      fc.property(doubtfulHistory(WORKLOAD), (history) => {
         const { verdict } = checkHistory(new HashTableCalls(), history);
         verdicts[verdict]++;
         expect(verdict).toBe(hasOrder(table, history) ? 'linearizable' : 'refused');

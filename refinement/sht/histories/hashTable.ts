@@ -1,13 +1,12 @@
 /**
  * # Calls to a hash table
  *
- * Each key is a partition, because calls to different keys are independent. Its state is its value, or that it has
- * none. The reply to a set is the value that was set, so it says nothing about the state: only gets do.
+ * The model for linearizability checks. Each key is a partition, because calls to different keys are independent. Its
+ * state is its value, or the absence of one. The reply to a set only echoes the value, so only gets reveal the state.
  *
- * A call that was redirected or refused has not taken effect. Requests to move keys are not calls.
+ * A call that was redirected or rejected has not taken effect. Shard commands are not calls.
  *
- * Values are numbered from 2; 0 means that there is none. An operation is the number of its value, followed by its
- * type.
+ * Values are interned as ids from 2; 0 means no value. An operation is encoded as `id * KINDS + kind`.
  */
 import type { Key, Value } from '../../../protocol/sht/keys.ts';
 import type { Content } from '../../../protocol/sht/messages.ts';
@@ -34,40 +33,40 @@ const SET_UNANSWERED = 2;
 
 const KINDS = 3;
 
-type Asked = Extract<Content, { readonly type: 'get' | 'set' }>;
+type GetOrSet = Extract<Content, { readonly type: 'get' | 'set' }>;
 
 /** Requests and replies are the contents of single messages. */
 export class HashTableCalls implements CallModel {
   readonly service = 'sht';
   readonly initial = NONE;
   readonly others = [UNREAD];
-  readonly #numbers = new Map<Value, number>();
+  readonly #ids = new Map<Value, number>();
   readonly #values: Value[] = ['', ''];
 
   read(request: Bytes, reply: Bytes | undefined): PartitionedCall | undefined {
-    const asked = contentOf(request);
-    if (asked?.type !== 'get' && asked?.type !== 'set') {
-      throw impossible('a get or a set is asked', asked, reply);
+    const call = contentOf(request);
+    if (call?.type !== 'get' && call?.type !== 'set') {
+      throw impossible('a get or a set is asked', call, reply);
     }
-    const partition = nameOf(asked.key);
+    const partition = nameOf(call.key);
     if (reply === undefined) {
-      if (asked.type === 'get') return undefined;
-      return { partition, op: this.#op(SET_UNANSWERED, asked.value) };
+      if (call.type === 'get') return undefined;
+      return { partition, op: this.#op(SET_UNANSWERED, call.value) };
     }
-    const answered = contentOf(reply);
-    if (answered?.type === 'redirect' || answered?.type === 'refusal') return undefined;
-    if (answered?.type === 'done' && asked.type === 'set') {
-      return { partition, op: this.#op(SET, asked.value) };
+    const answer = contentOf(reply);
+    if (answer?.type === 'redirect' || answer?.type === 'refusal') return undefined;
+    if (answer?.type === 'done' && call.type === 'set') {
+      return { partition, op: this.#op(SET, call.value) };
     }
-    if (answered?.type !== 'reply') throw impossible('a request is answered', asked, reply);
-    if (answered.key !== asked.key) {
-      throw impossible('a request is answered for its key', asked, reply);
+    if (answer?.type !== 'reply') throw impossible('a request is answered', call, reply);
+    if (answer.key !== call.key) {
+      throw impossible('a request is answered for its key', call, reply);
     }
-    if (asked.type === 'get') return { partition, op: this.#op(GET, answered.value) };
-    if (answered.value !== asked.value) {
-      throw impossible('a set is answered with the value set', asked, reply);
+    if (call.type === 'get') return { partition, op: this.#op(GET, answer.value) };
+    if (answer.value !== call.value) {
+      throw impossible('a set is answered with the value set', call, reply);
     }
-    return { partition, op: this.#op(SET, asked.value) };
+    return { partition, op: this.#op(SET, call.value) };
   }
 
   step(state: number, op: number): number {
@@ -117,44 +116,43 @@ export class HashTableCalls implements CallModel {
 
   showState(state: number): string {
     if (state === UNREAD) return 'some value';
-    return state === NONE ? 'no value' : show(this.#values[state], LONGEST);
+    return state === NONE ? 'no value' : show(this.#values[state], MAX_SHOWN_LENGTH);
   }
 
   #op(kind: number, value: Value | undefined): number {
-    return (value === undefined ? NONE : this.#number(value)) * KINDS + kind;
+    return (value === undefined ? NONE : this.#intern(value)) * KINDS + kind;
   }
 
-  #number(value: Value): number {
-    let number = this.#numbers.get(value);
-    if (number === undefined) {
-      number = this.#values.push(value) - 1;
-      this.#numbers.set(value, number);
+  #intern(value: Value): number {
+    let id = this.#ids.get(value);
+    if (id === undefined) {
+      id = this.#values.push(value) - 1;
+      this.#ids.set(value, id);
     }
-    return number;
+    return id;
   }
 }
 
-const LONGEST = 60;
+const MAX_SHOWN_LENGTH = 60;
 
 const stateIn = (op: number): number => Math.floor(op / KINDS);
 
 const nameOf = (key: Key): string => `key ${key}`;
 
-/** The content with these bytes. */
 const contentOf = (bytes: Bytes): Content | undefined => readContent(ofBytes(bytes), false);
 
 const impossible = (
-  law: string,
-  asked: Asked | Content | undefined,
+  expectation: string,
+  call: GetOrSet | Content | undefined,
   reply: Bytes | undefined,
 ): ImpossibleReply =>
   new ImpossibleReply(
-    law,
-    describe(asked),
+    expectation,
+    describe(call),
     describe(reply === undefined ? reply : contentOf(reply)),
   );
 
 function describe(content: Content | undefined): string {
-  if (content === undefined) return 'nothing that means anything';
+  if (content === undefined) return 'no valid message';
   return 'key' in content ? `${content.type} ${nameOf(content.key)}` : content.type;
 }

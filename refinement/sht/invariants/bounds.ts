@@ -1,7 +1,7 @@
 /**
  * # Bounds
  *
- * Limits on what a host stores, remembers and sends, and the one form that its delegation map must have.
+ * Limits on what a host stores, remembers and sends, and the canonical form of its delegation map.
  *
  * ## Departures from IronFleet
  *
@@ -21,10 +21,7 @@ import {
 } from './quantifiers.ts';
 
 export const bounds: ShtInvariants = {
-  /**
-   * Delegation maps have one form, and delegations, values and sequence numbers are within their
-   * limits.
-   */
+  /** Delegation maps are canonical, and delegations, values and sequence numbers are within their limits. */
   S15: [
     everyHost(['delegationMap', 'numDelegations'], ({ delegationMap, numDelegations }) =>
       clause('a delegation adds two ranges at most', delegationMap.length < 2 * numDelegations),
@@ -81,7 +78,7 @@ export const bounds: ShtInvariants = {
     }),
   ],
 
-  /** A host remembers at most `maxPeers` clients. There is always room for other hosts. */
+  /** A host remembers at most `maxPeers` clients. Other hosts are exempt from the limit. */
   S16: everyHost(['constants', 'peers'], ({ constants: { hosts, parameters }, peers }) =>
     clause(
       'a host remembers at most maxPeers clients',
@@ -106,7 +103,7 @@ export const bounds: ShtInvariants = {
         )),
   ),
 
-  /** There is room for the reply to a waiting request. Needed for S20 to hold after the reply. */
+  /** The reply to a waiting request fits into the client's window. Needed for S20 to hold after the reply. */
   S27: everyHost(['constants', 'received', 'peers', 'forgotten'], (host) => {
     const { received, constants } = host;
     if (received === undefined || constants.hosts.includes(received.src)) return undefined;

@@ -11,11 +11,11 @@ import { invariants } from '../invariants.ts';
 const EXCEEDS = 'only a delegation makes a table exceed its budget';
 const ACKNOWLEDGES = 'a host that exceeds its budget acknowledges nothing to other hosts';
 
-/** Room for two keys with two bytes. */
+/** Fits two entries with two bytes of values in total. */
 const BUDGET = { ...PARAMETERS, maxStoreBytes: 2 * 64 + 2 };
 
 const FULL = table([1n, 'a'], [2n, 'b']);
-const MORE = table([1n, 'a'], [2n, 'b'], [3n, '']);
+const OVERFULL = table([1n, 'a'], [2n, 'b'], [3n, '']);
 
 /** Host b with this message waiting. */
 const waiting = (src: string, content: Content, parts: Parts = {}): Host =>
@@ -25,39 +25,41 @@ const waiting = (src: string, content: Content, parts: Parts = {}): Host =>
   );
 
 const SET: Content = { type: 'set', key: 3n, value: '' };
-const DELEGATION: Content = { type: 'delegate', range: ALL_KEYS, table: MORE };
+const DELEGATION: Content = { type: 'delegate', range: ALL_KEYS, table: OVERFULL };
 const DONE = { received: undefined };
 
 test.each([
-  [EXCEEDS, 'a client sets a new key', waiting('x', SET, { table: FULL }), MORE, DONE],
-  [EXCEEDS, 'a stranger delegates keys', waiting('x', DELEGATION), MORE, DONE],
-  [EXCEEDS, 'a delegation still waits', waiting('a', DELEGATION), MORE, {}],
-  [undefined, 'another host delegates keys', waiting('a', DELEGATION), MORE, DONE],
-  [undefined, 'a table shrinks', waiting('x', SET, { table: MORE }), MORE.with(1n, ''), {}],
+  [EXCEEDS, 'a client sets a new key', waiting('x', SET, { table: FULL }), OVERFULL, DONE],
+  [EXCEEDS, 'a stranger delegates keys', waiting('x', DELEGATION), OVERFULL, DONE],
+  [EXCEEDS, 'a delegation still waits', waiting('a', DELEGATION), OVERFULL, {}],
+  [undefined, 'another host delegates keys', waiting('a', DELEGATION), OVERFULL, DONE],
+  [undefined, 'a table shrinks', waiting('x', SET, { table: OVERFULL }), OVERFULL.with(1n, ''), {}],
   [undefined, 'the budget is met', waiting('x', SET), FULL, {}],
-])('%s: %s', (because, _, before, stored, parts) => {
-  const found = brokenBy(before, { ...before, table: stored, ...parts });
-  expect(found.filter((each) => each.startsWith('S30'))).toEqual(
-    because === undefined ? [] : [`S30: ${because}`],
+])('%s: %s', (failedClause, _, before, stored, parts) => {
+  const violations = brokenBy(before, { ...before, table: stored, ...parts });
+  expect(violations.filter((each) => each.startsWith('S30'))).toEqual(
+    failedClause === undefined ? [] : [`S30: ${failedClause}`],
   );
 });
 
 test.each([
-  [ACKNOWLEDGES, 'beyond it, to another host', MORE, 'a', BUDGET],
-  [undefined, 'beyond it, to a client', MORE, 'x', BUDGET],
-  [undefined, 'within it, to another host', FULL, 'a', BUDGET],
-  [undefined, 'beyond it, as the original does', MORE, 'a', { ...BUDGET, compatible: true }],
-])('%s: an acknowledgement %s', (because, _, stored, dst, parameters) => {
+  [ACKNOWLEDGES, 'over budget, to another host', OVERFULL, 'a', BUDGET],
+  [undefined, 'over budget, to a client', OVERFULL, 'x', BUDGET],
+  [undefined, 'within budget, to another host', FULL, 'a', BUDGET],
+  [undefined, 'over budget, in compatible mode', OVERFULL, 'a', { ...BUDGET, compatible: true }],
+])('%s: an acknowledgement %s', (failedClause, _, stored, dst, parameters) => {
   const states = HOSTS.map((me) => host({ table: stored }, parameters, {}, me));
   const [, before] = states as [Host, Host];
   const ghost = new Ghost({ configuration: { hosts: HOSTS }, parameters }, states);
   const sends = [{ src: 'b', dst, msg: { type: 'ack', seqno: 1 } }] as const;
   const step = { state: before, sends };
-  ghost.act({ host: 1, action: 'accept', before, packet: undefined, step });
-  expect(invariants.hostInvariants['S30']?.(before, { states, ghost }, 1)?.failed).toBe(because);
+  ghost.onStep({ host: 1, action: 'accept', before, packet: undefined, step });
+  expect(invariants.hostInvariants['S30']?.(before, { states, ghost }, 1)?.failed).toBe(
+    failedClause,
+  );
 });
 
-test('every clause is seen to fail', () => {
+test('every clause has a failing case', () => {
   expect(
     untried(clausesOf(new URL('./budget.ts', import.meta.url)), [EXCEEDS, ACKNOWLEDGES]),
   ).toEqual([]);

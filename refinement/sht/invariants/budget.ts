@@ -1,9 +1,8 @@
 /**
  * # Budget
  *
- * A host refuses to store what does not fit. Only keys that another host has delegated may take it beyond its budget,
- * since they are nowhere else. While it exceeds its budget, it acknowledges nothing to other hosts, so they keep
- * their other keys.
+ * A host rejects writes that do not fit into its budget. Only delegated keys may exceed the budget, since they exist
+ * nowhere else. While a host is over budget, it acknowledges nothing to other hosts, so they keep their remaining keys.
  *
  * ## Departures from IronFleet
  *
@@ -18,15 +17,15 @@ import { waitingAt } from '../keyLocations.ts';
 import { everySend, everyStep, type ShtInvariants } from './quantifiers.ts';
 
 /** The size of an entry without its value, in bytes. */
-const ENTRY = 64;
+const ENTRY_BYTES = 64;
 
 const sizeOf = (table: OrderedMap<Value>, similar?: OrderedMap<Value>): number =>
-  ENTRY * table.size + valueBytes(table, similar);
+  ENTRY_BYTES * table.size + valueBytes(table, similar);
 
-/** Whether a host has no room for a new value of a key. */
+/** True if setting `key` to `value` would grow the table beyond its budget. */
 export function isFullFor({ constants, table }: Host, key: Key, value: Value | undefined): boolean {
-  const old = table.has(key) ? ENTRY + (table.get(key)?.length ?? 0) : 0;
-  const growth = (value === undefined ? 0 : ENTRY + value.length) - old;
+  const oldSize = table.has(key) ? ENTRY_BYTES + (table.get(key)?.length ?? 0) : 0;
+  const growth = (value === undefined ? 0 : ENTRY_BYTES + value.length) - oldSize;
   return growth > 0 && sizeOf(table) + growth > constants.parameters.maxStoreBytes;
 }
 

@@ -14,7 +14,7 @@ import { differingKeys } from '../../../spec/framework/arrivalMap.ts';
 import { clause, forAll } from '../../../spec/framework/verdict.ts';
 import { bytesOf, lastSent, peerOf } from '../definitions.ts';
 import {
-  everyAsk,
+  everyBatch,
   everyHost,
   everyMessage,
   everyPeer,
@@ -80,7 +80,7 @@ export const delivery: ShtInvariants = {
   S11: everySingle(({ seqno }, dst, { constants }, { sent }) =>
     clause(
       'a sequence number stands for one message',
-      sent.withNumber(constants.me, dst, seqno).length === 1,
+      sent.withSeqno(constants.me, dst, seqno).length === 1,
     ),
   ),
 
@@ -129,8 +129,8 @@ export const delivery: ShtInvariants = {
         );
       }),
     ),
-    // So a client that only asks knows the number of each answer.
-    everyAsk((_ask, old, peer) =>
+    // So a client that sends only batches can predict the sequence number of each answer.
+    everyBatch((_batch, old, peer) =>
       clause(
         'each accepted request of an ask has one answer',
         peer.accepted - old.accepted === lastSent(peer) - lastSent(old),
@@ -152,7 +152,7 @@ export const delivery: ShtInvariants = {
     everyTwoHosts((mine, theirs) =>
       clause('a message acknowledged by a host was accepted by it', mine.acked <= theirs.accepted),
     ),
-    everyAsk(({ arrived }, old, { acked }) =>
+    everyBatch(({ arrived }, old, { acked }) =>
       clause(
         'an ask acknowledges the answers that have arrived',
         acked === (arrived <= lastSent(old) ? Math.max(old.acked, arrived) : old.acked),
@@ -160,7 +160,7 @@ export const delivery: ShtInvariants = {
     ),
   ],
 
-  /** A host repeats messages only to other hosts, from the number that it noted the last time. */
+  /** A host resends only to other hosts, and the sequence numbers that it recorded for this (`noted`) were sent. */
   S22: everyHost(['constants', 'peers', 'forgotten', 'noted'], (host) =>
     forAll(
       host.noted,

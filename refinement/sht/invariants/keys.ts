@@ -1,9 +1,9 @@
 /**
  * # Keys
  *
- * Why the hash table is one table: every key is in exactly one place (S4), and a host stores only keys that it claims
- * (S5). So no two hosts answer for the same key. A host *claims* a key if it owns it by its delegation map, or if a
- * delegation of the key has arrived and waits. A delegation in flight claims its keys, too.
+ * Why the hash table is one table: every key has exactly one location (S4), and a host stores only keys that it claims
+ * (S5). So no two hosts answer for the same key. A host *claims* a key if its delegation map names it as the owner, or
+ * if a delegation of the key waits there to be processed. A delegation in flight claims its keys, too.
  *
  * ## Departures from IronFleet
  *
@@ -47,10 +47,7 @@ export const keys: ShtInvariants = {
     ),
   ),
 
-  /**
-   * One host claims each key, or one delegation in flight. IronFleet:
-   * `EachKeyClaimedInExactlyOnePlace`.
-   */
+  /** Each key is claimed by exactly one host or delegation in flight. IronFleet: `EachKeyClaimedInExactlyOnePlace`. */
   S4: everyKey((key, claims) =>
     claims === 1
       ? undefined

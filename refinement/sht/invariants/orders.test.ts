@@ -28,39 +28,39 @@ const order = (low: bigint, high: bigint, recipient = 'b'): Order => ({
   range: { low, high },
   recipient,
 });
-const ordered = (...orders: readonly Order[]): Scene => but(MOVING, 'a', { orders });
+const withOrders = (...orders: readonly Order[]): Scene => but(MOVING, 'a', { orders });
 
 /** Host a, which begins with all keys. */
-const having = (parts: Parts = {}): Host =>
+const hostA = (parts: Parts = {}): Host =>
   host(parts, PARAMETERS, { administrators: ['admin'], aliases: new Map([['bee', 'b']]) }, 'a');
 
 /** Host a with this message waiting. */
 const waiting = (content: Content, src = 'admin', parts: Parts = {}): Host =>
-  having({
+  hostA({
     received: says(src, 'a', 1, content),
     peers: new Map([[src, peerWith(1, 0)]]),
     ...parts,
   });
 
-/** The host after it has given keys away. */
-const gave = (h: Host, low: bigint, high: bigint, recipient = 'b'): Host => ({
+/** Returns the host with a range reassigned to `recipient`. */
+const afterDelegating = (h: Host, low: bigint, high: bigint, recipient = 'b'): Host => ({
   ...h,
   delegationMap: assign(h.delegationMap, { low, high }, recipient),
 });
 
 const SHARD: Content = { type: 'shard', ...order(10n, 20n) };
-const ORDERED = having({ orders: [order(10n, 20n)] });
-const taking = (taken: Order, src?: string): [Host, Host] => [
+const ORDERED = hostA({ orders: [order(10n, 20n)] });
+const acceptStep = (accepted: Order, src?: string): [Host, Host] => [
   waiting(SHARD, src),
-  { ...done(waiting(SHARD, src)), orders: [taken] },
+  { ...done(waiting(SHARD, src)), orders: [accepted] },
 ];
 
-/** Host b delegates more than host a would, and longer values. */
+/** A delegation from host b that exceeds host a's limits on keys and value length. */
 const TABLE = table([10n, 'far longer than here'], [11n, ''], [12n, ''], [13n, '']);
 const ARRIVED = waiting({ type: 'delegate', range: { low: 10n, high: 20n }, table: TABLE }, 'b', {
   delegationMap: [{ low: 0n, owner: 'b' }],
 });
-const ADOPTED = gave({ ...done(ARRIVED), table: TABLE }, 10n, 20n, 'a');
+const ADOPTED = afterDelegating({ ...done(ARRIVED), table: TABLE }, 10n, 20n, 'a');
 
 testClauses(new URL('./orders.ts', import.meta.url), [
   [
@@ -77,13 +77,13 @@ testClauses(new URL('./orders.ts', import.meta.url), [
   [
     'S18',
     'there are not too many orders',
-    ordered(order(30n, 31n), order(31n, 32n), order(32n, 33n), order(33n, 34n)),
+    withOrders(order(30n, 31n), order(31n, 32n), order(32n, 33n), order(33n, 34n)),
   ],
-  ['S18', 'an order is for some keys', ordered(order(40n, 40n))],
-  ['S18', 'the recipient is a host', ordered(order(30n, KEY_INF, 'x'))],
-  ['S18', 'the recipient is another host', ordered(order(30n, KEY_INF, 'a'))],
-  ['S18', 'the host owns the keys of its orders', ordered(order(KEY_ZERO, 11n))],
-  ['S18', 'orders have no key in common', ordered(order(30n, 40n), order(39n, KEY_INF, 'c'))],
+  ['S18', 'an order is for some keys', withOrders(order(40n, 40n))],
+  ['S18', 'the recipient is a host', withOrders(order(30n, KEY_INF, 'x'))],
+  ['S18', 'the recipient is another host', withOrders(order(30n, KEY_INF, 'a'))],
+  ['S18', 'the host owns the keys of its orders', withOrders(order(KEY_ZERO, 11n))],
+  ['S18', 'orders have no key in common', withOrders(order(30n, 40n), order(39n, KEY_INF, 'c'))],
   [
     'S21',
     'only clients ask',
@@ -100,22 +100,22 @@ testClauses(new URL('./orders.ts', import.meta.url), [
     'a redirect leads to another host',
     told(MOVING, 'c', 'y', { type: 'redirect', key: 1n, owner: 'c' }),
   ],
-  ['S23', 'an order was given by an administrator', [having(), ORDERED]],
-  ['S23', 'an order was given by an administrator', taking(order(10n, 20n), 'x')],
-  ['S23', 'an order was given by an administrator', taking(order(10n, 21n))],
-  ['S23', 'an order is dropped only when its recipient has the keys', [ORDERED, having()]],
+  ['S23', 'an order was given by an administrator', [hostA(), ORDERED]],
+  ['S23', 'an order was given by an administrator', acceptStep(order(10n, 20n), 'x')],
+  ['S23', 'an order was given by an administrator', acceptStep(order(10n, 21n))],
+  ['S23', 'an order is dropped only when its recipient has the keys', [ORDERED, hostA()]],
   [
     'S23',
     'an order is dropped only when its recipient has the keys',
-    [ORDERED, gave(having({ orders: [order(15n, 20n)] }), 10n, 14n)],
+    [ORDERED, afterDelegating(hostA({ orders: [order(15n, 20n)] }), 10n, 14n)],
   ],
-  ['S23', 'keys leave a host by order only', [having(), gave(having(), 1n, 2n)]],
-  ['S23', 'keys leave a host by order only', [ORDERED, gave(ORDERED, 9n, 12n)]],
-  ['S23', 'keys leave a host by order only', [ORDERED, gave(ORDERED, 10n, 12n, 'c')]],
+  ['S23', 'keys leave a host by order only', [hostA(), afterDelegating(hostA(), 1n, 2n)]],
+  ['S23', 'keys leave a host by order only', [ORDERED, afterDelegating(ORDERED, 9n, 12n)]],
+  ['S23', 'keys leave a host by order only', [ORDERED, afterDelegating(ORDERED, 10n, 12n, 'c')]],
   [
     'S29',
     'a host adopts the keys of a delegation that it acknowledged',
-    [ARRIVED, gave({ ...done(ARRIVED), table: TABLE }, 10n, 19n, 'a')],
+    [ARRIVED, afterDelegating({ ...done(ARRIVED), table: TABLE }, 10n, 19n, 'a')],
   ],
   [
     'S29',
@@ -125,19 +125,19 @@ testClauses(new URL('./orders.ts', import.meta.url), [
 ]);
 
 test('a host may have several orders, for different keys', () => {
-  const several = ordered(order(KEY_ZERO, 10n), order(30n, 31n, 'c'), order(31n, 32n));
+  const several = withOrders(order(KEY_ZERO, 10n), order(30n, 31n, 'c'), order(31n, 32n));
   expect(brokenIn(several)).toEqual([]);
 });
 
-test('an order is taken, carried out in pieces, and done', () => {
-  const half = gave({ ...ORDERED, orders: [order(15n, 20n)] }, 10n, 15n);
-  const named = waiting({ ...SHARD, recipient: 'bee' } as Content);
+test('an order may be accepted, executed in chunks, and completed', () => {
+  const halfDone = afterDelegating({ ...ORDERED, orders: [order(15n, 20n)] }, 10n, 15n);
+  const aliased = waiting({ ...SHARD, recipient: 'bee' } as Content);
   for (const [before, after] of [
-    taking(order(10n, 20n)),
-    [named, { ...done(named), orders: [order(10n, 20n)] }],
-    [ORDERED, half],
-    [half, gave({ ...half, orders: [] }, 15n, 20n)],
-    [ORDERED, gave(having(), 10n, 20n)],
+    acceptStep(order(10n, 20n)),
+    [aliased, { ...done(aliased), orders: [order(10n, 20n)] }],
+    [ORDERED, halfDone],
+    [halfDone, afterDelegating({ ...halfDone, orders: [] }, 15n, 20n)],
+    [ORDERED, afterDelegating(hostA(), 10n, 20n)],
   ] as const) {
     expect(brokenBy(before, after)).toEqual([]);
   }

@@ -1,13 +1,13 @@
 /**
  * # Orders
  *
- * An administrator orders a host to hand the keys of a range over to another host. Keys leave a host only by order,
- * and an order is done only when its recipient has the keys (S23). The recipient adopts everything that it has
- * acknowledged (S29).
+ * An *order* is an administrator's shard command: it instructs a host to delegate a range to another host. Keys leave a
+ * host only by order, and an order is complete only when its recipient has the keys (S23). The recipient adopts
+ * everything that it has acknowledged (S29).
  *
  * ## Departures from IronFleet
  *
- * All of this is new. IronFleet carries out an order at once, and its specification does not mention orders.
+ * All of this is new. IronFleet executes an order immediately, and its specification does not mention orders.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { KeyRange } from '../../../protocol/sht/keys.ts';
@@ -25,8 +25,8 @@ import {
   type ShtInvariants,
 } from './quantifiers.ts';
 
-/** The orders before a step, and the one that an administrator gives in it. */
-function ordersGiven(
+/** Returns the orders pending before a step, plus an administrator's order that the step processes. */
+function authorisedOrders(
   { constants, received, orders }: Pick<Host, 'constants' | 'received' | 'orders'>,
   after: Pick<Host, 'received'>,
 ): readonly Order[] {
@@ -36,8 +36,8 @@ function ordersGiven(
     : orders;
 }
 
-/** Whether an order is the rest of another one, or all of it. Keys are handed over in ascending order. */
-const isRest = (order: Order, other: Order): boolean =>
+/** True if `order` is a suffix of `other`, or all of it. Keys are delegated from low to high. */
+const isRemainderOf = (order: Order, other: Order): boolean =>
   order.recipient === other.recipient
   && order.range.high === other.range.high
   && order.range.low >= other.range.low;
@@ -59,7 +59,7 @@ export const orders: ShtInvariants = {
     everyHost(['constants', 'orders', 'delegationMap'], ({ constants, orders, delegationMap }) =>
       forAll(
         orders.entries(),
-        ([place, order]) =>
+        ([index, order]) =>
           clause('an order is for some keys', !isEmpty(order.range))
           ?? clause('the recipient is a host', constants.hosts.includes(order.recipient))
           ?? clause('the recipient is another host', order.recipient !== constants.me)
@@ -69,7 +69,9 @@ export const orders: ShtInvariants = {
           )
           ?? clause(
             'orders have no key in common',
-            orders.every((other, at) => at === place || !overlap(other.range, order.range)),
+            orders.every(
+              (other, otherIndex) => otherIndex === index || !overlap(other.range, order.range),
+            ),
           ),
       ),
     ),
@@ -104,14 +106,14 @@ export const orders: ShtInvariants = {
       forAll(after.orders, (order) =>
         clause(
           'an order was given by an administrator',
-          ordersGiven(before, after).some((given) => isRest(order, given)),
+          authorisedOrders(before, after).some((authorised) => isRemainderOf(order, authorised)),
         ),
       ),
     ),
     everyStep(['orders', 'delegationMap'], (before, after) =>
       forAll(before.orders, ({ range, recipient }) => {
-        const rest = after.orders.find((other) => isRest(other, { range, recipient }));
-        const done = { low: range.low, high: rest?.range.low ?? range.high };
+        const remainder = after.orders.find((other) => isRemainderOf(other, { range, recipient }));
+        const done = { low: range.low, high: remainder?.range.low ?? range.high };
         return clause(
           'an order is dropped only when its recipient has the keys',
           isEmpty(done) || ownsAll(after.delegationMap, done, recipient),
@@ -125,10 +127,10 @@ export const orders: ShtInvariants = {
           clause(
             'keys leave a host by order only',
             ownsAll(after.delegationMap, range, before.constants.me)
-              || ordersGiven(before, after).some(
-                (given) =>
-                  covers(given.range, range)
-                  && ownsAll(after.delegationMap, range, given.recipient),
+              || authorisedOrders(before, after).some(
+                (authorised) =>
+                  covers(authorised.range, range)
+                  && ownsAll(after.delegationMap, range, authorised.recipient),
               ),
           ),
       ),

@@ -45,7 +45,7 @@ export const everyMessage = <Type extends Message['type']>(
     holds(msg, dst, ghost.hosts[sender] as Host, ghost),
   );
 
-/** Every single message that a host has sent, and everything that was answered in an `answer`. */
+/** Every single message that a host has sent, including the items of batched answers. */
 export const everySingle = (
   holds: (msg: SingleMessage, dst: EndPoint, sender: Host, ghost: Ghost) => Verdict,
 ): ShtStatement => ({
@@ -86,7 +86,7 @@ export const everyKey = (holds: (key: Key, claims: number) => Verdict): ShtState
   dependsOn: ['peers', 'received', 'delegationMap'],
   ofSystem: (_hosts, ghost) =>
     forAll(ghost.last === undefined ? [ALL_KEYS] : ghost.movedRanges, (range) =>
-      forAll(distinctKeys(range, ghost), (key) => holds(key, claimsOf(key, ghost))),
+      forAll(boundaryKeys(range, ghost), (key) => holds(key, claimsOf(key, ghost))),
     ),
 });
 
@@ -94,8 +94,8 @@ const claimsOf = (key: Key, { delegations, hostKeys }: Ghost): number =>
   delegations.filter(({ range }) => contains(range, key)).length
   + hostKeys.filter((keys) => claimsKey(keys, key)).length;
 
-/** The first key of a range, and those at which a claim begins or ends. The claims of all others are the same. */
-function distinctKeys(range: KeyRange, { delegations, hostKeys }: Ghost): Iterable<Key> {
+/** Returns the first key of a range and each key at which a claim starts or ends. Claims are constant in between. */
+function boundaryKeys(range: KeyRange, { delegations, hostKeys }: Ghost): Iterable<Key> {
   const claimed = [
     ...delegations.map((delegation) => delegation.range),
     ...hostKeys.flatMap(({ own, waiting }) => (waiting ? [...own, waiting.range] : own)),
@@ -105,8 +105,8 @@ function distinctKeys(range: KeyRange, { delegations, hostKeys }: Ghost): Iterab
 }
 
 /**
- * Every key in the table of every host, with its value and all keys that the host claims. Samples leave tables out,
- * because a table may be large.
+ * Every key in the table of every host, with its value and the host's claims. Sampled checks skip this, because a table
+ * may be large.
  */
 export const everyStored = (
   holds: (key: Key, value: Value, claimed: HostKeys, ghost: Ghost) => Verdict,
@@ -114,17 +114,18 @@ export const everyStored = (
   dependsOn: ['table', 'received', 'delegationMap'],
   ofHost: ({ table }, ghost, index, before) => {
     const claimed = ghost.hostKeys[index] as HostKeys;
-    const ask = ([key, value]: readonly [Key, Value]): Verdict => holds(key, value, claimed, ghost);
-    if (before === undefined) return ghost.last === undefined ? forAll(table, ask) : undefined;
+    const check = ([key, value]: readonly [Key, Value]): Verdict =>
+      holds(key, value, claimed, ghost);
+    if (before === undefined) return ghost.last === undefined ? forAll(table, check) : undefined;
     return (
       forAll(ghost.changedKeys, (key) =>
-        table.has(key) ? ask([key, table.get(key) as Value]) : undefined,
-      ) ?? forAll(ghost.movedRanges, ({ low, high }) => forAll(table.within(low, high), ask))
+        table.has(key) ? check([key, table.get(key) as Value]) : undefined,
+      ) ?? forAll(ghost.movedRanges, ({ low, high }) => forAll(table.within(low, high), check))
     );
   },
 });
 
-/** Every packet of this type that a host sends in a step, also if it has sent the same before. */
+/** Every packet of this type that a host sends in a step, including retransmissions. */
 export const everySend = (
   type: Message['type'],
   holds: (dst: EndPoint, before: Host, ghost: Ghost) => Verdict,
@@ -138,9 +139,9 @@ export const everySend = (
         ),
 });
 
-/** Every `ask` with which a host changes what it remembers of the sender. */
-export const everyAsk = (
-  holds: (ask: Message & { readonly type: 'ask' }, before: Peer, after: Peer) => Verdict,
+/** Every batch that changes the host's state for its sender. */
+export const everyBatch = (
+  holds: (batch: Message & { readonly type: 'ask' }, before: Peer, after: Peer) => Verdict,
 ): ShtStatement => ({
   dependsOn: ['peers'],
   ofHost: (host, { last }, _index, before) => {
@@ -150,36 +151,36 @@ export const everyAsk = (
   },
 });
 
-/** How a host processes a message that was waiting, or a request of an `ask`. */
-export interface Processing {
+/** A waiting message or a batched request, with the host's state before and after processing it. */
+export interface ProcessedMessage {
   readonly before: Host;
   readonly after: Host;
   readonly src: EndPoint;
   readonly content: Content;
-  /** What the host sends to the sender, if it is one message. */
+  /** The host's answer, if it sent exactly one message to `src`. */
   readonly reply: Content | undefined;
 }
 
-export const everyProcessing = (holds: (processing: Processing) => Verdict): ShtStatement => ({
+export const everyProcessing = (holds: (processed: ProcessedMessage) => Verdict): ShtStatement => ({
   dependsOn: ['received', 'peers'],
   ofStep: (before, after) => {
     const { received } = before;
     if (received === undefined || after.received === received) return undefined;
     const { src, msg } = received;
     const peer = peerOf(after, src);
-    const isOne = lastSent(peer) === lastSent(peerOf(before, src)) + 1;
-    const reply = isOne ? peer.unacked.at(-1)?.content : undefined;
+    const sentOneMessage = lastSent(peer) === lastSent(peerOf(before, src)) + 1;
+    const reply = sentOneMessage ? peer.unacked.at(-1)?.content : undefined;
     return holds({ before, after, src, content: msg.content, reply });
   },
   ofHost: (_host, { last }, _index, before) =>
-    before === undefined || last === undefined ? undefined : forAll(processedAtOnce(last), holds),
+    before === undefined || last === undefined ? undefined : forAll(processedInBatch(last), holds),
 });
 
-/** The requests of an `ask` that were processed in a step, each after the sets before it. */
-function* processedAtOnce(act: SystemStep<Host, Message>): Generator<Processing> {
-  const { before, packet, step } = act;
+/** Yields the batched requests processed in a step. Each `before` includes the effects of the earlier sets. */
+function* processedInBatch(systemStep: SystemStep<Host, Message>): Generator<ProcessedMessage> {
+  const { before, packet, step } = systemStep;
   let { table } = before;
-  for (const { request, answer } of servedIn(act)) {
+  for (const { request, answer } of servedIn(systemStep)) {
     const isSet = request.type === 'set' && answer?.content.type === 'done';
     // `done` stands for a reply with the value that was set.
     const reply = isSet ? ({ ...request, type: 'reply' } as const) : answer?.content;
@@ -194,10 +195,10 @@ function* processedAtOnce(act: SystemStep<Host, Message>): Generator<Processing>
 /** Every reply of this type. */
 export const everyReply = <Type extends Content['type']>(
   type: Type,
-  holds: (reply: ContentOf<Type>, processing: Processing) => Verdict,
+  holds: (reply: ContentOf<Type>, processed: ProcessedMessage) => Verdict,
 ): ShtStatement =>
-  everyProcessing((processing) =>
-    processing.reply?.type === type
-      ? holds(processing.reply as ContentOf<Type>, processing)
+  everyProcessing((processed) =>
+    processed.reply?.type === type
+      ? holds(processed.reply as ContentOf<Type>, processed)
       : undefined,
   );

@@ -54,8 +54,8 @@ const waiting = (
     'a',
   );
 
-/** The step in which a host processes what waits, and replies so. */
-const replying = (before: Host, ...replies: readonly Content[]): [Host, Host] => [
+/** The step in which a host processes its waiting message and sends `replies`. */
+const replyStep = (before: Host, ...replies: readonly Content[]): [Host, Host] => [
   before,
   replies.reduce((h, reply) => tell(h, 'x', reply).state, done(before)),
 ];
@@ -67,7 +67,7 @@ const shard = (low: bigint, high: bigint, recipient = 'c'): Content => ({
 const GET: Request = { type: 'get', key: 12n };
 const REPLY: Content = { type: 'reply', key: 12n, value: '' };
 const REDIRECT: Content = { type: 'redirect', key: 12n, owner: 'b' };
-const ASKED: Content = { type: 'statusRequest', from: 10n, samples: 2 };
+const STATUS_REQUEST: Content = { type: 'statusRequest', from: 10n, samples: 2 };
 const STATUS: Status = {
   type: 'status',
   keys: 3,
@@ -77,21 +77,21 @@ const STATUS: Status = {
   samples: [1n, 25n],
 };
 const status = (wrong: Partial<Status>): [Host, Host] =>
-  replying(waiting(ASKED), { ...STATUS, ...wrong });
+  replyStep(waiting(STATUS_REQUEST), { ...STATUS, ...wrong });
 
 const ORIGINAL = { ...PARAMETERS, compatible: true };
-const original = (content: Content, parts: Parts = {}): Host =>
+const compatibleHost = (content: Content, parts: Parts = {}): Host =>
   waiting(content, { orders: [], ...parts }, 'x', ORIGINAL);
 
 const SAMPLES = 'samples are distinct keys of the table, at most as many as requested';
 
 testClauses(new URL('./statusReplies.ts', import.meta.url), [
-  ['S24', 'an order is carried out unless it is invalid', replying(original(shard(0n, 1n)))],
-  ['S24', 'an order is either accepted or refused', replying(waiting(shard(0n, 1n)))],
-  ['S24', 'only questions are answered', replying(waiting(REPLY), REPLY)],
-  ['S24', 'every question is answered', replying(waiting(GET))],
-  ['S24', 'every question is answered', replying(waiting(GET), REPLY, REPLY)],
-  ['S24', 'every question is answered', replying(original(GET))],
+  ['S24', 'an order is carried out unless it is invalid', replyStep(compatibleHost(shard(0n, 1n)))],
+  ['S24', 'an order is either accepted or refused', replyStep(waiting(shard(0n, 1n)))],
+  ['S24', 'only questions are answered', replyStep(waiting(REPLY), REPLY)],
+  ['S24', 'every question is answered', replyStep(waiting(GET))],
+  ['S24', 'every question is answered', replyStep(waiting(GET), REPLY, REPLY)],
+  ['S24', 'every question is answered', replyStep(compatibleHost(GET))],
   [
     'S25',
     'only administrators are told keys',
@@ -106,12 +106,12 @@ testClauses(new URL('./statusReplies.ts', import.meta.url), [
   [
     'S28',
     'a redirect names the owner of the key, as far as the host knows',
-    replying(waiting(GET), { ...REDIRECT, owner: 'c' }),
+    replyStep(waiting(GET), { ...REDIRECT, owner: 'c' }),
   ],
   [
     'S28',
     'the reason of a refusal is true',
-    replying(waiting(shard(0n, 1n)), { type: 'refusal', reason: 'the range is empty' }),
+    replyStep(waiting(shard(0n, 1n)), { type: 'refusal', reason: 'the range is empty' }),
   ],
   ['S28', 'a status counts the keys', status({ keys: 2 })],
   ['S28', 'a status names the owners of the keys', status({ ranges: MAP })],
@@ -123,60 +123,60 @@ testClauses(new URL('./statusReplies.ts', import.meta.url), [
   ['S28', SAMPLES, status({ samples: [1n, 1n] })],
 ]);
 
-/** Client x asks host a to set a key and to get one of b's, and gets these answers. */
-const answering = (...contents: readonly Content[]): readonly string[] => {
+/** Returns the violations if host a sends `contents` in answer to a batch: a set, and a get of one of b's keys. */
+const violationsForAnswers = (...contents: readonly Content[]): readonly string[] => {
   const before = host({ delegationMap: MAP }, PARAMETERS, {}, 'a');
   const requests = [{ type: 'set', key: 1n, value: 'v' }, GET] as const;
   const msg: Message = { type: 'ask', seqno: 1, arrived: 0, requests };
-  const answers = contents.map((content, place) => says('a', 'x', place + 1, content));
+  const answers = contents.map((content, index) => says('a', 'x', index + 1, content));
   const peers = new Map([['x', peerWith(2, 0, ...answers)]]);
   return brokenBy(before, { ...before, peers }, { src: 'x', dst: 'a', msg });
 };
 
-test('answers to an ask are replies, too', () => {
+test('batched answers are checked like replies', () => {
   const set: Content = { type: 'reply', key: 1n, value: 'v' };
-  expect(answering({ type: 'done' }, REDIRECT)).toEqual([]);
-  expect(answering(set, REDIRECT)).toEqual([]);
-  expect(answering({ type: 'done' }, { type: 'done' })).toEqual([
+  expect(violationsForAnswers({ type: 'done' }, REDIRECT)).toEqual([]);
+  expect(violationsForAnswers(set, REDIRECT)).toEqual([]);
+  expect(violationsForAnswers({ type: 'done' }, { type: 'done' })).toEqual([
     'S24: every question is answered',
   ]);
-  expect(answering({ type: 'done' }, { ...REDIRECT, owner: 'c' })).toEqual([
+  expect(violationsForAnswers({ type: 'done' }, { ...REDIRECT, owner: 'c' })).toEqual([
     'S28: a redirect names the owner of the key, as far as the host knows',
   ]);
-  expect(answering({ type: 'refusal', reason: 'the store is full' }, REDIRECT)).toEqual([
+  expect(violationsForAnswers({ type: 'refusal', reason: 'the store is full' }, REDIRECT)).toEqual([
     'S28: the reason of a refusal is true',
   ]);
 });
 
 test('a host replies, unless it has no sequence number left', () => {
-  const last = { peers: new Map([['x', peerWith(1, PARAMETERS.maxSeqno)]]) };
+  const exhausted = { peers: new Map([['x', peerWith(1, PARAMETERS.maxSeqno)]]) };
   for (const [before, after] of [
-    replying(waiting(GET), REDIRECT),
-    replying(waiting(ASKED), STATUS),
-    replying(waiting(REPLY)),
-    replying(waiting(GET, last)),
-    replying(original({ type: 'set', key: 1n, value: 'x' })),
+    replyStep(waiting(GET), REDIRECT),
+    replyStep(waiting(STATUS_REQUEST), STATUS),
+    replyStep(waiting(REPLY)),
+    replyStep(waiting(GET, exhausted)),
+    replyStep(compatibleHost({ type: 'set', key: 1n, value: 'x' })),
   ]) {
     expect(brokenBy(before, after)).toEqual([]);
   }
 });
 
-test('anybody is told keys if there are no administrators', () => {
+test('every client may receive key samples if there are no administrators', () => {
   expect(brokenIn(told(MOVING, 'a', 'x', STATUS))).toEqual([]);
 });
 
-const full = (content: Content): Host =>
+const fullHost = (content: Content): Host =>
   waiting(content, {}, 'x', { ...PARAMETERS, maxStoreBytes: 3 * 64 });
 
-/** Requests, and all reasons to refuse them. */
-const REFUSED: readonly (readonly [before: Host, reasons: readonly Reason[]])[] = [
+/** Hosts with a waiting request, each with all valid reasons to reject it. */
+const REJECTIONS: readonly (readonly [before: Host, reasons: readonly Reason[]])[] = [
   [waiting({ type: 'set', key: 1n, value: 'far too long' }), ['the value is too long']],
-  [full({ type: 'set', key: 5n, value: '' }), ['the store is full']],
-  [full({ type: 'set', key: 1n, value: 'x' }), ['the store is full']],
-  [full({ type: 'set', key: 1n, value: '' }), []],
+  [fullHost({ type: 'set', key: 5n, value: '' }), ['the store is full']],
+  [fullHost({ type: 'set', key: 1n, value: 'x' }), ['the store is full']],
+  [fullHost({ type: 'set', key: 1n, value: '' }), []],
   [waiting(shard(0n, 1n), {}, 'y'), ['only an administrator may move keys']],
   [waiting(shard(1n, 1n)), ['the range is empty']],
-  [waiting(shard(0n, 1n, 'nobody')), ['the recipient is no host']],
+  [waiting(shard(0n, 1n, 'unknown')), ['the recipient is no host']],
   [waiting(shard(0n, 1n, 'a')), ['the recipient is this host itself']],
   [waiting(shard(9n, 11n)), ['the keys are not all here']],
   [waiting(shard(29n, 31n)), ['some of the keys are on the move already']],
@@ -195,35 +195,42 @@ const REFUSED: readonly (readonly [before: Host, reasons: readonly Reason[]])[] 
   [waiting(GET), []],
 ];
 
-/** No state tells the options of another host. */
+/** This reason cannot be checked, because another host's options are not part of the state. */
 const OTHER_OPTIONS: Reason = 'the recipient was started with other options';
 
-const isTrue = (before: Host, reason: Reason): boolean =>
-  !brokenBy(...replying(before, { type: 'refusal', reason })).includes(
+const reasonApplies = (before: Host, reason: Reason): boolean =>
+  !brokenBy(...replyStep(before, { type: 'refusal', reason })).includes(
     'S28: the reason of a refusal is true',
   );
 
-test.each(REFUSED)('a refusal has a true reason, and the protocol gives one', (before, reasons) => {
-  const known = REASONS.filter((reason) => reason !== OTHER_OPTIONS);
-  expect(known.filter((reason) => isTrue(before, reason))).toEqual(reasons);
-  const isRefused = refuse.guard(before, { now: 0, choice: undefined }) === undefined;
-  expect(isRefused).toBe(reasons.length > 0);
-  if (!isRefused) return;
-  const { state } = refuse.step(before, { now: 0, choice: undefined });
-  expect(brokenBy(before, state)).toEqual([]);
-});
+test.each(REJECTIONS)(
+  'the protocol rejects a request exactly when a reason applies',
+  (before, reasons) => {
+    const checkable = REASONS.filter((reason) => reason !== OTHER_OPTIONS);
+    expect(checkable.filter((reason) => reasonApplies(before, reason))).toEqual(reasons);
+    const isRejected = refuse.guard(before, { now: 0, choice: undefined }) === undefined;
+    expect(isRejected).toBe(reasons.length > 0);
+    if (!isRejected) return;
+    const { state } = refuse.step(before, { now: 0, choice: undefined });
+    expect(brokenBy(before, state)).toEqual([]);
+  },
+);
 
 test('only another host may have other options', () => {
-  const orders = ['bee', 'a', 'nobody'].map((id) => waiting(shard(0n, 1n, id)));
-  expect(orders.map((before) => isTrue(before, OTHER_OPTIONS))).toEqual([true, false, false]);
+  const orders = ['bee', 'a', 'unknown'].map((id) => waiting(shard(0n, 1n, id)));
+  expect(orders.map((before) => reasonApplies(before, OTHER_OPTIONS))).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });
 
 test.each([KEY_ZERO, 0n, 9n, 10n, 19n, 20n, KEY_INF])('a status from %s on is true', (from) => {
-  const many = Array.from({ length: 300 }, (_, index) => ({
+  const manyRanges = Array.from({ length: 300 }, (_, index) => ({
     low: BigInt(index),
     owner: index % 2 === 0 ? 'a' : 'b',
   }));
-  for (const delegationMap of [MAP, many]) {
+  for (const delegationMap of [MAP, manyRanges]) {
     for (const samples of [0, 2, 9]) {
       const before = waiting({ type: 'statusRequest', from, samples }, { delegationMap });
       const { state } = tellStatus.step(before, { now: 0, choice: undefined });

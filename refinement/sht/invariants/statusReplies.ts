@@ -1,9 +1,9 @@
 /**
  * # Replies about the host
  *
- * A request is answered (S24), and what a host says about itself is true at that moment (S28): who owns a key as far
- * as the host knows, its status, and why it refuses a request. No other invariant would refuse a wrong answer,
- * because clients must be able to do without.
+ * Every request is answered (S24), and a host's reports about itself are true when they are sent (S28): redirects,
+ * statuses and reasons for rejection. No other invariant would catch a wrong report, because clients must work without
+ * relying on them.
  *
  * ## Departures from IronFleet
  *
@@ -34,8 +34,8 @@ import {
 import { isFullFor } from './budget.ts';
 import { everyContent, everyProcessing, everyReply, type ShtInvariants } from './quantifiers.ts';
 
-/** Whether this is a reason to refuse a request in a state of the host. */
-function isTrue(reason: Reason, host: Host, request: Content, src: EndPoint): boolean {
+/** True if `reason` is a valid reason for `host` to reject the request. */
+function reasonApplies(reason: Reason, host: Host, request: Content, src: EndPoint): boolean {
   const { constants, delegationMap, orders, table } = host;
   const { me, hosts, parameters } = constants;
   if (request.type === 'set') {
@@ -64,12 +64,12 @@ function isTrue(reason: Reason, host: Host, request: Content, src: EndPoint): bo
     case 'some of the keys are on the move already':
       return orders.some(({ range }) => overlap(range, request.range));
     case 'there are too many orders':
-      // Compatible hosts keep no orders: they refuse what they cannot hand over at once.
+      // Compatible hosts queue no orders: they reject a range that does not fit into one delegation.
       return parameters.compatible
         ? table.within(low, high).size > parameters.maxDelegationKeys
         : orders.length >= parameters.maxOrders || delegationMap.length >= parameters.maxRanges;
     case 'the recipient was started with other options':
-      // The options of the recipient are in no state, but there must be such a host.
+      // The recipient's options are not part of the state, but the recipient must be another host.
       return recipient !== me && hosts.includes(recipient);
   }
 }
@@ -93,7 +93,7 @@ export const statusReplies: ShtInvariants = {
         'an order is carried out unless it is invalid',
         after.numDelegations > before.numDelegations
           || REASONS.some(
-            (reason) => reason !== OTHER_OPTIONS && isTrue(reason, before, content, src),
+            (reason) => reason !== OTHER_OPTIONS && reasonApplies(reason, before, content, src),
           ),
       );
     }
@@ -120,7 +120,7 @@ export const statusReplies: ShtInvariants = {
     ),
   ),
 
-  /** What a host says about itself is true at that moment. */
+  /** A host's reports about itself are true when they are sent. */
   S28: [
     everyReply('redirect', ({ key, owner }, { before, content }) =>
       clause(
@@ -129,7 +129,7 @@ export const statusReplies: ShtInvariants = {
       ),
     ),
     everyReply('refusal', ({ reason }, { before, content, src }) =>
-      clause('the reason of a refusal is true', isTrue(reason, before, content, src)),
+      clause('the reason of a refusal is true', reasonApplies(reason, before, content, src)),
     ),
     everyReply('status', (status, { before: { delegationMap, table, orders }, content }) => {
       if (content.type !== 'statusRequest') return undefined;

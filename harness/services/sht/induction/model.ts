@@ -127,7 +127,7 @@ export function shtModel(
     refinement,
     ghostOf: (sent, hosts) => {
       const ghost = new Ghost({ configuration, parameters }, hosts);
-      for (const packet of sent) ghost.hear(packet);
+      for (const packet of sent) ghost.onExternalPacket(packet);
       return ghost;
     },
     dependsOnHosts: true,
