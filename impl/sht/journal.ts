@@ -75,7 +75,9 @@ export function redo(h: ReceivingHost & MovingHost, record: Uint8Array): void {
   if (header.type === 'delegation') {
     if (input.at < record.length) throw unparsable();
     if (header.index >= h.orders.length)
-      throw new RangeError(`a record continues order ${header.index}, which no earlier record has`);
+      throw new RangeError(
+        `a record continues shard command ${header.index}, which no earlier record has`,
+      );
     delegate(h, replayIo(undefined), header.index);
     return;
   }

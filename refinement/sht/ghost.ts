@@ -294,9 +294,9 @@ function rowOf(
   return [{ ...row, reply: 'value' in source ? source.value : undefined, replySeqno }];
 }
 
-export interface ReplyMessage extends SingleMessage {
+export interface SingleReply extends SingleMessage {
   readonly content: Extract<Content, { readonly type: 'reply' | 'done' }>;
 }
 
-export const isReply = (msg: Message): msg is ReplyMessage =>
+export const isReply = (msg: Message): msg is SingleReply =>
   msg.type === 'single' && (msg.content.type === 'reply' || msg.content.type === 'done');

@@ -22,7 +22,7 @@ import type { HostRefinement } from '../framework/hostStep.ts';
 import type { Refinement } from '../framework/monitor.ts';
 import { onlyRow } from '../framework/onlyRow.ts';
 import type { SystemRefinement } from '../framework/systemRefinement.ts';
-import { Ghost, isReply, type ReplyMessage } from './ghost.ts';
+import { Ghost, isReply, type SingleReply } from './ghost.ts';
 import { hostComparison } from './host.ts';
 import { invariants } from './invariants.ts';
 import { readMessageAsImpl } from './messages.ts';
@@ -48,7 +48,7 @@ export function corresponds(packet: Packet<Message>, ghost: Ghost): Verdict {
 /** Whether a reply is in the log. `done` stands for the reply that the log has. */
 function wasExecuted(
   { src, dst }: Packet<Message>,
-  { seqno, content }: ReplyMessage,
+  { seqno, content }: SingleReply,
   ghost: Ghost,
 ): Verdict {
   const { state } = ghost.history;

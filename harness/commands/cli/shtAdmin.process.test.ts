@@ -175,7 +175,7 @@ describe('the administrators’ program', () => {
     const { code, stdout } = await admin('show');
     expect(code).toBe(1);
     expect(stdout).toMatch(/^Test: unknown number of keys, because no host tells$/m);
-    expect(stdout).toMatch(/server1 +unknown: it runs in the original's way \(compatible=true\)/);
+    expect(stdout).toMatch(/server1 +unknown: it runs in compatible mode \(compatible=true\)/);
     const moved = await admin('move', '0', '100', '2');
     expect(moved).toMatchObject({ code: 0, stderr: '' });
     expect(moved.stdout).toMatch(/^Done: the keys moved in 2 ranges, and Test\.IronSHT\.server2/);

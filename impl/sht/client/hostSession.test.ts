@@ -253,10 +253,10 @@ describe('with a host that supports batches, a session', () => {
   const command = shardCommand({ low: KEY_ZERO, high: KEY_INF }, HOST_NAMES[1] ?? '');
 
   function setUp() {
-    const session = mockHostSession({ takesAsks: true });
-    session.submitAll(get(1n), set(2n), get(3n));
-    expect(session.sent()).toEqual(['1: get set get (0)']);
-    return session;
+    const mock = mockHostSession({ takesAsks: true });
+    mock.submitAll(get(1n), set(2n), get(3n));
+    expect(mock.sent()).toEqual(['1: get set get (0)']);
+    return mock;
   }
 
   test('batches concurrent gets and sets, and sends other requests singly', () => {
