@@ -1,6 +1,6 @@
 /** # What refuses the mistakes that the project knows */
 import type { PacketAction, Protocol } from '../../protocol/framework/action.ts';
-import { type Mistake, mistakesNamed } from '../search/campaign/mistake.ts';
+import { type Mutation, mutationsNamed } from '../search/campaign/mutation.ts';
 import { MISTAKES as lock } from '../services/lock/mistakes.ts';
 import { MISTAKES as rsl } from '../services/rsl/mistakes.ts';
 import { MISTAKES as sht } from '../services/sht/mistakes.ts';
@@ -18,7 +18,7 @@ export interface KnownMistake {
 
 /** They show only in instances that the explorer does not reach within a minute. */
 const SHOW_LATE = new Set(
-  mistakesNamed(rsl, [
+  mutationsNamed(rsl, [
     'loses the vote at which its log is truncated',
     'supplies its state under the ballot in which it was asked',
     'counts the promises of an earlier ballot of its own',
@@ -47,7 +47,7 @@ export function mistakesOf(
 }
 
 const explained = <State, Message>(
-  mistakes: readonly Mistake<State, Message>[],
+  mistakes: readonly Mutation<State, Message>[],
   actions: readonly string[],
 ): readonly KnownMistake[] =>
   mistakes
@@ -63,7 +63,7 @@ const explained = <State, Message>(
 
 /** Which actions a mistake replaces. */
 function actionsChangedBy<State, Message>(
-  change: Mistake<State, Message>['change'],
+  change: Mutation<State, Message>['change'],
   names: readonly string[],
 ): readonly string[] {
   const actions = names.map(

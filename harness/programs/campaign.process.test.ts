@@ -115,7 +115,7 @@ test.for([
     'a difference between two runs',
     `import http from 'node:http'; console.log(http.METHODS.push('MINE') % 10); ${IDLE}`,
     '',
-    [1, /two runs part at step 0:\n +at 0.0 ms a start, prints "\d"\n.*\n +Usual causes/],
+    [1, /two runs diverge at step 0:\n +at 0.0 ms a start, prints "\d"\n.*\n +Usual causes/],
   ],
   [
     'progress that never comes',

@@ -1,7 +1,7 @@
 /** # Where two runs of the same seed diverge */
 import { show } from '../../spec/framework/difference.ts';
-import { refuseWith } from '../search/campaign/determinism.ts';
-import type { Failure } from '../search/campaign/failure.ts';
+import { determinismViolationWith } from '../search/campaign/determinism.ts';
+import type { CampaignFailure } from '../search/campaign/failure.ts';
 import type { WireEvent } from './databases/wire/wire.ts';
 import { formatOutput } from './record.ts';
 import type { Output, Step } from './world/messages.ts';
@@ -73,7 +73,7 @@ const formatExactly = (step: Step | undefined): string | undefined =>
  */
 export function differenceOf(
   ...runs: readonly [readonly Step[], readonly Step[]]
-): Failure['refusal'] | undefined {
+): CampaignFailure['refusal'] | undefined {
   const [one = [], other = []] = runs.map((steps) => steps.filter(({ isSilent }) => !isSilent));
   const [linesOfOne, linesOfOther] = [one.map(formatStep), other.map(formatStep)];
   const index = firstDifference(linesOfOne, linesOfOther);
@@ -84,8 +84,8 @@ export function differenceOf(
   const before = first.slice(0, start).filter(({ isSilent }) => !isSilent).length;
   const [a, b] = [first[start], second[start]];
   if (before === index && !a?.isSilent && !b?.isSilent)
-    return refuseWith(CAUSES, `two runs part at step ${index}:`, ...visible);
-  return refuseWith(
+    return determinismViolationWith(CAUSES, `two runs diverge at step ${index}:`, ...visible);
+  return determinismViolationWith(
     CAUSES,
     `two runs part before step ${before}, in a step that may print and send nothing:`,
     ...excerpts(formatExactly(a), formatExactly(b)),

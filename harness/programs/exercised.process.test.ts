@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { runBatch } from '../search/campaign/batch.ts';
 import { functionsNeverRun, gapsIn } from '../search/campaign/gaps.ts';
-import { repeatInThisWorld } from '../search/campaign/otherWorld.ts';
+import { reproduceInCurrentWorld } from '../search/campaign/worldVersion.ts';
 import { ROOT } from '../testing/pages.ts';
 import { projectWith } from '../testing/programs.ts';
 
@@ -173,8 +173,8 @@ test('a failure of another world is looked for with other seeds, and never calle
   const plan = Array.from({ length: 20 }, (_, seed) => ({ ...old.plan, seed })).find(
     (each) => service.behaviours(old.config).run(each).refusal === undefined,
   );
-  expect(repeatInThisWorld(service, { ...old, world, plan }).note).toBeUndefined();
-  const { failure, note } = repeatInThisWorld(service, { ...old, plan });
+  expect(reproduceInCurrentWorld(service, { ...old, world, plan }).note).toBeUndefined();
+  const { failure, note } = reproduceInCurrentWorld(service, { ...old, plan });
   expect(note).toContain('the same violation');
   expect(service.behaviours(failure.config).run(failure.plan).refusal.clause).toBe(
     old.refusal.clause,

@@ -1,5 +1,5 @@
 /** # What one behaviour of described programs has exercised, for the gaps of its campaign */
-import { type Count, type Exercised, errorKey } from '../search/campaign/gaps.ts';
+import { type AddCount, type ExerciseCounts, errorKey } from '../search/campaign/gaps.ts';
 import type { Run } from './behaviour.ts';
 import type { Deployment } from './deployment.ts';
 import type { AnyProgram } from './description.ts';
@@ -28,9 +28,9 @@ export function exercisedBy(
   deployment: Deployment,
   run: Run,
   chosen: readonly FaultKind[] | undefined,
-): Exercised {
-  const exercised: Exercised = { functions: run.coverage?.functions ?? {} };
-  const count: Count = (table, subject, amount) => {
+): ExerciseCounts {
+  const exercised: ExerciseCounts = { functions: run.coverage?.functions ?? {} };
+  const count: AddCount = (table, subject, amount) => {
     const counts: Record<string, number> = exercised[table] ?? Object.create(null);
     counts[subject] = (counts[subject] ?? 0) + Number(amount);
     exercised[table] = counts;
@@ -69,7 +69,7 @@ interface Lives {
   hasWorked: boolean;
 }
 
-function countPrograms({ order, judge }: Run, firstFault: number, count: Count): void {
+function countPrograms({ order, judge }: Run, firstFault: number, count: AddCount): void {
   const machines = order.machines.filter(({ client, command }) => command && !client);
   const lives = new Map<string, Lives>();
   for (const { program, time, action, output } of judge.steps) {
@@ -108,7 +108,7 @@ function countPrograms({ order, judge }: Run, firstFault: number, count: Count):
 const neverStarted = ({ group, after }: MachineOrder): string =>
   `${group} never started${after === undefined ? '' : ` (\`after\` makes it wait until ${after} listens on a port)`}`;
 
-function countServers({ order, judge, coverage }: Run, count: Count): void {
+function countServers({ order, judge, coverage }: Run, count: AddCount): void {
   for (const [index, { name, database }] of order.machines.entries()) {
     if (database === undefined || !judge.steps.some(({ program }) => program === name)) continue;
     const [text, hasListened] = [`${name} never listened`, coverage?.machines[index]?.hasListened];
@@ -120,7 +120,7 @@ function countServers({ order, judge, coverage }: Run, count: Count): void {
 }
 
 /** Queries on data that no program has touched hold for no reason. A replica may be there only to take over. */
-function countStatements({ programs, queries }: Deployment, { judge }: Run, count: Count): void {
+function countStatements({ programs, queries }: Deployment, { judge }: Run, count: AddCount): void {
   const used = new Set<string>();
   for (const { program, output } of judge.steps) {
     if (output.some((each) => each.type === 'wire' && each.event.type === 'statement'))
@@ -133,7 +133,7 @@ function countStatements({ programs, queries }: Deployment, { judge }: Run, coun
   }
 }
 
-function countCalls(steps: readonly Step[], firstFault: number, count: Count): void {
+function countCalls(steps: readonly Step[], firstFault: number, count: AddCount): void {
   const kinds = new Map<string, string>();
   for (const { program, time, output } of steps) {
     for (const each of output) {
@@ -187,7 +187,7 @@ function countFaults(
   { programs }: Deployment,
   { judge: { steps }, coverage }: Run,
   chosen: readonly FaultKind[] | undefined,
-  count: Count,
+  count: AddCount,
 ): void {
   const hasPackets = steps.some(({ sent }) => sent.length > 0);
   const effective = steps

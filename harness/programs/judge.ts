@@ -1,8 +1,8 @@
 /** # What is checked of the steps of any programs */
 import { RuntimeViolation, type StepLocation } from '../../refinement/framework/violation.ts';
 import { show } from '../../spec/framework/difference.ts';
-import type { Outcome } from '../search/campaign/behaviour.ts';
-import type { Count } from '../search/campaign/gaps.ts';
+import type { BehaviourOutcome } from '../search/campaign/behaviour.ts';
+import type { AddCount } from '../search/campaign/gaps.ts';
 import type { Testimony } from '../simulation/historyRecorder.ts';
 import type { Moment } from './description.ts';
 import { type Calls, type Encoded, explanations, historyOf, type Made } from './history.ts';
@@ -17,7 +17,7 @@ export interface Observation extends Moment {
 }
 
 /** What a behaviour was checked for. */
-export type Summary = Pick<Outcome, 'checked' | 'sometimes' | 'promise' | 'testimony'>;
+export type Summary = Pick<BehaviourOutcome, 'checked' | 'sometimes' | 'promise' | 'testimony'>;
 
 /** How many of its last lines a refusal shows of a program that has ended. */
 const LAST_LINES = 5;
@@ -58,7 +58,7 @@ export abstract class Judge {
   }
 
   /** Counts what only this judge knows of the gaps of a campaign. */
-  countExercised(_count: Count): void {}
+  countExercised(_count: AddCount): void {}
 
   take(step: Step): void {
     const number = this.steps.push(step) - 1;

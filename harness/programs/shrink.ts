@@ -5,10 +5,10 @@
  * long as one of described hosts, so few are tried, and each ends soon after the time of the refusal.
  */
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
-import { refuseWith } from '../search/campaign/determinism.ts';
-import { describeRefusal, type Failure } from '../search/campaign/failure.ts';
+import { determinismViolationWith } from '../search/campaign/determinism.ts';
+import { type CampaignFailure, serialiseViolation } from '../search/campaign/failure.ts';
 import { unlessStopped } from '../search/campaign/search.ts';
-import type { Shrinking } from '../search/campaign/services.ts';
+import type { ShrinkOptions } from '../search/campaign/services.ts';
 import type { Plan } from '../simulation/plan.ts';
 import { behavioursOf, hangs, type Run, run, runOnce } from './behaviour.ts';
 import { CAUSES } from './difference.ts';
@@ -18,13 +18,13 @@ import type { AnyScenario } from './scenario.ts';
 /** How much later a refusal may come in a smaller scenario, in milliseconds. */
 const LATER_MS = 1_000;
 
-type Found = Omit<Failure, 'version' | 'service' | 'level' | 'plan'>;
+type Found = Omit<CampaignFailure, 'version' | 'service' | 'level' | 'plan'>;
 
 export function shrink<Scenario extends AnyScenario>(
   programs: Programs<Scenario>,
   scenario: Scenario,
   plan: Plan,
-  shrinking: Shrinking,
+  shrinking: ShrinkOptions,
 ): Found {
   const first = runOnce(programs, scenario, plan.seed, shrinking.lasting);
   const length = first.judge.steps.length;
@@ -37,7 +37,9 @@ export function shrink<Scenario extends AnyScenario>(
   if (difference !== undefined || first.refusal === undefined) {
     return {
       config: scenario,
-      refusal: difference ?? refuseWith(CAUSES, 'two runs were not the same, but more runs were'),
+      refusal:
+        difference
+        ?? determinismViolationWith(CAUSES, 'two runs were not the same, but more runs were'),
       length,
     };
   }
@@ -45,7 +47,7 @@ export function shrink<Scenario extends AnyScenario>(
   if (!hangs(first)) cutter.cut();
   return {
     ...{ config: cutter.scenario, foundIn: scenario, length: cutter.run.judge.steps.length },
-    refusal: describeRefusal(cutter.refusal),
+    refusal: serialiseViolation(cutter.refusal),
     ...(cutter.isOver && { endedEarly: true }),
   };
 }
@@ -55,7 +57,7 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
   run: Run;
   readonly #programs: Programs<Scenario>;
   readonly #seed: number;
-  readonly #shrinking: Shrinking;
+  readonly #shrinking: ShrinkOptions;
   readonly #tried = new Set<string>();
   #events = 0;
 
@@ -64,7 +66,7 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
     scenario: Scenario,
     seed: number,
     first: Run,
-    shrinking: Shrinking,
+    shrinking: ShrinkOptions,
   ) {
     [this.#programs, this.scenario, this.#seed, this.run, this.#shrinking] = [
       programs,

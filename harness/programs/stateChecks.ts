@@ -4,7 +4,7 @@ import { checkOne } from '../../refinement/framework/viewRefinement.ts';
 import { show } from '../../spec/framework/difference.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
-import { allowing } from '../search/campaign/sourcePlace.ts';
+import { observationClause } from '../search/campaign/sourceLocation.ts';
 import { telling } from '../system/checkedFunctions.ts';
 import { checkedTable } from '../system/pureFunctions.ts';
 import type { PurityCheck } from '../system/purityCheck.ts';
@@ -57,7 +57,7 @@ export class StateChecks {
     );
     if (state === false)
       return {
-        wrong: { failed: allowing(name) },
+        wrong: { failed: observationClause(name) },
       };
     if (
       state === undefined

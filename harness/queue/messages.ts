@@ -8,8 +8,8 @@
 import { z } from 'zod';
 import { fromJson, toJson } from '../../impl/framework/json.ts';
 import { type BatchResult, emptyTally } from '../search/campaign/batch.ts';
-import type { BatchOrder } from '../search/campaign/batchRunner.ts';
-import { failure } from '../search/campaign/failure.ts';
+import type { BatchJob } from '../search/campaign/batchRunner.ts';
+import { failureSchema } from '../search/campaign/failure.ts';
 import { plan } from '../simulation/plan.ts';
 import { LEVELS } from '../simulation/simulatedLevel.ts';
 
@@ -48,8 +48,8 @@ const batchResult = z.object({
       ),
     )
     .extend({ exercised: z.record(z.string(), z.record(z.string(), count)).optional() }),
-  failure: failure.optional(),
-  others: z.array(failure).optional(),
+  failure: failureSchema.optional(),
+  others: z.array(failureSchema).optional(),
   reached: z
     .array(z.object({ shape: z.object({ config: z.unknown(), plan }), cells: z.array(z.int()) }))
     .optional(),
@@ -82,7 +82,7 @@ export type FromWorker = z.infer<typeof fromWorker>;
 
 const job = z.object({
   batch: number,
-  order: z.custom<BatchOrder>((value) => batchOrder.safeParse(value).success),
+  order: z.custom<BatchJob>((value) => batchOrder.safeParse(value).success),
 });
 export type Job = z.infer<typeof job>;
 

@@ -1,13 +1,13 @@
 /** # A campaign whose batches are run by workers on other machines */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
-import type { BatchRunner, BatchStop } from '../search/campaign/batchRunner.ts';
+import type { BatchRunner, BatchStopSignals } from '../search/campaign/batchRunner.ts';
 import type { CampaignResult } from '../search/campaign/campaign.ts';
 import { BatchQueue } from './batchQueue.ts';
 import { RedisLink } from './redisLink.ts';
 import { subjectOf } from './subject.ts';
 
 export interface OpenQueue {
-  runnerFor(stop: BatchStop): BatchRunner;
+  runnerFor(stop: BatchStopSignals): BatchRunner;
   /** How many workers there are, or why there is none. */
   readonly summary: string;
   /** Throws a UsageError if a campaign has run nothing for want of Redis or of workers. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { emptyTally } from '../search/campaign/batch.ts';
-import type { Failure } from '../search/campaign/failure.ts';
+import type { CampaignFailure } from '../search/campaign/failure.ts';
 import { NO_FAULTS } from '../simulation/faults.ts';
 import { withoutExcess } from './campaignWorker.ts';
 import { digestOf } from './contents.ts';
@@ -27,7 +27,7 @@ function file(name: string, content: string): string {
   return path;
 }
 
-const failure: Failure = {
+const failure: CampaignFailure = {
   version: 1,
   service: 'lock',
   level: 'impl',

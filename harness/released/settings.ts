@@ -1,8 +1,8 @@
 /** # Released names for settings of campaigns, which `settingsFor` derives from a table of parameters now */
-import type { Setting } from '../search/campaign/settings.ts';
+import type { SettingDefinition } from '../search/campaign/settings.ts';
 
 const fixing =
-  <Takes extends Setting['takes']>(takes: Takes) =>
+  <Takes extends SettingDefinition['takes']>(takes: Takes) =>
   <Parameter extends string>(fixes: Parameter, about: string) => ({ takes, about, fixes });
 
 export const count = fixing('count');

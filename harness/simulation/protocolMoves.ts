@@ -11,7 +11,7 @@
 import type { Action, Protocol } from '../../protocol/framework/action.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
-import { refusingClause } from '../search/campaign/coverage.ts';
+import { disabledByClauseKey } from '../search/campaign/coverage.ts';
 import { Random } from './random.ts';
 import type { Clauses } from './service.ts';
 
@@ -103,8 +103,9 @@ export class ProtocolMoves<State, Message> {
     const all: Record<string, number> = {};
     for (const { action, clauses } of this.#slots) {
       for (const clause of declared[action.name] ?? [])
-        all[refusingClause(action.name, clause)] = 0;
-      for (const { clause, count } of clauses) all[refusingClause(action.name, clause)] = count;
+        all[disabledByClauseKey(action.name, clause)] = 0;
+      for (const { clause, count } of clauses)
+        all[disabledByClauseKey(action.name, clause)] = count;
     }
     return all;
   }

@@ -1,6 +1,10 @@
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import { behavioursOf, type Outcome, protocolBehavioursOf } from '../search/campaign/behaviour.ts';
+import {
+  type BehaviourOutcome,
+  behavioursOf,
+  protocolBehavioursOf,
+} from '../search/campaign/behaviour.ts';
 import { faultPlans } from '../search/campaign/plans.ts';
 import { type LockConfig, lockHosts } from '../services/lock/hosts.ts';
 import { greeterService, STEADY } from '../testing/greeters.ts';
@@ -15,7 +19,11 @@ const SHAPE: LockConfig = {
   maxEpoch: Number.MAX_SAFE_INTEGER,
 };
 
-const run = (faults: Partial<FaultPlan>, seed = 1, shape: Partial<LockConfig> = {}): Outcome =>
+const run = (
+  faults: Partial<FaultPlan>,
+  seed = 1,
+  shape: Partial<LockConfig> = {},
+): BehaviourOutcome =>
   behavioursOf(lockHosts({ ...SHAPE, ...shape })).run(
     { seed, steps: 2_000, faults: { ...NO_FAULTS, ...faults } },
     { digest: true },
@@ -46,7 +54,7 @@ describe('the simulator', () => {
     expect(seen.actions).toMatchObject({ offer: 0, answer: 0 });
   });
 
-  test.each<[keyof Outcome['faults'], Partial<FaultPlan>]>([
+  test.each<[keyof BehaviourOutcome['faults'], Partial<FaultPlan>]>([
     ['a packet was lost', { loss: 0.3 }],
     ['a packet was repeated', { duplication: 0.3 }],
     ['a packet overtook another', { duplication: 0.3, latency: 100 }],
@@ -66,7 +74,7 @@ describe('the simulator', () => {
     expect(outcome.faults[fault]).toBeGreaterThan(0);
   });
 
-  test.each<[keyof Outcome['faults'], Partial<FaultPlan>]>([
+  test.each<[keyof BehaviourOutcome['faults'], Partial<FaultPlan>]>([
     ['a stranger lied', { stranger: 0.5 }],
     ['a host was started again', { restart: 0.5 }],
     ['a host stopped right after it had sent', { restartAfterSending: 0.1 }],

@@ -1,7 +1,7 @@
 /** # Behaviours in which a function that is not pure is refused, as a violation of determinism */
 import { SystemViolation } from '../../refinement/framework/violation.ts';
 import type { Behaviours } from '../search/campaign/behaviour.ts';
-import { differenceIn, refuseWith } from '../search/campaign/determinism.ts';
+import { determinismViolationWith, findNondeterminism } from '../search/campaign/determinism.ts';
 import type { PurityCheck } from './purityCheck.ts';
 
 export function refusingImpurity(behaviours: Behaviours, purity: PurityCheck): Behaviours {
@@ -17,8 +17,10 @@ export function refusingImpurity(behaviours: Behaviours, purity: PurityCheck): B
     ...behaviours,
     run,
     difference(plan, signal) {
-      const found = differenceIn({ ...behaviours, run }, plan, signal);
-      return purity.violation === undefined ? found : refuseWith([], purity.violation);
+      const found = findNondeterminism({ ...behaviours, run }, plan, signal);
+      return purity.violation === undefined
+        ? found
+        : determinismViolationWith([], purity.violation);
     },
   };
 }

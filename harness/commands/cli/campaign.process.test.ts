@@ -4,7 +4,7 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test, vi } from 'vitest';
-import type { Failure } from '../../search/campaign/failure.ts';
+import type { CampaignFailure } from '../../search/campaign/failure.ts';
 import { SYSTEMS } from '../../system/registry.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 
@@ -104,7 +104,7 @@ describe('ironfleet campaign', () => {
     expect([lax.code, strict.code]).toEqual([0, 1]);
     expect(lax.stdout).toContain('GREEN: every step was allowed');
     expect(lax.stdout).toContain('But this never happened');
-    expect(strict.stdout).toContain('NOT GREEN: nothing was refused, but this never happened');
+    expect(strict.stdout).toContain('NOT GREEN: no violation was found, but this never happened');
     for (const { stdout } of [lax, strict]) expect(stdout).toContain('  a host was cut off');
     expect(existsSync(join(folder, 'lock.failure.json'))).toBe(false);
   });
@@ -184,7 +184,9 @@ describe('ironfleet campaign', () => {
     }));
     expect(other).toEqual(one);
     expect(one.tally.behaviours).toBe(300);
-    const clauses = [one.failure, ...one.others].map(({ refusal }: Failure) => refusal.clause);
+    const clauses = [one.failure, ...one.others].map(
+      ({ refusal }: CampaignFailure) => refusal.clause,
+    );
     expect(clauses.sort()).toEqual(['at most two lefts', 'at most two rights']);
     expect(readdirSync(folder)).toEqual(
       expect.arrayContaining(['counting.failure.json', 'counting.failure-2.json']),

@@ -9,9 +9,9 @@ import { join, parse } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { stopSignal } from '../../../impl/server/stopSignals.ts';
 import type { Corpus } from '../../search/campaign/corpus.ts';
-import { type Failure, writeFailureFile } from '../../search/campaign/failure.ts';
+import { explainFailure, markIfFlaky } from '../../search/campaign/explainFailure.ts';
+import { type CampaignFailure, writeFailureFile } from '../../search/campaign/failure.ts';
 import { headline } from '../../search/campaign/report.ts';
-import { repeated, retell } from '../../search/campaign/retell.ts';
 import type { AnyCampaignService } from '../../search/campaign/services.ts';
 import { Late, Stopped, within } from '../../simulation/endless.ts';
 import { isOfClass } from '../../simulation/sameClass.ts';
@@ -20,7 +20,7 @@ import { isOfClass } from '../../simulation/sameClass.ts';
 const RERUN_MS = 1_500;
 
 /** Saves a failure in case the process is killed. The final write reports errors, and is the only one to a pipe. */
-function saveEarly(path: string, failure: Failure, module: string | undefined): void {
+function saveEarly(path: string, failure: CampaignFailure, module: string | undefined): void {
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isFile() !== false)
       writeFailureFile(path, failure, module);
@@ -32,10 +32,10 @@ function saveEarly(path: string, failure: Failure, module: string | undefined): 
 /** The callbacks that save failures while a campaign runs. */
 export function savingEarly(path: string, module: string | undefined, corpus: Corpus | undefined) {
   let hasFailure = false;
-  const onInterim = (failure: Failure): void => {
+  const onInterim = (failure: CampaignFailure): void => {
     if (!hasFailure) saveEarly(path, failure, module);
   };
-  const onFailure = (failure: Failure): void => {
+  const onFailure = (failure: CampaignFailure): void => {
     onInterim(failure);
     hasFailure = true;
     corpus?.saveFailure(failure, module);
@@ -47,7 +47,7 @@ export function savingEarly(path: string, module: string | undefined, corpus: Co
 export function saveFailure(
   firstPath: string,
   module: string | undefined,
-  failure: Failure,
+  failure: CampaignFailure,
   index: number,
 ): string {
   const { dir, name, ext } = parse(firstPath);
@@ -61,7 +61,7 @@ export function saveFailure(
 /** The result of `rerun`, which runs the failure's behaviour again; undefined if a signal leaves no time for it. */
 async function unlessInterrupted<Result>(
   { programs }: AnyCampaignService,
-  failure: Failure,
+  failure: CampaignFailure,
   rerun: () => Result,
 ): Promise<Result | undefined> {
   const signal = stopSignal();
@@ -78,14 +78,14 @@ async function unlessInterrupted<Result>(
 
 /** The same failures, each marked if it is allowed when it is run again. */
 export async function confirmed(
-  failures: readonly Failure[],
-  serviceOf: (failure: Failure) => AnyCampaignService,
-): Promise<readonly Failure[]> {
-  const all: Failure[] = [];
+  failures: readonly CampaignFailure[],
+  serviceOf: (failure: CampaignFailure) => AnyCampaignService,
+): Promise<readonly CampaignFailure[]> {
+  const all: CampaignFailure[] = [];
   // The first is shown afterwards, and programs keep only their latest run.
   for (const failure of failures.toReversed()) {
     const service = serviceOf(failure);
-    const confirm = (): Failure => repeated(service, failure);
+    const confirm = (): CampaignFailure => markIfFlaky(service, failure);
     const checked = stopSignal().aborted
       ? undefined
       : await unlessInterrupted(service, failure, confirm);
@@ -94,17 +94,17 @@ export async function confirmed(
   return all;
 }
 
-type Retold = ReturnType<typeof retell>;
+type Retold = ReturnType<typeof explainFailure>;
 type Shown = Pick<Retold, 'text' | 'refusal' | 'place'> & Partial<Retold>;
 
 /** A failure with its steps or, after a signal, only with the message of its refusal. */
 export async function showFailure(
   service: AnyCampaignService,
-  failure: Failure,
+  failure: CampaignFailure,
   why: boolean,
 ): Promise<Shown> {
   const withSteps = await unlessInterrupted(service, failure, () =>
-    retell(service, failure, false, why),
+    explainFailure(service, failure, false, why),
   );
   if (withSteps !== undefined) return withSteps;
   const text = [

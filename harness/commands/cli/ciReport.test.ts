@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { emptyTally } from '../../search/campaign/batch.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
-import type { Failure } from '../../search/campaign/failure.ts';
+import type { CampaignFailure } from '../../search/campaign/failure.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
 import { annotationOf, writeJunitFile } from './ciReport.ts';
 
@@ -33,7 +33,7 @@ const FOUND: CampaignResult = {
   jobs: 1,
 };
 
-const failure: Failure = {
+const failure: CampaignFailure = {
   version: 1,
   service: REQUEST.service,
   level: 'protocol',

@@ -9,10 +9,10 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { terminalText } from '../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
-import type { Failure } from '../../search/campaign/failure.ts';
+import type { CampaignFailure } from '../../search/campaign/failure.ts';
 import { gapsIn } from '../../search/campaign/gaps.ts';
 import { conclusion, uncheckedIn, verdictOf } from '../../search/campaign/report.ts';
-import { lineWith } from '../../search/campaign/sourcePlace.ts';
+import { locateText } from '../../search/campaign/sourceLocation.ts';
 
 /** What a campaign found, as continuous integration counts it. */
 interface Check {
@@ -26,7 +26,7 @@ interface Check {
 /** A refused behaviour: told step by step, why it is refused, and where that is written. */
 export interface Refused {
   readonly text: string;
-  readonly refusal: Pick<Failure['refusal'], 'message'> | undefined;
+  readonly refusal: Pick<CampaignFailure['refusal'], 'message'> | undefined;
   readonly place: string | undefined;
 }
 
@@ -82,7 +82,7 @@ export function annotationOf(
   const isGreen = verdictOf(request, result) === 'green';
   const hasGaps = result.never.length > 0 || uncheckedIn(result).length > 0;
   const kind = !isGreen ? 'error' : hasGaps ? 'warning' : 'notice';
-  const places = [refused?.place, ...result.never.map((name) => lineWith(name, service))];
+  const places = [refused?.place, ...result.never.map((name) => locateText(name, service))];
   const place = places
     .map((each) => placeFromHere(each, module))
     .find((each) => each !== undefined);

@@ -1,6 +1,6 @@
 /** # `ironfleet explore`: what it does once its options are known. */
 import { showCount } from '../../../impl/commandLine/counts.ts';
-import type { Settings } from '../../search/campaign/settings.ts';
+import type { CampaignSettings } from '../../search/campaign/settings.ts';
 import type { ExploreOptions } from '../../search/explorer/breadthFirst.ts';
 import type { ExploredInstance } from '../../search/explorer/exploration.ts';
 import { exploreInstance, isRefused } from '../../search/explorer/explored.ts';
@@ -23,7 +23,7 @@ export async function exploreCommand(
   const { name, exploration } = await loadExploration(nameOrPath);
   const { settings, mistakes, note } = exploration;
   const given = Object.entries(options).filter(([option]) => Object.hasOwn(settings, option));
-  const chosen = Object.fromEntries(given) as Settings;
+  const chosen = Object.fromEntries(given) as CampaignSettings;
   const isMistaken = mistakes !== undefined && chosen['wrong'] !== undefined;
   if (isMistaken && chosen['wrong'] === LIST) {
     process.stdout.write(`${options.json ? JSON.stringify(mistakes) : mistakes.join('\n')}\n`);

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Failure } from '../../search/campaign/failure.ts';
+import type { CampaignFailure } from '../../search/campaign/failure.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
 import { ironfleet } from '../../testing/commandLine.ts';
 
@@ -16,7 +16,7 @@ afterAll(() => {
 
 describe('ironfleet replay', () => {
   /** Two steps at once, which every boundary allows. */
-  const allowed: Failure = {
+  const allowed: CampaignFailure = {
     version: 1,
     service: 'lock',
     level: 'impl',

@@ -4,11 +4,15 @@ import { dirname, relative, resolve } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { historyOf } from '../../evidence/record/historyRecord.ts';
 import { storyOf } from '../../evidence/record/story.ts';
-import { contentOf, type Failure, failureIn } from '../../search/campaign/failure.ts';
-import { repeatInThisWorld } from '../../search/campaign/otherWorld.ts';
-import { tell } from '../../search/campaign/report.ts';
-import { retell } from '../../search/campaign/retell.ts';
+import { explainFailure } from '../../search/campaign/explainFailure.ts';
+import {
+  type CampaignFailure,
+  parseFailure,
+  readFailureJson,
+} from '../../search/campaign/failure.ts';
+import { formatStepTable } from '../../search/campaign/report.ts';
 import type { AnyCampaignService } from '../../search/campaign/services.ts';
+import { reproduceInCurrentWorld } from '../../search/campaign/worldVersion.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
 import { loadSystem } from '../../system/load.ts';
 import { isModule, NAMED_SYSTEMS } from '../../system/registry.ts';
@@ -23,17 +27,17 @@ import { prepareViews, writeViews } from './writeViews.ts';
 
 export async function replayCommand(path: string, options: ReplayOptions): Promise<number> {
   prepareViews(options);
-  const content = withoutTlc(path, contentOf(path));
+  const content = withoutTlc(path, readFailureJson(path));
   const isTrace = isItf(content);
   const reproduction = isTrace ? reproductionIn(content) : content;
-  const written = reproduction === undefined ? undefined : failureIn(path, reproduction);
+  const written = reproduction === undefined ? undefined : parseFailure(path, reproduction);
   checkInspect(path, written, options);
   if (written === undefined) return replayModel(path, content, options);
   const system = options.system ?? systemOf(path, written);
   const service = campaignOf(await loadSystem(system), written);
-  const { failure, isRepeated, note } = repeatInThisWorld(service, written, options.full);
+  const { failure, isRepeated, note } = reproduceInCurrentWorld(service, written, options.full);
   const why = options.report !== undefined || options.export !== undefined;
-  const { text, refusal, story, record } = retell(service, failure, options.full, why);
+  const { text, refusal, story, record } = explainFailure(service, failure, options.full, why);
   if (!isRepeated && refusal === undefined) {
     printReport(options.json ? JSON.stringify({ verdict: 'unrepeatable', note }) : `${note}`);
     return 1;
@@ -64,7 +68,11 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
 /** Where debuggers look for Node. */
 const INSPECT_PORT = 9_229;
 
-function checkInspect(path: string, failure: Failure | undefined, options: ReplayOptions): void {
+function checkInspect(
+  path: string,
+  failure: CampaignFailure | undefined,
+  options: ReplayOptions,
+): void {
   const { inspect, inspectPort } = options;
   if (inspect === undefined && inspectPort !== undefined)
     throw new UsageError('--inspect-port needs --inspect');
@@ -79,10 +87,10 @@ function checkInspect(path: string, failure: Failure | undefined, options: Repla
 
 /** What an exported trace needs to make the behaviour again, from the folder where it will be. */
 function reproductionOf(
-  { foundIn, schedule, ...failure }: Failure,
+  { foundIn, schedule, ...failure }: CampaignFailure,
   system: string,
   { export: path = '', full = false }: ReplayOptions,
-): Failure {
+): CampaignFailure {
   return {
     ...failure,
     ...(full ? foundIn !== undefined && { config: foundIn } : { schedule }),
@@ -94,7 +102,7 @@ function reproductionOf(
  * What the failure is of. A module is looked for from the folder of the file, and from the working
  * directory. Throws a UsageError if it is not found.
  */
-function systemOf(path: string, { service, module }: Failure): string {
+function systemOf(path: string, { service, module }: CampaignFailure): string {
   if (module === undefined && Object.hasOwn(NAMED_SYSTEMS, service)) return service;
   const found =
     module === undefined
@@ -107,7 +115,7 @@ function systemOf(path: string, { service, module }: Failure): string {
   );
 }
 
-function campaignOf(system: System, { level }: Failure): AnyCampaignService {
+function campaignOf(system: System, { level }: CampaignFailure): AnyCampaignService {
   try {
     return campaignAt(system, level);
   } catch (error) {
@@ -145,7 +153,7 @@ export async function replayModel(
     const skipped = Math.max(0, story.length - TOLD);
     printReport(
       [
-        tell([...(skipped > 0 ? [{ leftOut: skipped }] : []), ...story.slice(skipped)]),
+        formatStepTable([...(skipped > 0 ? [{ leftOut: skipped }] : []), ...story.slice(skipped)]),
         '',
         refusal?.message ?? (parting ? tellParting(parting) : 'The system does as the trace says.'),
         `Compared: ${compared.join(', ')}.`

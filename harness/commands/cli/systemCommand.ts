@@ -7,7 +7,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { byteCount, milliseconds } from '../../../impl/commandLine/quantity.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { type DescribedSettings, flagOf } from '../../search/campaign/settings.ts';
+import { flagOf, type SettingDefinitions } from '../../search/campaign/settings.ts';
 import { builtInSystems, isModule, NAMED_SYSTEMS, SYSTEMS } from '../../system/registry.ts';
 import type { System } from '../../system/system.ts';
 import { optionValue } from './keyValueArguments.ts';
@@ -17,7 +17,7 @@ export interface SystemCommand {
   readonly name: string;
   readonly description: string;
   /** The options that a system adds. */
-  settings?(system: System): DescribedSettings | Promise<DescribedSettings>;
+  settings?(system: System): SettingDefinitions | Promise<SettingDefinitions>;
   /** What its help says of a system. */
   help?(system: System): Promise<string | undefined>;
   /**
@@ -128,7 +128,7 @@ const NUMBERS = {
   bytes: numberOr(optionValue(byteCount(0, Number.MAX_SAFE_INTEGER))),
 };
 
-const optionsFor = (settings: DescribedSettings): readonly Option[] =>
+const optionsFor = (settings: SettingDefinitions): readonly Option[] =>
   Object.entries(settings).flatMap(([name, { takes, about, otherwise }]) => {
     const flag = flagOf(name);
     if (takes === 'nothing') {

@@ -5,7 +5,7 @@ import hostSource from '../../../protocol/lock/host.ts?raw';
 import invariantsSource from '../../../refinement/lock/invariants.ts?raw';
 import { lockSystem } from '../../../refinement/lock/service.ts';
 import serviceSource from '../../../spec/lock/service.ts?raw';
-import { mistakesNamed } from '../../search/campaign/mistake.ts';
+import { mutationsNamed } from '../../search/campaign/mutation.ts';
 import { SystemModel } from '../../search/explorer/systemModel.ts';
 import { withoutInvariants } from '../../search/explorer/variant.ts';
 import { MISTAKES } from '../../services/lock/mistakes.ts';
@@ -14,7 +14,7 @@ import { type SteppedSystem, sourceText } from './system.ts';
 const HOSTS = ['a', 'b', 'c'];
 
 /** Two hosts come to hold the lock in a few steps; with the last one, none does any more. */
-const OFFERED = mistakesNamed(MISTAKES, [
+const OFFERED = mutationsNamed(MISTAKES, [
   'keeps the lock that it grants',
   'takes the lock back when its offer is accepted',
   'accepts its own epoch again',

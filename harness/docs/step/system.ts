@@ -1,6 +1,6 @@
 /** # What a page needs to know of a system to let a reader step it */
 import type { Packet } from '../../../spec/framework/environment.ts';
-import type { Source } from '../../search/campaign/sourcePlace.ts';
+import type { Source } from '../../search/campaign/sourceLocation.ts';
 import type { HostsModel } from './stepper.ts';
 
 /** Stands for the right rules. */

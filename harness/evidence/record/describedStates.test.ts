@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { runBatch } from '../../search/campaign/batch.ts';
-import { retell } from '../../search/campaign/retell.ts';
+import { explainFailure } from '../../search/campaign/explainFailure.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
 import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt, type System } from '../../system/system.ts';
@@ -11,7 +11,7 @@ function refused(system: System, level: Level = 'protocol') {
   const campaign = campaignAt(system, level);
   const { failure } = runBatch(campaign, { options: { steps: 20 }, seed: 1, runs: 50 });
   if (failure === undefined) throw new Error('nothing was refused');
-  return retell(campaign, failure);
+  return explainFailure(campaign, failure);
 }
 
 /** A dial that goes too far only if it begins at 1. The running host turns it by `turn`. */

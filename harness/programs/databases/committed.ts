@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import { deepFreeze } from '../../../spec/framework/support/deepFreeze.ts';
-import { type Count, errorKey } from '../../search/campaign/gaps.ts';
+import { type AddCount, errorKey } from '../../search/campaign/gaps.ts';
 import { formatQuery, type Queries, type ServerQuery } from './queries.ts';
 import {
   columnsOf,
@@ -166,7 +166,7 @@ export class Committed {
       .join('; ');
   }
 
-  countExercised(count: Count): void {
+  countExercised(count: AddCount): void {
     for (const [each, { results, hadRow, skipped, reason }] of this.#histories) {
       const { subject } = each;
       count('results', subject, results);

@@ -1,5 +1,5 @@
 /** # What a behaviour of `requests` has exercised. Requests that all fail in the same way have a serial order, too. */
-import { type Count, type Exercised, errorKey } from '../../search/campaign/gaps.ts';
+import { type AddCount, type ExerciseCounts, errorKey } from '../../search/campaign/gaps.ts';
 
 import type { AnyPrograms } from '../description.ts';
 import { overlap } from './orders.ts';
@@ -34,9 +34,13 @@ function problemOf({ reply, failure }: Exchange): string | undefined {
 export function countRequests(
   { requests, spec, invariants }: AnyPrograms,
   judge: RequestJudge,
-  count: Count,
+  count: AddCount,
 ): void {
-  const countSuccesses = (table: keyof Exercised, gap: string, all: readonly Exchange[]): void => {
+  const countSuccesses = (
+    table: keyof ExerciseCounts,
+    gap: string,
+    all: readonly Exchange[],
+  ): void => {
     const problems = all.flatMap((each) => problemOf(each) ?? []);
     count(table, gap, all.length - problems.length);
     for (const problem of problems) count('errors', errorKey(gap, problem), 1);

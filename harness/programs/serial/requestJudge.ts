@@ -1,6 +1,6 @@
 /** # Records what the clients of `requests` see, and ends a behaviour after their last response */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { Count } from '../../search/campaign/gaps.ts';
+import type { AddCount } from '../../search/campaign/gaps.ts';
 import type { Deployment } from '../deployment.ts';
 import type { AnyPrograms } from '../description.ts';
 import type { Summary } from '../judge.ts';
@@ -66,7 +66,7 @@ export class RequestJudge extends SpecJudge {
     return { ...super.summary(), testimony: { calls, undecided: 0 } };
   }
 
-  override countExercised(count: Count): void {
+  override countExercised(count: AddCount): void {
     super.countExercised(count);
     countRequests(this.#description, this, count);
   }

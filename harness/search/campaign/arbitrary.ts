@@ -1,9 +1,9 @@
 /**
- * # Arbitraries of any copy of fast-check
+ * # Arbitraries from any copy of fast-check
  *
- * This package always runs with its own fast-check, version 4. A project may have another copy, of version
- * 3, 4 or 5, whose classes are not the same to the compiler. What these versions have in common is described
- * here, so that arbitraries go from either copy to the other.
+ * This package always runs with its own fast-check, version 4. A project may have another copy, of version 3, 4 or 5,
+ * whose classes the compiler treats as different types. This module describes the interface that these versions share,
+ * so that arbitraries can be passed between the copies.
  */
 import fc from 'fast-check';
 
@@ -19,7 +19,7 @@ export interface Arbitrary<T> {
   chain<U>(chainer: (value: T) => Arbitrary<U>): Arbitrary<U>;
 }
 
-/** An arbitrary of this package for a project's fast-check. Version 3 demands two more methods. */
+/** An arbitrary from this package that works with a project's fast-check. Version 3 requires two more methods. */
 export interface PortableArbitrary<T> extends Arbitrary<T> {
   filter<U extends T>(refinement: (value: T) => value is U): PortableArbitrary<U>;
   filter(predicate: (value: T) => boolean): PortableArbitrary<T>;
@@ -30,23 +30,23 @@ export interface PortableArbitrary<T> extends Arbitrary<T> {
 }
 
 export function portable<T>(arbitrary: Arbitrary<T>): PortableArbitrary<T> {
-  const own = ownArbitrary(arbitrary);
-  return Object.assign(new OfOtherCopy(own), {
-    filter: (predicate: (value: T) => boolean) => portable(own.filter(predicate)),
+  const local = toLocalArbitrary(arbitrary);
+  return Object.assign(new ArbitraryAdapter(local), {
+    filter: (predicate: (value: T) => boolean) => portable(local.filter(predicate)),
     map: <U>(mapper: (value: T) => U, unmapper?: (value: unknown) => T) =>
-      portable(own.map(mapper, unmapper)),
+      portable(local.map(mapper, unmapper)),
     chain: <U>(chainer: (value: T) => Arbitrary<U>) =>
-      portable(own.chain((value) => ownArbitrary(chainer(value)))),
-    noShrink: () => portable(fc.noShrink(own)),
-    noBias: () => portable(fc.noBias(own)),
+      portable(local.chain((value) => toLocalArbitrary(chainer(value)))),
+    noShrink: () => portable(fc.noShrink(local)),
+    noBias: () => portable(fc.noBias(local)),
   });
 }
 
-/** The same arbitrary for functions of this package's own fast-check. It draws the same values. */
-export const ownArbitrary = <T>(arbitrary: Arbitrary<T>): fc.Arbitrary<T> =>
-  arbitrary instanceof fc.Arbitrary ? arbitrary : new OfOtherCopy(arbitrary);
+/** Adapts an arbitrary to this package's fast-check. The result generates the same values. */
+export const toLocalArbitrary = <T>(arbitrary: Arbitrary<T>): fc.Arbitrary<T> =>
+  arbitrary instanceof fc.Arbitrary ? arbitrary : new ArbitraryAdapter(arbitrary);
 
-class OfOtherCopy<T> extends fc.Arbitrary<T> {
+class ArbitraryAdapter<T> extends fc.Arbitrary<T> {
   readonly #arbitrary: Arbitrary<T>;
 
   constructor(arbitrary: Arbitrary<T>) {
@@ -67,7 +67,7 @@ class OfOtherCopy<T> extends fc.Arbitrary<T> {
   }
 }
 
-/** An integer as version 3 has it: its digits of 32 bits, the highest first. */
+/** A big integer in the format of version 3: 32-bit digits, highest first. */
 interface ArrayInt {
   readonly sign: 1 | -1;
   readonly data: readonly number[];
@@ -76,7 +76,7 @@ interface ArrayInt {
 const toBigInt = ({ sign, data }: ArrayInt): bigint =>
   BigInt(sign) * data.reduce((sum, digit) => (sum << 32n) + BigInt(digit), 0n);
 
-/** Version 3 draws doubles with `nextArrayInt`, which version 4 no longer has. Its integers have 64 bits. */
+/** Adds `nextArrayInt`, which version 3 uses to generate doubles and version 4 lacks. Supports 64-bit integers. */
 function withArrayInts(random: fc.Random): fc.Random {
   if ('nextArrayInt' in random) return random;
   const clone = random.clone.bind(random);
@@ -84,10 +84,10 @@ function withArrayInts(random: fc.Random): fc.Random {
     clone: () => withArrayInts(clone()),
     nextArrayInt(min: ArrayInt, max: ArrayInt): ArrayInt {
       const value = random.nextBigInt(toBigInt(min), toBigInt(max));
-      const size = value < 0n ? -value : value;
+      const magnitude = value < 0n ? -value : value;
       return {
         sign: value < 0n ? -1 : 1,
-        data: [Number(size >> 32n), Number(size & 0xffff_ffffn)],
+        data: [Number(magnitude >> 32n), Number(magnitude & 0xffff_ffffn)],
       };
     },
   });

@@ -1,93 +1,89 @@
 /**
  * # A batch of behaviours
  *
- * The unit of work of a campaign: a number of behaviours drawn from one seed, run one after the
- * other on one core. fast-check draws the shape of each behaviour. One that fails is written down as
- * a schedule and cut to the events that matter, in the simplest configuration.
+ * A campaign's unit of work: a number of behaviours generated from one seed and run sequentially on one core.
+ * fast-check generates the test case of each behaviour. A failing behaviour is recorded as a schedule and shrunk to the
+ * relevant events, in the simplest configuration.
  */
 
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { isEndless, PATIENCE_AGAIN_MS } from '../../simulation/endless.ts';
-import type { Behaviours, Outcome } from './behaviour.ts';
-import { addCounts, type Coverage, cover, noCoverage } from './coverage.ts';
-import { differenceIn, refuse } from './determinism.ts';
-import { describeRefusal, type Failure, nameOfRefusal } from './failure.ts';
-import { addExercised, type Exercised } from './gaps.ts';
-import type { Reached } from './guide.ts';
+import type { BehaviourOutcome, Behaviours } from './behaviour.ts';
+import type { NewCoverage } from './corpusGuide.ts';
+import { addCounts, addCoverage, type Coverage, emptyCoverage } from './coverage.ts';
+import { determinismViolation, findNondeterminism } from './determinism.ts';
+import { type CampaignFailure, serialiseViolation, violationKey } from './failure.ts';
+import { addExercised, type ExerciseCounts } from './gaps.ts';
 import { type SearchRequest, search, unlessStopped } from './search.ts';
 import type { AnyCampaignService, TestCase } from './services.ts';
-import { behavioursIn, shrinkAll, simplify, timeLimit } from './shrink.ts';
+import { behavioursIfValid, shrinkAll, simplify, timeLimit } from './shrink.ts';
 
-type Stop = Pick<AbortSignal, 'aborted'>;
+type StopSignal = Pick<AbortSignal, 'aborted'>;
 
 export interface BatchRequest extends SearchRequest {
   /**
-   * Refusals that were found before, by {@link nameOfRefusal}. With it, the batch goes on after a
-   * refusal, and writes down one behaviour for each that is not known yet.
+   * Violations found earlier, by {@link violationKey}. If set, the batch continues after a violation and records one
+   * counterexample for each new one.
    */
   readonly known?: readonly string[] | undefined;
   /**
-   * Ends the batch at once. It still gives what it saw; a behaviour that was not over is left out.
-   * A refused behaviour is then given as it is, without more shrinking, unless `shrinkSignal` is
-   * given: then that one ends the shrinking.
+   * Stops the batch immediately. The results so far are returned, without the unfinished behaviour. Also stops
+   * shrinking, unless `shrinkSignal` is set to control that separately.
    */
-  readonly signal?: Stop;
-  readonly shrinkSignal?: Stop;
-  /** Told after each behaviour what the batch has seen so far. */
-  readonly onBehaviour?: (tally: Tally) => void;
+  readonly signal?: StopSignal;
+  readonly shrinkSignal?: StopSignal;
+  /** Called after each behaviour with the totals so far. */
+  readonly onBehaviour?: (tally: CampaignTally) => void;
   /**
-   * Told when a behaviour was refused, and then while it is shrunk, how many events it still has; 0
-   * when that is over.
+   * Called with the number of events in a counterexample when it is found and as it shrinks, and with 0 when shrinking
+   * is done.
    */
   readonly onShrink?: (events: number) => void;
-  /** Called before and after a refused behaviour is shrunk, with the result in case the batch is killed. */
+  /** Called before and after a counterexample is shrunk, with the result to use if the batch is killed. */
   readonly onInterim?: (result: BatchResult) => void;
 }
 
-/**
- * What a batch saw. Plain data: it crosses from thread to thread, and sums up with others of its
- * kind.
- */
-export interface Tally extends Coverage {
-  /** Different behaviours: one that was run twice counts once, and so does what happened in it. */
+/** Statistics of one or more batches. Plain data, so that it can be sent between threads and summed. */
+export interface CampaignTally extends Coverage {
+  /** Distinct behaviours. A behaviour that was run twice is counted once, here and in the other fields. */
   behaviours: number;
   steps: number;
-  /** How much was checked at each boundary that has to be checked. */
+  /** The number of checks at each required boundary. */
   readonly checked: Record<string, number>;
   /** Single steps from arbitrary states. */
   anyStateSteps: number;
   specSteps: number;
   messages: number;
   packets: number;
-  /** Behaviours that were run twice to see whether they come out the same. */
+  /** Behaviours that were run twice to check determinism. */
   repeated: number;
-  /** Requests that were compared by what the hosts run. */
+  /** Requests checked against the application that the hosts run (B6). */
   requests: number;
-  /** Calls of clients whose answers were compared, of how many behaviours. */
+  /** Client calls whose replies were checked (B7), and the number of histories they belong to. */
   calls: number;
   histories: number;
-  /** Behaviours in which the clients' history was checked without a verdict. */
+  /** Behaviours whose client history check was inconclusive. */
   unclear: number;
-  /** Behaviours in which progress was promised and came in time, or was given up on. */
+  /** Liveness checks that passed (`kept`) or were abandoned (`undecided`). */
   kept: number;
   undecided: number;
   /** Only for described programs. */
-  exercised?: Exercised;
+  exercised?: ExerciseCounts;
 }
 
 export interface BatchResult {
-  readonly tally: Tally;
-  readonly failure: Failure | undefined;
-  /** Behaviours that were refused for other reasons, if the batch went on. */
-  readonly others?: readonly Failure[] | undefined;
-  readonly reached?: readonly Reached[] | undefined;
+  readonly tally: CampaignTally;
+  readonly failure: CampaignFailure | undefined;
+  /** Counterexamples for other violations, if the batch continued after the first. */
+  readonly others?: readonly CampaignFailure[] | undefined;
+  readonly reached?: readonly NewCoverage[] | undefined;
 }
 
-/** How long a refused behaviour is shrunk at most, in seconds. Only on a very busy machine does it take so long. */
-const SHRINKING_SECONDS = 300;
+/** Time limit for shrinking a counterexample. It is reached only on a very busy machine. */
+const MAX_SHRINK_SECONDS = 300;
 
-/** The fields of a tally that are numbers. */
-const ZEROS = {
+/** The numeric fields of a tally. */
+const ZERO_COUNTS = {
   behaviours: 0,
   steps: 0,
   anyStateSteps: 0,
@@ -103,37 +99,43 @@ const ZEROS = {
   undecided: 0,
 };
 
-export const emptyTally = (): Tally => ({ ...ZEROS, checked: {}, ...noCoverage() });
+export const emptyTally = (): CampaignTally => ({
+  ...ZERO_COUNTS,
+  checked: {},
+  ...emptyCoverage(),
+});
 
 export function runBatch(service: AnyCampaignService, request: BatchRequest): BatchResult {
   const { onShrink } = request;
   const tally = emptyTally();
   const known = request.known && new Set(request.known);
-  const failures: Failure[] = [];
-  const reached: Reached[] = [];
-  const resultWith = ([failure, ...others]: readonly Failure[]): BatchResult => ({
+  const failures: CampaignFailure[] = [];
+  const reached: NewCoverage[] = [];
+  const resultWith = ([failure, ...others]: readonly CampaignFailure[]): BatchResult => ({
     tally,
     failure,
     others,
     ...(request.again && { reached }),
   });
-  for (const { shape, outcome, repeated, failed, never, reached: cells } of search(
+  for (const { shape: testCase, outcome, repeated, failed, never, reached: cells } of search(
     service,
     request,
   )) {
     tally.behaviours++;
     if (repeated) tally.repeated++;
-    count(tally, outcome, never);
+    addOutcome(tally, outcome, never);
     request.onBehaviour?.(tally);
     if (!failed) {
-      if (cells !== undefined && cells.length > 0) reached.push({ shape, cells });
+      if (cells !== undefined && cells.length > 0) reached.push({ shape: testCase, cells });
       continue;
     }
-    const name = nameOfRefusal(outcome.refusal);
+    const name = violationKey(outcome.refusal);
     if (known?.has(name)) continue;
-    request.onInterim?.(resultWith([...failures, unshrunk(service, shape, outcome, true)]));
+    request.onInterim?.(
+      resultWith([...failures, unshrunkFailure(service, testCase, outcome, true)]),
+    );
     onShrink?.(outcome.seen.steps);
-    const failure = writeFailure(service, shape, request, outcome.refusal);
+    const failure = shrinkFailure(service, testCase, request, outcome.refusal);
     onShrink?.(0);
     if (failure !== undefined) failures.push(failure);
     request.onInterim?.(resultWith(failures));
@@ -144,116 +146,135 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
   return resultWith(failures);
 }
 
-/** A failure as it was found: its plan leads to it. */
-const unshrunk = (
+/** Builds a failure without a schedule; its plan reproduces it. */
+const unshrunkFailure = (
   { name, level, programs }: AnyCampaignService,
   { config, plan }: TestCase<unknown>,
-  { refusal, seen }: Outcome,
+  { refusal, seen }: BehaviourOutcome,
   endedEarly: boolean,
-): Failure => ({
+): CampaignFailure => ({
   ...{ version: 1, service: name, level, config, plan },
   ...(programs && { world: programs.world }),
-  refusal: refusal ? describeRefusal(refusal) : refuse('two runs were not the same'),
+  refusal: refusal
+    ? serialiseViolation(refusal)
+    : determinismViolation('two runs were not the same'),
   length: seen.steps,
   ...(endedEarly && { endedEarly }),
 });
 
 /**
- * Writes down why a shape fails, as briefly as can be. Gives nothing where a step only seemed not to
- * end, on a machine that had no time for it.
+ * Shrinks a failing test case to a minimal failure. Returns `undefined` if a step had timed out only because the
+ * machine was busy.
  */
-function writeFailure(
+function shrinkFailure(
   service: AnyCampaignService,
-  shape: TestCase<unknown>,
-  { onShrink, patience: first, ...request }: BatchRequest,
-  refused: BoundaryViolation | undefined,
-): Failure | undefined {
-  const { config, plan } = shape;
+  testCase: TestCase<unknown>,
+  { onShrink, patience: searchTimeoutMs, ...request }: BatchRequest,
+  violation: BoundaryViolation | undefined,
+): CampaignFailure | undefined {
+  const { config, plan } = testCase;
   const behaviours = service.behaviours(config);
   const signal = request.shrinkSignal ?? request.signal;
-  const patience = first && Math.min(first, PATIENCE_AGAIN_MS);
-  const wasEndless = isEndless(refused?.clause);
-  const lasting = lastingBeside(signal);
+  const stepTimeoutMs = searchTimeoutMs && Math.min(searchTimeoutMs, PATIENCE_AGAIN_MS);
+  const wasEndless = isEndless(violation?.clause);
+  const heartbeat = heartbeatOf(signal);
   const { name, level, programs } = service;
   const common = { version: 1, service: name, level, config, plan } as const;
   if (programs !== undefined) {
-    const limit = timeLimit(SHRINKING_SECONDS, signal);
-    const shrunk = programs.shrink(shape, { signal: limit, lasting, onShrink });
+    const limit = timeLimit(MAX_SHRINK_SECONDS, signal);
+    const shrunk = programs.shrink(testCase, { signal: limit, lasting: heartbeat, onShrink });
     return { ...common, world: programs.world, ...shrunk };
   }
-  const found = behaviours.run(plan, { schedule: true, signal: lasting, patience });
-  const { refusal, schedule, seen, anyState } = found;
+  const outcome = behaviours.run(plan, {
+    schedule: true,
+    signal: heartbeat,
+    patience: stepTimeoutMs,
+  });
+  const { refusal, schedule, seen, anyState } = outcome;
   if (wasEndless && refusal === undefined) return undefined;
-  const difference = wasEndless ? undefined : differenceIn(behaviours, plan, lasting);
+  const difference = wasEndless ? undefined : findNondeterminism(behaviours, plan, heartbeat);
   if (difference !== undefined || refusal === undefined || schedule === undefined) {
-    const again = difference ?? refuse('two runs were not the same, but more runs were');
-    return { ...common, refusal: again, length: seen.steps };
+    const nondeterminism =
+      difference ?? determinismViolation('two runs were not the same, but more runs were');
+    return { ...common, refusal: nondeterminism, length: seen.steps };
   }
   if (anyState) {
-    return { ...common, foundIn: config, ...simplestStep(service, shape, refusal), length: 1 };
+    return { ...common, foundIn: config, ...simplestStep(service, testCase, refusal), length: 1 };
   }
-  // A replay that was stopped has shown nothing.
-  const stopped = { ...found, refusal: undefined };
+  // An aborted replay counts as having no violation.
+  const stopped = { ...outcome, refusal: undefined };
   const stoppable = {
     ...service,
     behaviours: (simpler: unknown): Behaviours => {
       const behaviours = service.behaviours(simpler);
       return {
         ...behaviours,
-        run: (plan, keep) =>
-          unlessStopped(() => behaviours.run(plan, { ...keep, signal, patience })) ?? stopped,
-        replay: (shorter, keep) =>
-          unlessStopped(() => behaviours.replay(shorter, { ...keep, signal, patience })) ?? stopped,
+        run: (plan, options) =>
+          unlessStopped(() => behaviours.run(plan, { ...options, signal, patience: stepTimeoutMs }))
+          ?? stopped,
+        replay: (shorter, options) =>
+          unlessStopped(() =>
+            behaviours.replay(shorter, { ...options, signal, patience: stepTimeoutMs }),
+          ) ?? stopped,
       };
     },
   };
-  const limit = timeLimit(SHRINKING_SECONDS, signal);
-  const short = shrinkAll(stoppable, shape, schedule, refusal, limit, onShrink);
-  const final = short.outcome.refusal;
-  // A schedule cannot always go on to the refusal that the plan led to; then the plan alone must
-  // do.
+  const limit = timeLimit(MAX_SHRINK_SECONDS, signal);
+  const shrunk = shrinkAll(stoppable, testCase, schedule, refusal, limit, onShrink);
+  const final = shrunk.outcome.refusal;
+  // A schedule cannot always reproduce the violation that the plan led to. Fall back to the plan alone.
   if (final === undefined) {
-    return unshrunk(service, shape, found, signal?.aborted === true);
+    return unshrunkFailure(service, testCase, outcome, signal?.aborted === true);
   }
   return {
     ...common,
-    config: short.config,
+    config: shrunk.config,
     foundIn: config,
-    schedule: short.schedule,
-    refusal: describeRefusal(final),
-    length: short.schedule.events.length,
-    ...(short.endedEarly && { endedEarly: true }),
+    schedule: shrunk.schedule,
+    refusal: serialiseViolation(final),
+    length: shrunk.schedule.events.length,
+    ...(shrunk.endedEarly && { endedEarly: true }),
   };
 }
 
-/** For work that has to be done in any case. A look at the signal shows that the batch goes on. */
-const lastingBeside = (signal: Stop | undefined): Stop => ({
+/**
+ * Returns a signal that never aborts, for work that must finish. It still polls `signal`, which is the batch's
+ * heartbeat.
+ */
+const heartbeatOf = (signal: StopSignal | undefined): StopSignal => ({
   get aborted() {
     signal?.aborted;
     return false;
   },
 });
 
-/** The simplest configuration in which the same single step from an arbitrary state is refused. */
+/** Finds the simplest configuration in which a single step from an arbitrary state violates the same clause. */
 function simplestStep(
   service: AnyCampaignService,
   { config, plan }: TestCase<unknown>,
-  wanted: BoundaryViolation,
-): Pick<Failure, 'config' | 'plan' | 'refusal'> {
-  // What would come after the step does not matter.
+  target: BoundaryViolation,
+): Pick<CampaignFailure, 'config' | 'plan' | 'refusal'> {
+  // The behaviour after that step is irrelevant.
   const onlyStep = { ...plan, steps: 0 };
-  let refusal = wanted;
+  let refusal = target;
   const simple = simplify(config, service.usual ?? config, (simpler) => {
-    const found = behavioursIn(service, simpler)?.run(onlyStep);
-    if (!found?.anyState || found.refusal?.clause !== wanted.clause) return false;
-    refusal = found.refusal;
+    const outcome = behavioursIfValid(service, simpler)?.run(onlyStep);
+    if (!outcome?.anyState || outcome.refusal?.clause !== target.clause) return false;
+    refusal = outcome.refusal;
     return true;
   });
-  return { config: simple, plan: onlyStep, refusal: describeRefusal(refusal) };
+  return { config: simple, plan: onlyStep, refusal: serialiseViolation(refusal) };
 }
 
-/** What cannot happen in a configuration is not counted as not having happened. */
-function count(tally: Tally, outcome: Outcome, never: readonly string[]): void {
+/**
+ * Adds one behaviour to the tally. `never` lists items that are impossible in its configuration and so are not reported
+ * as missed.
+ */
+function addOutcome(
+  tally: CampaignTally,
+  outcome: BehaviourOutcome,
+  never: readonly string[],
+): void {
   const { seen, promise, testimony } = outcome;
   addCounts(tally.checked, outcome.checked ?? {});
   if (outcome.exercised) tally.exercised = addExercised(tally.exercised ?? {}, outcome.exercised);
@@ -266,17 +287,21 @@ function count(tally: Tally, outcome: Outcome, never: readonly string[]): void {
     tally.calls += testimony.calls;
     if (testimony.undecided > 0) tally.unclear++;
   }
-  const { faults, refused, clauses } = outcome;
+  const { faults, refused: violation, clauses } = outcome;
   const sometimes = Object.fromEntries(
     Object.entries(outcome.sometimes).map(([name, happened]) => [name, happened ? 1 : 0]),
   );
-  cover(tally, { actions: seen.actions, refused, clauses, faults, sometimes }, never);
+  addCoverage(
+    tally,
+    { actions: seen.actions, refused: violation, clauses, faults, sometimes },
+    never,
+  );
 }
 
-/** Adds what another batch saw. */
-export function addTally(into: Tally, from: Tally): void {
-  for (const key of Object.keys(ZEROS) as (keyof typeof ZEROS)[]) into[key] += from[key];
+export function addTally(into: CampaignTally, from: CampaignTally): void {
+  for (const key of Object.keys(ZERO_COUNTS) as (keyof typeof ZERO_COUNTS)[])
+    into[key] += from[key];
   addCounts(into.checked, from.checked);
   if (from.exercised) into.exercised = addExercised(into.exercised ?? {}, from.exercised);
-  cover(into, from);
+  addCoverage(into, from);
 }

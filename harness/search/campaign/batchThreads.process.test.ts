@@ -4,10 +4,10 @@ import { beforeAll, expect, test } from 'vitest';
 import { testFolder } from '../../testing/testFolder.ts';
 import { StopFlag } from './stopFlag.ts';
 
-/** Compiled, as threads are. */
+/** Worker threads run the compiled code. */
 const DIST = new URL('../../../dist/harness/', import.meta.url);
 
-/** Hosts that count to two, and then look for ever for the next number. */
+/** A system whose hosts count to two and then loop forever. */
 const COUNTING = `
 import { defineSystem } from '${new URL('index.js', DIST).href}';
 export default defineSystem({
@@ -22,11 +22,11 @@ export default defineSystem({
     },
   },
   on: {},
-  invariants: { 'nobody counts to three': ({ hosts }) => hosts.every((h) => h.state.count < 3) },
+  invariants: { 'no host counts to three': ({ hosts }) => hosts.every((h) => h.state.count < 3) },
 });
 `;
 
-const HANGS = { batch: 1_000, batchAtEnd: 500, carefulBatch: 60_000, step: 100 };
+const TIMEOUTS = { batch: 1_000, batchAtEnd: 500, carefulBatch: 60_000, step: 100 };
 
 const folder = testFolder();
 let module = '';
@@ -35,12 +35,16 @@ beforeAll(() => {
   writeFileSync(module, COUNTING);
 });
 
-async function run(interrupt: { readonly aborted: boolean }, hangs: typeof HANGS, system = module) {
+async function run(
+  interrupt: { readonly aborted: boolean },
+  timeouts: typeof TIMEOUTS,
+  system = module,
+) {
   const { BatchThreads } = (await import(
     new URL('search/campaign/batchThreads.js', DIST).href
   )) as typeof import('./batchThreads.ts');
   const [search, shrinking] = [new StopFlag(), new StopFlag()];
-  const threads = new BatchThreads(1, { search, shrinking, interrupt }, hangs);
+  const threads = new BatchThreads(1, { search, shrinking, interrupt }, timeouts);
   try {
     return await threads.run({ system, level: 'protocol', options: {}, seed: 1, runs: 5 });
   } finally {
@@ -48,18 +52,18 @@ async function run(interrupt: { readonly aborted: boolean }, hangs: typeof HANGS
   }
 }
 
-test('a step that never ends is refused', async () => {
-  const { failure, tally } = await run({ aborted: false }, HANGS);
+test('reports a non-terminating step as a violation', async () => {
+  const { failure, tally } = await run({ aborted: false }, TIMEOUTS);
   expect(failure?.refusal.message).toContain('refuses step 2, a count\n  ✗ a step ends\n');
   expect(tally.behaviours).toBe(1);
 });
 
-test('a thread that hangs is not waited for after an interrupt', async () => {
-  const { tally } = await run({ aborted: true }, { ...HANGS, batch: 60_000 });
+test('does not wait for a hung thread after an interrupt', async () => {
+  const { tally } = await run({ aborted: true }, { ...TIMEOUTS, batch: 60_000 });
   expect(tally.behaviours).toBe(0);
 });
 
-test('a loop in `initial` is reported', async () => {
+test('reports an infinite loop in `initial`', async () => {
   const system = join(folder, 'initial.mjs');
   writeFileSync(
     system,
@@ -68,6 +72,6 @@ test('a loop in `initial` is reported', async () => {
       '({ choose }) => { if (choose([false, true])) for (;;); return { count: 0 }; }',
     ),
   );
-  const hangs = { ...HANGS, batch: 200, carefulBatch: 200 };
-  await expect(run({ aborted: false }, hangs, system)).rejects.toThrow('such as `initial`');
+  const timeouts = { ...TIMEOUTS, batch: 200, carefulBatch: 200 };
+  await expect(run({ aborted: false }, timeouts, system)).rejects.toThrow('such as `initial`');
 });

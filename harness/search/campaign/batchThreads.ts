@@ -1,55 +1,58 @@
-/** # Batches on the cores of this machine, a thread each */
+/** # Runs batches on this machine, one thread per batch */
 import { MessageChannel } from 'node:worker_threads';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { PATIENCE_AGAIN_MS, PATIENCE_MS } from '../../simulation/endless.ts';
 import { Watchdog } from '../../simulation/watchdog.ts';
 import { type BatchResult, emptyTally } from './batch.ts';
 import type {
-  BatchOrder,
+  BatchJob,
   BatchProgress,
   BatchRunner,
-  BatchStop,
+  BatchStopSignals,
   OnInterim,
 } from './batchRunner.ts';
 import { LiveCounts } from './liveCounts.ts';
 import { StopFlag } from './stopFlag.ts';
 import { ThreadPool } from './threadPool.ts';
-import type { Order } from './worker.ts';
+import type { BatchWorkerJob } from './worker.ts';
 
-/** For how many milliseconds a thread may compute or be blocked without progress; see {@link Watchdog}. */
-export const HANGS = {
+/** How long a thread may compute or block without progress, in milliseconds; see {@link Watchdog}. */
+export const HANG_TIMEOUTS = {
   /**
-   * A batch looks at its signals thousands of times in a second. One that has not done so for so long
-   * hangs in a single step.
+   * A batch polls its signals thousands of times a second. If it has not done so for this long, it is stuck in a single
+   * step.
    */
   batch: 10_000,
-  /** The same when the campaign is to end: it waits no longer for a batch that hangs. */
+  /** Replaces `batch` once the campaign is stopping. */
   batchAtEnd: 2_000,
-  /** The same where steps that hang are refused, as those of programs always are: what hangs then is no step. */
+  /**
+   * Replaces `batch` when steps have their own timeout, as those of programs always do. A hang is then outside any
+   * step.
+   */
   carefulBatch: 60_000,
-  /** How long a step may take where they are. */
+  /** The timeout of a single step, when one is used. */
   step: 2 * PATIENCE_MS,
 };
 
-const LOOK_MS = 250;
-/** For how long a batch is waited for after an interrupt, in wall time: a user is waiting, too. */
+const POLL_MS = 250;
+/** How long to wait for a batch after an interrupt. Measured in wall time, because a user is waiting. */
 const INTERRUPT_MS = 500;
 
 export class BatchThreads implements BatchRunner {
   readonly atOnce: number;
   readonly threads: number;
-  readonly #pool: ThreadPool<Order, BatchResult>;
-  readonly #stop: BatchStop;
-  readonly #hangs: typeof HANGS;
-  readonly #flags: Pick<Order, 'stop' | 'stopShrinking'>;
-  /** How long a step may take, in milliseconds, once one has never ended. */
-  #patience: number | undefined;
-  /** The counts of running batches, and those that no batch uses. */
+  readonly #pool: ThreadPool<BatchWorkerJob, BatchResult>;
+  readonly #stop: BatchStopSignals;
+  readonly #timeouts: typeof HANG_TIMEOUTS;
+  readonly #flags: Pick<BatchWorkerJob, 'stop' | 'stopShrinking'>;
+  /** Set once a batch has hung; later batches run with this timeout. */
+  #stepTimeoutMs: number | undefined;
+  /** The counters of running batches, and a free list. */
   readonly #running = new Set<LiveCounts>();
   readonly #unused: LiveCounts[];
 
-  constructor(threads: number, stop: BatchStop, hangs = HANGS) {
-    this.#hangs = hangs;
+  constructor(threads: number, stop: BatchStopSignals, timeouts = HANG_TIMEOUTS) {
+    this.#timeouts = timeouts;
     this.atOnce = threads;
     this.threads = threads;
     this.#pool = new ThreadPool({
@@ -62,23 +65,28 @@ export class BatchThreads implements BatchRunner {
   }
 
   /**
-   * A batch that hangs is run again, and the step that never ends is refused. Throws a UsageError that
-   * names the seed if the batch hangs elsewhere.
+   * Runs a batch. If it hangs, reruns it to report the non-terminating step as a violation. Throws a UsageError with
+   * the seed if it hangs outside a step.
    */
-  async run(order: BatchOrder, onInterim?: OnInterim): Promise<BatchResult> {
+  async run(job: BatchJob, onInterim?: OnInterim): Promise<BatchResult> {
     const counts = this.#unused.pop() ?? new LiveCounts();
     this.#running.add(counts);
     try {
-      const given = { ...order, ...this.#flags, patience: this.#patience, live: counts.shared };
-      const ofPrograms = order.level === 'program';
-      let result = await this.#attempt(given, counts, ofPrograms, onInterim);
-      if (!ofPrograms) result ??= await this.#findEndlessStep(given, counts, onInterim);
+      const workerJob = {
+        ...job,
+        ...this.#flags,
+        patience: this.#stepTimeoutMs,
+        live: counts.shared,
+      };
+      const isProgramLevel = job.level === 'program';
+      let result = await this.#attempt(workerJob, counts, isProgramLevel, onInterim);
+      if (!isProgramLevel) result ??= await this.#findEndlessStep(workerJob, counts, onInterim);
       if (result !== undefined) return result;
-      const where = ofPrograms
+      const where = isProgramLevel
         ? 'the functions of the description'
-        : 'what is done before the first step, such as `initial`';
+        : 'the code that runs before the first step, such as `initial`';
       throw new UsageError(
-        `${order.system}: behaviour ${counts.behaviours + 1} from batch seed ${order.seed} never ends; look `
+        `${job.system}: behaviour ${counts.behaviours + 1} from batch seed ${job.seed} never ends; look `
           + `for a loop that never ends in ${where}`,
       );
     } finally {
@@ -90,32 +98,32 @@ export class BatchThreads implements BatchRunner {
 
   /** Runs a batch that hung again, with a timeout for each step. */
   async #findEndlessStep(
-    order: Order,
+    job: BatchWorkerJob,
     counts: LiveCounts,
     onInterim?: OnInterim,
   ): Promise<BatchResult | undefined> {
-    // Where the time is over, up to the behaviour that hung and no further.
-    const runs = this.#stop.search.aborted ? counts.behaviours + 1 : order.runs;
+    // If time is up, run only as far as the behaviour that hung.
+    const runs = this.#stop.search.aborted ? counts.behaviours + 1 : job.runs;
     counts.clear();
-    const careful = { ...order, runs, stop: new StopFlag().shared, patience: this.#hangs.step };
-    const found = await this.#attempt(careful, counts, true, onInterim);
-    this.#patience = Math.min(PATIENCE_AGAIN_MS, this.#hangs.step);
-    return found;
+    const timedJob = { ...job, runs, stop: new StopFlag().shared, patience: this.#timeouts.step };
+    const result = await this.#attempt(timedJob, counts, true, onInterim);
+    this.#stepTimeoutMs = Math.min(PATIENCE_AGAIN_MS, this.#timeouts.step);
+    return result;
   }
 
   /**
-   * Returns undefined if the batch hangs, and ends its thread. After an interrupt it returns the latest interim result,
-   * unless the batch ends soon by itself.
+   * Runs a batch once. If it hangs, terminates its thread and returns `undefined`. After an interrupt, returns the
+   * latest interim result unless the batch finishes soon.
    */
   async #attempt(
-    order: Order,
+    job: BatchWorkerJob,
     counts: LiveCounts,
-    isCareful: boolean,
+    hasStepTimeout: boolean,
     onInterim?: OnInterim,
   ): Promise<BatchResult | undefined> {
     const { search, interrupt } = this.#stop;
-    const { batch, batchAtEnd, carefulBatch } = this.#hangs;
-    const end = new AbortController();
+    const { batch, batchAtEnd, carefulBatch } = this.#timeouts;
+    const controller = new AbortController();
     const watchdog = new Watchdog(counts);
     const { port1: results, port2: interim } = new MessageChannel();
     let latest: BatchResult = { tally: emptyTally(), failure: undefined };
@@ -125,24 +133,24 @@ export class BatchThreads implements BatchRunner {
     });
     let interruptedAt: number | undefined;
     const timer = setInterval(() => {
-      // To start a thread and load the system may take long, but it ends.
+      // Starting a thread and loading the system may be slow, but is not a hang.
       const isLoading = counts.looks === 0;
       if (interrupt?.aborted) {
         interruptedAt ??= performance.now();
         if (performance.now() - interruptedAt > (isLoading ? batchAtEnd : INTERRUPT_MS))
-          end.abort();
+          controller.abort();
       } else if (!isLoading) {
-        const limit = isCareful ? carefulBatch : search.aborted ? batchAtEnd : batch;
-        if (watchdog.stalledMs() > limit) end.abort();
+        const limit = hasStepTimeout ? carefulBatch : search.aborted ? batchAtEnd : batch;
+        if (watchdog.stalledMs() > limit) controller.abort();
       }
-    }, LOOK_MS);
+    }, POLL_MS);
     try {
-      const options = { signal: end.signal, transferList: [interim] };
-      return await this.#pool.run({ ...order, interim }, options);
+      const options = { signal: controller.signal, transferList: [interim] };
+      return await this.#pool.run({ ...job, interim }, options);
     } catch (error) {
-      // A terminal sends its Ctrl-C to the compiler's process, too, and that error must not cost a failure.
+      // Ctrl-C also reaches the compiler's process. The resulting error must not discard a failure already found.
       if (interrupt?.aborted) return latest;
-      if (!end.signal.aborted) throw error;
+      if (!controller.signal.aborted) throw error;
       return undefined;
     } finally {
       clearInterval(timer);
@@ -152,13 +160,13 @@ export class BatchThreads implements BatchRunner {
 
   progress(): BatchProgress {
     const counts = [...this.#running];
-    const sum = (of: 'behaviours' | 'steps'): number =>
-      counts.reduce((total, each) => total + each[of], 0);
-    const left = counts.map(({ events }) => events).filter((events) => events > 0);
+    const sum = (field: 'behaviours' | 'steps'): number =>
+      counts.reduce((total, each) => total + each[field], 0);
+    const eventCounts = counts.map(({ events }) => events).filter((events) => events > 0);
     return {
       behaviours: sum('behaviours'),
       steps: sum('steps'),
-      shrinking: left.length === 0 ? undefined : Math.min(...left),
+      shrinking: eventCounts.length === 0 ? undefined : Math.min(...eventCounts),
     };
   }
 

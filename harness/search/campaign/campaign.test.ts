@@ -15,31 +15,31 @@ import { legend } from '../../simulation/names.ts';
 import { addTally, emptyTally, runBatch } from './batch.ts';
 import { behavioursOf } from './behaviour.ts';
 import { Digest } from './behaviourRun.ts';
-import { type Failure, readFailureFile, writeFailureFile } from './failure.ts';
-import { headline, tell } from './report.ts';
+import { type CampaignFailure, readFailureFile, writeFailureFile } from './failure.ts';
+import { formatStepTable, headline } from './report.ts';
 import { anyService } from './services.ts';
 import { shrink } from './shrink.ts';
 
 const LOCK = serviceNamed('lock');
 
-/** The lock with hosts of another class, or otherwise changed. */
+/** The lock service with modifications, such as a different host class. */
 type LockSimulation = ReturnType<typeof lockHosts>;
-const lockWith = (change: (service: LockSimulation, shape: LockConfig) => LockSimulation) =>
+const lockWith = (change: (service: LockSimulation, config: LockConfig) => LockSimulation) =>
   anyService<LockConfig>({
     ...lockHostCampaign,
-    behaviours: (shape) => behavioursOf(change(lockHosts(shape), shape)),
+    behaviours: (config) => behavioursOf(change(lockHosts(config), config)),
   });
 
 /** Skips its successor once it has held the lock a few times. */
 class SkippingHost extends LockHost {
   override step(io: Io, wake: Wake): string {
-    const misled = { ...io, send: (_dst: string, bytes: Uint8Array) => io.send('a', bytes) };
-    const reader: Io = {
+    const redirected = { ...io, send: (_dst: string, bytes: Uint8Array) => io.send('a', bytes) };
+    const redirectedIo: Io = {
       receive: () => io.receive(),
       readClock: () => io.readClock(),
-      send: misled.send,
+      send: redirected.send,
     };
-    return super.step(this.epoch > 8 ? reader : io, wake);
+    return super.step(this.epoch > 8 ? redirectedIo : io, wake);
   }
 }
 
@@ -52,24 +52,24 @@ const skipping = lockWith((service, { retryPeriod, compatible, maxEpoch, hold })
 }));
 
 describe('a batch', () => {
-  test('sees the same for the same seed, and something else for another', () => {
+  test('has the same result for the same seed, and a different one for another seed', () => {
     const batch = (seed: number) => runBatch(LOCK, { options: { steps: 100 }, seed, runs: 20 });
     expect(batch(1)).toEqual(batch(1));
     expect(batch(1).tally.steps).not.toBe(batch(2).tally.steps);
   });
 
-  test('is green for the lock, and repeats a share of its behaviours', () => {
+  test('passes for the lock, and runs some behaviours twice', () => {
     const { tally, failure } = runBatch(LOCK, { options: { steps: 100 }, seed: 1, runs: 300 });
     expect(failure).toBeUndefined();
     expect(tally.repeated).toBeGreaterThan(0);
     expect(tally.behaviours).toBe(300);
-    // Those that were run twice count once.
+    // Behaviours that were run twice count once.
     expect(tally.sometimes['the lock went around the whole ring']).toBeLessThanOrEqual(300);
     expect(tally.kept + tally.undecided).toBeLessThanOrEqual(300);
     expect(tally.actions['accept']).toBeGreaterThan(1_000);
   });
 
-  test('of a service that is wrong from the beginning is refused before any step', () => {
+  test('reports a violation in the initial state before any step', () => {
     const wrong = lockWith((service) => ({
       ...service,
       refinement: { ...service.refinement, init: () => ({ failed: 'no host holds the lock' }) },
@@ -90,21 +90,21 @@ describe('a batch', () => {
     expect(Object.keys(tally.actions)).toEqual(['grant', 'accept', 'ignore', 'idle']);
   });
 
-  test('writes down a refused behaviour, shrunk to the events that matter', () => {
+  test('records a counterexample, shrunk to the relevant events', () => {
     const { failure } = runBatch(skipping, { options: { hosts: 3 }, seed: 5, runs: 50 });
     expect(failure?.refusal.boundary).toBe('B1');
     expect(failure?.refusal.clause).toBe('the host sends the packets that the protocol sends');
     expect(failure?.schedule?.events.length).toBeLessThanOrEqual(20);
     const config = failure?.config as LockConfig;
-    const again = skipping.behaviours(config).replay(failure?.schedule ?? NOTHING);
-    expect(again.refusal?.message).toBe(failure?.refusal.message);
+    const replayed = skipping.behaviours(config).replay(failure?.schedule ?? EMPTY_SCHEDULE);
+    expect(replayed.refusal?.message).toBe(failure?.refusal.message);
   });
 
-  test('stops in the middle of a behaviour, which is then left out', () => {
-    let looks = 0;
+  test('can be aborted in mid-behaviour, and omits that behaviour', () => {
+    let polls = 0;
     const signal = {
       get aborted() {
-        return ++looks > 2_000;
+        return ++polls > 2_000;
       },
     };
     const { tally, failure } = runBatch(LOCK, {
@@ -114,12 +114,12 @@ describe('a batch', () => {
       signal,
     });
     expect(failure).toBeUndefined();
-    expect(looks).toBeLessThan(2_500);
+    expect(polls).toBeLessThan(2_500);
     expect(tally.behaviours).toBeGreaterThan(0);
     expect(tally.steps).toBeLessThan(2_000);
   });
 
-  test('gives a refused behaviour even if there is no time to shrink it', () => {
+  test('returns a counterexample even if there is no time to shrink it', () => {
     let found = false;
     const signal = {
       get aborted() {
@@ -135,17 +135,17 @@ describe('a batch', () => {
     expect(failure?.length).toBeGreaterThan(20);
   });
 
-  test('shows it with as few hosts as it needs, and can run it as it was found, too', () => {
+  test('minimises the number of hosts, and keeps the original configuration', () => {
     const { failure } = runBatch(skipping, { options: { hosts: 7 }, seed: 2, runs: 50 });
-    const { config, foundIn, plan, refusal } = failure as Failure;
+    const { config, foundIn, plan, refusal } = failure as CampaignFailure;
     expect(config).toMatchObject({ hosts: 2, retryPeriod: 200, hold: 0 });
     expect(foundIn).toMatchObject({ hosts: 7 });
     expect(skipping.behaviours(foundIn).run(plan).refusal?.clause).toBe(refusal.clause);
   });
 
-  test('refuses a host whose behaviour depends on more than its inputs', () => {
+  test('reports a nondeterministic host', () => {
     let calls = 0;
-    const moody = lockWith((service) => ({
+    const nondeterministic = lockWith((service) => ({
       ...service,
       createHost: (me) => {
         const host = service.createHost(me);
@@ -154,12 +154,12 @@ describe('a batch', () => {
         return host;
       },
     }));
-    const { failure } = runBatch(moody, { options: { hosts: 3 }, seed: 1, runs: 300 });
+    const { failure } = runBatch(nondeterministic, { options: { hosts: 3 }, seed: 1, runs: 300 });
     expect(failure?.refusal.boundary).toBe('determinism');
     expect(failure?.refusal.message).toContain('the same seed leads to the same behaviour');
   });
 
-  test('takes a host that throws for a refused one, and a harness that throws for broken', () => {
+  test('reports an exception in a host as a violation, but rethrows one in the harness', () => {
     const throwing = lockWith((service) => ({
       ...service,
       createHost: (me) => {
@@ -181,7 +181,7 @@ describe('a batch', () => {
     expect(() => runBatch(broken, request)).toThrow('no harness');
   });
 
-  test('adds up with another', () => {
+  test('has a tally that can be added to another', () => {
     const batch = (seed: number) =>
       runBatch(LOCK, { options: { steps: 50 }, seed, runs: 10 }).tally;
     const sum = emptyTally();
@@ -194,23 +194,23 @@ describe('a batch', () => {
   });
 });
 
-const NOTHING = { events: [] };
+const EMPTY_SCHEDULE = { events: [] };
 
 describe('a schedule', () => {
-  test('leads through the very behaviour that it was written from', () => {
+  test('replays exactly the behaviour it was recorded from', () => {
     fc.assert(
       fc.property(lockHostCampaign.shapes({ steps: 200 }), ({ config, plan }) => {
         const behaviours = LOCK.behaviours(config);
         const found = behaviours.run(plan, { schedule: true, story: true });
-        const again = behaviours.replay(found.schedule ?? NOTHING, { story: true });
-        expect(again.story).toEqual(found.story);
-        expect(again.refusal).toBeUndefined();
+        const replayed = behaviours.replay(found.schedule ?? EMPTY_SCHEDULE, { story: true });
+        expect(replayed.story).toEqual(found.story);
+        expect(replayed.refusal).toBeUndefined();
       }),
       { numRuns: 50 },
     );
   });
 
-  test('leaves out events that make no sense', () => {
+  test('skips impossible events', () => {
     const behaviours = LOCK.behaviours({ ...CONFIG, hosts: 2 });
     const { seen, refusal } = behaviours.replay({
       events: [
@@ -236,33 +236,35 @@ const CONFIG: LockConfig = {
 test('a lost transfer that is never offered again shrinks to the grant that was lost', () => {
   const lock = lockHosts({ ...CONFIG, compatible: true });
   const { hosts } = lock.refinement.protocol;
-  const promise = everyHostTakes('accept', hosts, () => 10_000);
-  const service = { ...lock, expect: () => promise };
+  const livenessCheck = everyHostTakes('accept', hosts, () => 10_000);
+  const service = { ...lock, expect: () => livenessCheck };
   const behaviours = behavioursOf(service);
   const faults = { loss: 0.5, latency: 5 };
   const plan = { seed: 3, steps: 50, faults: { ...NO_FAULTS, ...faults } };
   const { schedule, refusal } = behaviours.run(plan, { schedule: true });
   expect(refusal?.boundary).toBe('liveness');
-  const short = shrink(behaviours, schedule ?? NOTHING, refusal as BoundaryViolation);
-  expect(short.schedule.events).toEqual([{ step: 'a', clock: 0 }]);
+  const shrunk = shrink(behaviours, schedule ?? EMPTY_SCHEDULE, refusal as BoundaryViolation);
+  expect(shrunk.schedule.events).toEqual([{ step: 'a', clock: 0 }]);
 });
 
-test('a headline tells what is not usual in a configuration', () => {
-  const config = { hosts: 3, clients: 1, parameters: { most: 9, wait: 5 } };
-  const failure = { service: 'sht', level: 'protocol', length: 2, config } as Failure;
-  expect(headline(failure, { hosts: 1, clients: 1, parameters: { most: 9, wait: 7 } })).toBe(
+test('a headline shows only the non-default parts of the configuration', () => {
+  const config = { hosts: 3, clients: 1, parameters: { max: 9, wait: 5 } };
+  const failure = { service: 'sht', level: 'protocol', length: 2, config } as CampaignFailure;
+  expect(headline(failure, { hosts: 1, clients: 1, parameters: { max: 9, wait: 7 } })).toBe(
     "A behaviour of sht's protocol in 2 events,"
-      + ' configured as {"hosts":3,"parameters":{"wait":5}} and otherwise as usual:',
+      + ' with the default configuration except {"hosts":3,"parameters":{"wait":5}}:',
   );
-  expect(headline(failure, failure.config)).toContain('in 2 events, configured as usual:');
+  expect(headline(failure, failure.config)).toContain(
+    'in 2 events, with the default configuration:',
+  );
   expect(headline({ ...failure, endedEarly: true })).toContain(
-    'in 2 events (shrinking ended early; a shorter one may exist), configured as',
+    'in 2 events (shrinking ended early; a shorter one may exist), with the configuration',
   );
 });
 
-describe('a story', () => {
-  test('tells each step: who, what, when, and what it stands for', () => {
-    const { story } = LOCK.behaviours(CONFIG).replay(
+describe('the step table', () => {
+  test('shows the host, action, clock, packets and specification state of each step', () => {
+    const { story: steps } = LOCK.behaviours(CONFIG).replay(
       {
         events: [
           { step: 'a', clock: 7 },
@@ -272,7 +274,7 @@ describe('a story', () => {
       { story: true },
     );
     expect(
-      tell(story)
+      formatStepTable(steps)
         .split('\n')
         .map((line) => line.trim().split(/ {2,}/)),
     ).toEqual([
@@ -283,9 +285,9 @@ describe('a story', () => {
   });
 });
 
-describe('the story of a refused behaviour', () => {
-  /** Any behaviour is refused when all laws are asked at its end. */
-  const doomed = behavioursOf({
+describe('the step table of a counterexample', () => {
+  /** The violation is found when all invariants are checked at the end of the behaviour. */
+  const failingAtEnd = behavioursOf({
     ...lockHosts(CONFIG),
     refinement: {
       ...lockHosts(CONFIG).refinement,
@@ -296,8 +298,8 @@ describe('the story of a refused behaviour', () => {
     },
   });
 
-  test('numbers steps of hosts as its refusal does, and ends with what was refused', () => {
-    const { story, refusal } = doomed.replay(
+  test('uses the same step numbers as the violation, and ends with the violating step', () => {
+    const { story: steps, refusal } = failingAtEnd.replay(
       {
         events: [
           { from: 'mallory', to: 'a', says: '00' },
@@ -308,7 +310,7 @@ describe('the story of a refused behaviour', () => {
       },
       { story: true },
     );
-    expect(story.map(({ step, host }) => [step, host])).toEqual([
+    expect(steps.map(({ step, host }) => [step, host])).toEqual([
       [undefined, 'mallory'],
       [0, 'a'],
       [undefined, 'mallory'],
@@ -316,11 +318,13 @@ describe('the story of a refused behaviour', () => {
       [2, 'the system'],
     ]);
     expect(refusal?.message).toContain('refuses step 2, the system is checked');
-    expect(tell(story).split('\n').at(-1)).toMatch(/^ *2 +the system is checked +✗ refused$/);
+    expect(formatStepTable(steps).split('\n').at(-1)).toMatch(
+      /^ *2 +the system is checked +✗ refused$/,
+    );
   });
 
-  test('gives the number of a refused packet of a stranger', () => {
-    const { story, refusal } = LOCK.behaviours(CONFIG).replay(
+  test('numbers a packet from a stranger if it is the violation', () => {
+    const { story: steps, refusal } = LOCK.behaviours(CONFIG).replay(
       {
         events: [
           { step: 'a', clock: 7 },
@@ -330,11 +334,11 @@ describe('the story of a refused behaviour', () => {
       { story: true },
     );
     expect(refusal?.message).toContain('refuses step 1, b sends');
-    expect(story.map(({ step }) => step)).toEqual([0, 1]);
+    expect(steps.map(({ step }) => step)).toEqual([0, 1]);
   });
 
-  test('says who is who', () => {
-    const { roles } = doomed.replay(
+  test('has a legend with the role of each participant', () => {
+    const { roles } = failingAtEnd.replay(
       {
         events: [
           { from: 'mallory', to: 'a', says: '00' },
@@ -349,13 +353,13 @@ describe('the story of a refused behaviour', () => {
   });
 });
 
-test('the digest tells steps apart by host, action, clock and every byte', () => {
+test('the digest distinguishes steps by host, action, clock and every byte', () => {
   const digest = (host: number, action: string, clock: number, byte: number): string => {
-    const found = new Digest();
+    const hash = new Digest();
     const bytes = Uint8Array.of(1, byte);
     const sends = [{ src: 'a', dst: 'b', msg: bytes }];
-    found.step({ host, action, packet: undefined, now: clock, step: { sends } });
-    return found.value;
+    hash.step({ host, action, packet: undefined, now: clock, step: { sends } });
+    return hash.value;
   };
   const all = [digest(0, 'x', 0, 0), digest(1, 'x', 0, 0), digest(0, 'y', 0, 0)];
   all.push(digest(0, 'x', 1, 0), digest(0, 'x', 0, 1));
@@ -372,10 +376,10 @@ describe('a failure file', () => {
     rmSync(folder, { recursive: true });
   });
 
-  test('holds what was written into it', () => {
+  test('round-trips, also with a BOM and CRLF line endings', () => {
     const { failure } = runBatch(skipping, { options: { hosts: 3 }, seed: 5, runs: 50 });
     const path = join(folder, 'good.json');
-    writeFailureFile(path, failure as Failure);
+    writeFailureFile(path, failure as CampaignFailure);
     expect(readFailureFile(path)).toEqual(failure);
     const text = readFileSync(path, 'utf8');
     writeFileSync(path, `\uFEFF${text.replaceAll('\n', '\r\n')}\r\n\r\n`);
@@ -384,12 +388,12 @@ describe('a failure file', () => {
 
   test.each([
     ['is missing', undefined, 'could not read the failure file'],
-    ['is no JSON', 'no JSON', 'it is not JSON'],
-    ['is something else', '{"version":1}', 'service'],
-    ['is of another version', '{"version":2}', 'of another version (2, not 1); replay it with'],
+    ['is not JSON', 'plain text', 'it is not JSON'],
+    ['lacks fields', '{"version":1}', 'service'],
+    ['has another version', '{"version":2}', 'of another version (2, not 1); replay it with'],
     ['is a trace', '{"format":"ironfleet-trace"}', 'it is a trace, for `ironfleet check-trace`'],
     ['is in UTF-16', Buffer.from('\uFEFF{}', 'utf16le'), 'UTF-16; save it as UTF-8'],
-  ])('that %s is a usage error that says so', (name, text, message) => {
+  ])('that %s causes a descriptive usage error', (name, text, message) => {
     const path = join(folder, `${name}.json`);
     if (text !== undefined) writeFileSync(path, text);
     expect(() => readFailureFile(path)).toThrow(message);

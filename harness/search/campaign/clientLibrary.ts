@@ -1,27 +1,27 @@
 /**
  * # Behaviours in which clients use the client library
  *
- * In all others clients are simulated, and may send messages that no client library sends.
+ * In all other behaviours the clients are simulated, and may send messages that no client library sends.
  */
 import { z } from 'zod';
 import { Random } from '../../simulation/random.ts';
 import type { TestCase } from './services.ts';
 
 export const librarySettings = z.strictObject({
-  /** How many requests a client has under way at once, at most. */
+  /** The maximum number of requests that a client has in flight. */
   inFlight: z.int().min(1),
-  /** After how long without an answer it asks again, in milliseconds. */
+  /** How long a client waits for a reply before it retries, in milliseconds. */
   retry: z.number().min(1),
-  /** Whether replicas may come back as an earlier release, as hosts of the hash table always may. */
+  /** Whether replicas may restart as an earlier release. SHT hosts always may. */
   downgrades: z.boolean().optional(),
 });
 
 export type LibrarySettings = z.infer<typeof librarySettings>;
 
-/** One behaviour in this many is one of them. */
+/** One behaviour in this many uses the client library. */
 export const LIBRARY_EVERY = 8;
 
-/** Decides by the seed, which leads to the same other behaviours as without client libraries. */
+/** Enables the client library in some test cases. The plan's seed decides, so all other test cases are unaffected. */
 export function withClientLibrary<Config>({ config, plan }: TestCase<Config>): TestCase<Config> {
   if (plan.seed % LIBRARY_EVERY !== 0) return { config, plan };
   const random = new Random(plan.seed);

@@ -5,32 +5,32 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { serviceNamed } from '../../released/builtIn.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
 import { Corpus } from './corpus.ts';
-import type { Failure } from './failure.ts';
+import type { CampaignFailure } from './failure.ts';
 import type { TestCase } from './services.ts';
 
 const lock = serviceNamed('lock');
 const config = { hosts: 2, retryPeriod: 10, compatible: false, hold: 0, maxEpoch: 100 };
-const shape = (seed: number): TestCase<unknown> => ({
+const testCase = (seed: number): TestCase<unknown> => ({
   config,
   plan: { seed, steps: 10, faults: NO_FAULTS },
 });
-const SHAPES = [shape(1), shape(2), shape(3)];
+const TEST_CASES = [testCase(1), testCase(2), testCase(3)];
 
-const failure: Failure = {
+const failure: CampaignFailure = {
   version: 1,
   service: lock.name,
   level: lock.level,
-  ...shape(4),
+  ...testCase(4),
   refusal: { boundary: 'B3', clause: 'a clause', message: 'refused' },
   length: 1,
 };
 
-const violating = (clause: string): Failure => ({
+const violating = (clause: string): CampaignFailure => ({
   ...failure,
   refusal: { ...failure.refusal, clause },
 });
 
-/** What a file takes at least. */
+/** The minimum disk usage of a file. */
 const BLOCK = 4_096;
 
 let folder = '';
@@ -43,57 +43,57 @@ const open = (maxBytes = 1_000_000, options = {}) => new Corpus(folder, lock, op
 const bySeed = ({ behaviours }: Corpus) => behaviours.toSorted((a, b) => a.plan.seed - b.plan.seed);
 
 describe('a corpus', () => {
-  test('has the behaviours and failures that were kept', () => {
+  test('loads the behaviours and failures that were saved', () => {
     const corpus = open();
-    corpus.save(SHAPES);
+    corpus.save(TEST_CASES);
     corpus.saveFailure(failure);
-    const again = open();
-    expect(bySeed(again)).toEqual(SHAPES);
-    expect(again.failures.map((each) => each.failure)).toEqual([failure]);
-    expect(again.remarks).toEqual([]);
-    again.save(SHAPES.slice(1));
-    expect(bySeed(open())).toEqual(SHAPES.slice(1));
+    const reopened = open();
+    expect(bySeed(reopened)).toEqual(TEST_CASES);
+    expect(reopened.failures.map((each) => each.failure)).toEqual([failure]);
+    expect(reopened.remarks).toEqual([]);
+    reopened.save(TEST_CASES.slice(1));
+    expect(bySeed(open())).toEqual(TEST_CASES.slice(1));
   });
 
-  test('stays within its size, and keeps the most useful', () => {
+  test('stays within its size limit, and keeps the most useful files', () => {
     const small = open(2 * BLOCK);
-    small.save(SHAPES);
-    expect(bySeed(open())).toEqual(SHAPES.slice(0, 2));
-    expect(small.excess).toContain('left out: failures: 0, behaviours: 1 ');
-    // Failures come first, and behaviours of other campaigns last.
+    small.save(TEST_CASES);
+    expect(bySeed(open())).toEqual(TEST_CASES.slice(0, 2));
+    expect(small.overflowWarning).toContain('left out: failures: 0, behaviours: 1 ');
+    // Failures have the highest priority, and behaviours of other campaigns the lowest.
     const other = open(3 * BLOCK, { hosts: 3 });
     other.saveFailure(failure);
-    other.save([shape(5)]);
+    other.save([testCase(5)]);
     expect(readdirSync(folder)).toHaveLength(3);
-    expect(other.excess).toContain('left out: failures: 0, behaviours: 1 ');
-    expect(open(3 * BLOCK, { hosts: 3 }).behaviours).toEqual([shape(5)]);
-    // Without room for all failures, the latest stay.
+    expect(other.overflowWarning).toContain('left out: failures: 0, behaviours: 1 ');
+    expect(open(3 * BLOCK, { hosts: 3 }).behaviours).toEqual([testCase(5)]);
+    // If not all failures fit, the latest are kept.
     const tiny = open(BLOCK);
     tiny.saveFailure(violating('another clause'));
-    tiny.save(SHAPES);
+    tiny.save(TEST_CASES);
     expect(open().failures.map((each) => each.failure.refusal.clause)).toEqual(['another clause']);
     expect(readdirSync(folder)).toHaveLength(1);
-    expect(tiny.excess).toContain('left out: failures: 1, behaviours: ');
+    expect(tiny.overflowWarning).toContain('left out: failures: 1, behaviours: ');
   });
 
-  test('has the latest failure for each clause, without a schedule that is too long', () => {
+  test('keeps the latest failure for each clause, and drops an oversized schedule', () => {
     const corpus = open();
     const clauses = ['a clause', 'another clause'];
     for (const clause of clauses) corpus.saveFailure(violating(clause));
     corpus.saveFailure({ ...failure, length: 2 });
     corpus.save([]);
-    const kept = () => open().failures.map((each) => each.failure);
-    expect(new Set(kept())).toEqual(
+    const savedFailures = () => open().failures.map((each) => each.failure);
+    expect(new Set(savedFailures())).toEqual(
       new Set([{ ...failure, length: 2 }, violating('another clause')]),
     );
     const schedule = { events: [{ from: 'a', to: 'b', says: 'x'.repeat(1_000_000) }] };
     for (const clause of clauses) corpus.saveFailure({ ...violating(clause), schedule });
-    expect(new Set(kept())).toEqual(new Set(clauses.map(violating)));
+    expect(new Set(savedFailures())).toEqual(new Set(clauses.map(violating)));
   });
 
-  test('names what is damaged or foreign, and leaves it alone', () => {
-    open().save(SHAPES);
-    open(1_000_000, { hosts: 3 }).save([shape(5)]);
+  test('warns about damaged and foreign files, and does not delete them', () => {
+    open().save(TEST_CASES);
+    open(1_000_000, { hosts: 3 }).save([testCase(5)]);
     const [name = ''] = readdirSync(folder);
     const text = readFileSync(join(folder, name), 'utf8');
     const others = {
@@ -107,7 +107,7 @@ describe('a corpus', () => {
     for (const [file, content] of Object.entries(others))
       writeFileSync(join(folder, file), content);
     const corpus = open();
-    const remarks = corpus.remarks.join('\n');
+    const warnings = corpus.remarks.join('\n');
     for (const part of [
       'cut.behaviour.json is not used: it is not JSON',
       'odd.behaviour.json is not used: it has no configuration of lock',
@@ -116,32 +116,32 @@ describe('a corpus', () => {
       'behaviours of chess, level impl are not used: 1',
       'behaviours of a campaign with other options are not used: 1',
     ]) {
-      expect(remarks).toContain(part);
+      expect(warnings).toContain(part);
     }
     corpus.save([]);
     expect(readdirSync(folder)).toEqual(expect.arrayContaining(Object.keys(others)));
   });
 
-  test('says of which release its behaviours are', () => {
-    open().save([shape(1)]);
+  test('warns about behaviours from another release', () => {
+    open().save([testCase(1)]);
     const [name = ''] = readdirSync(folder);
     const path = join(folder, name);
     writeFileSync(
       path,
       readFileSync(path, 'utf8').replace(/"release":"[^"]*"/, '"release":"0.0.1"'),
     );
-    const { behaviours, remarks } = open();
+    const { behaviours, remarks: warnings } = open();
     expect(behaviours).toHaveLength(1);
-    expect(remarks.join()).toContain(
-      'behaviours that ironfleet 0.0.1 found may go differently now: 1',
+    expect(warnings.join()).toContain(
+      'behaviours that ironfleet 0.0.1 found may run differently now: 1',
     );
   });
 
-  test('that cannot be written to says so once, and no more is kept', () => {
+  test('records a write error, and rejects an unusable folder', () => {
     const corpus = open();
     rmSync(folder, { recursive: true });
-    corpus.save(SHAPES);
-    expect(corpus.trouble).toContain('could not write to the corpus: ENOENT');
+    corpus.save(TEST_CASES);
+    expect(corpus.writeError).toContain('could not write to the corpus: ENOENT');
     writeFileSync(folder, '');
     expect(() => open()).toThrow('could not use the corpus');
   });

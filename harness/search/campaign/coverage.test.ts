@@ -1,35 +1,35 @@
 import { describe, expect, test } from 'vitest';
 import { emptyTally } from './batch.ts';
 import {
+  addCoverage,
   type Coverage,
-  cover,
+  disabledByClauseKey,
+  disabledKey,
+  emptyCoverage,
   neverHappened,
-  noCoverage,
-  refusing,
-  refusingClause,
 } from './coverage.ts';
-import type { Failure } from './failure.ts';
+import type { CampaignFailure } from './failure.ts';
 import { verdictOf } from './report.ts';
 
-const COLD = refusingClause('sing', 'it is warm');
+const COLD = disabledByClauseKey('sing', 'it is warm');
 
-const SEEN: Coverage = {
+const COVERAGE: Coverage = {
   actions: { dance: 2, sing: 0 },
   refused: { dance: 0, sing: 5 },
-  clauses: { [COLD]: 0, [refusingClause('sing', 'it is day')]: 5 },
+  clauses: { [COLD]: 0, [disabledByClauseKey('sing', 'it is day')]: 5 },
   faults: { 'it rained': 1, 'it snowed': 0 },
   sometimes: { 'all were happy': 0 },
 };
 
 const covered = (...never: readonly string[]): Coverage => {
-  const all = noCoverage();
-  cover(all, SEEN, never);
-  cover(all, SEEN, never);
+  const all = emptyCoverage();
+  addCoverage(all, COVERAGE, never);
+  addCoverage(all, COVERAGE, never);
   return all;
 };
 
-describe('what a campaign has come across', () => {
-  test('adds up, and what never happened is named', () => {
+describe('campaign coverage', () => {
+  test('sums counts and lists the items that never happened', () => {
     expect(covered()).toMatchObject({ actions: { dance: 4, sing: 0 }, refused: { sing: 10 } });
     expect(neverHappened(covered())).toEqual([
       'a host takes sing',
@@ -40,36 +40,36 @@ describe('what a campaign has come across', () => {
     ]);
   });
 
-  test('leaves out what cannot happen, unless it can elsewhere', () => {
-    const impossible = ['sing', refusing('dance'), COLD, 'it snowed', 'all were happy'];
+  test('omits impossible items, unless they are possible in another behaviour', () => {
+    const impossible = ['sing', disabledKey('dance'), COLD, 'it snowed', 'all were happy'];
     expect(neverHappened(covered(...impossible))).toEqual([]);
     const both = covered(...impossible);
-    cover(both, SEEN, []);
+    addCoverage(both, COVERAGE, []);
     expect(neverHappened(both)).toHaveLength(5);
   });
 
-  test('has goals that need not be met, where they are', () => {
-    const all = noCoverage();
-    const met = { ...SEEN, sometimes: { 'all were happy': 1, 'it was late': 0 } };
-    cover(all, met, Object.keys(met.sometimes));
+  test('includes optional goals only if they are met', () => {
+    const all = emptyCoverage();
+    const met = { ...COVERAGE, sometimes: { 'all were happy': 1, 'it was late': 0 } };
+    addCoverage(all, met, Object.keys(met.sometimes));
     expect(all.sometimes).toEqual({ 'all were happy': 1 });
   });
 
-  test('does not mix up an action that is never taken with one that is always allowed', () => {
+  test('distinguishes an action that is never taken from one that is never disabled', () => {
     expect(neverHappened(covered('dance'))).toContain('dance is not allowed');
-    expect(neverHappened(covered(refusing('sing')))).toContain('a host takes sing');
+    expect(neverHappened(covered(disabledKey('sing')))).toContain('a host takes sing');
   });
 });
 
 describe('the verdict', () => {
-  const refusal = { boundary: 'B3', clause: 'a law', message: 'refused' } as const;
-  const failure = { refusal } as Failure;
+  const refusal = { boundary: 'B3', clause: 'an invariant', message: 'refused' } as const;
+  const failure = { refusal } as CampaignFailure;
   const stepped = { ...emptyTally(), specSteps: 1 };
   const [missing, strict, lax] = [['rain'], { requireCoverage: true }, { requireCoverage: false }];
-  const ended = { failure: undefined, never: [], tally: stepped };
-  const usual = { ...lax, usualRuns: 100, options: { hosts: undefined, settings: {} } };
+  const passing = { failure: undefined, never: [], tally: stepped };
+  const defaults = { ...lax, usualRuns: 100, options: { hosts: undefined, settings: {} } };
   const restarts = (count: number) => ({ 'a host was started again': count });
-  const lasting = (behaviours: number) => ({ ...ended, tally: { ...stepped, behaviours } });
+  const resultAfter = (behaviours: number) => ({ ...passing, tally: { ...stepped, behaviours } });
 
   test.each([
     ['green', lax, { failure: undefined, never: [], tally: stepped }],
@@ -88,23 +88,27 @@ describe('the verdict', () => {
       strict,
       { failure: undefined, never: [], tally: { ...stepped, kept: 99, undecided: 1 } },
     ],
-    ['green', usual, { ...lasting(99), never: missing }],
-    ['incomplete', usual, { ...lasting(100), never: missing }],
-    ['green', usual, lasting(100)],
-    ['green', { ...usual, options: { hosts: 2 } }, { ...lasting(100), never: missing }],
+    ['green', defaults, { ...resultAfter(99), never: missing }],
+    ['incomplete', defaults, { ...resultAfter(100), never: missing }],
+    ['green', defaults, resultAfter(100)],
+    ['green', { ...defaults, options: { hosts: 2 } }, { ...resultAfter(100), never: missing }],
     [
       'green',
-      { ...usual, options: { settings: { keys: 2 } } },
-      { ...lasting(100), never: missing },
+      { ...defaults, options: { settings: { keys: 2 } } },
+      { ...resultAfter(100), never: missing },
     ],
-    ['incomplete', lax, { ...ended, stoppedBy: 'signal' }],
-    ['green', lax, { ...ended, stoppedBy: 'time' }],
-    ['refused', lax, { ...ended, failure, stoppedBy: 'signal' }],
-    ['green', lax, { ...ended, tally: { ...stepped, checked: { B1: 1, B7: 1 } } }],
-    ['vacuous', lax, { ...ended, tally: { ...stepped, checked: { B1: 1, B7: 0 } } }],
-    ['vacuous', lax, { ...ended, tally: { ...stepped, checked: { B7: 5 + Number.NaN } } }],
-    ['vacuous', lax, { ...ended, tally: { ...stepped, checked: { B5: 0 }, faults: restarts(1) } }],
-    ['green', lax, { ...ended, tally: { ...stepped, checked: { B5: 0 }, faults: restarts(0) } }],
+    ['incomplete', lax, { ...passing, stoppedBy: 'signal' }],
+    ['green', lax, { ...passing, stoppedBy: 'time' }],
+    ['refused', lax, { ...passing, failure, stoppedBy: 'signal' }],
+    ['green', lax, { ...passing, tally: { ...stepped, checked: { B1: 1, B7: 1 } } }],
+    ['vacuous', lax, { ...passing, tally: { ...stepped, checked: { B1: 1, B7: 0 } } }],
+    ['vacuous', lax, { ...passing, tally: { ...stepped, checked: { B7: 5 + Number.NaN } } }],
+    [
+      'vacuous',
+      lax,
+      { ...passing, tally: { ...stepped, checked: { B5: 0 }, faults: restarts(1) } },
+    ],
+    ['green', lax, { ...passing, tally: { ...stepped, checked: { B5: 0 }, faults: restarts(0) } }],
     ['vacuous', lax, { failure: undefined, never: [], tally: emptyTally() }],
     ['vacuous', strict, { failure: undefined, never: missing, tally: emptyTally() }],
     ['refused', lax, { failure, never: [], tally: stepped }],

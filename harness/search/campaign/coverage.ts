@@ -1,28 +1,28 @@
 /**
- * # What a campaign has come across
+ * # Campaign coverage
  *
- * Nothing is learnt about what never happened. So a campaign counts: how often each action was
- * taken, and how often it was looked at and not allowed, and by which clause of its guard; how often
- * each kind of fault happened; in how many behaviours each coverage goal was met. What cannot happen in
- * a behaviour is not counted there, and so not missed if it can happen in none.
+ * A campaign proves nothing about cases that never occur. So it counts how often each action was taken, how often it
+ * was disabled and by which guard clause, how often each kind of fault occurred, and how many behaviours met each
+ * coverage goal. An item that is impossible in a behaviour is not counted there, so it is not reported as missed if it
+ * is impossible in all of them.
  */
 import type { FaultCounts } from '../../simulation/faults.ts';
-import type { Tally } from './batch.ts';
+import type { CampaignTally } from './batch.ts';
 
 export interface Coverage {
   readonly actions: Record<string, number>;
-  /** How often each action was not allowed; unknown for hosts that decide for themselves. */
+  /** How often each action was disabled. Unknown for hosts that choose their own actions. */
   readonly refused: Record<string, number>;
   /**
-   * By {@link refusingClause}, how often a clause of an action's guard was the one that refused it. A
-   * clause that could refuse and never did has 0.
+   * How often each guard clause disabled its action, by {@link disabledByClauseKey}. The count is 0 for a clause that
+   * could be false but never was.
    */
   readonly clauses: Record<string, number>;
   readonly faults: Record<string, number>;
   readonly sometimes: Record<string, number>;
 }
 
-export const noCoverage = (): Coverage => ({
+export const emptyCoverage = (): Coverage => ({
   actions: {},
   refused: {},
   clauses: {},
@@ -30,14 +30,16 @@ export const noCoverage = (): Coverage => ({
   sometimes: {},
 });
 
-/** The name under which a configuration says that an action is always allowed there. */
-export const refusing = (action: string): string => `${action} is not allowed`;
+/**
+ * The coverage item for an action being disabled. A configuration lists it in `never` if the action is always enabled.
+ */
+export const disabledKey = (action: string): string => `${action} is not allowed`;
 
-/** The name under which it is counted that a clause of an action's guard has refused it. */
-export const refusingClause = (action: string, clause: string): string =>
+/** The coverage item for an action being disabled by one clause of its guard. */
+export const disabledByClauseKey = (action: string, clause: string): string =>
   `${action} is not allowed, because this is false: ${clause}`;
 
-/** Adds up counts of the same names. */
+/** Adds the counts in `from` to `into`, by name. */
 export function addCounts(
   into: Record<string, number>,
   from: Readonly<Record<string, number>>,
@@ -45,23 +47,25 @@ export function addCounts(
   for (const [name, count] of Object.entries(from)) into[name] = (into[name] ?? 0) + count;
 }
 
-/** What one behaviour has come across; `never` is what its configuration cannot have, and goals that it need not meet. */
-export function cover(into: Coverage, from: Coverage, never: readonly string[] = []): void {
+/**
+ * Adds one behaviour's coverage. `never` lists the items that are impossible in its configuration, and optional goals.
+ */
+export function addCoverage(into: Coverage, from: Coverage, never: readonly string[] = []): void {
   const add = (table: keyof Coverage, nameOf: (name: string) => string): void => {
     for (const [name, count] of Object.entries(from[table])) {
       const isMet = table === 'sometimes' && count > 0;
       if (isMet || !never.includes(nameOf(name))) addCounts(into[table], { [name]: count });
     }
   };
-  const same = (name: string): string => name;
-  add('actions', same);
-  add('refused', refusing);
-  add('clauses', same);
-  add('faults', same);
-  add('sometimes', same);
+  const identity = (name: string): string => name;
+  add('actions', identity);
+  add('refused', disabledKey);
+  add('clauses', identity);
+  add('faults', identity);
+  add('sometimes', identity);
 }
 
-/** What was counted but never happened: a campaign in which it did not proves little about it. */
+/** Returns the coverage items whose count is 0. The campaign proves little about them. */
 export function neverHappened({
   actions,
   refused,
@@ -69,50 +73,54 @@ export function neverHappened({
   faults,
   sometimes,
 }: Coverage): string[] {
-  const zero = (
+  const missed = (
     counts: Readonly<Record<string, number>>,
-    say: (name: string) => string,
+    format: (name: string) => string,
   ): readonly string[] =>
-    Object.entries(counts).flatMap(([name, count]) => (count === 0 ? [say(name)] : []));
+    Object.entries(counts).flatMap(([name, count]) => (count === 0 ? [format(name)] : []));
   return [
-    ...zero(actions, (name) => `a host takes ${name}`),
-    ...zero(refused, refusing),
-    ...zero(clauses, (name) => name),
-    ...zero(faults, (name) => name),
-    ...zero(sometimes, (name) => name),
+    ...missed(actions, (name) => `a host takes ${name}`),
+    ...missed(refused, disabledKey),
+    ...missed(clauses, (name) => name),
+    ...missed(faults, (name) => name),
+    ...missed(sometimes, (name) => name),
   ];
 }
 
 const RESTARTED: keyof FaultCounts = 'a host was started again';
 
 /**
- * What a campaign has checked nothing of, so that it proves nothing; nothing if there is none. If no
- * host was started again there was nothing to check at B5: that is a coverage goal that was missed.
+ * Returns why a campaign is vacuous, or `undefined` if it is not. If no host restarted, there was nothing to check at
+ * B5; that counts as a missed coverage goal instead.
  */
 export function vacuityOf(
-  { specSteps, checked, faults }: Pick<Tally, 'specSteps' | 'checked' | 'faults'>,
+  { specSteps, checked, faults }: Pick<CampaignTally, 'specSteps' | 'checked' | 'faults'>,
   specifiesOnlyPackets = false,
 ): string | undefined {
   // Programs need not have a specification.
   if (specSteps === 0 && checked['runtime'] === undefined && !specifiesOnlyPackets)
     return 'the specification never took a step';
-  const idle = Object.keys(checked).filter(
+  const unchecked = Object.keys(checked).filter(
     (boundary) =>
       !(Number(checked[boundary]) > 0) && (boundary !== 'B5' || faults[RESTARTED] !== 0),
   );
-  return idle.length === 0 ? undefined : `nothing was checked at ${idle.join(', ')}`;
+  return unchecked.length === 0 ? undefined : `nothing was checked at ${unchecked.join(', ')}`;
 }
 
-/** What share of all promises of progress, or of all histories, may be given up on. */
-const GIVEN_UP = 0.01;
+/** The tolerated share of inconclusive liveness checks, and of inconclusive history checks. */
+const MAX_UNDECIDED_SHARE = 0.01;
 
-/** Histories without a verdict, where they are too many to say nothing about. */
-export const leftUnclear = ({
+/** Returns the number of histories without a verdict, or 0 if it is within the tolerance. */
+export const undecidedHistories = ({
   histories,
   unclear,
-}: Pick<Tally, 'histories' | 'unclear'>): number => (unclear > GIVEN_UP * histories ? unclear : 0);
+}: Pick<CampaignTally, 'histories' | 'unclear'>): number =>
+  unclear > MAX_UNDECIDED_SHARE * histories ? unclear : 0;
 
-/** Promises of progress that were given up on, where they are too many to say nothing about. */
-export function givenUp({ kept, undecided }: Pick<Tally, 'kept' | 'undecided'>): number {
-  return kept === 0 || undecided > GIVEN_UP * (kept + undecided) ? undecided : 0;
+/** Returns the number of abandoned liveness checks, or 0 if it is within the tolerance. */
+export function undecidedLivenessChecks({
+  kept,
+  undecided,
+}: Pick<CampaignTally, 'kept' | 'undecided'>): number {
+  return kept === 0 || undecided > MAX_UNDECIDED_SHARE * (kept + undecided) ? undecided : 0;
 }

@@ -1,50 +1,56 @@
 /**
- * # The same seed, the same behaviour
+ * # The determinism check
  *
- * A system that reads a clock, uses chance of its own or keeps anything from one behaviour to the
- * next cannot be replayed. It is refused for that, whatever else is wrong with it.
+ * The same seed must produce the same behaviour. A system that reads the real clock, uses its own randomness or keeps
+ * state between behaviours cannot be replayed. That violation takes precedence over any other.
  */
 import type { Plan } from '../../simulation/plan.ts';
 import type { Behaviours, StoryStep } from './behaviour.ts';
-import type { Failure } from './failure.ts';
+import type { CampaignFailure } from './failure.ts';
 
-/** What depends on chance may come out the same a few times, so a behaviour is repeated often. */
-const REPEATS = 10;
-/** A long one is repeated less often: about how many steps all repetitions have together. */
-const STEPS = 20_000;
+/** A nondeterministic system may produce the same result a few times, so a behaviour is repeated often. */
+const MAX_REPEATS = 10;
+/** The approximate total of steps over all repetitions. Long behaviours are repeated less often. */
+const STEP_BUDGET = 20_000;
 
-/** Says where two runs of a plan part; nothing where all runs are the same. */
-export function differenceIn(
+/** Reports where two runs of a plan diverge. Returns `undefined` if all runs are identical. */
+export function findNondeterminism(
   behaviours: Behaviours,
   plan: Plan,
   signal?: Pick<AbortSignal, 'aborted'>,
-): Failure['refusal'] | undefined {
+): CampaignFailure['refusal'] | undefined {
   if (behaviours.difference) return behaviours.difference(plan, signal);
   const { digest, seen } = behaviours.run(plan, { digest: true, signal });
-  const repeats = Math.max(1, Math.min(REPEATS, Math.floor(STEPS / (seen.steps + 1))));
+  const repeats = Math.max(1, Math.min(MAX_REPEATS, Math.floor(STEP_BUDGET / (seen.steps + 1))));
   const differs = (): boolean => behaviours.run(plan, { digest: true, signal }).digest !== digest;
   if (!Array.from({ length: repeats }).some(differs)) return undefined;
-  const first = storyOf(behaviours, plan, signal);
+  const first = runAndFormat(behaviours, plan, signal);
   for (let run = 0; run < repeats; run++) {
-    const other = storyOf(behaviours, plan, signal);
-    const at = first.findIndex((line, index) => line !== other[index]);
-    if (at >= 0) return refuse(`two runs part at step ${at}:`, first[at], other[at] ?? 'nothing');
+    const other = runAndFormat(behaviours, plan, signal);
+    const step = first.findIndex((line, index) => line !== other[index]);
+    if (step >= 0)
+      return determinismViolation(
+        `two runs diverge at step ${step}:`,
+        first[step],
+        other[step] ?? 'nothing',
+      );
   }
-  return refuse('two runs were not the same');
+  return determinismViolation('two runs were not the same');
 }
 
 const ADVICE = [
-  '  Hosts must not use Date.now, Math.random or anything else from outside, nor change what',
-  '  outlives a behaviour. Use `after` for time and `choose` for chance.',
+  '  Hosts must not use Date.now, Math.random or other external input, nor change state that',
+  '  outlives a behaviour. Use `after` for time and `choose` for randomness.',
 ];
 
-export const refuse = (...detail: readonly (string | undefined)[]): Failure['refusal'] =>
-  refuseWith(ADVICE, ...detail);
+export const determinismViolation = (
+  ...detail: readonly (string | undefined)[]
+): CampaignFailure['refusal'] => determinismViolationWith(ADVICE, ...detail);
 
-export function refuseWith(
+export function determinismViolationWith(
   advice: readonly string[],
   ...detail: readonly (string | undefined)[]
-): Failure['refusal'] {
+): CampaignFailure['refusal'] {
   const clause = 'the same seed leads to the same behaviour';
   const message = [
     'determinism refuses this system',
@@ -55,13 +61,13 @@ export function refuseWith(
   return { boundary: 'determinism', clause, message };
 }
 
-const storyOf = (
+const runAndFormat = (
   behaviours: Behaviours,
   plan: Plan,
   signal: Pick<AbortSignal, 'aborted'> | undefined,
-): readonly string[] => behaviours.run(plan, { story: true, signal }).story.map(lineOf);
+): readonly string[] => behaviours.run(plan, { story: true, signal }).story.map(formatStep);
 
-const lineOf = ({ host, action, clock, received, sent, spec }: StoryStep): string =>
+const formatStep = ({ host, action, clock, received, sent, spec }: StoryStep): string =>
   [
     `${host} ${action}`.trimEnd(),
     ...(clock === undefined ? [] : [`at ${clock}`]),

@@ -4,17 +4,17 @@ import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt } from '../../system/system.ts';
 import { runBatch } from './batch.ts';
 
-/** Time enough for a step, in milliseconds, also on a machine that is busy. */
-const PATIENCE = 500;
+/** Long enough for a step, even on a busy machine. */
+const STEP_TIMEOUT_MS = 500;
 
-const forEver = (): never => {
+const loopForever = (): never => {
   for (;;);
 };
 
 const block = (): string => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 
-describe('code that may never return', () => {
-  test('gives what it gives, and throws what it throws', () => {
+describe('a function with a timeout', () => {
+  test('passes on its result or exception', () => {
     expect(within(1_000, () => within(1_000, () => 'done'))).toBe('done');
     const broken = (): never => {
       throw new TypeError('no');
@@ -22,16 +22,16 @@ describe('code that may never return', () => {
     expect(() => within(1_000, broken)).toThrow(new TypeError('no'));
   });
 
-  test('is ended when its time is over', () => {
-    expect(() => within(10, forEver)).toThrow('it had not returned after 10 ms');
+  test('is terminated when the timeout expires', () => {
+    expect(() => within(10, loopForever)).toThrow('it had not returned after 10 ms');
   });
 
-  test('is endless if it computes for too long, or is blocked for good', () => {
-    expect(() => withinProcessorTime(20, forEver)).toThrow(Endless);
+  test('counts as non-terminating if it computes for too long or blocks forever', () => {
+    expect(() => withinProcessorTime(20, loopForever)).toThrow(Endless);
     expect(() => withinProcessorTime(20, block)).toThrow(Endless);
   });
 
-  test('gets another attempt if it had no processor, as in a process that was stopped', () => {
+  test('is retried if it got no CPU time, as in a suspended process', () => {
     const attempts = new Attempts(200);
     for (const steps of [7, 3]) {
       const attempt = () => attempts.run(block, () => ({ steps, at: 0 }));
@@ -40,7 +40,7 @@ describe('code that may never return', () => {
   });
 });
 
-/** Hosts that count to two, and then look for ever for the next number. */
+/** A system whose hosts count to two and then loop forever. */
 const counting = defineSystem({
   name: 'counting',
   hosts: 2,
@@ -48,17 +48,17 @@ const counting = defineSystem({
   initial: () => ({ count: 0 }),
   actions: {
     count({ state, update }) {
-      if (state.count === 2) forEver();
+      if (state.count === 2) loopForever();
       update({ count: state.count + 1 });
     },
   },
   on: {},
-  invariants: { 'nobody counts to three': ({ hosts }) => hosts.every((h) => h.state.count < 3) },
+  invariants: { 'no host counts to three': ({ hosts }) => hosts.every((h) => h.state.count < 3) },
   implementation: {
     create: () => {
       const host = { count: 0 };
       const act = (): string => {
-        if (host.count === 2) forEver();
+        if (host.count === 2) loopForever();
         host.count++;
         return 'count';
       };
@@ -71,8 +71,8 @@ const counting = defineSystem({
 test.each([
   ['protocol', 'B3 (protocol system to specification) refuses step 2, a count'],
   ['impl', 'B1 (implementation step to protocol step) refuses step 2, a does not return'],
-] as const)('a step that never ends is refused, with the steps before it: %s', (level, message) => {
-  const request = { options: { steps: 50 }, seed: 1, runs: 1, patience: PATIENCE };
+] as const)('a non-terminating step is reported with the steps before it: %s', (level, message) => {
+  const request = { options: { steps: 50 }, seed: 1, runs: 1, patience: STEP_TIMEOUT_MS };
   const { failure } = runBatch(campaignAt(counting, level), request);
   expect(failure?.refusal.message).toContain(`${message}\n  ✗ a step ends\n`);
   expect(failure?.schedule?.events).toMatchObject([{ step: 'a' }, { step: 'a' }, { step: 'a' }]);

@@ -1,19 +1,22 @@
 /**
- * # What a campaign of programs has not checked
+ * # Coverage gaps in a campaign of programs
  *
- * Programs that never start, or calls that always throw, violate no specification. So each behaviour counts what it
- * has exercised, and the sums show the gaps. The counts are plain data: they are added up over threads and workers.
+ * Programs that never start, or calls that always throw, violate no specification. So each behaviour counts what it has
+ * exercised, and the sums show the gaps. The counts are plain data, summed over threads and workers.
  */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 
-/** By table and by subject. */
-export type Exercised = Partial<Record<ExercisedTable, Record<string, number>>>;
+/** Counts, by table and subject. */
+export type ExerciseCounts = Partial<Record<ExercisedTable, Record<string, number>>>;
 
 type ExercisedTable =
-  /** By the sentence that reports it: a gap for as long as its count is 0. One of `required` fails the campaign. */
+  /** By the message that reports the gap if the count stays 0. A gap in `required` fails the campaign. */
   | 'required'
   | 'expected'
-  /** By program: in how many behaviours it ran and died, the same for those without faults, and in how many it did work. */
+  /**
+   * By program: the number of behaviours in which it ran, died (both also for fault-free behaviours only), and did
+   * work.
+   */
   | 'ran'
   | 'died'
   | 'ranWithoutFaults'
@@ -35,12 +38,12 @@ type ExercisedTable =
   /** By `file:line:column name`: 0 for a function that never ran. */
   | 'functions';
 
-/** Adds to the count of a subject. An amount of 0 makes the subject known. */
-export type Count = (table: ExercisedTable, subject: string, amount: number | boolean) => void;
+/** Adds to the count of a subject. An amount of 0 just registers the subject. */
+export type AddCount = (table: ExercisedTable, subject: string, amount: number | boolean) => void;
 
-export interface Gap {
+export interface CoverageGap {
   readonly text: string;
-  /** Whether chance cannot explain it. Then the campaign is not green. */
+  /** True if bad luck cannot explain the gap. The campaign is then not green. */
   readonly isFatal: boolean;
 }
 
@@ -51,7 +54,7 @@ export const errorKey = (subject: string, error: string): string => `${subject}\
 const MAX_SUBJECTS = 50_000;
 const MAX_ERRORS = 1_000;
 
-export function addExercised(into: Exercised, from: Exercised): Exercised {
+export function addExercised(into: ExerciseCounts, from: ExerciseCounts): ExerciseCounts {
   for (const [name, counts] of Object.entries(from) as [ExercisedTable, Record<string, number>][]) {
     const table = into[name] ?? {};
     into[name] = table;
@@ -68,45 +71,49 @@ export function addExercised(into: Exercised, from: Exercised): Exercised {
   return into;
 }
 
-const zeros = (counts: Readonly<Record<string, number>> = {}): string[] =>
+const subjectsAtZero = (counts: Readonly<Record<string, number>> = {}): string[] =>
   Object.keys(counts).filter((subject) => counts[subject] === 0);
 
-const fatalFirst = (a: Gap, b: Gap): number => Number(b.isFatal) - Number(a.isFatal);
+const fatalFirst = (a: CoverageGap, b: CoverageGap): number =>
+  Number(b.isFatal) - Number(a.isFatal);
 
-/** How many programs that die, how many kinds of requests, and how many queries are named. */
-const MAX_NAMED = 3;
+/** The maximum number of gaps listed in each category: dying programs, kinds of requests, and queries. */
+const MAX_LISTED = 3;
 
-function firstOf(gaps: readonly Gap[], what: string): readonly Gap[] {
-  if (gaps.length <= MAX_NAMED) return gaps;
-  const text = `${showCount(gaps.length - MAX_NAMED)} more ${what}`;
-  return [...gaps.toSorted(fatalFirst).slice(0, MAX_NAMED), { text, isFatal: false }];
+function truncate(gaps: readonly CoverageGap[], summary: string): readonly CoverageGap[] {
+  if (gaps.length <= MAX_LISTED) return gaps;
+  const text = `${showCount(gaps.length - MAX_LISTED)} more ${summary}`;
+  return [...gaps.toSorted(fatalFirst).slice(0, MAX_LISTED), { text, isFatal: false }];
 }
 
-function idleFaults({ faults }: Exercised): readonly Gap[] {
-  const kinds = zeros(faults);
+function ineffectiveFaults({ faults }: ExerciseCounts): readonly CoverageGap[] {
+  const kinds = subjectsAtZero(faults);
   const text = `the ${kinds.length > 1 ? 'faults' : 'fault'} ${kinds.join(', ')} never took effect`;
   return kinds.length === 0 ? [] : [{ text, isFatal: false }];
 }
 
-const sentences = (exercised: Exercised, table: 'required' | 'expected'): readonly Gap[] =>
-  zeros(exercised[table]).map((sentence) => {
+const unmetConditions = (
+  exercised: ExerciseCounts,
+  table: 'required' | 'expected',
+): readonly CoverageGap[] =>
+  subjectsAtZero(exercised[table]).map((sentence) => {
     const error = commonestError(exercised, sentence);
     const text = error === undefined ? sentence : `${sentence} (${error})`;
     return { text, isFatal: table === 'required' };
   });
 
-/** The fatal ones come first. */
-export const gapsIn = (exercised: Exercised = {}): readonly Gap[] =>
+/** Returns all gaps, fatal ones first. */
+export const gapsIn = (exercised: ExerciseCounts = {}): readonly CoverageGap[] =>
   [
-    ...sentences(exercised, 'required'),
-    ...firstOf(dyingPrograms(exercised), 'died'),
-    ...firstOf(failingCalls(exercised), 'got no reply'),
-    ...firstOf(failingQueries(exercised), 'could not be evaluated'),
-    ...idleFaults(exercised),
-    ...sentences(exercised, 'expected'),
+    ...unmetConditions(exercised, 'required'),
+    ...truncate(dyingPrograms(exercised), 'died'),
+    ...truncate(failingCalls(exercised), 'got no reply'),
+    ...truncate(failingQueries(exercised), 'could not be evaluated'),
+    ...ineffectiveFaults(exercised),
+    ...unmetConditions(exercised, 'expected'),
   ].sort(fatalFirst);
 
-function commonestError({ errors = {} }: Exercised, subject: string): string | undefined {
+function commonestError({ errors = {} }: ExerciseCounts, subject: string): string | undefined {
   const prefix = errorKey(subject, '');
   const [first] = Object.entries(errors)
     .filter(([key]) => key.startsWith(prefix))
@@ -117,15 +124,15 @@ function commonestError({ errors = {} }: Exercised, subject: string): string | u
 /** A fault may keep a program from reaching the line at which it dies, so this share of behaviours counts as all. */
 const NEARLY_ALL = 0.9;
 
-function dyingPrograms(exercised: Exercised): readonly Gap[] {
+function dyingPrograms(exercised: ExerciseCounts): readonly CoverageGap[] {
   const { ran = {}, died = {}, ranWithoutFaults, diedWithoutFaults, worked, servers } = exercised;
   return Object.entries(ran).flatMap(([program, runs]) => {
     const [deaths = 0, faultless = 0] = [died[program], ranWithoutFaults?.[program]];
     const needsNoFault = faultless > 0 && diedWithoutFaults?.[program] === faultless;
     if (deaths < NEARLY_ALL * runs && !needsNoFault) return [];
-    const how = `${showCount(deaths)} of ${plural(runs, 'behaviour')}${needsNoFault ? ', also without faults' : ''}`;
-    const text = `${program} died in ${how} (it ${commonestError(exercised, program) ?? 'fails'})`;
-    // A program may be meant to die and start again. A database server never is.
+    const frequency = `${showCount(deaths)} of ${plural(runs, 'behaviour')}${needsNoFault ? ', also without faults' : ''}`;
+    const text = `${program} died in ${frequency} (it ${commonestError(exercised, program) ?? 'fails'})`;
+    // A program may be designed to exit and restart. A database server never is.
     return {
       text,
       isFatal: Boolean(servers?.[program]) || (deaths === runs && !worked?.[program]),
@@ -133,45 +140,49 @@ function dyingPrograms(exercised: Exercised): readonly Gap[] {
   });
 }
 
-/** So many calls of a kind must have thrown without any fault before that fails a campaign. */
+/** The number of calls of one kind that must throw without any fault to fail a campaign. */
 const MIN_THROWN = 5;
 
-function failingCalls(exercised: Exercised): readonly Gap[] {
+function failingCalls(exercised: ExerciseCounts): readonly CoverageGap[] {
   const { calls = {}, replies, threwWithoutFaults = {} } = exercised;
-  const kinds = zeros(replies).sort((a, b) => (calls[b] ?? 0) - (calls[a] ?? 0));
+  const kinds = subjectsAtZero(replies).sort((a, b) => (calls[b] ?? 0) - (calls[a] ?? 0));
   return kinds.map((kind) => {
     const error = commonestError(exercised, kind);
-    const why = error === undefined ? 'no reply came in time' : `\`call\` threw ${error}`;
-    const text = `the request ${kind} got no reply in ${plural(calls[kind] ?? 0, 'call')} (${why})`;
+    const reason = error === undefined ? 'no reply came in time' : `\`call\` threw ${error}`;
+    const text = `the request ${kind} got no reply in ${plural(calls[kind] ?? 0, 'call')} (${reason})`;
     return { text, isFatal: (threwWithoutFaults[kind] ?? 0) >= MIN_THROWN };
   });
 }
 
-function failingQueries(exercised: Exercised): readonly Gap[] {
+function failingQueries(exercised: ExerciseCounts): readonly CoverageGap[] {
   const { results = {}, skipped } = exercised;
-  return Object.entries(results).flatMap(([query, count]): Gap[] => {
+  return Object.entries(results).flatMap(([query, count]): CoverageGap[] => {
     const times = skipped?.[query] ?? 0;
     if (count > 0 && times === 0) return [];
-    const why = commonestError(exercised, query) ?? 'its server never listened';
-    if (count === 0) return [{ text: `${query} was never evaluated (${why})`, isFatal: true }];
-    const text = `${query} was skipped ${plural(times, 'time')} (${why}), so some states and changes were not checked`;
+    const reason = commonestError(exercised, query) ?? 'its server never listened';
+    if (count === 0) return [{ text: `${query} was never evaluated (${reason})`, isFatal: true }];
+    const text = `${query} was skipped ${plural(times, 'time')} (${reason}), so some states and changes were not checked`;
     return [{ text, isFatal: false }];
   });
 }
 
-/** Coverage goals that were missed, among them the names that were never observed. */
-export const missedGoals = (goals: readonly string[]): readonly Gap[] =>
+/** Converts missed coverage goals to gaps. They include the names that were never observed. */
+export const missedGoals = (goals: readonly string[]): readonly CoverageGap[] =>
   goals.map((goal) => ({ text: `it never happened that ${goal}`, isFatal: false }));
 
-/** All gaps in one line. */
-export const formatGaps = (gaps: readonly Gap[]): string => gaps.map(({ text }) => text).join('; ');
+/** Formats all gaps as one line. */
+export const formatGaps = (gaps: readonly CoverageGap[]): string =>
+  gaps.map(({ text }) => text).join('; ');
 
 /** The functions of the user's own files that ran in no behaviour, by file and line. */
-export const functionsNeverRun = (exercised: Exercised = {}): readonly string[] =>
-  zeros(exercised.functions).sort(new Intl.Collator('en', { numeric: true }).compare);
+export const functionsNeverRun = (exercised: ExerciseCounts = {}): readonly string[] =>
+  subjectsAtZero(exercised.functions).sort(new Intl.Collator('en', { numeric: true }).compare);
 
-/** A heading and at most `max` of these functions; no line if there are none. */
-export function formatNeverRun(exercised: Exercised | undefined, max: number): readonly string[] {
+/** Returns a heading and up to `max` functions that never ran, or no lines if all ran. */
+export function formatNeverRun(
+  exercised: ExerciseCounts | undefined,
+  max: number,
+): readonly string[] {
   const all = functionsNeverRun(exercised);
   if (all.length === 0) return [];
   return [

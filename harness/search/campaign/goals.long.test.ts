@@ -11,33 +11,33 @@ import type { ShtConfig } from '../../services/sht/configuration.ts';
 import * as sht from '../../services/sht/goals.ts';
 import { shtProtocol } from '../../services/sht/hosts.ts';
 import type { AnyChange } from '../../simulation/changes.ts';
-import { type Behaviours, type Outcome, protocolBehavioursOf } from './behaviour.ts';
-import { avoiding, type Goals, type Taken } from './goals.ts';
+import { type BehaviourOutcome, type Behaviours, protocolBehavioursOf } from './behaviour.ts';
+import { avoiding, type GoalStep, type StepGoals } from './goals.ts';
 import type { CampaignOptions, TestCase } from './services.ts';
 
 interface Subject {
   readonly name: string;
-  readonly goalsOf: (config: unknown) => Goals<never, never, never>;
+  readonly goalsOf: (config: unknown) => StepGoals<never, never, never>;
   readonly protocolOf: (config: never) => Parameters<typeof protocolBehavioursOf>[0];
-  /** Where to look for the goals: all of them must be met within some behaviours of each. */
+  /** Campaign options to sample from. Together their behaviours must meet every goal. */
   readonly options: readonly CampaignOptions[];
 }
 
 const always = (): boolean => true;
 
-/** Of a goal that is about one action, what it takes to miss it. */
-const without = (goal: string) => ({
+/** For a goal about one action, matches every step of that action. */
+const allStepsOfAction = (goal: string) => ({
   [goal.replace(' changed what a restart keeps', '')]: always,
 });
 
-/** Whether an operation is proposed before the one before it is executed. */
-const isAhead = ({ before: { proposer, executor } }: Taken<Replica, Message>): boolean =>
+/** True if an operation is proposed before its predecessor has been executed. */
+const isAhead = ({ before: { proposer, executor } }: GoalStep<Replica, Message>): boolean =>
   proposer.nextOperation > executor.operationsComplete;
 
 const neverRestarting: AnyChange = ({ restart: _, ...protocol }) => protocol;
 
-/** How hosts avoid goals of which a single step does not tell whether it meets them. */
-const OTHERWISE: Readonly<Record<string, AnyChange>> = {
+/** Mutants for the goals that cannot be recognised from a single step. */
+const CUSTOM_MUTANTS: Readonly<Record<string, AnyChange>> = {
   'several operations took effect in one step': avoiding({
     proposeBatch: isAhead,
     proposeVoted: isAhead,
@@ -90,40 +90,40 @@ const SUBJECTS: readonly Subject[] = [
 const RUNS = 200;
 const STEPS = 400;
 
-/** Whether a behaviour has met each goal, those among them that an action is taken. */
-const goalsIn = ({ sometimes, seen }: Outcome): Readonly<Record<string, boolean>> => ({
+/** Whether a behaviour met each goal. Taking an action also counts as a goal. */
+const goalsIn = ({ sometimes, seen }: BehaviourOutcome): Readonly<Record<string, boolean>> => ({
   ...Object.fromEntries(Object.entries(seen.actions).map(([name, count]) => [name, count > 0])),
   ...sometimes,
 });
 
-/** They end with their faults: hosts that avoid a goal may make no progress, and it takes long to wait for that. */
+/** Omits the liveness check: hosts that avoid a goal may make no progress, and waiting for that is slow. */
 function behavioursOf({ protocolOf }: Subject, config: unknown): Behaviours {
   const { expect: _, ...withoutLiveness } = protocolOf(config as never);
   return protocolBehavioursOf(withoutLiveness);
 }
 
-/** For each goal the first behaviour found that meets it; nothing where none does. */
+/** Returns the first test case that meets each goal, or `undefined` for a goal that none meets. */
 function firstMet(subject: Subject): ReadonlyMap<string, TestCase<unknown> | undefined> {
   const { name, options, goalsOf } = subject;
   const service = serviceNamed(name, 'protocol');
   const samples = options.map((each) =>
     fc.sample(service.shapes({ steps: STEPS, ...each }), { seed: 1, numRuns: RUNS }),
   );
-  // The options take turns, because some goals are met soon with one of them and hardly ever with the others.
-  const shapes = Array.from({ length: RUNS }, (_, run) => samples.map((all) => all[run])).flat();
+  // Interleave the options, because some goals are met quickly with one of them and hardly ever with the others.
+  const testCases = Array.from({ length: RUNS }, (_, run) => samples.map((all) => all[run])).flat();
   const possibleIn = ({ config }: TestCase<unknown>): readonly string[] =>
     Object.entries(goalsOf(config)).flatMap(([goal, steps]) => (steps === false ? [] : [goal]));
-  const listed = new Set(shapes.flatMap(possibleIn));
+  const listed = new Set(testCases.flatMap(possibleIn));
   const met = new Map<string, TestCase<unknown> | undefined>(
     [...listed].map((goal) => [goal, undefined]),
   );
-  for (const shape of shapes) {
-    const possible = possibleIn(shape);
+  for (const testCase of testCases) {
+    const possible = possibleIn(testCase);
     const mayMeet = (goal: string) => !listed.has(goal) || possible.includes(goal);
     if (![...met].some(([goal, first]) => first === undefined && mayMeet(goal))) continue;
-    const outcome = behavioursOf(subject, shape.config).run(shape.plan);
+    const outcome = behavioursOf(subject, testCase.config).run(testCase.plan);
     for (const [goal, isMet] of Object.entries(goalsIn(outcome))) {
-      if (met.get(goal) === undefined) met.set(goal, isMet ? shape : undefined);
+      if (met.get(goal) === undefined) met.set(goal, isMet ? testCase : undefined);
     }
   }
   return met;
@@ -132,14 +132,14 @@ function firstMet(subject: Subject): ReadonlyMap<string, TestCase<unknown> | und
 describe.each(SUBJECTS)('every coverage goal of $name', (subject) => {
   test('has a mutant under which it is not met', () => {
     const met = firstMet(subject);
-    const blind = [...met].filter(([goal, shape]) => {
-      if (shape === undefined) return true;
-      const { config, plan } = shape;
-      const steps = subject.goalsOf(config)[goal] || without(goal);
+    const failedGoals = [...met].filter(([goal, testCase]) => {
+      if (testCase === undefined) return true;
+      const { config, plan } = testCase;
+      const steps = subject.goalsOf(config)[goal] || allStepsOfAction(goal);
       const { changed } = behavioursOf(subject, config);
-      const other = changed?.(OTHERWISE[goal] ?? avoiding(steps));
-      return other === undefined || goalsIn(other.run(plan))[goal];
+      const mutant = changed?.(CUSTOM_MUTANTS[goal] ?? avoiding(steps));
+      return mutant === undefined || goalsIn(mutant.run(plan))[goal];
     });
-    expect(blind.map(([goal]) => goal)).toEqual([]);
+    expect(failedGoals.map(([goal]) => goal)).toEqual([]);
   });
 });

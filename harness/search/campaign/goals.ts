@@ -1,50 +1,53 @@
 /**
  * # Coverage goals
  *
- * The corner cases for which a protocol was made as it is. A campaign in which one of them never
- * happened proves little about it. A service lists its goals once, with the steps that meet them.
+ * Coverage goals are the corner cases that a protocol was designed to handle. A campaign that never reaches one proves
+ * little about it. Each service lists its goals once, with the steps that meet them.
  */
 import type { Action, PacketAction } from '../../../protocol/framework/action.ts';
 import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
 import type { Change } from '../../simulation/changes.ts';
 import type { Watcher } from '../../simulation/service.ts';
 
-/** A step, without the place of its host. */
-export type Taken<State, Message> = Omit<SystemStep<State, Message>, 'host'>;
+/** A step, without its host's index. */
+export type GoalStep<State, Message> = Omit<SystemStep<State, Message>, 'host'>;
 
-/** By action, whether a step meets the goal. */
-export type MetBy<State, Message, Ghost = unknown> = Readonly<
-  Record<string, (taken: Taken<State, Message>, ghost: Ghost) => boolean>
+/** By action name, a predicate that is true if the step meets the goal. */
+export type GoalPredicates<State, Message, Ghost = unknown> = Readonly<
+  Record<string, (step: GoalStep<State, Message>, ghost: Ghost) => boolean>
 >;
 
-/** The goals of a configuration; false where it cannot meet one. */
-export type Goals<State, Message, Ghost = unknown> = Readonly<
-  Record<string, false | MetBy<State, Message, Ghost>>
+/** The goals of a configuration, by name. `false` marks a goal that is unreachable in it. */
+export type StepGoals<State, Message, Ghost = unknown> = Readonly<
+  Record<string, false | GoalPredicates<State, Message, Ghost>>
 >;
 
-/** Looks for goals in a behaviour. */
-export function watchFor<State, Message, Ghost>(
-  goals: Goals<State, Message, Ghost>,
+/** Returns a watcher that records which goals a behaviour meets. */
+export function watchGoals<State, Message, Ghost>(
+  goals: StepGoals<State, Message, Ghost>,
 ): Watcher<State, Message, Ghost> {
   const met: Record<string, boolean> = {};
-  type Open = readonly (readonly [goal: string, isMet: MetBy<State, Message, Ghost>[string]])[];
-  const byAction = new Map<string, Open>();
-  for (const [goal, steps] of Object.entries(goals)) {
-    if (steps === false) continue;
+  type UnmetGoals = readonly (readonly [
+    goal: string,
+    isMet: GoalPredicates<State, Message, Ghost>[string],
+  ])[];
+  const byAction = new Map<string, UnmetGoals>();
+  for (const [goal, predicates] of Object.entries(goals)) {
+    if (predicates === false) continue;
     met[goal] = false;
-    for (const [action, isMet] of Object.entries(steps)) {
+    for (const [action, isMet] of Object.entries(predicates)) {
       byAction.set(action, [...(byAction.get(action) ?? []), [goal, isMet]]);
     }
   }
   return {
-    step: (act, ghost) => {
-      const open = byAction.get(act.action);
-      if (open === undefined || open.length === 0) return;
-      for (const [goal, isMet] of open) met[goal] ||= isMet(act, ghost);
-      if (open.some(([goal]) => met[goal])) {
+    step: (step, ghost) => {
+      const unmet = byAction.get(step.action);
+      if (unmet === undefined || unmet.length === 0) return;
+      for (const [goal, isMet] of unmet) met[goal] ||= isMet(step, ghost);
+      if (unmet.some(([goal]) => met[goal])) {
         byAction.set(
-          act.action,
-          open.filter(([goal]) => !met[goal]),
+          step.action,
+          unmet.filter(([goal]) => !met[goal]),
         );
       }
     },
@@ -53,17 +56,17 @@ export function watchFor<State, Message, Ghost>(
 }
 
 /**
- * A protocol whose hosts take no such step: a goal that only these meet stays unmet. What a step means
- * for the system is not known before it is taken.
+ * Changes a protocol so that the matching steps are disabled, and a goal that only they meet stays unmet. The
+ * predicates get no ghost state, because it is unknown until the step is taken.
  */
 export const avoiding =
-  <State, Message>(steps: MetBy<State, Message, undefined>): Change<State, Message> =>
+  <State, Message>(predicates: GoalPredicates<State, Message, undefined>): Change<State, Message> =>
   (protocol) => ({
     ...protocol,
     actions: protocol.actions.map((action) => {
-      const isAvoided = steps[action.name];
+      const isAvoided = predicates[action.name];
       if (isAvoided === undefined) return action;
-      // Actions without a packet are called in the same way: their input has none.
+      // The cast is safe: actions without a packet are called the same way, with no packet in their input.
       const { guard, step, name } = action as PacketAction<State, Message>;
       const changed = {
         ...action,

@@ -1,16 +1,16 @@
 /**
- * # How far a batch is
+ * # Progress counters of a running batch
  *
- * A batch tells what it saw when it is over. Until then, another thread can look at these numbers
- * in shared memory.
+ * A batch returns its statistics only when it finishes. Until then, another thread can read these counters in shared
+ * memory.
  */
 import { currentThread } from '../../simulation/processorTime.ts';
 import type { Heartbeat } from '../../simulation/watchdog.ts';
 
-const [BEHAVIOURS, STEPS, EVENTS, LOOKS, THREAD] = [0, 1, 2, 3, 4];
+const [BEHAVIOURS, STEPS, EVENTS, POLLS, THREAD] = [0, 1, 2, 3, 4];
 
 export class LiveCounts implements Heartbeat {
-  /** What can be handed to another thread, where it makes the same counts. */
+  /** Pass this to the constructor in another thread to share the counters. */
   readonly shared: Int32Array;
 
   constructor(shared: Int32Array = new Int32Array(new SharedArrayBuffer(20))) {
@@ -25,14 +25,14 @@ export class LiveCounts implements Heartbeat {
     return Atomics.load(this.shared, STEPS);
   }
 
-  /** How many events a refused behaviour still has that is being shrunk; 0 if none is. */
+  /** The number of events left in the counterexample being shrunk, or 0 if there is none. */
   get events(): number {
     return Atomics.load(this.shared, EVENTS);
   }
 
-  /** How often the batch has looked at its signals; it has hung if this stays the same. */
+  /** How often the batch has polled its signals. If this stops increasing, the batch has hung. */
   get looks(): number {
-    return Atomics.load(this.shared, LOOKS);
+    return Atomics.load(this.shared, POLLS);
   }
 
   get beats(): number {
@@ -43,31 +43,37 @@ export class LiveCounts implements Heartbeat {
     return Atomics.load(this.shared, THREAD);
   }
 
-  /** The same signal, which counts how often the calling thread checks it. */
-  counting(signal: Pick<AbortSignal, 'aborted'>): Pick<AbortSignal, 'aborted'> {
+  /** Wraps a signal so that each poll by the calling thread is counted. */
+  countPolls(signal: Pick<AbortSignal, 'aborted'>): Pick<AbortSignal, 'aborted'> {
     const { shared } = this;
     Atomics.store(shared, THREAD, currentThread());
     return {
       get aborted() {
-        Atomics.add(shared, LOOKS, 1);
+        Atomics.add(shared, POLLS, 1);
         return signal.aborted;
       },
     };
   }
 
-  passed({ behaviours, steps }: { readonly behaviours: number; readonly steps: number }): void {
+  setProgress({
+    behaviours,
+    steps,
+  }: {
+    readonly behaviours: number;
+    readonly steps: number;
+  }): void {
     Atomics.store(this.shared, BEHAVIOURS, behaviours);
     Atomics.store(this.shared, STEPS, steps);
   }
 
-  shrunk(events: number): void {
+  setEvents(events: number): void {
     Atomics.store(this.shared, EVENTS, events);
   }
 
-  /** Another batch begins. */
+  /** Resets the counters for the next batch. */
   clear(): void {
-    this.passed({ behaviours: 0, steps: 0 });
-    this.shrunk(0);
-    Atomics.store(this.shared, LOOKS, 0);
+    this.setProgress({ behaviours: 0, steps: 0 });
+    this.setEvents(0);
+    Atomics.store(this.shared, POLLS, 0);
   }
 }

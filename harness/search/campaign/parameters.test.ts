@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withLaterOnes } from './parameters.ts';
+import { withNewerParameters } from './parameters.ts';
 
 const TABLE = {
   window: { takes: 'count', about: '', default: 9 },
@@ -7,24 +7,24 @@ const TABLE = {
 };
 const BASE = { window: 9, viewsAhead: 1_000, compatible: false };
 
-const drawn = (parameters, fixed = {}) =>
+const sample = (parameters, fixed = {}) =>
   Array.from({ length: 200 }, (_, seed) => {
-    const shape = { config: { parameters }, plan: { seed } };
-    return withLaterOnes(TABLE, fixed)(shape).config.parameters;
+    const testCase = { config: { parameters }, plan: { seed } };
+    return withNewerParameters(TABLE, fixed)(testCase).config.parameters;
   });
 
-test('a parameter that a campaign does not draw is low now and then, and no other changes', () => {
-  const values = drawn(BASE);
+test('a newer parameter sometimes gets a low value, and other parameters are unchanged', () => {
+  const values = sample(BASE);
   const low = values.filter(({ viewsAhead }) => viewsAhead < 6);
   expect(low.length).toBeGreaterThan(20);
   expect(low.length).toBeLessThan(80);
   expect(new Set(low.map(({ viewsAhead }) => viewsAhead))).toEqual(new Set([1, 2, 3, 4, 5]));
   expect(values.filter(({ window }) => window !== 9)).toEqual([]);
-  expect(drawn(BASE)).toEqual(values);
+  expect(sample(BASE)).toEqual(values);
 });
 
-test('but for one that is fixed, or that the original does not have', () => {
+test('a newer parameter is unchanged if it is fixed, or in compatible mode', () => {
   const original = { ...BASE, compatible: true };
-  const values = [...drawn(BASE, { viewsAhead: 1_000 }), ...drawn(original)];
+  const values = [...sample(BASE, { viewsAhead: 1_000 }), ...sample(original)];
   expect(values.filter(({ viewsAhead }) => viewsAhead !== 1_000)).toEqual([]);
 });

@@ -1,74 +1,82 @@
 /**
- * # Parameters of hosts at random
+ * # Random host parameters
  *
- * What options fix is not drawn. In a good part of all behaviours hosts have the parameters with which
- * servers run by default, or those of the original.
+ * Only parameters that no option fixes are generated. A good share of behaviours use the servers' default parameters,
+ * or those of the original IronFleet.
  */
 import fc from 'fast-check';
 import type { ParameterTable } from '../../../spec/framework/parameter.ts';
 import { Random } from '../../simulation/random.ts';
 import type { CampaignOptions, TestCase } from './services.ts';
-import type { Setting } from './settings.ts';
+import type { SettingDefinition } from './settings.ts';
 
-export const often = <T>(weight: number, value: T) => ({ weight, arbitrary: fc.constant(value) });
+export const weighted = <T>(weight: number, value: T) => ({
+  weight,
+  arbitrary: fc.constant(value),
+});
 
-/** Mostly the usual value. */
-export const orElse = <T>(weight: number, usual: T, other: fc.Arbitrary<T>): fc.Arbitrary<T> =>
-  fc.oneof(often(weight, usual), { weight: 1, arbitrary: other });
+/** Generates `defaultValue` `weight` times as often as a value from `other`. */
+export const orElse = <T>(
+  weight: number,
+  defaultValue: T,
+  other: fc.Arbitrary<T>,
+): fc.Arbitrary<T> => fc.oneof(weighted(weight, defaultValue), { weight: 1, arbitrary: other });
 
-/** How often a parameter of a later release is low. */
-const LOW = 0.25;
+/** The probability that a parameter added in a later release gets a low value. */
+const LOW_PROBABILITY = 0.25;
 
 /**
- * Gives parameters of later releases, which a campaign need not draw, such low values now and then that their bounds
- * are met. Decides by the seed, so that all other behaviours stay as they are.
+ * Occasionally sets parameters added in later releases, which a campaign need not generate, low enough for their limits
+ * to be reached. The plan's seed decides, so all other behaviours are unaffected.
  */
-export function withLaterOnes(table: ParameterTable, fixed: object) {
-  const later = Object.entries(table).filter(
+export function withNewerParameters(table: ParameterTable, fixed: object) {
+  const newer = Object.entries(table).filter(
     ([name, { since }]) => since !== undefined && !(name in fixed),
   );
   return <Config extends { readonly parameters: { readonly compatible: boolean } }>({
     config,
     plan,
   }: TestCase<Config>): TestCase<Config> => {
-    if (later.length === 0 || config.parameters.compatible) return { config, plan };
+    if (newer.length === 0 || config.parameters.compatible) return { config, plan };
     const random = new Random(plan.seed);
-    const low = later
-      .filter(() => random.happens(LOW))
-      .map(([name, { least = 1 }]) => [name, least + random.below(5)]);
+    const low = newer
+      .filter(() => random.happens(LOW_PROBABILITY))
+      .map(([name, { least: min = 1 }]) => [name, min + random.below(5)]);
     const parameters = { ...config.parameters, ...Object.fromEntries(low) };
     return { config: { ...config, parameters }, plan };
   };
 }
 
-/** The parameters that options fix, where `described` says which setting fixes which. */
-export function fixedBy<Parameters>(
-  described: Readonly<Record<string, Setting & { readonly fixes?: keyof Parameters }>>,
+/** Returns the parameters that the options fix. `described` maps settings to parameters. */
+export function fixedParameters<Parameters>(
+  described: Readonly<Record<string, SettingDefinition & { readonly fixes?: keyof Parameters }>>,
   { settings = {}, compatible }: CampaignOptions<object>,
 ): Partial<Parameters> {
-  const given: Readonly<Record<string, unknown>> = { ...settings };
+  const values: Readonly<Record<string, unknown>> = { ...settings };
   const fixed = Object.entries(described)
-    .filter(([setting, { fixes }]) => fixes !== undefined && given[setting] !== undefined)
-    .map(([setting, { fixes }]) => [fixes, given[setting]]);
+    .filter(([setting, { fixes }]) => fixes !== undefined && values[setting] !== undefined)
+    .map(([setting, { fixes }]) => [fixes, values[setting]]);
   return { ...Object.fromEntries(fixed), ...(compatible !== undefined && { compatible }) };
 }
 
-/** Where the original cannot have what is fixed, no hosts are like it. */
-export function parametersLike<Parameters extends { readonly compatible: boolean }>(
-  drawn: fc.Arbitrary<Partial<Parameters>>,
+/**
+ * Mixes generated parameters with the presets. Compatible mode is not generated if it cannot support the fixed values.
+ */
+export function arbitraryParameters<Parameters extends { readonly compatible: boolean }>(
+  generated: fc.Arbitrary<Partial<Parameters>>,
   fixed: Partial<Parameters>,
   { COMPATIBLE, DEFAULT }: Readonly<Record<'COMPATIBLE' | 'DEFAULT', Parameters>>,
-  objections: (parameters: Parameters) => readonly string[],
+  validate: (parameters: Parameters) => readonly string[],
 ): fc.Arbitrary<Parameters> {
   const presets = fixed.compatible
-    ? [often(1, COMPATIBLE)]
-    : [often(1, COMPATIBLE), often(3, DEFAULT)];
-  const mayBeOriginal = objections({ ...COMPATIBLE, ...fixed, compatible: true }).length === 0;
+    ? [weighted(1, COMPATIBLE)]
+    : [weighted(1, COMPATIBLE), weighted(3, DEFAULT)];
+  const mayBeCompatible = validate({ ...COMPATIBLE, ...fixed, compatible: true }).length === 0;
   return fc
-    .oneof({ weight: fixed.compatible ? 2 : 10, arbitrary: drawn }, ...presets)
+    .oneof({ weight: fixed.compatible ? 2 : 10, arbitrary: generated }, ...presets)
     .map((parameters) => ({ ...DEFAULT, ...parameters, ...fixed }))
     .map((parameters) => ({
       ...parameters,
-      compatible: fixed.compatible ?? (parameters.compatible && mayBeOriginal),
+      compatible: fixed.compatible ?? (parameters.compatible && mayBeCompatible),
     }));
 }

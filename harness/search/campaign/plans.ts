@@ -1,8 +1,8 @@
 /**
- * # Plans at random
+ * # Random plans
  *
- * Draws what the adversary may do. Every kind of fault is absent in some behaviours, for a bug may
- * need a calm network, and frequent in others.
+ * Generates the adversary's fault rates. Every kind of fault is frequent in some behaviours and absent in others,
+ * because some bugs need a calm network.
  */
 import fc from 'fast-check';
 import { eachRate, type FaultPlan } from '../../simulation/faults.ts';
@@ -16,9 +16,9 @@ const rate = (max: number): fc.Arbitrary<number> =>
   );
 
 const faultPlansWith = (isMild: boolean): fc.Arbitrary<FaultPlan> => {
-  const rates = eachRate(({ most, mild = most }) => rate(isMild ? mild : most));
-  const { loss, duplication, straggling, partition, pause, ...later } = rates;
-  // The order decides what a seed draws.
+  const rates = eachRate(({ most: max, mild = max }) => rate(isMild ? mild : max));
+  const { loss, duplication, straggling, partition, pause, ...otherRates } = rates;
+  // The key order determines which values a seed generates.
   return fc.record({
     loss,
     duplication,
@@ -27,7 +27,7 @@ const faultPlansWith = (isMild: boolean): fc.Arbitrary<FaultPlan> => {
     partition,
     pause,
     skew: fc.constantFrom(0, 10, 100_000),
-    ...later,
+    ...otherRates,
   });
 };
 
@@ -41,9 +41,9 @@ const upTo = (maxSteps: number): fc.Arbitrary<number> =>
 
 export const plans = (maxSteps: number): Arbitrary<Plan> => plansWith(faultPlans, upTo(maxSteps));
 
-/** For services in which many messages must come through before anything comes of it. */
+/** Longer plans with milder faults, for services that need many delivered messages to make progress. */
 export const longPlans = (maxSteps: number): Arbitrary<Plan> =>
   plansWith(faultPlansWith(true), fc.oneof(upTo(maxSteps), fc.constant(maxSteps)));
 
-/** How many steps of chaos a behaviour has at most, unless the user says otherwise. */
+/** The default maximum number of steps in a behaviour's fault phase. */
 export const DEFAULT_STEPS = 1_000;

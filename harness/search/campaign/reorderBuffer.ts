@@ -1,19 +1,19 @@
-/** # Results in their order: hands them on one after the other, whichever is there first. */
+/** # Delivers results in index order, whatever order they arrive in */
 export class ReorderBuffer<Result> {
-  readonly #take: (result: Result, index: number) => void;
-  /** Results that came before an earlier one. */
-  readonly #early = new Map<number, Result>();
+  readonly #deliver: (result: Result, index: number) => void;
+  /** Results that are waiting for an earlier one. */
+  readonly #pending = new Map<number, Result>();
   #next = 0;
 
-  constructor(take: (result: Result, index: number) => void) {
-    this.#take = take;
+  constructor(deliver: (result: Result, index: number) => void) {
+    this.#deliver = deliver;
   }
 
   add(index: number, result: Result): void {
-    this.#early.set(index, result);
-    for (let next = this.#early.get(this.#next); next; next = this.#early.get(this.#next)) {
-      this.#early.delete(this.#next);
-      this.#take(next, this.#next++);
+    this.#pending.set(index, result);
+    for (let next = this.#pending.get(this.#next); next; next = this.#pending.get(this.#next)) {
+      this.#pending.delete(this.#next);
+      this.#deliver(next, this.#next++);
     }
   }
 }

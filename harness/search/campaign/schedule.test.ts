@@ -7,8 +7,8 @@ import { campaignAt } from '../../system/system.ts';
 import { runBatch } from './batch.ts';
 import { behavioursOf } from './behaviour.ts';
 
-describe('what is left of a schedule can happen:', () => {
-  test('a clock goes back only if its host starts again, and then it begins at 0', () => {
+describe('a shrunk schedule stays a possible behaviour:', () => {
+  test('a clock goes backwards only when its host restarts, and then starts at 0', () => {
     const clock = new Readings({ drift: 0.01, skew: 10, jump: 0 });
     expect([clock.at(7, 0), clock.at(90, 0), clock.at(-5, 0)]).toEqual([7, 10, 0]);
     clock.read(7, 0);
@@ -20,7 +20,7 @@ describe('what is left of a schedule can happen:', () => {
     expect([clock.at(3, 2_500), clock.at(-3, 2_500), clock.at(9_000, 2_500)]).toEqual([3, 0, 507]);
   });
 
-  test('a clock that may be set is not set further at once than it may be', () => {
+  test('a clock never jumps further than allowed', () => {
     const clock = new Readings({ drift: 0, skew: 0, jump: 50 });
     clock.read(1_000, 1_000);
     expect([clock.at(960, 1_000), clock.at(0, 1_000), clock.at(1_080, 1_020)]).toEqual([
@@ -28,10 +28,10 @@ describe('what is left of a schedule can happen:', () => {
     ]);
   });
 
-  test('the restart is told that explains why a host waits too long', () => {
-    // What it keeps is a time by its clock, which begins at 0 again.
+  test('the restart that explains why a host waits too long is kept', () => {
+    // The host persists a reading of its clock, but the clock restarts at 0.
     const lease = defineSystem({
-      name: 'lease that is kept',
+      name: 'durable lease',
       hosts: 2,
       clocks: { drift: 0.01, skew: 60_000 },
       messages: {},
@@ -56,26 +56,26 @@ describe('what is left of a schedule can happen:', () => {
     expect(healsAt).toBe(events.find((event) => 'time' in event)?.['time']);
   });
 
-  test('a client asks the next question only when the last one was answered', () => {
-    const says = (id: number) => ({
+  test('a client sends a new request only after the reply to the previous one', () => {
+    const request = (id: number) => ({
       from: 'client1',
       to: 'a',
       says: { type: 'write', id, value: id },
     });
     const receive = { step: 'a', action: 'write', choice: [], clock: 0 };
     const events = [
-      says(1),
-      says(2),
-      says(1),
+      request(1),
+      request(2),
+      request(1),
       { ...receive, receives: { src: 'client1', back: 0 } },
     ];
     const { schedule } = campaignAt(register)
       .behaviours({ hosts: 2, settings: {} })
       .replay({ events }, { schedule: true });
-    expect(schedule?.events).toEqual([says(1), says(1), events[3]]);
+    expect(schedule?.events).toEqual([request(1), request(1), events[3]]);
   });
 
-  test('no more disks are lost than the service promises to survive', () => {
+  test('no more disks are lost than the service tolerates', () => {
     const config = { hosts: 2, retryPeriod: 50, compatible: false, durable: true, hold: 0 };
     const lost = { restart: 'a', fault: { kind: 'lost', after: 0, seed: 0 } } as const;
     const { schedule } = behavioursOf(lockHosts({ ...config, maxEpoch: 99 })).replay(
@@ -85,7 +85,7 @@ describe('what is left of a schedule can happen:', () => {
     expect(schedule?.events).toEqual([{ restart: 'b' }]);
   });
 
-  test('but a failure file is followed as it is written, for earlier releases wrote others', () => {
+  test('a failure file is replayed literally, because earlier releases wrote impossible schedules', () => {
     const bells = defineSystem({
       name: 'bells',
       hosts: 1,

@@ -1,10 +1,10 @@
 /**
  * # Schedules
  *
- * A behaviour written down as the choices that made it: which host stepped when, what it received,
- * what its clock read and, where the host does not decide for itself, what it did. Everything else
- * follows. Unlike a seed, a schedule can be cut: an event that makes no sense any more, because the
- * packet it delivers was never sent or the host may not do this now, is left out.
+ * A schedule records a behaviour as the choices that produced it: which host stepped when, what it received, what its
+ * clock read and, if the host does not choose for itself, which action it took. Everything else is deterministic.
+ * Unlike a seed, a schedule can be shrunk: replay skips an event that has become impossible, because its packet was
+ * never sent or its action is disabled.
  */
 import { z } from 'zod';
 import { fromJson, toJson } from '../../../impl/framework/json.ts';
@@ -21,15 +21,15 @@ const back = z.int().min(0);
 const step = z.strictObject({
   /** The host that steps. */
   step: z.string(),
-  /** What it does, and what it chooses, if that is not its own to decide. */
+  /** The action and its choice, unless the host selects them itself. */
   action: z.string().optional(),
   choice: z.unknown().optional(),
   clock: z.number(),
-  /** The world's time, if the specification speaks of it. */
+  /** The global time, if the specification refers to time. */
   time: z.number().optional(),
   /**
-   * What it receives: a packet from `src`, counted back from the latest one, which is 0. Such a number
-   * still means the same packet when earlier events are cut. Without it, the host receives nothing.
+   * The packet received, if any. `back` counts back from the latest packet from `src`, which is 0, so it identifies the
+   * same packet when earlier events are removed.
    */
   receives: z.strictObject({ src: z.string(), back }).optional(),
 });
@@ -38,16 +38,16 @@ export const scheduledEvent = z.union([
   step,
   z.strictObject({
     restart: z.string(),
-    /** What happens to its machine; absent where it is killed at once, or has none. */
+    /** The machine fault. Absent if the host is simply killed, or has no machine. */
     fault: machineFault.optional(),
   }),
-  /** The disk of a host does the next thing that it has to. */
+  /** The host's disk completes its next pending operation. */
   z.strictObject({ disk: z.string() }),
-  /** From now on machines and connections of running hosts work. */
+  /** Ends the machine and connection faults of implementation hosts. */
   z.strictObject({ heal: z.literal('machines') }),
   /** A client or stranger sends a message, as a record or as bytes in hexadecimal. */
   z.strictObject({ from: z.string(), to: z.string(), says: z.unknown() }),
-  /** A stranger repeats a packet that `src` has sent to `dst`. */
+  /** A stranger replays a packet that `src` has sent to `dst`. */
   z.strictObject({
     from: z.string(),
     to: z.string(),
@@ -57,19 +57,19 @@ export const scheduledEvent = z.union([
 
 export const schedule = z.strictObject({
   events: z.array(scheduledEvent).max(10_000_000),
-  /** That the network works from then on, and what is promised must follow. */
+  /** If set, the network is reliable after the events, and liveness is checked. */
   thenFair: fairness.optional(),
-  /** The world's time then, if the specification speaks of it. */
+  /** The global time at which the network heals, if the specification refers to time. */
   healsAt: z.number().optional(),
 });
 
 export type ScheduledEvent = z.infer<typeof scheduledEvent>;
 export type Schedule = z.infer<typeof schedule>;
 
-/** An event that is about to happen to a world, as it is written down. */
-export function write<Said, P extends SimPacket<Said>>(
+/** Serialises an event. Must be called before the event is applied to the world. */
+export function toScheduledEvent<Payload, P extends SimPacket<Payload>>(
   event: WorldEvent<P>,
-  world: Pick<World<Said, P>, 'names' | 'sentSoFar' | 'write' | 'clocks' | 'time'>,
+  world: Pick<World<Payload, P>, 'names' | 'sentSoFar' | 'write' | 'clocks' | 'time'>,
 ): ScheduledEvent {
   const backOf = ({ src, dst, index }: P): number => world.sentSoFar(src, dst) - 1 - index;
   switch (event.type) {
@@ -89,59 +89,59 @@ export function write<Said, P extends SimPacket<Said>>(
     case 'heal':
       return { heal: 'machines' };
     case 'step': {
-      const { clock, move, parcel } = event;
+      const { clock, move, parcel: packet } = event;
       return {
         step: world.names[event.host] as string,
         ...(move && { action: move.action }),
         ...(move && 'choice' in move && { choice: toJson(move.choice) }),
         clock,
         ...(world.clocks && { time: world.time }),
-        ...(parcel && { receives: { src: parcel.src, back: backOf(parcel) } }),
+        ...(packet && { receives: { src: packet.src, back: backOf(packet) } }),
       };
     }
   }
 }
 
-interface FollowOptions<P> {
-  /** Called when the events are over. */
+interface ReplayOptions<P> {
+  /** Called when the network heals, after the last event. */
   readonly onHeal: (fairness: Fairness) => void;
-  /** Called with every packet before that. */
-  readonly onSent: (parcel: P) => void;
+  /** Called with every packet sent before healing. */
+  readonly onSent: (packet: P) => void;
   readonly signal: Pick<AbortSignal, 'aborted'> | undefined;
   readonly asWritten: boolean | undefined;
 }
 
 /**
- * Lets a world go through a schedule; throws the first refusal. Gives what became of the promise, if the schedule
- * asks for one.
+ * Replays a schedule in a world, and throws the first violation. Returns the result of the liveness check, if the
+ * schedule has one.
  */
-export function follow<Said, P extends SimPacket<Said>>(
-  world: World<Said, P>,
+export function replaySchedule<Payload, P extends SimPacket<Payload>>(
+  world: World<Payload, P>,
   { events, thenFair, healsAt }: Schedule,
-  { onHeal, onSent, signal, asWritten = false }: FollowOptions<P>,
-): Simulation<Said, P>['promise'] {
-  const follower = new Follower(world, onSent, asWritten);
-  for (const event of events) follower.follow(event);
+  { onHeal, onSent, signal, asWritten = false }: ReplayOptions<P>,
+): Simulation<Payload, P>['promise'] {
+  const replayer = new Replayer(world, onSent, asWritten);
+  for (const event of events) replayer.apply(event);
   world.checkAll();
   if (thenFair === undefined) return undefined;
-  const fairness = healsAt === undefined ? thenFair : follower.passTo(healsAt, thenFair);
+  const fairness = healsAt === undefined ? thenFair : replayer.advanceTo(healsAt, thenFair);
   onHeal(fairness);
   const simulation = new Simulation(world, { seed: 0, steps: 0, faults: NO_FAULTS }, signal);
   simulation.heal(fairness);
   return simulation.promise;
 }
 
-class Follower<Said, P extends SimPacket<Said>> {
-  readonly #world: World<Said, P>;
-  /** What each source has sent to each destination, oldest first. */
+class Replayer<Payload, P extends SimPacket<Payload>> {
+  readonly #world: World<Payload, P>;
+  /** The packets sent on each link, oldest first. */
   readonly #channels = new Map<string, P[]>();
 
-  /** The clocks of the hosts, if the specification speaks of time. */
+  /** The hosts' clocks, if the specification refers to time. */
   readonly #clocks: readonly Readings[];
-  readonly #onSent: (parcel: P) => void;
+  readonly #onSent: (packet: P) => void;
   readonly #asWritten: boolean;
 
-  constructor(world: World<Said, P>, onSent: (parcel: P) => void, asWritten: boolean) {
+  constructor(world: World<Payload, P>, onSent: (packet: P) => void, asWritten: boolean) {
     this.#world = world;
     this.#onSent = onSent;
     this.#asWritten = asWritten;
@@ -150,7 +150,7 @@ class Follower<Said, P extends SimPacket<Said>> {
     if (machines !== undefined) machines.losable = world.expect()?.silent ?? 0;
   }
 
-  follow(event: ScheduledEvent): void {
+  apply(event: ScheduledEvent): void {
     const world = this.#world;
     if ('restart' in event) {
       this.#restart(world.names.indexOf(event.restart), event.fault);
@@ -159,15 +159,15 @@ class Follower<Said, P extends SimPacket<Said>> {
     } else if ('disk' in event) {
       const host = world.names.indexOf(event.disk);
       world.machines?.work(host);
-      this.#noticeRestart(host);
+      this.#resetClockIfRestarted(host);
     } else if ('says' in event) {
-      const said = world.read(event.says);
-      if (this.#asWritten || world.maySend(event.from, said))
-        this.#post(world.send(event.from, event.to, said));
+      const payload = world.read(event.says);
+      if (this.#asWritten || world.maySend(event.from, payload))
+        this.#post(world.send(event.from, event.to, payload));
     } else if ('repeats' in event) {
       const { src, dst, back } = event.repeats;
-      const heard = this.#channel(src, dst).at(-1 - back);
-      if (heard !== undefined) this.#post(world.repeat(event.from, event.to, heard));
+      const original = this.#channel(src, dst).at(-1 - back);
+      if (original !== undefined) this.#post(world.repeat(event.from, event.to, original));
     } else {
       this.#step(event);
     }
@@ -176,57 +176,57 @@ class Follower<Said, P extends SimPacket<Said>> {
   #step(event: z.infer<typeof step>): void {
     const { step: name, action, clock, time, receives } = event;
     const host = this.#world.names.indexOf(name);
-    const parcel = receives && this.#channel(receives.src, name).at(-1 - receives.back);
-    if (host < 0 || (receives !== undefined && parcel === undefined)) return;
+    const packet = receives && this.#channel(receives.src, name).at(-1 - receives.back);
+    if (host < 0 || (receives !== undefined && packet === undefined)) return;
     if (time !== undefined) this.#world.time = time;
-    const reads = time === undefined ? clock : this.#at(host, clock);
+    const reading = time === undefined ? clock : this.#clockReading(host, clock);
     const choice = 'choice' in event ? { choice: fromJson(event.choice) } : {};
     const move = action === undefined ? undefined : { action, ...choice };
-    const sent = this.#world.again(host, parcel, reads, move);
-    if (sent !== undefined && time !== undefined) this.#clocks[host]?.read(reads, time);
+    const sent = this.#world.again(host, packet, reading, move);
+    if (sent !== undefined && time !== undefined) this.#clocks[host]?.read(reading, time);
     for (const each of sent ?? []) this.#post(each);
-    this.#noticeRestart(host);
+    this.#resetClockIfRestarted(host);
   }
 
   #restart(host: number, fault: MachineFault | undefined): void {
     const { machines, restart } = this.#world;
     if (host < 0 || !this.#world.mayRestart(host)) return;
-    // In a simpler configuration fewer disks may be lost.
+    // A simplified configuration may tolerate fewer lost disks.
     if (!this.#asWritten && fault?.kind === 'lost' && machines && machines.losable <= 0) return;
     restart?.(host, fault);
     if (machines === undefined) this.#clocks[host]?.restart(this.#world.time);
-    else this.#noticeRestart(host);
+    else this.#resetClockIfRestarted(host);
   }
 
-  /** A host that has a machine may stop later than its fault begins. */
-  #noticeRestart(host: number): void {
+  /** A host on a simulated machine may crash some time after its fault is injected. */
+  #resetClockIfRestarted(host: number): void {
     const { machines, time } = this.#world;
     if (machines?.hasRestarted(host)) this.#clocks[host]?.restart(time);
   }
 
-  /** What a host's clock reads now, if it should read `wanted`. */
-  #at(host: number, wanted: number): number {
+  /** Returns the possible reading of the host's clock that is closest to `wanted`. */
+  #clockReading(host: number, wanted: number): number {
     return this.#clocks[host]?.at(wanted, this.#world.time) ?? wanted;
   }
 
-  /** The network heals at this time; gives what the clocks read then. */
-  passTo(time: number, fairness: Fairness): Fairness {
+  /** Advances to the time at which the network heals. Returns `fairness` with the clock readings at that time. */
+  advanceTo(time: number, fairness: Fairness): Fairness {
     this.#world.time = time;
     return {
       ...fairness,
-      clocks: fairness.clocks.map((clock, host) => this.#at(host, clock)),
+      clocks: fairness.clocks.map((clock, host) => this.#clockReading(host, clock)),
     };
   }
 
   #channel(src: string, dst: string): P[] {
     const key = `${src}>${dst}`;
-    const found = this.#channels.get(key) ?? [];
-    this.#channels.set(key, found);
-    return found;
+    const channel = this.#channels.get(key) ?? [];
+    this.#channels.set(key, channel);
+    return channel;
   }
 
-  #post(parcel: P): void {
-    this.#onSent(parcel);
-    this.#channel(parcel.src, parcel.dst).push(parcel);
+  #post(packet: P): void {
+    this.#onSent(packet);
+    this.#channel(packet.src, packet.dst).push(packet);
   }
 }

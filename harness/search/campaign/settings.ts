@@ -1,20 +1,19 @@
 /**
  * # Settings
  *
- * What some services can be told and others cannot. Each service describes its own: how an option is
- * written on the command line follows from that, and which values there may be. This loads nothing,
- * so that a help text is there at once.
+ * Settings are campaign options that are specific to a service. Each service defines its own, and the definition
+ * determines the command-line flag and the valid values. This module loads no others, so that help is printed quickly.
  */
 import type { ParameterTable } from '../../../spec/framework/parameter.ts';
 
-/** What a setting is: a whole number, of milliseconds or bytes, a name, or yes or no. */
-export interface Setting {
+/** Defines a setting. Its value is an integer (a count, milliseconds or bytes), a name, or a boolean (`nothing`). */
+export interface SettingDefinition {
   readonly takes: 'count' | 'ms' | 'bytes' | 'name' | 'nothing';
-  /** In a few words, for a reader. */
+  /** A short help text. */
   readonly about: string;
-  /** The same where it is turned off, for a setting that is yes or no. */
+  /** For a boolean setting, the help text for turning it off. */
   readonly otherwise?: string;
-  /** The parameter of hosts that has its value. */
+  /** The host parameter that it sets. */
   readonly fixes?: string;
 }
 
@@ -22,15 +21,15 @@ type NameOf<Parameter, Row> = Row extends { readonly name: infer Name extends st
   ? Name
   : Parameter;
 
-/** Settings that give parameters their values. `words` say more of some than the rows do. */
+/** Defines a setting for each parameter in a table. `descriptions` overrides the table's help texts. */
 export const settingsFor = <const Table extends ParameterTable>(
   table: Table,
-  words: { readonly [Name in keyof Table]?: string },
+  descriptions: { readonly [Name in keyof Table]?: string },
 ) =>
   Object.fromEntries(
     Object.entries(table).map(([fixes, { name = fixes, takes, about }]) => [
       name,
-      { takes, about: words[fixes] ?? about.replaceAll('\n', ' '), fixes },
+      { takes, about: descriptions[fixes] ?? about.replaceAll('\n', ' '), fixes },
     ]),
   ) as {
     readonly [Name in keyof Table as NameOf<Name, Table[Name]>]: {
@@ -40,24 +39,24 @@ export const settingsFor = <const Table extends ParameterTable>(
     };
   };
 
-export type DescribedSettings = Readonly<Record<string, Setting>>;
+export type SettingDefinitions = Readonly<Record<string, SettingDefinition>>;
 
-/** The values of settings that are described like this; what is not fixed is left to chance. */
-export type SettingsOf<Described extends DescribedSettings> = {
-  readonly [Name in keyof Described]?:
+/** The values of the defined settings. Unset ones are generated at random. */
+export type SettingsOf<Definitions extends SettingDefinitions> = {
+  readonly [Name in keyof Definitions]?:
     | {
         readonly count: number;
         readonly ms: number;
         readonly bytes: number;
         readonly name: string;
         readonly nothing: boolean;
-      }[Described[Name]['takes']]
+      }[Definitions[Name]['takes']]
     | undefined;
 };
 
-/** Settings of some service or other. */
-export type Settings = Readonly<Record<string, number | string | boolean | undefined>>;
+/** The setting values of any service. */
+export type CampaignSettings = Readonly<Record<string, number | string | boolean | undefined>>;
 
-/** How an option is written: `maxSeqno` as `--max-seqno`. */
+/** Converts a name to its flag: `maxSeqno` becomes `--max-seqno`. */
 export const flagOf = (name: string): string =>
   `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;

@@ -7,37 +7,42 @@ import {
 import { clause } from '../../../spec/framework/verdict.ts';
 import { lockProtocol } from '../../services/lock/hosts.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
-import { type Behaviours, emptyOutcome, type Outcome, protocolBehavioursOf } from './behaviour.ts';
+import {
+  type BehaviourOutcome,
+  type Behaviours,
+  emptyOutcome,
+  protocolBehavioursOf,
+} from './behaviour.ts';
 import type { Schedule, ScheduledEvent } from './schedule.ts';
 import { shrink, simplify } from './shrink.ts';
 
-/** Hosts a, b and c, whose steps are events with one number each. */
+/** A step of host a, b or c, identified by its clock reading. */
 const step = (clock: number): ScheduledEvent => ({ step: 'abc'[clock % 3] ?? 'a', clock });
 const scheduleOf = (clocks: readonly number[]): Schedule => ({ events: clocks.map(step) });
 const clocksOf = ({ events }: Schedule): readonly number[] =>
   events.map((event) => ('clock' in event ? event.clock : -1));
 const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, n) => n);
 
-const refusalBy = (law: string, clause: string): SystemViolation =>
+const violationOf = (invariant: string, clause: string): SystemViolation =>
   new SystemViolation(
     { host: 'a', step: 0, action: 'x' },
-    { failed: law, because: [{ failed: clause }] },
+    { failed: invariant, because: [{ failed: clause }] },
   );
 
-/** A service that is refused or not according to the numbers; counts how often it is asked. */
-function judged(
-  judge: (clocks: readonly number[]) => BoundaryViolation | undefined,
-  useful?: readonly number[],
+/** A service whose verdict depends only on the clock readings. Counts the events it replays. */
+function fakeService(
+  check: (clocks: readonly number[]) => BoundaryViolation | undefined,
+  possible?: readonly number[],
 ) {
   let events = 0;
-  const outcome = (schedule: Schedule): Outcome => {
+  const outcome = (schedule: Schedule): BehaviourOutcome => {
     events += schedule.events.length;
-    const made = {
+    const replayed = {
       events: schedule.events.filter(
-        (event) => 'clock' in event && (useful === undefined || useful.includes(event.clock)),
+        (event) => 'clock' in event && (possible === undefined || possible.includes(event.clock)),
       ),
     };
-    return { ...emptyOutcome(), refusal: judge(clocksOf(made)), schedule: made };
+    return { ...emptyOutcome(), refusal: check(clocksOf(replayed)), schedule: replayed };
   };
   const behaviours: Behaviours = { never: [], run: () => outcome(scheduleOf([])), replay: outcome };
   return { behaviours, asked: () => events };
@@ -45,101 +50,104 @@ function judged(
 
 const LOCK = { retryPeriod: 50, compatible: false, hold: 0, maxEpoch: 99 };
 
-const LAW = refusalBy('R5', 'no host lies');
+const VIOLATION = violationOf('R5', 'no host lies');
 
 describe('shrinking', () => {
-  test('leaves only what the refusal needs', () => {
+  test('keeps only the events that the violation needs', () => {
     const needs = [17, 41, 42, 199];
-    const { behaviours } = judged((clocks) =>
-      needs.every((clock) => clocks.includes(clock)) ? LAW : undefined,
+    const { behaviours } = fakeService((clocks) =>
+      needs.every((clock) => clocks.includes(clock)) ? VIOLATION : undefined,
     );
-    expect(clocksOf(shrink(behaviours, scheduleOf(upTo(200)), LAW).schedule)).toEqual(needs);
+    expect(clocksOf(shrink(behaviours, scheduleOf(upTo(200)), VIOLATION).schedule)).toEqual(needs);
   });
 
-  test('tells how many events are left, which become fewer', () => {
-    const { behaviours } = judged((clocks) => (clocks.includes(7) ? LAW : undefined));
-    const left: number[] = [];
-    shrink(behaviours, scheduleOf(upTo(100)), LAW, undefined, (events) => left.push(events));
-    expect([left[0], left.at(-1)]).toEqual([100, 1]);
-    expect(left).toEqual([...new Set(left)].sort((a, b) => b - a));
+  test('reports the decreasing number of events', () => {
+    const { behaviours } = fakeService((clocks) => (clocks.includes(7) ? VIOLATION : undefined));
+    const sizes: number[] = [];
+    shrink(behaviours, scheduleOf(upTo(100)), VIOLATION, undefined, (events) => sizes.push(events));
+    expect([sizes[0], sizes.at(-1)]).toEqual([100, 1]);
+    expect(sizes).toEqual([...new Set(sizes)].sort((a, b) => b - a));
   });
 
-  test('says whether it was ended early', () => {
-    const { behaviours } = judged((clocks) => (clocks.includes(7) ? LAW : undefined));
-    const ended = (aborted: boolean) =>
-      shrink(behaviours, scheduleOf(upTo(20)), LAW, { aborted }).endedEarly;
-    expect([ended(false), ended(true)]).toEqual([false, true]);
+  test('reports whether it stopped early', () => {
+    const { behaviours } = fakeService((clocks) => (clocks.includes(7) ? VIOLATION : undefined));
+    const endedEarly = (aborted: boolean) =>
+      shrink(behaviours, scheduleOf(upTo(20)), VIOLATION, { aborted }).endedEarly;
+    expect([endedEarly(false), endedEarly(true)]).toEqual([false, true]);
   });
 
-  test('leaves nothing where nothing is needed', () => {
-    const { behaviours } = judged(() => LAW);
-    expect(shrink(behaviours, scheduleOf(upTo(50)), LAW).schedule.events).toEqual([]);
+  test('returns an empty schedule if no event is needed', () => {
+    const { behaviours } = fakeService(() => VIOLATION);
+    expect(shrink(behaviours, scheduleOf(upTo(50)), VIOLATION).schedule.events).toEqual([]);
   });
 
-  test('leaves out in one go whatever came to nothing', () => {
-    const { behaviours } = judged((clocks) => (clocks.includes(7) ? LAW : undefined), [7, 8, 9]);
-    const { schedule } = shrink(behaviours, scheduleOf(upTo(300)), LAW);
+  test('drops all events that the replay skipped', () => {
+    const { behaviours } = fakeService(
+      (clocks) => (clocks.includes(7) ? VIOLATION : undefined),
+      [7, 8, 9],
+    );
+    const { schedule } = shrink(behaviours, scheduleOf(upTo(300)), VIOLATION);
     expect(clocksOf(schedule)).toEqual([7]);
   });
 
-  test('keeps the clause as long as it can, and after that at least the law', () => {
-    const other = refusalBy('R5', 'no host cheats');
-    const elsewhere = refusalBy('R6', 'no host lies');
-    const { behaviours } = judged((clocks) => {
-      if (clocks.includes(5) && clocks.includes(6)) return LAW;
-      if (clocks.includes(5)) return other;
-      return clocks.includes(30) ? elsewhere : undefined;
+  test('preserves the clause as long as possible, and then the invariant', () => {
+    const otherClause = violationOf('R5', 'no host cheats');
+    const otherInvariant = violationOf('R6', 'no host lies');
+    const { behaviours } = fakeService((clocks) => {
+      if (clocks.includes(5) && clocks.includes(6)) return VIOLATION;
+      if (clocks.includes(5)) return otherClause;
+      return clocks.includes(30) ? otherInvariant : undefined;
     });
-    const { schedule, outcome } = shrink(behaviours, scheduleOf(upTo(60)), LAW);
+    const { schedule, outcome } = shrink(behaviours, scheduleOf(upTo(60)), VIOLATION);
     expect(clocksOf(schedule)).toEqual([5]);
     expect(outcome.refusal?.clause).toBe('R5: no host cheats');
   });
 
-  test('goes by what it finds where the schedule is refused for another reason at once', () => {
-    const { behaviours } = judged((clocks) => (clocks.includes(3) ? LAW : undefined));
-    const wanted = refusalBy('R6', 'no host lies');
+  test('targets the actual violation if it differs from the expected one', () => {
+    const { behaviours } = fakeService((clocks) => (clocks.includes(3) ? VIOLATION : undefined));
+    const wanted = violationOf('R6', 'no host lies');
     const { schedule, outcome } = shrink(behaviours, scheduleOf(upTo(20)), wanted);
     expect(clocksOf(schedule)).toEqual([3]);
-    expect(outcome.refusal).toBe(LAW);
+    expect(outcome.refusal).toBe(VIOLATION);
   });
 
-  test('gives a schedule back that is not refused', () => {
-    const { behaviours } = judged(() => undefined);
+  test('returns a passing schedule unchanged', () => {
+    const { behaviours } = fakeService(() => undefined);
     const schedule = scheduleOf(upTo(9));
-    expect(shrink(behaviours, schedule, LAW)).toMatchObject({
+    expect(shrink(behaviours, schedule, VIOLATION)).toMatchObject({
       schedule,
       outcome: { refusal: undefined },
     });
   });
 
-  test('keeps the action where every action has the same clause', () => {
-    const by = (action: string) =>
+  test('preserves the action if all actions share the clause', () => {
+    const violationIn = (action: string) =>
       new HostViolation({ host: 'a', step: 0, action }, { failed: 'it may be taken' });
-    const { behaviours } = judged((clocks) => {
-      if (clocks.includes(5) && clocks.includes(6)) return by('vote');
-      return clocks.includes(5) || clocks.includes(30) ? by('learn') : undefined;
+    const { behaviours } = fakeService((clocks) => {
+      if (clocks.includes(5) && clocks.includes(6)) return violationIn('vote');
+      return clocks.includes(5) || clocks.includes(30) ? violationIn('learn') : undefined;
     });
-    const { schedule, outcome } = shrink(behaviours, scheduleOf(upTo(60)), by('vote'));
+    const { schedule, outcome } = shrink(behaviours, scheduleOf(upTo(60)), violationIn('vote'));
     expect(clocksOf(schedule)).toEqual([5, 6]);
     expect(outcome.refusal?.place.action).toBe('vote');
   });
 
-  test('ends, although nearly everything is needed', () => {
+  test('terminates even if nearly every event is needed', () => {
     const needed = (clock: number): boolean => clock % 100 !== 50;
-    const { behaviours, asked } = judged((clocks) =>
-      clocks.filter(needed).length === 891 ? LAW : undefined,
+    const { behaviours, asked: eventsReplayed } = fakeService((clocks) =>
+      clocks.filter(needed).length === 891 ? VIOLATION : undefined,
     );
-    const { schedule } = shrink(behaviours, scheduleOf(upTo(900)), LAW);
-    expect(asked()).toBeLessThan(3_100_000);
+    const { schedule } = shrink(behaviours, scheduleOf(upTo(900)), VIOLATION);
+    expect(eventsReplayed()).toBeLessThan(3_100_000);
     expect(schedule.events.length).toBeLessThan(900);
   });
 
-  test('leaves out at once the steps on which the refusal did not depend', () => {
+  test('removes all steps that the violation does not depend on in one attempt', () => {
     const service = lockProtocol({ ...LOCK, hosts: 3 });
     const systemInvariants = {
       L9: ({ states }: { readonly states: readonly { readonly epoch: number }[] }) =>
         clause(
-          'no host comes to epoch 9',
+          'no host reaches epoch 9',
           states.every(({ epoch }) => epoch < 9),
         ),
     };
@@ -147,29 +155,29 @@ describe('shrinking', () => {
     const behaviours = protocolBehavioursOf({ ...service, refinement });
     const plan = { seed: 1, steps: 600, faults: { ...NO_FAULTS, duplication: 0.9, latency: 300 } };
     const { refusal, schedule } = behaviours.run(plan, { schedule: true });
-    if (refusal === undefined || schedule === undefined) throw new Error('it is not refused');
-    const left: number[] = [];
-    shrink(behaviours, schedule, refusal, undefined, (events) => left.push(events));
-    expect(left[0]).toBeGreaterThan(30);
-    // Eight times the lock is granted and accepted.
-    expect(left[1]).toBe(16);
+    if (refusal === undefined || schedule === undefined) throw new Error('expected a violation');
+    const sizes: number[] = [];
+    shrink(behaviours, schedule, refusal, undefined, (events) => sizes.push(events));
+    expect(sizes[0]).toBeGreaterThan(30);
+    // The lock is granted and accepted eight times.
+    expect(sizes[1]).toBe(16);
   });
 });
 
-const USUAL = { hosts: 1, fast: false, parameters: { most: 100, wait: 10 } };
-const FOUND = { hosts: 7, fast: true, parameters: { most: 3, wait: 5_000 }, mistake: 'x' };
+const DEFAULTS = { hosts: 1, fast: false, parameters: { max: 100, wait: 10 } };
+const ORIGINAL = { hosts: 7, fast: true, parameters: { max: 3, wait: 5_000 }, mistake: 'x' };
 
-test('everything is as usual where nothing else is needed', () => {
-  expect(simplify(FOUND, USUAL, () => true)).toBe(USUAL);
+test('simplify returns the defaults if they are accepted', () => {
+  expect(simplify(ORIGINAL, DEFAULTS, () => true)).toBe(DEFAULTS);
 });
 
-test('only what is needed differs, and numbers are as small as they can be', () => {
+test('simplify keeps only the necessary differences, and minimises numbers', () => {
   const needs = ({ hosts, parameters }) =>
-    hosts >= 2 && parameters.most < 50 && parameters.wait > 70;
-  expect(simplify(FOUND, USUAL, needs)).toEqual({
+    hosts >= 2 && parameters.max < 50 && parameters.wait > 70;
+  expect(simplify(ORIGINAL, DEFAULTS, needs)).toEqual({
     hosts: 2,
     fast: false,
-    parameters: { most: 3, wait: 71 },
+    parameters: { max: 3, wait: 71 },
     mistake: undefined,
   });
 });

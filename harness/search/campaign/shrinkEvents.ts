@@ -1,19 +1,19 @@
 /**
- * # Events without some of the others
+ * # Removing events from a schedule
  *
- * A schedule says which packet a host receives by how many more were sent after it. When events are
- * left out, fewer are sent: here the others go on to receive the same packets, and an event whose
- * packet is never sent any more goes, too.
+ * A schedule identifies a received packet by the number of packets sent after it on its link. Removing events changes
+ * these numbers. This module adjusts them so that the remaining events receive the same packets, and also removes
+ * events whose packet is no longer sent.
  */
 import type { ScheduledEvent } from './schedule.ts';
 
-/** A link, as {@link linkOf} writes it, for each packet that an event sent. */
-export type SentOn = readonly string[];
+/** The link of each packet that an event sent, in the format of {@link linkOf}. */
+export type SentLinks = readonly string[];
 
 export const linkOf = (src: string, dst: string): string => `${src}>${dst}`;
 
-/** The packet that an event receives or repeats, if it does: on which link, and counted back. */
-function usedBy(event: ScheduledEvent) {
+/** Returns the link and `back` offset of the packet that an event receives or replays, if any. */
+function packetUsedBy(event: ScheduledEvent) {
   if ('repeats' in event) {
     const { src, dst, back } = event.repeats;
     return { link: linkOf(src, dst), back };
@@ -23,51 +23,51 @@ function usedBy(event: ScheduledEvent) {
   return { link: linkOf(src, event.step), back };
 }
 
-/** The same event, which receives or repeats another packet. */
-function using(event: ScheduledEvent, back: number): ScheduledEvent {
+/** Returns a copy of the event that refers to the packet at offset `back`. */
+function withPacket(event: ScheduledEvent, back: number): ScheduledEvent {
   if ('repeats' in event) return { ...event, repeats: { ...event.repeats, back } };
   if (!('step' in event) || event.receives === undefined) return event;
   return { ...event, receives: { ...event.receives, back } };
 }
 
-export class Events {
+export class EventList {
   readonly all: readonly ScheduledEvent[];
-  readonly #sent: readonly SentOn[];
-  /** For each event, the place of the packet that it uses among all that went over the link. */
-  readonly #uses: readonly (number | undefined)[];
+  readonly #sent: readonly SentLinks[];
+  /** For each event, the position of its packet among all packets sent on that link. */
+  readonly #packetPositions: readonly (number | undefined)[];
 
-  /** `sent` tells, for each event, on which links it sent packets. */
-  constructor(all: readonly ScheduledEvent[], sent: readonly SentOn[]) {
+  /** `sent` has, for each event, the links on which it sent packets. */
+  constructor(all: readonly ScheduledEvent[], sent: readonly SentLinks[]) {
     this.all = all;
     this.#sent = sent;
     const counts = new Map<string, number>();
-    this.#uses = all.map((event, index) => {
-      const used = usedBy(event);
-      const place = used && (counts.get(used.link) ?? 0) - 1 - used.back;
+    this.#packetPositions = all.map((event, index) => {
+      const used = packetUsedBy(event);
+      const position = used && (counts.get(used.link) ?? 0) - 1 - used.back;
       for (const link of sent[index] ?? []) counts.set(link, (counts.get(link) ?? 0) + 1);
-      return place;
+      return position;
     });
   }
 
-  /** Those events that are kept, as far as their packets are still sent. */
-  filter(keeps: (event: ScheduledEvent, index: number) => boolean): ScheduledEvent[] {
+  /** Returns the events that satisfy the predicate and whose packets are still sent. */
+  filter(predicate: (event: ScheduledEvent, index: number) => boolean): ScheduledEvent[] {
     const kept: ScheduledEvent[] = [];
-    /** For each link, the new place of every packet that went over it; nothing if it does no more. */
-    const places = new Map<string, (number | undefined)[]>();
+    /** By link, the new position of each packet, or `undefined` if it is no longer sent. */
+    const positions = new Map<string, (number | undefined)[]>();
     const counts = new Map<string, number>();
     this.all.forEach((event, index) => {
-      const used = usedBy(event);
-      const place = used && places.get(used.link)?.[this.#uses[index] as number];
-      const stays = keeps(event, index) && (used === undefined || place !== undefined);
+      const used = packetUsedBy(event);
+      const position = used && positions.get(used.link)?.[this.#packetPositions[index] as number];
+      const stays = predicate(event, index) && (used === undefined || position !== undefined);
       if (stays) {
-        const back = used && (counts.get(used.link) as number) - 1 - (place as number);
-        kept.push(back === undefined || back === used?.back ? event : using(event, back));
+        const back = used && (counts.get(used.link) as number) - 1 - (position as number);
+        kept.push(back === undefined || back === used?.back ? event : withPacket(event, back));
       }
       for (const link of this.#sent[index] ?? []) {
         const count = counts.get(link) ?? 0;
-        const known = places.get(link) ?? [];
-        places.set(link, known);
-        known.push(stays ? count : undefined);
+        const linkPositions = positions.get(link) ?? [];
+        positions.set(link, linkPositions);
+        linkPositions.push(stays ? count : undefined);
         if (stays) counts.set(link, count + 1);
       }
     });
@@ -75,44 +75,46 @@ export class Events {
   }
 }
 
-/** A message with the number before its own, if it has one: as a record, or as bytes. */
-function numberedLower(says: unknown): unknown {
-  if (typeof says === 'string') {
-    // In the wire format the number comes after the kind of message, and has as many bytes.
-    const number = BigInt(`0x0${/^[0-9a-f]{16}([0-9a-f]{16})/.exec(says)?.[1] ?? ''}`);
-    if (number === 0n) return says;
-    return `${says.slice(0, 16)}${(number - 1n).toString(16).padStart(16, '0')}${says.slice(32)}`;
+/** Decrements a message's sequence number, if it has one. The message is a record or hexadecimal bytes. */
+function decrementSeqno(payload: unknown): unknown {
+  if (typeof payload === 'string') {
+    // In the wire format the 8-byte sequence number follows the 8-byte message tag.
+    const wireSeqno = BigInt(`0x0${/^[0-9a-f]{16}([0-9a-f]{16})/.exec(payload)?.[1] ?? ''}`);
+    if (wireSeqno === 0n) return payload;
+    return `${payload.slice(0, 16)}${(wireSeqno - 1n).toString(16).padStart(16, '0')}${payload.slice(32)}`;
   }
-  const { seqno } = Object(says) as { readonly seqno?: unknown };
-  return typeof seqno === 'number' && seqno > 0 ? { ...Object(says), seqno: seqno - 1 } : says;
+  const { seqno } = Object(payload) as { readonly seqno?: unknown };
+  return typeof seqno === 'number' && seqno > 0
+    ? { ...Object(payload), seqno: seqno - 1 }
+    : payload;
 }
 
 /**
- * The events without one of a sender's numbered messages: later ones on the same link get numbers that
- * are lower by one. Nothing if the event is of another kind, or is the last on its link.
+ * Removes a sender's message and decrements the sequence numbers of later messages on the same link. Returns
+ * `undefined` if the event is not a message, or is the last on its link.
  */
-export function withoutNumbered(events: Events, index: number): ScheduledEvent[] | undefined {
-  const left = events.all[index];
-  if (left === undefined || !('says' in left)) return undefined;
+export function withoutNumbered(events: EventList, index: number): ScheduledEvent[] | undefined {
+  const removed = events.all[index];
+  if (removed === undefined || !('says' in removed)) return undefined;
   const isLater = (event: ScheduledEvent): boolean =>
-    'says' in event && event.from === left.from && event.to === left.to;
+    'says' in event && event.from === removed.from && event.to === removed.to;
   const later = new Set(events.all.slice(index + 1).filter(isLater));
   if (later.size === 0) return undefined;
   return events
-    .filter((_, at) => at !== index)
+    .filter((_, i) => i !== index)
     .map((event) =>
-      'says' in event && later.has(event) ? { ...event, says: numberedLower(event.says) } : event,
+      'says' in event && later.has(event) ? { ...event, says: decrementSeqno(event.says) } : event,
     );
 }
 
-/** The same events, in which two hosts have changed their names, also in what is said of them. */
+/** Swaps the names of two hosts in all events, including inside messages. */
 export function withNamesSwapped(
   events: readonly ScheduledEvent[],
   [one, other]: readonly [string, string],
 ): ScheduledEvent[] {
   const swapped = (name: string): string => (name === one ? other : name === other ? one : name);
   const rename = (value: unknown): unknown => {
-    // Names that are bytes are in hexadecimal, and so are messages in bytes.
+    // Binary names and binary messages are both in hexadecimal.
     if (typeof value === 'string') {
       return /^([0-9a-f]{2})+$/.test(value) ? value.replace(/../g, swapped) : swapped(value);
     }

@@ -1,16 +1,16 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { hintAtNode, Speed } from './speed.ts';
+import { nodeVersionHint, SpeedMeter } from './speed.ts';
 
 afterEach(() => {
   vi.useRealTimers();
 });
 
-test('the speed of a longer campaign leaves out its warm-up', () => {
+test('the speed of a longer campaign excludes its warm-up', () => {
   vi.useFakeTimers({ toFake: ['performance'] });
-  const speed = new Speed();
+  const speed = new SpeedMeter();
   const after = (milliseconds: number, steps: number) => {
     vi.advanceTimersByTime(milliseconds);
-    return speed.after(steps);
+    return speed.measure(steps);
   };
   expect(after(5_000, 100)).toEqual({ seconds: 5 });
   expect(after(5_000, 1_000)).toEqual({ seconds: 10 });
@@ -19,7 +19,7 @@ test('the speed of a longer campaign leaves out its warm-up', () => {
 });
 
 test('a newer Node is recommended only after a long campaign on an older one', () => {
-  expect(hintAtNode({ seconds: 70 }, '20.19.0')).toContain('Node 24; this is Node 20');
-  expect(hintAtNode({ seconds: 70 }, '24.1.0')).toBeUndefined();
-  expect(hintAtNode({ seconds: 5 }, '20.19.0')).toBeUndefined();
+  expect(nodeVersionHint({ seconds: 70 }, '20.19.0')).toContain('Node 24; this is Node 20');
+  expect(nodeVersionHint({ seconds: 70 }, '24.1.0')).toBeUndefined();
+  expect(nodeVersionHint({ seconds: 5 }, '20.19.0')).toBeUndefined();
 });

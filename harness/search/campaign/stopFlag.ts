@@ -1,10 +1,10 @@
 /**
- * # An abort signal for threads that compute
+ * # An abort signal for busy threads
  *
- * A thread that computes gets no message. It can look at shared memory, though.
+ * A thread that never yields to its event loop receives no messages, but it can poll shared memory.
  */
 export class StopFlag implements Pick<AbortSignal, 'aborted'> {
-  /** What can be handed to another thread, where it makes the same flag. */
+  /** Pass this to the constructor in another thread to share the flag. */
   readonly shared: Int32Array;
 
   constructor(shared: Int32Array = new Int32Array(new SharedArrayBuffer(4))) {

@@ -1,35 +1,35 @@
 /**
- * # A pool of threads that can end at any time
+ * # A thread pool that is safe to destroy at any time
  *
- * Node can abort the whole process if a thread is ended while it loads modules. So the pool first waits
- * until its threads have loaded theirs.
+ * Node can abort the entire process if a thread is terminated while it loads modules. So the pool first waits until its
+ * threads have finished loading.
  */
 import type { Worker } from 'node:worker_threads';
 import { Piscina } from 'piscina';
-import { received } from './threadAnswer.ts';
+import { unwrapResult } from './threadResult.ts';
 
 interface PoolOptions {
-  /** The module whose default export runs the orders, or the export that `name` names. It is made by `handedOver`. */
+  /** The worker module. Its default export, or the export `name`, runs the jobs and must be wrapped with `wrapTask`. */
   readonly filename: string;
   readonly name?: string;
   readonly threads: number;
 }
 
-export class ThreadPool<Order, Result> extends Piscina<Order, Result> {
-  /** When each thread has loaded its modules, or has ended. */
+export class ThreadPool<Job, Result> extends Piscina<Job, Result> {
+  /** For each thread, a promise that resolves when it has loaded its modules or exited. */
   readonly #loaded = new Map<Worker, Promise<void>>();
 
   constructor({ threads, ...options }: PoolOptions) {
     super({ ...options, minThreads: threads, maxThreads: threads });
     this.#watchNew();
-    // Another thread takes the place of one that ends early, right after this event.
+    // A thread that exits early is replaced right after this event.
     this.on('workerDestroy', () => queueMicrotask(() => this.#watchNew()));
   }
 
   #watchNew(): void {
     for (const thread of this.threads) {
       if (this.#loaded.has(thread)) continue;
-      // The first message of a thread says that it is ready.
+      // A thread's first message signals that it is ready.
       const loaded = new Promise<void>((resolve) => {
         thread.once('message', () => resolve()).once('exit', () => resolve());
       });
@@ -37,9 +37,9 @@ export class ThreadPool<Order, Result> extends Piscina<Order, Result> {
     }
   }
 
-  /** Throws a UsageError where the thread has thrown one. */
-  override async run(...args: Parameters<Piscina<Order, Result>['run']>): Promise<Result> {
-    return received(await super.run(...args));
+  /** Rethrows a UsageError that the thread threw. */
+  override async run(...args: Parameters<Piscina<Job, Result>['run']>): Promise<Result> {
+    return unwrapResult(await super.run(...args));
   }
 
   override async destroy(): Promise<void> {

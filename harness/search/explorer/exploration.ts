@@ -8,7 +8,7 @@ import type {
   GlobalState,
   SystemRefinement,
 } from '../../../refinement/framework/systemRefinement.ts';
-import { type DescribedSettings, flagOf, type Settings } from '../campaign/settings.ts';
+import { type CampaignSettings, flagOf, type SettingDefinitions } from '../campaign/settings.ts';
 import type { LivenessProperty } from './liveness.ts';
 import type { Model } from './model.ts';
 import type { InstanceOptions } from './systemOptions.ts';
@@ -17,7 +17,7 @@ import type { Variant } from './variant.ts';
 /** How a system is explored. */
 export interface SystemExploration {
   /** Options that this system adds to the command. */
-  readonly settings: DescribedSettings;
+  readonly settings: SettingDefinitions;
   /** What the command's help says of this system: its parts, and examples. */
   readonly help?: string;
   /** What a reader must know of all reports. */
@@ -25,9 +25,9 @@ export interface SystemExploration {
   /** The names of the deliberate mistakes with which the protocol can be explored. */
   readonly mistakes?: readonly string[];
   /** The instances to explore. Throws a UsageError if there are none with these settings. */
-  instances(settings: Settings): readonly ExploredInstance[];
+  instances(settings: CampaignSettings): readonly ExploredInstance[];
   /** How many more there would be, where they are too many. */
-  leftOut?(settings: Settings): number;
+  leftOut?(settings: CampaignSettings): number;
 }
 
 /** One model, and what a reader must know of it. */
@@ -118,7 +118,7 @@ export interface SmallSystem<State, Message, Ghost, Spec>
 
 /** Throws a UsageError where a number that was given is out of its range. */
 export function requireRanges(
-  settings: Settings,
+  settings: CampaignSettings,
   ranges: Readonly<Record<string, readonly [least: number, greatest: number]>>,
 ): void {
   for (const [name, [least, greatest]] of Object.entries(ranges)) {

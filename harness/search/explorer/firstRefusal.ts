@@ -8,7 +8,7 @@
 
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import { loadExploration } from '../../system/load.ts';
-import type { Settings } from '../campaign/settings.ts';
+import type { CampaignSettings } from '../campaign/settings.ts';
 import type { Bound } from './breadthFirst.ts';
 import type { ExploredInstance } from './exploration.ts';
 import { exploreInstance, type InstanceOptions, isRefused } from './explored.ts';
@@ -23,7 +23,7 @@ const FIRST_STATES = 5_000;
  */
 export async function firstRefusal(
   nameOrPath: string,
-  settings: Settings = {},
+  settings: CampaignSettings = {},
   options: InstanceOptions = {},
 ): Promise<BehaviourRecord | undefined> {
   const { name, exploration } = await loadExploration(nameOrPath);

@@ -1,23 +1,23 @@
 import { describe, expect, test } from 'vitest';
 import { type DescribedSystem, defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt } from '../../system/system.ts';
-import { retell } from '../campaign/retell.ts';
-import type { Settings } from '../campaign/settings.ts';
+import { explainFailure } from '../campaign/explainFailure.ts';
+import type { CampaignSettings } from '../campaign/settings.ts';
 import { explore } from './breadthFirst.ts';
 import { type FirstFound, firstStates } from './firstStates.ts';
 
 /** What a campaign begins with, and the story of what is refused. */
 async function begin(
   system: DescribedSystem<unknown>,
-  settings: Settings = {},
+  settings: CampaignSettings = {},
 ): Promise<FirstFound & { readonly story?: readonly string[] }> {
   const protocol = campaignAt(system, 'protocol');
   const found = firstStates(await system.exploration(), protocol, { settings });
   if (found.failure === undefined) return found;
-  const { story, refusal } = retell(protocol, found.failure);
+  const { story, refusal } = explainFailure(protocol, found.failure);
   expect(refusal?.clause).toBe(found.failure.refusal.clause);
   // Only the schedule leads there.
-  expect(retell(protocol, found.failure, true).refusal?.clause).toBe(refusal?.clause);
+  expect(explainFailure(protocol, found.failure, true).refusal?.clause).toBe(refusal?.clause);
   return { ...found, story: story.map(({ host, action, clock }) => `${host} ${action} ${clock}`) };
 }
 

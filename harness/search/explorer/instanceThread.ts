@@ -2,15 +2,15 @@
 import { threadId } from 'node:worker_threads';
 import { loadExploration } from '../../system/load.ts';
 import { LiveCounts } from '../campaign/liveCounts.ts';
-import type { Settings } from '../campaign/settings.ts';
+import type { CampaignSettings } from '../campaign/settings.ts';
 import { StopFlag } from '../campaign/stopFlag.ts';
-import { handedOver } from '../campaign/threadAnswer.ts';
+import { wrapTask } from '../campaign/threadResult.ts';
 import { exploreInstance, type InstanceOptions } from './explored.ts';
 import { type Findings, findingsOf } from './findings.ts';
 
 export interface InstanceOrder {
   readonly system: string;
-  readonly settings: Settings;
+  readonly settings: CampaignSettings;
   /** The place of the instance among those that the system has with these settings. */
   readonly index: number;
   readonly options: Omit<InstanceOptions, 'signal' | 'onProgress' | 'clock'>;
@@ -25,10 +25,10 @@ export interface InstanceOrder {
 }
 
 /** What the pool calls. */
-export const explore = handedOver(async (order: InstanceOrder): Promise<Findings> => {
+export const explore = wrapTask(async (order: InstanceOrder): Promise<Findings> => {
   const { index, options, states, threads } = order;
   const { name, exploration } = await loadExploration(order.system);
-  const signal = new LiveCounts(order.live).counting(new StopFlag(order.stop));
+  const signal = new LiveCounts(order.live).countPolls(new StopFlag(order.stop));
   Atomics.store(threads, index, threadId);
   // If a function never returns from here on, that is noticed.
   signal.aborted;

@@ -7,8 +7,8 @@
 import { closest } from '../../../impl/commandLine/spelling.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { AnyChange } from '../../simulation/changes.ts';
-import type { Survival } from '../campaign/mistake.ts';
-import type { Settings } from '../campaign/settings.ts';
+import type { Survival } from '../campaign/mutation.ts';
+import type { CampaignSettings } from '../campaign/settings.ts';
 import type { ExploredInstance, SystemExploration } from './exploration.ts';
 
 /** A mistake, whose types are not known. */
@@ -28,7 +28,7 @@ export const LIST = 'list';
 export const withMistakes = (
   exploration: SystemExploration,
   mistakes: readonly AnyMistake[],
-  shownIn: (name: string) => readonly Settings[] = () => [],
+  shownIn: (name: string) => readonly CampaignSettings[] = () => [],
 ): SystemExploration => ({
   ...exploration,
   settings: {

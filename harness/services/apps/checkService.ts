@@ -19,8 +19,8 @@ import {
 } from '../../../refinement/apps/checkedService.ts';
 import { ApplicationViolation } from '../../../refinement/framework/violation.ts';
 import type { Application } from '../../../spec/apps/application.ts';
-import { type Arbitrary, ownArbitrary } from '../../search/campaign/arbitrary.ts';
-import { refusalOf } from '../../search/campaign/behaviourRun.ts';
+import { type Arbitrary, toLocalArbitrary } from '../../search/campaign/arbitrary.ts';
+import { catchViolation } from '../../search/campaign/behaviourRun.ts';
 import { RESTORE_METHODS } from './guidedEvents.ts';
 
 export interface ServiceTrial {
@@ -76,7 +76,7 @@ export function checkService<S extends Service>(
   trial: ServiceTrial,
 ): ServiceFinding | undefined {
   const { runs = 1_000, length = 50, every = 1 } = trial;
-  const sequences = fc.array(eventsOf(ownArbitrary(trial.requests)), {
+  const sequences = fc.array(eventsOf(toLocalArbitrary(trial.requests)), {
     maxLength: length,
     size: 'max',
   });
@@ -99,7 +99,7 @@ export function checkEvents(
   every: number,
 ): Omit<ServiceFinding, 'seed'> | undefined {
   const check = (events: readonly ServiceEvent[]) => {
-    const refusal = refusalOf(() =>
+    const refusal = catchViolation(() =>
       runEvents(checkedService(serviceClass, application, { every }), events),
     );
     return refusal instanceof ApplicationViolation ? { refusal, events } : undefined;

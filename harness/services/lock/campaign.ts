@@ -4,7 +4,7 @@ import { DEFAULT_OPTIONS } from '../../../impl/lock/host.ts';
 import { behavioursOf, protocolBehavioursOf } from '../../search/campaign/behaviour.ts';
 import { DEFAULT_STEPS, plans } from '../../search/campaign/plans.ts';
 import type { CampaignService } from '../../search/campaign/services.ts';
-import type { DescribedSettings, SettingsOf } from '../../search/campaign/settings.ts';
+import type { SettingDefinitions, SettingsOf } from '../../search/campaign/settings.ts';
 import { type LockConfig, lockConfig, lockHosts, lockProtocol } from './hosts.ts';
 
 const LOCK_SETTINGS = {
@@ -13,7 +13,7 @@ const LOCK_SETTINGS = {
     about: 'hosts write down what a crash must not undo, and may start again',
     otherwise: 'hosts that stop are gone for good',
   },
-} as const satisfies DescribedSettings;
+} as const satisfies SettingDefinitions;
 
 type LockSettings = SettingsOf<typeof LOCK_SETTINGS>;
 

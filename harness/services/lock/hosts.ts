@@ -15,7 +15,7 @@ import {
 import { lockRefinement } from '../../../refinement/lock/service.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { State } from '../../../spec/lock/service.ts';
-import { type Goals, watchFor } from '../../search/campaign/goals.ts';
+import { type StepGoals, watchGoals } from '../../search/campaign/goals.ts';
 import type { Situation } from '../../simulation/arbitraryStates.ts';
 import { everyHostTakes } from '../../simulation/expectation.ts';
 import { LINK_FAULTS } from '../../simulation/faults.ts';
@@ -83,7 +83,7 @@ export function lockProtocol(
       refinement,
       situations: Array.from({ length: ANY_STATES }, () => anySituation(config, ring, random)),
     }),
-    watch: () => watchFor(goalsOf(config)),
+    watch: () => watchGoals(goalsOf(config)),
     boundaries: goesAround ? ['liveness'] : [],
     ...(goesAround && { expect: () => expect }),
     never: [
@@ -101,7 +101,7 @@ export function lockProtocol(
 export const lockHosts = (config: LockConfig) => runningHosts(lockProtocol(config));
 
 /** The coverage goals. */
-export function goalsOf({ compatible }: LockConfig): Goals<Host, Message> {
+export function goalsOf({ compatible }: LockConfig): StepGoals<Host, Message> {
   let isRepeated = false;
   return {
     'the lock went around the whole ring': {

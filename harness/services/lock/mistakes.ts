@@ -6,7 +6,7 @@
  */
 import { type Host, init, type Message, successor } from '../../../protocol/lock/host.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import type { Mistake } from '../../search/campaign/mistake.ts';
+import type { Mutation } from '../../search/campaign/mutation.ts';
 import {
   allows,
   both,
@@ -59,7 +59,7 @@ const NOT_BELOW = 'L2: the epoch of a host is not below the last one that it gra
 const TO_SUCCESSOR =
   'L8: a host that has held the lock and no longer does has granted it to its successor';
 
-const granting: readonly Mistake<Host, Message>[] = [
+const granting: readonly Mutation<Host, Message>[] = [
   {
     name: 'keeps the lock that it grants',
     clauses: [HOLDER, KNOWS_EPOCH],
@@ -128,7 +128,7 @@ const granting: readonly Mistake<Host, Message>[] = [
   },
 ];
 
-const accepting: readonly Mistake<Host, Message>[] = [
+const accepting: readonly Mutation<Host, Message>[] = [
   {
     name: 'accepts while it holds the lock',
     clauses: [HOLDER, KNOWS_EPOCH],
@@ -205,10 +205,10 @@ const restarted = (
   name: string,
   clauses: readonly string[],
   change: LockChange,
-): Mistake<Host, Message> => ({ name, clauses, change, options: { settings: { durable: true } } });
+): Mutation<Host, Message> => ({ name, clauses, change, options: { settings: { durable: true } } });
 
 /** Those that show only where hosts may start again. */
-export const RESTARTING: readonly Mistake<Host, Message>[] = [
+export const RESTARTING: readonly Mutation<Host, Message>[] = [
   restarted(
     'forgets all at a restart',
     [HOLDER, KNOWS_EPOCH, NOT_BELOW, TO_SUCCESSOR],
@@ -239,7 +239,7 @@ export const RESTARTING: readonly Mistake<Host, Message>[] = [
 const ACCEPTS_IN_TIME = 'once the network delivers, every host comes to accept in time';
 
 /** Safe protocols that make no progress. */
-const liveness: readonly Mistake<Host, Message>[] = [
+const liveness: readonly Mutation<Host, Message>[] = [
   {
     name: 'never grants',
     refusedBy: 'liveness',
@@ -262,7 +262,7 @@ const liveness: readonly Mistake<Host, Message>[] = [
   },
 ];
 
-export const MISTAKES: readonly Mistake<Host, Message>[] = [
+export const MISTAKES: readonly Mutation<Host, Message>[] = [
   ...granting,
   ...accepting,
   ...RESTARTING,

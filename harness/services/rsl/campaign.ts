@@ -13,11 +13,11 @@ import { PARAMETERS } from '../../../spec/rsl/parameters.ts';
 import { behavioursOf, protocolBehavioursOf } from '../../search/campaign/behaviour.ts';
 import { LIBRARY_EVERY, withClientLibrary } from '../../search/campaign/clientLibrary.ts';
 import {
-  fixedBy,
-  often,
+  arbitraryParameters,
+  fixedParameters,
   orElse,
-  parametersLike,
-  withLaterOnes,
+  weighted,
+  withNewerParameters,
 } from '../../search/campaign/parameters.ts';
 import { DEFAULT_STEPS, longPlans } from '../../search/campaign/plans.ts';
 import {
@@ -27,7 +27,7 @@ import {
   type TestCase,
 } from '../../search/campaign/services.ts';
 import {
-  type DescribedSettings,
+  type SettingDefinitions,
   type SettingsOf,
   settingsFor,
 } from '../../search/campaign/settings.ts';
@@ -72,12 +72,12 @@ const RSL_SETTINGS = {
     about: 'replicas join, are removed and replaced, while the service runs',
     otherwise: 'the replicas are fixed',
   },
-} as const satisfies DescribedSettings;
+} as const satisfies SettingDefinitions;
 
 export type RslSettings = SettingsOf<typeof RSL_SETTINGS>;
 
 const fixedIn = (options: CampaignOptions<RslSettings>) =>
-  fixedBy<Parameters>(RSL_SETTINGS, options);
+  fixedParameters<Parameters>(RSL_SETTINGS, options);
 
 /** Besides what makes no service, limits that would mean nothing. */
 function objectionsTo(replicas: readonly EndPoint[], parameters: Parameters): string[] {
@@ -109,12 +109,14 @@ function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
     compatible: fc.constantFrom(true, false, false),
   });
   const objectionsOf = (parameters: Parameters) => objectionsTo(replicasOf(3), parameters);
-  return parametersLike(drawn, fixed, { COMPATIBLE, DEFAULT }, objectionsOf).map((parameters) => {
-    const { maxBatchBytes, maxCachedBytes } = COMPATIBLE;
-    return parameters.compatible
-      ? { ...parameters, durable: false, maxBatchBytes, maxCachedBytes }
-      : parameters;
-  });
+  return arbitraryParameters(drawn, fixed, { COMPATIBLE, DEFAULT }, objectionsOf).map(
+    (parameters) => {
+      const { maxBatchBytes, maxCachedBytes } = COMPATIBLE;
+      return parameters.compatible
+        ? { ...parameters, durable: false, maxBatchBytes, maxCachedBytes }
+        : parameters;
+    },
+  );
 }
 
 /** One in this many behaviours has each of the combinations below, which hardly ever come by chance. */
@@ -194,7 +196,13 @@ const withoutVainBudget = ({ stateBytes, ...others }: RslConfig): RslConfig =>
     ? others
     : { ...others, stateBytes };
 
-const replicaCounts = fc.oneof(often(1, 1), often(2, 2), often(6, 3), often(2, 4), often(4, 5));
+const replicaCounts = fc.oneof(
+  weighted(1, 1),
+  weighted(2, 2),
+  weighted(6, 3),
+  weighted(2, 4),
+  weighted(4, 5),
+);
 
 export const rslProtocolCampaign: CampaignService<RslConfig, RslSettings> = {
   name: 'rsl',
@@ -253,7 +261,7 @@ export const rslProtocolCampaign: CampaignService<RslConfig, RslSettings> = {
       plan: longPlans(steps),
     });
     return shapes
-      .map(withLaterOnes(PARAMETERS, fixedIn(options)))
+      .map(withNewerParameters(PARAMETERS, fixedIn(options)))
       .map(withCombinations(options))
       .map(withMembers(options));
   },

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { COMPATIBLE, DEFAULT } from '../../../protocol/rsl/configuration.ts';
-import { refusingClause } from '../../search/campaign/coverage.ts';
+import { disabledByClauseKey } from '../../search/campaign/coverage.ts';
 import { rslProtocolCampaign } from './campaign.ts';
 import { CLAUSES, clausesFor, EXEMPT } from './clauses.ts';
 import type { RslConfig } from './configuration.ts';
@@ -31,7 +31,7 @@ describe('the clauses of guards', () => {
       numRuns: 40,
     })) {
       const expected = Object.entries(clausesFor(config)).flatMap(([action, clauses]) =>
-        clauses.map((clause) => refusingClause(action, clause)),
+        clauses.map((clause) => disabledByClauseKey(action, clause)),
       );
       const { clauses } = rslProtocolCampaign.behaviours(config).run(plan);
       const refused = Object.keys(clauses).filter((name) => clauses[name] !== 0);

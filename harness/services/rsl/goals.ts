@@ -17,12 +17,12 @@ import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { isSettled } from '../../../protocol/rsl/replyCache.ts';
 import type { Ghost } from '../../../refinement/rsl/ghost.ts';
 import { encodeReply } from '../../../spec/apps/keyValueMessages.ts';
-import type { Goals, MetBy, Taken } from '../../search/campaign/goals.ts';
+import type { GoalPredicates, GoalStep, StepGoals } from '../../search/campaign/goals.ts';
 import { isNeverRead } from './clauses.ts';
 import type { RslConfig } from './configuration.ts';
 import { ASKED, isEachFull, isEachShort } from './requests.ts';
 
-type Step = Taken<Replica, Message>;
+type Step = GoalStep<Replica, Message>;
 
 const STORE_IS_FULL = encodeReply({ type: 'setFailure' });
 
@@ -34,7 +34,7 @@ const USUAL_BALLOTS = 3;
 
 const always = (): boolean => true;
 
-type RslGoals = Goals<Replica, Message, Ghost>;
+type RslGoals = StepGoals<Replica, Message, Ghost>;
 
 /** The goals that a configuration can meet. */
 export const goalsOf = (shape: RslConfig): RslGoals => ({
@@ -167,7 +167,7 @@ function ofChosen(): RslGoals {
   const counted = new Set<string>();
   const untold = new Set<Operation>();
   let latest: Accept2a | undefined;
-  const propose: MetBy<Replica, Message, Ghost> = {
+  const propose: GoalPredicates<Replica, Message, Ghost> = {
     proposeVoted: isOtherManner,
     proposeBatch: isOtherManner,
     fillGap: isOtherManner,

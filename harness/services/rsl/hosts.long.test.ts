@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { counter } from '../../../spec/apps/counter.ts';
-import { behavioursOf, type Outcome } from '../../search/campaign/behaviour.ts';
+import { type BehaviourOutcome, behavioursOf } from '../../search/campaign/behaviour.ts';
 import type { Schedule } from '../../search/campaign/schedule.ts';
 import type { CampaignOptions, TestCase } from '../../search/campaign/services.ts';
 import { checkArbitraryStates } from '../../simulation/arbitraryStates.ts';
@@ -20,7 +20,7 @@ const NOTHING: Schedule = { events: [] };
 const shapesOf = (options: CampaignOptions<RslSettings>, seed: number, runs: number) =>
   fc.sample(rslHostCampaign.shapes(options), { seed, numRuns: runs });
 
-const run = ({ config, plan }: TestCase<RslConfig>, keep = {}): Outcome =>
+const run = ({ config, plan }: TestCase<RslConfig>, keep = {}): BehaviourOutcome =>
   rslHostCampaign.behaviours(config).run(plan, keep);
 
 describe('running replicas, simulated', () => {

@@ -32,8 +32,8 @@ import { wireOf } from '../../../refinement/rsl/wire.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { State } from '../../../spec/replication/service.ts';
-import { refusing } from '../../search/campaign/coverage.ts';
-import { watchFor } from '../../search/campaign/goals.ts';
+import { disabledKey } from '../../search/campaign/coverage.ts';
+import { watchGoals } from '../../search/campaign/goals.ts';
 import { LINK_FAULTS } from '../../simulation/faults.ts';
 import { clientInBytes, hostsInBytes, STRANGERS_IN_BYTES } from '../../simulation/names.ts';
 import { runningHosts } from '../../simulation/runningHosts.ts';
@@ -145,7 +145,7 @@ function simulated(
     encode: wireOf(application, false).write,
     lie: (random) => forgedMessage({ replicas, application, ...scenery }, random),
     atLimits: { every: FORGED_EVERY, grammar: wireOf(application, false).grammar },
-    watch: () => watchFor({ ...goalsOf(config), ...(runs && ofRecords(config)) }),
+    watch: () => watchGoals({ ...goalsOf(config), ...(runs && ofRecords(config)) }),
     boundaries: [
       'B6',
       ...(executesOnce(config) ? (['B7'] as const) : []),
@@ -209,7 +209,7 @@ export function impossible(config: RslConfig): readonly string[] {
     ...(isEachFull(parameters) ? [startBatchTimer.name] : []),
     ...(isNeverRead(config) ? READS.map(({ name }) => name) : []),
     // Only a request of more than 128 MiB is refused there, which would take too long.
-    ...(compatible ? [refusing(receiveRequest.name)] : []),
+    ...(compatible ? [disabledKey(receiveRequest.name)] : []),
   ];
 }
 

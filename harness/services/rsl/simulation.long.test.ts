@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { runBatch } from '../../search/campaign/batch.ts';
-import type { Behaviours, Outcome } from '../../search/campaign/behaviour.ts';
-import { mistakesNamed } from '../../search/campaign/mistake.ts';
+import type { BehaviourOutcome, Behaviours } from '../../search/campaign/behaviour.ts';
+import { mutationsNamed } from '../../search/campaign/mutation.ts';
 import type { Schedule, ScheduledEvent } from '../../search/campaign/schedule.ts';
 import {
   type AnyCampaignService,
@@ -39,7 +39,7 @@ const shapesOf = (
   runs: number,
 ) => fc.sample(rslProtocolCampaign.shapes(options), { seed, numRuns: runs });
 
-const run = ({ config, plan }: TestCase<RslConfig>, keep = {}): Outcome =>
+const run = ({ config, plan }: TestCase<RslConfig>, keep = {}): BehaviourOutcome =>
   RSL.behaviours(config).run(plan, keep);
 
 const never = (events: readonly ScheduledEvent[], kind: string): boolean =>
@@ -114,7 +114,7 @@ describe('a wrong protocol of a replicated service', () => {
     'keeps no votes',
   ];
 
-  test.each(mistakesNamed(MISTAKES, mistakes))(
+  test.each(mutationsNamed(MISTAKES, mistakes))(
     'that $name is refused, and cut down to what breaks the same law',
     ({ change }) => {
       const options = { hosts: 3, settings: { durable: true } };

@@ -10,11 +10,11 @@ import { PARAMETERS } from '../../../spec/sht/parameters.ts';
 import { behavioursOf, protocolBehavioursOf } from '../../search/campaign/behaviour.ts';
 import { LIBRARY_EVERY, withClientLibrary } from '../../search/campaign/clientLibrary.ts';
 import {
-  fixedBy,
-  often,
+  arbitraryParameters,
+  fixedParameters,
   orElse,
-  parametersLike,
-  withLaterOnes,
+  weighted,
+  withNewerParameters,
 } from '../../search/campaign/parameters.ts';
 import { DEFAULT_STEPS, longPlans } from '../../search/campaign/plans.ts';
 import {
@@ -24,7 +24,7 @@ import {
   type TestCase,
 } from '../../search/campaign/services.ts';
 import {
-  type DescribedSettings,
+  type SettingDefinitions,
   type SettingsOf,
   settingsFor,
 } from '../../search/campaign/settings.ts';
@@ -67,12 +67,12 @@ const SHT_SETTINGS = {
     about: 'hosts write down what a crash must not undo, and may start again',
     otherwise: 'hosts that stop are gone for good',
   },
-} as const satisfies DescribedSettings;
+} as const satisfies SettingDefinitions;
 
 export type ShtSettings = SettingsOf<typeof SHT_SETTINGS>;
 
 const fixedIn = (options: CampaignOptions<ShtSettings>) =>
-  fixedBy<Parameters>(SHT_SETTINGS, options);
+  fixedParameters<Parameters>(SHT_SETTINGS, options);
 
 /** Parameters at random; what is fixed is not drawn. */
 function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
@@ -96,10 +96,12 @@ function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
     forgetsClients: fc.constant(true),
   });
   const objectionsOf = (parameters: Parameters) => objections({ hosts: ['a'] }, parameters);
-  return parametersLike(drawn, fixed, { COMPATIBLE, DEFAULT }, objectionsOf).map((parameters) => ({
-    ...parameters,
-    forgetsClients: !parameters.compatible,
-  }));
+  return arbitraryParameters(drawn, fixed, { COMPATIBLE, DEFAULT }, objectionsOf).map(
+    (parameters) => ({
+      ...parameters,
+      forgetsClients: !parameters.compatible,
+    }),
+  );
 }
 
 /** What is different about the last host, mostly nothing; small enough for the original, too. */
@@ -121,12 +123,12 @@ const KEY_COUNTS = [2, 2, 3, 3, 6, 6, 12, 12, 24, 24, 150];
 /** The most hosts that are drawn. */
 const MAX_HOSTS_DRAWN = 7;
 const hostCounts = fc.oneof(
-  often(1, 1),
-  often(3, 2),
-  often(5, 3),
-  often(2, 4),
-  often(2, 5),
-  often(1, MAX_HOSTS_DRAWN),
+  weighted(1, 1),
+  weighted(3, 2),
+  weighted(5, 3),
+  weighted(2, 4),
+  weighted(2, 5),
+  weighted(1, MAX_HOSTS_DRAWN),
 );
 
 const between = (name: string, value: number, most: number): readonly string[] =>
@@ -177,7 +179,9 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
         ...(durable && { durable }),
       };
     });
-    return fc.record({ config, plan: longPlans(steps) }).map(withLaterOnes(PARAMETERS, fixed));
+    return fc
+      .record({ config, plan: longPlans(steps) })
+      .map(withNewerParameters(PARAMETERS, fixed));
   },
   behaviours: (config) => protocolBehavioursOf(shtProtocol(config)),
 };

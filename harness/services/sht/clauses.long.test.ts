@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { COMPATIBLE, DEFAULT } from '../../../protocol/sht/configuration.ts';
-import { refusingClause } from '../../search/campaign/coverage.ts';
+import { disabledByClauseKey } from '../../search/campaign/coverage.ts';
 import { shtProtocolCampaign } from './campaign.ts';
 import { CLAUSES, clausesFor, EXEMPT } from './clauses.ts';
 import type { ShtConfig } from './configuration.ts';
@@ -44,7 +44,7 @@ describe('the clauses of guards', () => {
       numRuns: 60,
     })) {
       const expected = Object.entries(clausesFor(config)).flatMap(([action, clauses]) =>
-        clauses.map((clause) => refusingClause(action, clause)),
+        clauses.map((clause) => disabledByClauseKey(action, clause)),
       );
       const { clauses } = shtProtocolCampaign.behaviours(config).run(plan);
       const refused = Object.keys(clauses).filter((name) => clauses[name] !== 0);

@@ -7,12 +7,12 @@ import type { Content, Message, Reason } from '../../../protocol/sht/messages.ts
 import { lastSent } from '../../../protocol/sht/singleDelivery.ts';
 import { type Ghost, rowsOf, servedIn } from '../../../refinement/sht/ghost.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import type { Goals, MetBy, Taken } from '../../search/campaign/goals.ts';
+import type { GoalPredicates, GoalStep, StepGoals } from '../../search/campaign/goals.ts';
 import { forgets, leastStoreBytes, type ShtConfig } from './configuration.ts';
 
-type Step = Taken<Host, Message>;
-type ShtGoals = Goals<Host, Message, Ghost>;
-type ShtMetBy = MetBy<Host, Message, Ghost>;
+type Step = GoalStep<Host, Message>;
+type ShtGoals = StepGoals<Host, Message, Ghost>;
+type ShtMetBy = GoalPredicates<Host, Message, Ghost>;
 
 /** No client leaves more messages unacknowledged, and no map has more ranges. */
 const MANY = 100;

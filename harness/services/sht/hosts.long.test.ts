@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { DEFAULT } from '../../../impl/sht/parameters.ts';
 import { sht } from '../../../protocol/sht/sht.ts';
-import type { Outcome } from '../../search/campaign/behaviour.ts';
+import type { BehaviourOutcome } from '../../search/campaign/behaviour.ts';
 import type { CampaignOptions, TestCase } from '../../search/campaign/services.ts';
 import { checkArbitraryStates } from '../../simulation/arbitraryStates.ts';
 import { Random } from '../../simulation/random.ts';
@@ -17,7 +17,7 @@ const PROCESSING = 'get set redirect shard adopt decline tellStatus refuse disca
 const shapesOf = (options: CampaignOptions<ShtSettings>, seed: number, runs: number) =>
   fc.sample(shtHostCampaign.shapes(options), { seed, numRuns: runs });
 
-const run = ({ config, plan }: TestCase<ShtConfig>, keep = {}): Outcome =>
+const run = ({ config, plan }: TestCase<ShtConfig>, keep = {}): BehaviourOutcome =>
   shtHostCampaign.behaviours(config).run(plan, keep);
 
 describe('running hosts, simulated', () => {

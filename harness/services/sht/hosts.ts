@@ -25,8 +25,8 @@ import { shtRefinement } from '../../../refinement/sht/service.ts';
 import { GRAMMAR, writeMessage } from '../../../refinement/sht/wire.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { State } from '../../../spec/sht/service.ts';
-import { refusing } from '../../search/campaign/coverage.ts';
-import { watchFor } from '../../search/campaign/goals.ts';
+import { disabledKey } from '../../search/campaign/coverage.ts';
+import { watchGoals } from '../../search/campaign/goals.ts';
 import { LINK_FAULTS } from '../../simulation/faults.ts';
 import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
@@ -133,7 +133,7 @@ function simulated(
     encode,
     lie: (random) => forgedMessage(config, names, random),
     atLimits: { every: FORGED_EVERY, grammar: GRAMMAR },
-    watch: () => watchFor(goalsOf(config, declines)),
+    watch: () => watchGoals(goalsOf(config, declines)),
     boundaries: isEndless(config) ? ['B7', 'liveness'] : ['B7'],
     historyRecorder: (reported) => new ShtHistoryRecorder(parameters.compatible, reported),
     // Where numbers come to their end, nothing is promised.
@@ -168,7 +168,7 @@ export function impossible({ hosts, parameters }: ShtConfig): readonly string[] 
   const moving = [shard, adopt, delegate, resend, redirect].map(({ name }) => name);
   return [
     // Every client that asks for numbers is told them, and the original is never asked.
-    refusing(tellNumbers.name),
+    disabledKey(tellNumbers.name),
     // One host delegates no keys.
     ...(hosts === 1 ? [...LINK_FAULTS, OVERTAKING, ...moving] : []),
     // A host begins with one delegation, and the last two are never made.

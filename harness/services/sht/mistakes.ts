@@ -5,7 +5,7 @@
  */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
-import type { Mistake } from '../../search/campaign/mistake.ts';
+import type { Mutation } from '../../search/campaign/mutation.ts';
 import { allows, type Change } from '../../simulation/changes.ts';
 import { asking } from './mistakes/asking.ts';
 import { delivery, liveness } from './mistakes/delivery.ts';
@@ -19,7 +19,7 @@ export const SAFE: readonly (readonly [name: string, change: Change<Host, Messag
   ...liveness.map(({ name, change }) => [name, change] as const),
 ];
 
-export const MISTAKES: readonly Mistake<Host, Message>[] = [
+export const MISTAKES: readonly Mutation<Host, Message>[] = [
   ...delivery,
   ...moving,
   ...requests,

@@ -5,7 +5,7 @@ import { run } from '../../programs/behaviour.ts';
 import { Deployment } from '../../programs/deployment.ts';
 import type { AnyPrograms } from '../../programs/description.ts';
 import { runBatch } from '../../search/campaign/batch.ts';
-import type { Failure } from '../../search/campaign/failure.ts';
+import type { CampaignFailure } from '../../search/campaign/failure.ts';
 import { formatGaps, gapsIn } from '../../search/campaign/gaps.ts';
 import { campaignAt } from '../../system/system.ts';
 import type { ANOMALIES } from './systems.ts';
@@ -17,7 +17,7 @@ const MODULE = fileURLToPath(new URL(`systems${extname(import.meta.url)}`, impor
 export interface Trial {
   readonly behaviours: number;
   /** Shrunk. */
-  readonly failure: Failure | undefined;
+  readonly failure: CampaignFailure | undefined;
   /** What keeps the campaign from being green, if there is no failure. */
   readonly fatalGaps: string;
 }
@@ -35,7 +35,10 @@ export function trial(system: Described, seed: number, runs: number, onFound?: (
 }
 
 /** How many statements the database receives in the behaviour of a failure. */
-export function statementsIn({ description }: Described, { config, plan }: Failure): number {
+export function statementsIn(
+  { description }: Described,
+  { config, plan }: CampaignFailure,
+): number {
   // The types of a description matter only to its own functions.
   const deployment = new Deployment(description as AnyPrograms, MODULE);
   const { judge } = run(deployment, deployment.schema.parse(config), plan.seed, undefined);

@@ -13,7 +13,7 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { showCount } from '../../../impl/commandLine/counts.ts';
-import type { Settings } from '../../search/campaign/settings.ts';
+import type { CampaignSettings } from '../../search/campaign/settings.ts';
 import { explore } from '../../search/explorer/breadthFirst.ts';
 import type { Model } from '../../search/explorer/model.ts';
 import { textbookModel } from '../../search/explorer/textbookModel.ts';
@@ -50,7 +50,7 @@ function inSomeRuns<State, Label>(model: () => Model<State, Label>): Figure {
 }
 
 /** The first instance of the replicated service with these settings. */
-async function rslInstance(settings: Settings) {
+async function rslInstance(settings: CampaignSettings) {
   const [instance] = (await (await loadSystem('rsl')).exploration?.())?.instances(settings) ?? [];
   if (instance === undefined) throw new Error('rsl has no such instance');
   return instance;

@@ -5,12 +5,12 @@
  * protocol. No comparison of the two levels sees that. Only laws that do not share the idea do, so each
  * such bug is planted in the protocol alone, and in both levels.
  */
-import type { Mistake } from '../../search/campaign/mistake.ts';
+import type { Mutation } from '../../search/campaign/mutation.ts';
 import { ofProtocol, type Patch, type SystemMutants } from './mutant.ts';
 
 /** `patches` make running hosts follow mistakes of the protocol, by the names of these. */
 export const followed = <State, Message>(
-  mistakes: readonly Mistake<State, Message>[],
+  mistakes: readonly Mutation<State, Message>[],
   patches: Readonly<Record<string, readonly Patch[]>>,
 ): SystemMutants['mutants'] =>
   Object.entries(patches).map(([name, patches]) => {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SystemViolation } from '../../../refinement/framework/violation.ts';
 import { serviceNamed } from '../../released/builtIn.ts';
-import type { Behaviours, Outcome } from '../../search/campaign/behaviour.ts';
+import type { BehaviourOutcome, Behaviours } from '../../search/campaign/behaviour.ts';
 import type { AnyCampaignService } from '../../search/campaign/services.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
 import { hunt } from './hunt.ts';
@@ -15,7 +15,9 @@ const refusal = new SystemViolation(
 );
 
 /** Whatever a behaviour of the lock comes to, changed as `change` says. */
-function service(change: (outcome: Outcome, seed: number) => Outcome): AnyCampaignService {
+function service(
+  change: (outcome: BehaviourOutcome, seed: number) => BehaviourOutcome,
+): AnyCampaignService {
   const lock = serviceNamed('lock');
   const config = { hosts: 2, retryPeriod: 10, compatible: false, hold: 0, maxEpoch: 100 };
   const behaviours: Behaviours = lock.behaviours(config);

@@ -8,7 +8,7 @@
 import fc from 'fast-check';
 import { ALLOWED } from '../../../refinement/framework/systemMonitor.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
-import type { Behaviours, Keep } from '../../search/campaign/behaviour.ts';
+import type { BehaviourRunOptions, Behaviours } from '../../search/campaign/behaviour.ts';
 import { unlessStopped } from '../../search/campaign/search.ts';
 import type { CampaignOptions, TestCase } from '../../search/campaign/services.ts';
 import { shrinkAll, timeLimit } from '../../search/campaign/shrink.ts';
@@ -90,7 +90,11 @@ function* shapesFor(
 }
 
 /** What a behaviour of this shape is refused for, if it is. */
-function refusalOf(behaviours: Behaviours, { plan }: TestCase<unknown>, signal: Keep['signal']) {
+function refusalOf(
+  behaviours: Behaviours,
+  { plan }: TestCase<unknown>,
+  signal: BehaviourRunOptions['signal'],
+) {
   const twice = (plan.seed >>> 0) % REPEAT === 0;
   const { refusal, seen, digest, anyState } = behaviours.run(plan, { digest: twice, signal });
   const { steps } = seen;

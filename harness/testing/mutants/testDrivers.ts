@@ -9,7 +9,7 @@ import fc from 'fast-check';
 import { type Protocol, unchanged } from '../../../protocol/framework/action.ts';
 import { type HostRefinement, HostStepChecker } from '../../../refinement/framework/hostStep.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
-import { emptyOutcome, type Outcome } from '../../search/campaign/behaviour.ts';
+import { type BehaviourOutcome, emptyOutcome } from '../../search/campaign/behaviour.ts';
 import type { AnyCampaignService, CampaignService } from '../../search/campaign/services.ts';
 import type { AnyChange } from '../../simulation/changes.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
@@ -97,7 +97,7 @@ export const withChange = (
         },
       };
 
-function outcomeOf(act: () => number): Outcome {
+function outcomeOf(act: () => number): BehaviourOutcome {
   let steps = 0;
   let refusal: BoundaryViolation | undefined;
   try {

@@ -6,12 +6,12 @@
 import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
-import type { Failure } from '../../search/campaign/failure.ts';
+import type { CampaignFailure } from '../../search/campaign/failure.ts';
 import { linesOfItf, toItf } from './itf.ts';
 import { toMermaid } from './mermaid.ts';
 import { toShiviz } from './shiviz.ts';
 
-type Export = (record: BehaviourRecord, replay?: Failure) => Iterable<string>;
+type Export = (record: BehaviourRecord, replay?: CampaignFailure) => Iterable<string>;
 
 const FORMATS: Readonly<Record<string, Export>> = {
   '.itf.json': (record, replay) => linesOfItf(toItf(record, replay)),
@@ -30,7 +30,7 @@ export function formatOf(path: string): Export {
 }
 
 /** `replay` is the failure of which this is the record, if it is of one. */
-export function writeExport(path: string, record: BehaviourRecord, replay?: Failure): void {
+export function writeExport(path: string, record: BehaviourRecord, replay?: CampaignFailure): void {
   const format = formatOf(path);
   let file: number | undefined;
   try {

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import ring from '../../examples/ring.ts';
 import twoPhase from '../../examples/twoPhase.ts';
 import { runBatch } from '../../search/campaign/batch.ts';
-import type { Failure } from '../../search/campaign/failure.ts';
-import { rerun } from '../../search/campaign/ofFailure.ts';
+import type { CampaignFailure } from '../../search/campaign/failure.ts';
+import { rerun } from '../../search/campaign/rerun.ts';
 import { campaignAt } from '../../system/system.ts';
 import { toItf } from './itf.ts';
 import { toItfValue } from './itfValue.ts';
@@ -196,7 +196,7 @@ describe('the trace of a model', () => {
 test('an exported trace is that of its behaviour, and a changed one is not', () => {
   const service = campaignAt(ring);
   const { failure } = runBatch(service, { options: { hosts: 2 }, seed: 1, runs: 1_000 });
-  const { record } = rerun(service, failure as Failure);
+  const { record } = rerun(service, failure as CampaignFailure);
   const written = JSON.stringify(toItf(record, failure));
   const part = (change: (states: Record<string, unknown>[]) => void) => {
     const content = JSON.parse(written);

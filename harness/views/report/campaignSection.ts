@@ -2,10 +2,10 @@
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { type Boundary, betweenAt } from '../../../refinement/framework/violation.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
-import { refusingClause } from '../../search/campaign/coverage.ts';
+import { disabledByClauseKey } from '../../search/campaign/coverage.ts';
 import { formatNeverRun, gapsIn } from '../../search/campaign/gaps.ts';
 import { verdictOf } from '../../search/campaign/report.ts';
-import { tellSpeed } from '../../search/campaign/speed.ts';
+import { formatSpeed } from '../../search/campaign/speed.ts';
 import { html, type Markup } from './markup.ts';
 
 type Counts = Readonly<Record<string, number>>;
@@ -25,7 +25,7 @@ function summary(request: CampaignRequest, result: CampaignResult): string {
   const { tally, seconds } = result;
   const { behaviours, steps } = tally;
   const done = `${plural(behaviours, 'behaviour')}, ${showCount(steps)} steps`;
-  return `${request.service}, ${request.level}: ${done} in ${seconds.toFixed(1)} s (${tellSpeed(result)}), seed ${request.seed}`;
+  return `${request.service}, ${request.level}: ${done} in ${seconds.toFixed(1)} s (${formatSpeed(result)}), seed ${request.seed}`;
 }
 
 /** How many of the functions that never ran are listed. */
@@ -81,7 +81,7 @@ function actions({
   clauses,
 }: CampaignResult['tally']): Markup | undefined {
   return table('Actions taken', taken, (action) => {
-    const start = refusingClause(action, '');
+    const start = disabledByClauseKey(action, '');
     const guard = Object.entries(clauses).filter(([name]) => name.startsWith(start));
     const count = refused[action];
     if (count === undefined) return undefined;

@@ -5,7 +5,7 @@
  * them, with the lines that they are about. Sources here are formatted: what is inside of something
  * is indented.
  */
-import type { Source, SourceLine } from '../../search/campaign/sourcePlace.ts';
+import type { Source, SourceLine } from '../../search/campaign/sourceLocation.ts';
 import type { Note } from './pageData.ts';
 
 /** How many lines of source are shown at most before and after the one that matters. */

@@ -11,7 +11,7 @@ import type { SystemRefinement } from '../../../../refinement/framework/systemRe
 import { lockSystem } from '../../../../refinement/lock/service.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
 import type { State as Service } from '../../../../spec/lock/service.ts';
-import type { DescribedSettings, SettingsOf } from '../../../search/campaign/settings.ts';
+import type { SettingDefinitions, SettingsOf } from '../../../search/campaign/settings.ts';
 import { requireRanges, type SystemExploration } from '../../../search/explorer/exploration.ts';
 import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
 import { wholeInstance } from '../../../search/explorer/smallSystem.ts';
@@ -101,7 +101,7 @@ const SETTINGS = {
     about: 'hosts may stop at any time and start again (default, unless --compatible)',
     otherwise: 'hosts never start again',
   },
-} as const satisfies DescribedSettings;
+} as const satisfies SettingDefinitions;
 
 const HELP = `Examples:
   $ ironfleet explore lock --compatible               one lost transfer stops it for ever

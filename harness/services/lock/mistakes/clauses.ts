@@ -1,6 +1,10 @@
 /** # Hosts of the lock that lack a clause of a guard */
 import type { Host, Message } from '../../../../protocol/lock/host.ts';
-import { lackingClauses, type Mistake, refusedWithout } from '../../../search/campaign/mistake.ts';
+import {
+  clauseDeletions,
+  expectedWithoutClause,
+  type Mutation,
+} from '../../../search/campaign/mutation.ts';
 import { clausesOfGuards } from '../../../simulation/guardClauses.ts';
 
 const STUCK = {
@@ -9,7 +13,7 @@ const STUCK = {
 } as const;
 
 /** By the clause, what refuses a host without it. */
-const NEEDED_FOR: Readonly<Record<string, Omit<Mistake<Host, Message>, 'name' | 'change'>>> = {
+const NEEDED_FOR: Readonly<Record<string, Omit<Mutation<Host, Message>, 'name' | 'change'>>> = {
   'the host holds the lock': { clauses: ['L1', 'L2'] },
   'a retry period has passed': STUCK,
   'the sender is a host': { clauses: ['L3', 'L4'] },
@@ -53,7 +57,7 @@ const NOT_NEEDED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 };
 
-export const lacking: readonly Mistake<Host, Message>[] = lackingClauses(
+export const lacking: readonly Mutation<Host, Message>[] = clauseDeletions(
   clausesOfGuards(new URL('../../../../protocol/lock/', import.meta.url)),
-  refusedWithout(NEEDED_FOR, NOT_NEEDED),
+  expectedWithoutClause(NEEDED_FOR, NOT_NEEDED),
 );

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { Settings } from '../../../search/campaign/settings.ts';
+import type { CampaignSettings } from '../../../search/campaign/settings.ts';
 import { exploreInstance } from '../../../search/explorer/explored.ts';
 import { instanceReport } from '../../../search/explorer/systemReport.ts';
 import { system } from '../system.ts';
 
-async function exploreWith(settings: Settings) {
+async function exploreWith(settings: CampaignSettings) {
   const [instance] = (await system.exploration?.())?.instances(settings) ?? [];
   if (instance === undefined) throw new Error('nothing to explore');
   return exploreInstance(instance);

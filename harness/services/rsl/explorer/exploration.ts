@@ -6,9 +6,9 @@
  */
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import {
-  type DescribedSettings,
+  type CampaignSettings,
   flagOf,
-  type Settings,
+  type SettingDefinitions,
   type SettingsOf,
 } from '../../../search/campaign/settings.ts';
 import {
@@ -99,7 +99,7 @@ export const SHOWN: readonly (readonly [part: string, size: Size, mistakes: read
   ];
 
 /** The settings of instances in which a mistake shows: to the specification alone, perhaps in a larger one. */
-export function instancesFor(mistake: string): readonly Settings[] {
+export function instancesFor(mistake: string): readonly CampaignSettings[] {
   const [part, size] = SHOWN.find(([, , mistakes]) => mistakes.includes(mistake)) ?? [];
   return part === undefined ? [] : [{ part, ...size }, { part }];
 }
@@ -153,7 +153,7 @@ const SETTINGS = {
     about: 'explore states once that differ only in names (default)',
     otherwise: 'explore them all',
   },
-} as const satisfies DescribedSettings;
+} as const satisfies SettingDefinitions;
 
 const width = Math.max(...PARTS.map(({ name }) => name.length));
 
@@ -236,7 +236,7 @@ export function rslInstance(
 }
 
 /** Those of a part or of all; if a size was given, one of each part that can have it. */
-function sizedParts(settings: Settings): readonly SizedPart[] {
+function sizedParts(settings: CampaignSettings): readonly SizedPart[] {
   requireRanges(settings, {
     replicas: [0, 5],
     operations: [1, 100],

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Message, Vote } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { Violation } from '../../../../spec/framework/verdict.ts';
-import { mistakesNamed } from '../../../search/campaign/mistake.ts';
+import { mutationsNamed } from '../../../search/campaign/mutation.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { withoutInvariants } from '../../../search/explorer/variant.ts';
 import type { Change } from '../../../simulation/changes.ts';
@@ -44,7 +44,7 @@ const inProtocol =
 describe.each(SHOWN)(
   'in the part "%s" a mistake is refused by the invariants',
   (part, size_, names) => {
-    test.each(mistakesNamed(MISTAKES, names))('$name', ({ change }) => {
+    test.each(mutationsNamed(MISTAKES, names))('$name', ({ change }) => {
       const found = hunt(part, size_, inProtocol(change));
       expect(found.path).toBeDefined();
       expect(found.story.length).toBeLessThanOrEqual(20);
@@ -79,7 +79,7 @@ describe('a protocol with a mistake decides twice, as the specification alone ca
     'keeps no votes',
   ];
 
-  test.each(mistakesNamed(MISTAKES, names))('if it $name', ({ change }) => {
+  test.each(mutationsNamed(MISTAKES, names))('if it $name', ({ change }) => {
     const found = hunt('agreement', size(3, 1, 2), (right) =>
       withoutInvariants(inProtocol(change)(right)),
     );

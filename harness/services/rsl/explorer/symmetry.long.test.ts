@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { mistakesNamed } from '../../../search/campaign/mistake.ts';
+import { mutationsNamed } from '../../../search/campaign/mutation.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import type { Symmetry } from '../../../search/explorer/symmetry.ts';
 import { MISTAKES } from '../mistakes.ts';
@@ -117,7 +117,7 @@ describe('replicas that are alike', () => {
     'counts a vote for each replica',
   ];
 
-  test.each(mistakesNamed(MISTAKES, names))(
+  test.each(mutationsNamed(MISTAKES, names))(
     'a protocol that $name is refused as early with them as without',
     ({ change }) => {
       const part = named('agreement');

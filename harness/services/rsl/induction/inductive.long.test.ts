@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { mistakesNamed } from '../../../search/campaign/mistake.ts';
+import { mutationsNamed } from '../../../search/campaign/mutation.ts';
 import {
   aloneWith,
   type Claim,
@@ -136,7 +136,7 @@ const SHOWN_SOON = [
 describe('from a state that is drawn, a wrong service breaks an invariant: it', () => {
   const isBroken = breaksInvariant(MODELS, 400);
 
-  test.each(mistakesNamed(MISTAKES, SHOWN_SOON))('$name', ({ change }) => {
+  test.each(mutationsNamed(MISTAKES, SHOWN_SOON))('$name', ({ change }) => {
     expect(isBroken(change)).toBe(true);
   });
 });

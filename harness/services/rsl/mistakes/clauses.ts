@@ -1,5 +1,5 @@
 /** # Protocols whose guards lack a clause. */
-import { lackingClauses } from '../../../search/campaign/mistake.ts';
+import { clauseDeletions } from '../../../search/campaign/mutation.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
 import { clausesThatRefuse, type Exemption } from '../../../simulation/guardClauses.ts';
 import { CLAUSES, EXEMPT } from '../clauses.ts';
@@ -191,7 +191,7 @@ const needed = Object.fromEntries(
   Object.entries(clausesThatRefuse(CLAUSES, EXEMPT)).filter(([action]) => !ASKING.test(action)),
 );
 
-export const lacking: readonly RslMistake[] = lackingClauses(needed, (action, clause) => {
+export const lacking: readonly RslMistake[] = clauseDeletions(needed, (action, clause) => {
   const spared = SPARED.find(
     (each) => each.clause === clause && (each.action ?? action) === action,
   );

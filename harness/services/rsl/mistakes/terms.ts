@@ -1,11 +1,11 @@
 /** # What mistakes of the replicated service have in common. */
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { type Mistake, mistakes } from '../../../search/campaign/mistake.ts';
+import { type Mutation, mutations } from '../../../search/campaign/mutation.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
 import type { Change } from '../../../simulation/changes.ts';
 
-export type RslMistake = Mistake<Replica, Message>;
+export type RslMistake = Mutation<Replica, Message>;
 export type RslChange = Change<Replica, Message>;
 
 /** Where members change, a behaviour takes many steps. */
@@ -28,7 +28,7 @@ export const within = (refused: Refused, options: CampaignOptions): Refused => (
 export const wrong = (
   refused: Refused,
   changes: Readonly<Record<string, RslChange>>,
-): readonly RslMistake[] => mistakes({ options: FIXED, ...refused }, changes);
+): readonly RslMistake[] => mutations({ options: FIXED, ...refused }, changes);
 
 /** The laws of liveness. */
 const ANSWERED = 'once a quorum lives and the network delivers, a request is answered in time';

@@ -6,7 +6,7 @@
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { type Host, peerAt } from '../../../../protocol/sht/host.ts';
 import { describe } from '../../../../protocol/sht/messages.ts';
-import type { DescribedSettings, SettingsOf } from '../../../search/campaign/settings.ts';
+import type { SettingDefinitions, SettingsOf } from '../../../search/campaign/settings.ts';
 import type { ExploredInstance, SystemExploration } from '../../../search/explorer/exploration.ts';
 import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
 import { variantOf } from '../../../search/explorer/variant.ts';
@@ -133,7 +133,7 @@ const MAX_LIVENESS_STATES = 300_000;
 
 const SETTINGS = {
   part: { takes: 'name', about: 'explore only this part' },
-} as const satisfies DescribedSettings;
+} as const satisfies SettingDefinitions;
 
 const width = Math.max(...INSTANCES.map(({ name }) => name.length));
 

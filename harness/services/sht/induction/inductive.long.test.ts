@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { mistakesNamed } from '../../../search/campaign/mistake.ts';
+import { mutationsNamed } from '../../../search/campaign/mutation.ts';
 import { type Claim, everything, Induction } from '../../../search/induction/induction.ts';
 import { search } from '../../../search/induction/search.ts';
 import { breaksInvariant } from '../../../testing/drawnStates.ts';
@@ -67,7 +67,7 @@ const SHOWN_SOON = [
 describe('a protocol that is wrong is seen to be, within a step', () => {
   const isBroken = breaksInvariant(MODELS, 300);
 
-  test.each(mistakesNamed(MISTAKES, SHOWN_SOON))('if it $name', ({ change }) => {
+  test.each(mutationsNamed(MISTAKES, SHOWN_SOON))('if it $name', ({ change }) => {
     expect(isBroken(change)).toBe(true);
   });
 });

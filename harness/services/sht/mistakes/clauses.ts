@@ -3,7 +3,7 @@
  *
  * By the clause, the invariants that need it; and the clauses without which nothing is wrong.
  */
-import { lackingClauses, refusedWithout } from '../../../search/campaign/mistake.ts';
+import { clauseDeletions, expectedWithoutClause } from '../../../search/campaign/mutation.ts';
 import { clausesThatRefuse } from '../../../simulation/guardClauses.ts';
 import { CLAUSES, EXEMPT } from '../clauses.ts';
 import { by, FORGETFUL, LANDS, type Refused, type ShtMistake, SPECIFIED, STUCK } from './terms.ts';
@@ -86,7 +86,7 @@ const NOT_NEEDED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   refuse: { 'the number of delegations is within the limit': 'a refusal moves no keys' },
 };
 
-export const lacking: readonly ShtMistake[] = lackingClauses(
+export const lacking: readonly ShtMistake[] = clauseDeletions(
   clausesThatRefuse(CLAUSES, EXEMPT),
-  refusedWithout(NEEDED_FOR, NOT_NEEDED),
+  expectedWithoutClause(NEEDED_FOR, NOT_NEEDED),
 );

@@ -1,11 +1,11 @@
 /** # What several mistakes and mutants of the hash table have in common. */
 import type { Host } from '../../../../protocol/sht/host.ts';
 import type { Message } from '../../../../protocol/sht/messages.ts';
-import { type Mistake, mistakes } from '../../../search/campaign/mistake.ts';
+import { type Mutation, mutations } from '../../../search/campaign/mutation.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
 import type { Change } from '../../../simulation/changes.ts';
 
-export type ShtMistake = Mistake<Host, Message>;
+export type ShtMistake = Mutation<Host, Message>;
 export type ShtChange = Change<Host, Message>;
 
 /** The law of B3 that speaks of the table as a whole. */
@@ -62,7 +62,7 @@ export const by = (
 export const wrong = (
   refused: Refused,
   changes: Readonly<Record<string, ShtChange>>,
-): readonly ShtMistake[] => mistakes(refused, changes);
+): readonly ShtMistake[] => mutations(refused, changes);
 
 /** What refuses a wrong reply. */
 export const WRONG_REPLY = { refusedBy: 'B4', clauses: [EXECUTED] } as const;

@@ -1,8 +1,8 @@
 /**
- * # Where an action and a clause are written
+ * # Source locations of actions and clauses
  *
- * Looks for their names in the modules that this process has loaded. So there is no list to keep,
- * and a system of a user's own is found wherever it is.
+ * Searches the modules that this process has loaded for their names. This needs no index, and finds a user's system
+ * wherever it is.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { Session } from 'node:inspector';
@@ -20,9 +20,9 @@ import { isOfClass } from '../../simulation/sameClass.ts';
 export interface Source {
   /** Its path in the project that it belongs to. */
   readonly path: string;
-  /** Whether the project is this package, and not one of a user's own. */
+  /** True if it belongs to this package rather than to a user's project. */
   readonly isBuiltIn: boolean;
-  /** Whether it is of the service alone, and not of others or of all. */
+  /** True if it is specific to the service being checked. */
   readonly isOwn: boolean;
   readonly lines: readonly string[];
 }
@@ -33,37 +33,40 @@ export interface SourceLine {
   readonly line: number;
 }
 
-/** Lines that say where the action and the clause of a refusal are written, as far as they are found. */
-export function sourceOf(
-  refused: BoundaryViolation,
+/** Returns one line for each source location found for a violation's action and clause. */
+export function formatSourceLocations(
+  violation: BoundaryViolation,
   service: string,
   sources = loadedSources(service),
 ): readonly string[] {
-  const { boundary, place, refusal } = refused;
-  const forgotten = isOfClass(refused, RecoveryViolation) ? refused.forgotten : undefined;
-  const action = forgotten ?? place.action;
-  const isOfHost = boundary === 'B1' || forgotten !== undefined;
-  const places = [
-    [`${action} in the protocol`, actionIn(sources, action)],
-    [`${action} in the host`, isOfHost ? hostActionIn(sources, action) : undefined],
-    ['clause', clauseIn(sources, refusal, boundary === 'liveness' ? place.host : undefined)],
+  const { boundary, place: step, refusal } = violation;
+  const forgotten = isOfClass(violation, RecoveryViolation) ? violation.forgotten : undefined;
+  const action = forgotten ?? step.action;
+  const isHostViolation = boundary === 'B1' || forgotten !== undefined;
+  const locations = [
+    [`${action} in the protocol`, findAction(sources, action)],
+    [`${action} in the host`, isHostViolation ? findHostAction(sources, action) : undefined],
+    ['clause', findClause(sources, refusal, boundary === 'liveness' ? step.host : undefined)],
   ] as const;
-  return places.flatMap(([what, found]) =>
-    found === undefined ? [] : [`${what}: ${tell(found)}`],
+  return locations.flatMap(([label, found]) =>
+    found === undefined ? [] : [`${label}: ${formatLocation(found)}`],
   );
 }
 
-const tell = ({ source, line }: SourceLine): string => `${source.path}:${line + 1}`;
+const formatLocation = ({ source, line }: SourceLine): string => `${source.path}:${line + 1}`;
 
 const quoted = (text: string): string => `(['"\`])${escaped(text)}\\1`;
 
-/** Where the protocol has an action. */
-export const actionIn = (sources: readonly Source[], action: string): SourceLine | undefined =>
+/** Finds the definition of an action in the protocol. */
+export const findAction = (sources: readonly Source[], action: string): SourceLine | undefined =>
   find(sources, new RegExp(`\\bname: ${quoted(action)}`), /^protocol/)
-  ?? handlerOf(action, sources);
+  ?? findHandler(action, sources);
 
-/** Where a host that runs says that it took an action. */
-export const hostActionIn = (sources: readonly Source[], action: string): SourceLine | undefined =>
+/** Finds the line where the implementation returns the action's name. */
+export const findHostAction = (
+  sources: readonly Source[],
+  action: string,
+): SourceLine | undefined =>
   find(
     sources.filter(({ isOwn }) => isOwn),
     new RegExp(`\\breturn .*${quoted(action)}`),
@@ -73,8 +76,8 @@ export const hostActionIn = (sources: readonly Source[], action: string): Source
 const keyOrString = (text: string): RegExp =>
   new RegExp(`${quoted(text)}|(?:^|[{,])\\s*${escaped(text)}(?:: (?:async )?\\w*(?: =>)?)? ?\\(`);
 
-/** Where a text is written as a string, such as the name of a clause. A user may write one word without quotes. */
-const textIn = (sources: readonly Source[], text: string): SourceLine | undefined =>
+/** Finds a string literal, such as the name of a clause. In a user's code it may also be an unquoted key. */
+const findText = (sources: readonly Source[], text: string): SourceLine | undefined =>
   find(
     sources.filter(({ isBuiltIn }) => !isBuiltIn),
     keyOrString(text),
@@ -82,33 +85,34 @@ const textIn = (sources: readonly Source[], text: string): SourceLine | undefine
   ) ?? find(sources, new RegExp(quoted(text)), /^(?!impl)/);
 
 /**
- * Where the innermost clause of a refusal is that can be found. `awaited` is what should have come about,
- * if that is refused: a description has its sentences under `eventually`.
+ * Finds the innermost clause of a violation that appears in the sources. For a liveness violation, `awaited` names the
+ * unmet properties, which a description lists under `eventually`.
  */
-export const clauseIn = (
+export const findClause = (
   sources: readonly Source[],
   refusal: Violation,
   awaited?: string,
 ): SourceLine | undefined =>
-  (awaited === undefined ? undefined : awaitedIn(sources, awaited))
+  (awaited === undefined ? undefined : findLivenessProperty(sources, awaited))
   ?? clausesOf(refusal)
-    // That a step ends is written nowhere: what matters is the step.
-    .map((clause) => (isEndless(clause) ? undefined : writtenIn(sources, clause)))
+    // The termination clause has no source; only the step's location is useful.
+    .map((clause) => (isEndless(clause) ? undefined : findClauseText(sources, clause)))
     .find((found) => found !== undefined);
 
-/** The clause that programs may observe something. A description has it under the name of that. */
-export const allowing = (observed: string): string => `the specification allows \`${observed}\``;
-const ALLOWING = /^the specification allows `(.*)`$/;
+/** The clause that allows an observation of programs. A description defines it under the observation's name. */
+export const observationClause = (observed: string): string =>
+  `the specification allows \`${observed}\``;
+const OBSERVATION_CLAUSE = /^the specification allows `(.*)`$/;
 
-function writtenIn(sources: readonly Source[], clause: string): SourceLine | undefined {
-  const observed = ALLOWING.exec(clause)?.[1];
+function findClauseText(sources: readonly Source[], clause: string): SourceLine | undefined {
+  const observed = OBSERVATION_CLAUSE.exec(clause)?.[1];
   return observed === undefined
-    ? textIn(sources, clause)
+    ? findText(sources, clause)
     : find(sources, keyOrString(observed), EXAMPLES);
 }
 
-/** Where the first of some sentences is, which have commas between them, and perhaps in them. */
-function awaitedIn(sources: readonly Source[], awaited: string): SourceLine | undefined {
+/** Finds the first property in a comma-separated list of names, which may themselves contain commas. */
+function findLivenessProperty(sources: readonly Source[], awaited: string): SourceLine | undefined {
   const parts = awaited.split(', ');
   return parts
     .map((_, index) => parts.slice(0, parts.length - index).join(', '))
@@ -118,17 +122,17 @@ function awaitedIn(sources: readonly Source[], awaited: string): SourceLine | un
     .find((found) => found !== undefined);
 }
 
-/** Systems that this package describes as users do. */
+/** Built-in systems that are described in the same way as users' systems. */
 const EXAMPLES = /^harness.examples/;
 
-/** Where a text is written as a string, as `file:line`, if it is found. */
-export function lineWith(text: string, service: string): string | undefined {
-  const found = textIn(loadedSources(service), text);
-  return found && tell(found);
+/** Returns the location of a string literal as `file:line`, if found. */
+export function locateText(text: string, service: string): string | undefined {
+  const found = findText(loadedSources(service), text);
+  return found && formatLocation(found);
 }
 
-/** A described system has actions as methods, or as objects if they wait. */
-function handlerOf(action: string, sources: readonly Source[]): SourceLine | undefined {
+/** Finds an action of a described system: a method, or an object if the action waits. */
+function findHandler(action: string, sources: readonly Source[]): SourceLine | undefined {
   const line = (before: string, after: string) =>
     new RegExp(`${before}\\s*${escaped(action)}${after}`);
   const folders = /^protocol.(?!framework)|^harness.examples/;
@@ -149,7 +153,7 @@ export const clausesOf = ({ failed, because }: Violation): readonly string[] => 
   failed,
 ];
 
-/** The first line that matches; of this package, only in some of its folders. */
+/** Returns the first matching line. Within this package, only paths that match `folders` are searched. */
 function find(sources: readonly Source[], text: RegExp, folders: RegExp): SourceLine | undefined {
   for (const source of sources) {
     if (source.isBuiltIn && !folders.test(source.path)) continue;
@@ -159,19 +163,16 @@ function find(sources: readonly Source[], text: RegExp, folders: RegExp): Source
   return undefined;
 }
 
-/** The levels in the order in which they are searched: lists in the harness repeat names. */
+/** The search order. The harness is last, because its lists repeat names defined elsewhere. */
 const LEVELS = ['refinement', 'protocol', 'spec', 'impl', 'harness'];
 
-/**
- * What a user wrote comes first, then what this package has for the service, then what all services
- * share.
- */
+/** Returns the sources in search order: the user's, then this package's for the service, then shared ones. */
 export function loadedSources(service: string): readonly Source[] {
-  const here = projectOf(fileURLToPath(import.meta.url));
+  const thisPackage = projectOf(fileURLToPath(import.meta.url));
   const folder = service.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
   const sources = loadedFiles().flatMap((file): readonly Source[] => {
     const project = projectOf(file) ?? dirname(file);
-    const isBuiltIn = project === here;
+    const isBuiltIn = project === thisPackage;
     if (!isBuiltIn && file.includes(`${sep}node_modules${sep}`)) return [];
     const source = sourceFile(project, file);
     const lines = readFileSync(source, 'utf8').split('\n');
@@ -188,7 +189,7 @@ export function loadedSources(service: string): readonly Source[] {
   return sources.sort((a, b) => rank(a) - rank(b) || (a.path < b.path ? -1 : 1));
 }
 
-/** The modules that are loaded, as the debugger knows them. */
+/** Lists the loaded modules, using the inspector. */
 function loadedFiles(): readonly string[] {
   const files = new Set<string>();
   const session = new Session();
@@ -209,7 +210,7 @@ function projectOf(file: string): string | undefined {
   return existsSync(join(folder, 'package.json')) ? folder : projectOf(folder);
 }
 
-/** The TypeScript that a file was compiled from, if it is where it usually is; or the file itself. */
+/** Returns the TypeScript source of a compiled file if it is in a conventional location, otherwise the file itself. */
 function sourceFile(project: string, file: string): string {
   const [folder, ...rest] = relative(project, file).split(sep);
   if (folder !== 'dist') return file;

@@ -1,7 +1,7 @@
 /**
- * # The record of a failure
+ * # Rerunning a failure
  *
- * A failure file says how to see a behaviour again. It is run once more, as the system is today.
+ * Reruns the behaviour in a failure file against the current code, and records it.
  */
 import { ZodError } from 'zod';
 import { firstIssue } from '../../../impl/commandLine/firstIssue.ts';
@@ -13,79 +13,80 @@ import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import { isEndless, PATIENCE_AGAIN_MS } from '../../simulation/endless.ts';
 import type { Plan } from '../../simulation/plan.ts';
 import { isOfClass } from '../../simulation/sameClass.ts';
-import type { Behaviours, Outcome } from './behaviour.ts';
-import { differenceIn } from './determinism.ts';
-import { type Failure, isPlanned } from './failure.ts';
+import type { BehaviourOutcome, Behaviours } from './behaviour.ts';
+import { findNondeterminism } from './determinism.ts';
+import { type CampaignFailure, isPlanned } from './failure.ts';
 import type { AnyCampaignService } from './services.ts';
 
-/** A behaviour that was run again: its record, and how it ends. */
+/** The record and verdict of a behaviour that was rerun. */
 export interface Rerun {
   readonly record: BehaviourRecord;
   readonly refusal: BoundaryViolation | undefined;
-  /** How its runs differ, if it was refused for that. */
-  readonly differs?: Failure['refusal'] | undefined;
+  /** For a determinism violation, how the runs differ. */
+  readonly differs?: CampaignFailure['refusal'] | undefined;
   /** The role of each participant, by name. */
   readonly roles: ReadonlyMap<string, string>;
 }
 
-/** How a failure's behaviour is run again. */
 export interface RerunOptions {
-  /** As it was found; otherwise the shrunk one, if there is one. */
+  /** Runs the original behaviour instead of the shrunk one. */
   readonly full?: boolean | undefined;
-  /** Whether the steps of the record are to say what they depended on, which takes time. */
+  /** Adds each step's dependencies to the record, which is slow. */
   readonly why?: boolean | undefined;
 }
 
-/** Runs a failure's behaviour again. Throws a UsageError if the file does not fit the service. */
+/** Reruns a failure's behaviour. Throws a UsageError if the file does not match the service. */
 export function rerun(
   service: AnyCampaignService,
-  failure: Failure,
-  { full: isWanted = false, why = false }: RerunOptions = {},
+  failure: CampaignFailure,
+  { full: wantsFull = false, why = false }: RerunOptions = {},
 ): Rerun {
   const { plan, schedule, config, foundIn = config, refusal } = failure;
-  // A behaviour that the explorer found is whole: no plan leads to it.
-  const full = isWanted && isPlanned(failure);
-  const used = full ? foundIn : config;
-  const behaviours = behavioursOf(service, used);
-  const isChance = refusal.boundary === 'determinism';
-  const patience = isEndless(refusal.clause) ? PATIENCE_AGAIN_MS : undefined;
+  // A counterexample from the explorer is already complete, and has no plan.
+  const full = wantsFull && isPlanned(failure);
+  const runConfig = full ? foundIn : config;
+  const behaviours = behavioursOf(service, runConfig);
+  const isNondeterministic = refusal.boundary === 'determinism';
+  const stepTimeoutMs = isEndless(refusal.clause) ? PATIENCE_AGAIN_MS : undefined;
   const outcome =
-    schedule === undefined || full || isChance
-      ? behaviours.run(plan, { record: true, patience })
-      : readable(() => behaviours.replay(schedule, { record: true, patience, asWritten: true }));
-  const again = complete(service, used, outcome);
-  const differs = isChance ? differenceIn(behaviours, plan) : undefined;
+    schedule === undefined || full || isNondeterministic
+      ? behaviours.run(plan, { record: true, patience: stepTimeoutMs })
+      : rejectUnreadable(() =>
+          behaviours.replay(schedule, { record: true, patience: stepTimeoutMs, asWritten: true }),
+        );
+  const result = toRerun(service, runConfig, outcome);
+  const differs = isNondeterministic ? findNondeterminism(behaviours, plan) : undefined;
   if (differs === undefined) {
     const { protocol, refinement } = behaviours;
-    if (!why || protocol === undefined) return again;
-    return { ...again, record: withDependencies(again.record, protocol, refinement) };
+    if (!why || protocol === undefined) return result;
+    return { ...result, record: withDependencies(result.record, protocol, refinement) };
   }
   const { boundary, clause, message } = differs;
-  const record = { ...again.record, refusal: { boundary, refusal: { failed: clause }, message } };
-  return { ...again, record, differs };
+  const record = { ...result.record, refusal: { boundary, refusal: { failed: clause }, message } };
+  return { ...result, record, differs };
 }
 
-/** The record of the behaviour that a plan leads to, refused or not. */
+/** Runs a plan and returns the record, whether or not there is a violation. */
 export function recordOfPlan(
   service: AnyCampaignService,
   config: unknown,
   plan: Plan,
 ): BehaviourRecord {
   const outcome = behavioursOf(service, config).run(plan, { record: true });
-  return complete(service, config, outcome).record;
+  return toRerun(service, config, outcome).record;
 }
 
-function complete(
+function toRerun(
   { name: system }: AnyCampaignService,
   config: unknown,
-  { record, refusal, roles = new Map() }: Outcome,
+  { record, refusal, roles = new Map() }: BehaviourOutcome,
 ): Rerun {
   if (record === undefined) throw new Error(`no record was made of a behaviour of ${system}`);
   return { record: { ...record, system, config }, refusal, roles };
 }
 
-/** A schedule may have messages that cannot be read. */
-function readable<T>(replay: () => T): T {
+/** Reports an unreadable message in the schedule as a UsageError. */
+function rejectUnreadable<T>(replay: () => T): T {
   try {
     return replay();
   } catch (error) {

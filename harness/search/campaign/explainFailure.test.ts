@@ -3,9 +3,9 @@ import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt } from '../../system/system.ts';
 import { behaviourData } from '../../views/report/behaviourData.ts';
 import { runBatch } from './batch.ts';
-import { repeated, retell } from './retell.ts';
+import { explainFailure, markIfFlaky } from './explainFailure.ts';
 
-/** What an invariant reads by mistake: it is the same within a thread, and differs between threads. */
+/** Outside state that an invariant wrongly reads. It is constant within a thread but differs between threads. */
 let limit = 3;
 
 const tickets = defineSystem({
@@ -20,23 +20,23 @@ const tickets = defineSystem({
   },
 });
 
-test('a refusal that does not repeat is told as one, and why that may be', () => {
+test('reports a violation that does not recur, with possible causes', () => {
   const campaign = campaignAt(tickets);
   const { failure } = runBatch(campaign, { options: { steps: 5 }, seed: 1, runs: 50 });
-  if (failure === undefined) throw new Error('nothing was refused');
-  expect(repeated(campaign, failure)).toBe(failure);
-  // As in another thread, or another process.
+  if (failure === undefined) throw new Error('expected a violation');
+  expect(markIfFlaky(campaign, failure)).toBe(failure);
+  // Simulate a rerun in another thread or process.
   limit = 40;
-  const found = repeated(campaign, failure);
-  expect(found.repeats).toBe(false);
-  const { text, refusal } = retell(campaign, found);
+  const flaky = markIfFlaky(campaign, failure);
+  expect(flaky.repeats).toBe(false);
+  const { text, refusal } = explainFailure(campaign, flaky);
   expect(refusal).toBeUndefined();
-  expect(text).toContain('it is allowed when it is run again');
+  expect(text).toContain('did not recur when it was rerun');
   expect(text).toContain('✗ few tickets are given');
-  expect(text).toContain('what outlives a behaviour');
+  expect(text).toContain('state that outlives a behaviour');
 });
 
-test('a story has the values that were chosen', () => {
+test('a counterexample shows the values that were chosen', () => {
   const coin = defineSystem({
     name: 'coin',
     hosts: 1,
@@ -51,8 +51,8 @@ test('a story has the values that were chosen', () => {
   });
   const campaign = campaignAt(coin);
   const { failure } = runBatch(campaign, { options: { steps: 5 }, seed: 1, runs: 50 });
-  if (failure === undefined) throw new Error('nothing was refused');
-  const { text, record } = retell(campaign, failure);
+  if (failure === undefined) throw new Error('expected a violation');
+  const { text, record } = explainFailure(campaign, failure);
   expect(text).toMatch(/a flip +chooses "tails"/);
   expect(behaviourData(record, []).steps[0]?.choice).toBe('tails');
 });

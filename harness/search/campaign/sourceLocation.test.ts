@@ -8,9 +8,9 @@ import { IDLE } from '../../../protocol/framework/action.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { HostViolation, LivenessViolation } from '../../../refinement/framework/violation.ts';
 import { serviceNamed } from '../../released/builtIn.ts';
-import { loadedSources, sourceOf } from './sourcePlace.ts';
+import { formatSourceLocations, loadedSources } from './sourceLocation.ts';
 
-const refusalAt = (action, refusal = { failed: 'a clause that no module has' }) =>
+const violationAt = (action, refusal = { failed: 'a clause that no module has' }) =>
   new HostViolation({ host: 'a', step: 0, action }, refusal);
 
 test.each(['lock', 'rsl', 'sht'])('finds every action of %s', (name) => {
@@ -22,18 +22,18 @@ test.each(['lock', 'rsl', 'sht'])('finds every action of %s', (name) => {
   expect(known.length).toBeGreaterThan(4);
   const sources = loadedSources(name);
   for (const action of known) {
-    const [inProtocol, inHost] = sourceOf(refusalAt(action), name, sources);
+    const [inProtocol, inHost] = formatSourceLocations(violationAt(action), name, sources);
     expect(inProtocol).toMatch(new RegExp(`^${action} in the protocol: protocol/${name}/`));
-    // Only the protocol alone can start again.
+    // This action exists only in the protocol.
     if (action === 'takeCheckpoint') continue;
     expect(inHost).toMatch(new RegExp(`^${action} in the host: impl/${name}/`));
   }
 });
 
-test('finds a clause where it is asked, not where its name is in a list', () => {
+test('finds a clause where it is checked, not where its name is listed', () => {
   const refusal = { failed: 'the promise is for the current ballot of the proposer' };
   serviceNamed('rsl');
-  expect(sourceOf(refusalAt('collectPromise', refusal), 'rsl').at(-1)).toMatch(
+  expect(formatSourceLocations(violationAt('collectPromise', refusal), 'rsl').at(-1)).toMatch(
     /^clause: protocol\/rsl\/proposer.ts:/,
   );
 });
@@ -41,7 +41,7 @@ test('finds a clause where it is asked, not where its name is in a list', () => 
 const root = mkdtempSync(join(tmpdir(), 'source-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
-test('finds a system of a user, and the innermost clause that is written anywhere', async () => {
+test('finds a user-defined system, and the innermost clause that appears in its source', async () => {
   writeFileSync(join(root, 'package.json'), '{ "type": "module" }');
   const file = join(root, 'mine.js');
   writeFileSync(
@@ -54,34 +54,36 @@ test('finds a system of a user, and the innermost clause that is written anywher
   );
   await import(/* @vite-ignore */ pathToFileURL(file).href);
   const because = [{ failed: 'no host goes twice', because: [{ failed: `went ${2} times` }] }];
-  expect(sourceOf(refusalAt('go', { failed: 'all is well', because }), 'mine')).toEqual([
-    'go in the protocol: mine.js:2',
-    'go in the host: mine.js:3',
-    'clause: mine.js:4',
-  ]);
+  expect(
+    formatSourceLocations(violationAt('go', { failed: 'all is well', because }), 'mine'),
+  ).toEqual(['go in the protocol: mine.js:2', 'go in the host: mine.js:3', 'clause: mine.js:4']);
 });
 
-test("finds a user's sentence that never came true, and an action beside others", async () => {
+test('finds a user-defined liveness property, and an action or invariant written inline', async () => {
   const file = join(root, 'late.js');
   writeFileSync(
     file,
     `export const late = {
-  actions: { greet() {} },
+  actions: { ping() {} },
   eventually: {
-    'all are greeted, soon': () => false,
+    'all are pinged, soon': () => false,
   },
   invariants: { polite: (snapshot) => false },
 };`,
   );
   await import(/* @vite-ignore */ pathToFileURL(file).href);
-  const awaited = 'all are greeted, soon, client1 gets an answer';
+  const awaited = 'all are pinged, soon, client1 gets an answer';
   const because = [{ failed: `${awaited}: not within 10 ms of virtual time` }];
-  const place = { host: awaited, step: 3, action: 'wait' };
-  const refusal = new LivenessViolation(place, {
+  const location = { host: awaited, step: 3, action: 'wait' };
+  const refusal = new LivenessViolation(location, {
     failed: 'what should come about does so',
     because,
   });
-  expect(sourceOf(refusal, 'late')).toEqual(['clause: late.js:4']);
-  expect(sourceOf(refusalAt('greet', { failed: 'polite' }), 'late')).toContain('clause: late.js:6');
-  expect(sourceOf(refusalAt('greet'), 'late')).toContain('greet in the protocol: late.js:2');
+  expect(formatSourceLocations(refusal, 'late')).toEqual(['clause: late.js:4']);
+  expect(formatSourceLocations(violationAt('ping', { failed: 'polite' }), 'late')).toContain(
+    'clause: late.js:6',
+  );
+  expect(formatSourceLocations(violationAt('ping'), 'late')).toContain(
+    'ping in the protocol: late.js:2',
+  );
 });
