@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { anyReplicas } from '../harness/services/rsl/anyReplica.ts';
+import { arbitraryReplicas } from '../harness/services/rsl/arbitraryReplicas.ts';
 import { rslProtocolCampaign } from '../harness/services/rsl/campaign.ts';
 import { rslProtocol } from '../harness/services/rsl/hosts.ts';
 import { anyHosts } from '../harness/services/sht/anyHost.ts';
@@ -26,7 +26,7 @@ const [REPLICAS, TABLES] = [rslProtocolCampaign, shtHostCampaign].map(configsOf)
 const HOSTS = [
   [
     'replica',
-    (random) => anyReplicas({ service: CounterService, application: counter }, random),
+    (random) => arbitraryReplicas({ service: CounterService, application: counter }, random),
     REPLICAS.map(rslProtocol),
     undefined,
   ],

@@ -1,7 +1,7 @@
 /** # What refuses the mistakes that the project knows */
 import type { PacketAction, Protocol } from '../../protocol/framework/action.ts';
 import { type Mutation, mutationsNamed } from '../search/campaign/mutation.ts';
-import { MISTAKES as lock } from '../services/lock/mistakes.ts';
+import { MUTATIONS as lock } from '../services/lock/mistakes.ts';
 import { MISTAKES as rsl } from '../services/rsl/mistakes.ts';
 import { MISTAKES as sht } from '../services/sht/mistakes.ts';
 import { isNumber, type ServiceName } from './invariants.ts';

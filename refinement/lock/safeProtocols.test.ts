@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { lockProtocol } from '../../harness/services/lock/hosts.ts';
-import { SAFE } from '../../harness/services/lock/mistakes.ts';
+import { SAFE_VARIANTS } from '../../harness/services/lock/mistakes.ts';
 import { simulate } from '../../harness/testing/simulate.ts';
 
 const CONFIG = { hosts: 3, maxEpoch: 9, retryPeriod: 100, compatible: false, hold: 20 };
 
-test.each(SAFE)('the monitor allows a protocol that %s', (_, change) => {
+test.each(SAFE_VARIANTS)('the monitor allows a protocol that %s', (_, change) => {
   for (const seed of [1, 2, 3, 4]) {
     const { refinement, ...service } = lockProtocol(CONFIG);
     const changed = { ...refinement, protocol: change(refinement.protocol) };

@@ -136,7 +136,7 @@ describe('ironfleet explore', () => {
     [['sht', '--part', 'paxos'], 'there is no part "paxos" of sht; the parts are: hand-over,'],
     [['sht', '--replicas', '3'], '--replicas is an option of rsl; sht does not have it'],
     [['sht', '--no-symmetry'], '--no-symmetry is an option of rsl; sht does not have it'],
-    [['lock', '--compatible', '--durable'], 'hosts as in the original never start again'],
+    [['lock', '--compatible', '--durable'], 'hosts of the original IronFleet never restart'],
     [['lock', '--no-symmetry'], '--no-symmetry is an option of rsl; lock does not have it'],
     [['rsl', '--restarts', 'many'], 'It must be a whole number.'],
   ])('refuses %j', async (args, reason) => {

@@ -8,13 +8,13 @@ import serviceSource from '../../../spec/lock/service.ts?raw';
 import { mutationsNamed } from '../../search/campaign/mutation.ts';
 import { SystemModel } from '../../search/explorer/systemModel.ts';
 import { withoutInvariants } from '../../search/explorer/variant.ts';
-import { MISTAKES } from '../../services/lock/mistakes.ts';
+import { MUTATIONS } from '../../services/lock/mistakes.ts';
 import { type SteppedSystem, sourceText } from './system.ts';
 
 const HOSTS = ['a', 'b', 'c'];
 
 /** Two hosts come to hold the lock in a few steps; with the last one, none does any more. */
-const OFFERED = mutationsNamed(MISTAKES, [
+const OFFERED = mutationsNamed(MUTATIONS, [
   'keeps the lock that it grants',
   'takes the lock back when its offer is accepted',
   'accepts its own epoch again',

@@ -1,22 +1,26 @@
 import { describe, expect, test } from 'vitest';
+import { LOCK_MUTANTS } from '../../services/lock/explorer/lockMutants.ts';
 import {
+  forgedPackets,
+  instanceRefinement,
   type LockInstance,
-  lockLaws,
   lockModel,
-  strangers,
 } from '../../services/lock/explorer/model.ts';
-import { WRONG_LOCKS } from '../../services/lock/explorer/wrongLocks.ts';
 import { explore } from './breadthFirst.ts';
 import { NO_SYMMETRY, permutations } from './symmetry.ts';
 import { SystemModel } from './systemModel.ts';
 
 /** The lock's history follows from the transfers that were sent, so this model is for it as well. */
-const ghostly = (instance: LockInstance, laws = lockLaws(instance), maxRemembered = 1_000_000) => {
-  const ghost = strangers(instance).reduce((g, packet) => laws.hear(g, packet), laws.begin());
+const ghostly = (
+  instance: LockInstance,
+  laws = instanceRefinement(instance),
+  maxRemembered = 1_000_000,
+) => {
+  const ghost = forgedPackets(instance).reduce((g, packet) => laws.hear(g, packet), laws.begin());
   const states = laws.protocol.hosts.map((host) => laws.protocol.init(host));
   return new SystemModel(laws, {
     ghost: 'packets',
-    beginning: { states, packets: strangers(instance), ghost },
+    beginning: { states, packets: forgedPackets(instance), ghost },
     separate: true,
     maxRemembered,
     restarts: 3,
@@ -42,7 +46,7 @@ describe('a model whose ghost follows from the packets sent', () => {
 
   test('is the same when it forgets sets of packets and makes them anew', () => {
     const instance = { hosts: 4, epochs: 7, compatible: false };
-    const model = ghostly(instance, lockLaws(instance), 3);
+    const model = ghostly(instance, instanceRefinement(instance), 3);
     const found = explore(model);
     const expected = ghostly(instance);
     expect(found.distinctStates).toBe(explore(expected).distinctStates);
@@ -54,11 +58,11 @@ describe('a model whose ghost follows from the packets sent', () => {
     'a step of the service in which nothing happens',
     'a step of the service when nothing happens in the system',
   ];
-  const wrong = WRONG_LOCKS.filter(([what]) => !OTHERS.includes(what));
+  const wrong = LOCK_MUTANTS.filter(([what]) => !OTHERS.includes(what));
 
   test.each(wrong)('refuses %s as early as the other one', (_, mutation) => {
     const instance = { hosts: 3, epochs: 4, compatible: false };
-    const laws = mutation(lockLaws(instance));
+    const laws = mutation(instanceRefinement(instance));
     const expected = explore(lockModel(instance, { laws })).counterexample;
     const found = explore(ghostly(instance, laws)).counterexample;
     expect(found?.behaviour.steps.length).toBe(expected?.behaviour.steps.length);

@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { clause } from '../../../spec/framework/verdict.ts';
-import { lockGoesAround, lockLaws, lockModel } from '../../services/lock/explorer/model.ts';
+import {
+  instanceRefinement,
+  lockCirculates,
+  lockModel,
+} from '../../services/lock/explorer/model.ts';
 import { type ExploreOptions, explore } from './breadthFirst.ts';
 import { exploreInstance } from './explored.ts';
 import { checkLiveness } from './liveness.ts';
@@ -82,7 +86,7 @@ describe('the report', () => {
   });
 
   test('of the lock names what is checked, and tells of hosts, packets and history', () => {
-    const laws = lockLaws(LOCK);
+    const laws = instanceRefinement(LOCK);
     const model = lockModel(LOCK, {
       laws: { ...laws, correspondence: ({ msg }) => clause('nobody locks', msg.type !== 'locked') },
       strangers: [],
@@ -106,7 +110,7 @@ describe('the report', () => {
   test('of liveness tells of the way there and of the cycle', () => {
     const instance = { hosts: 2, epochs: 3, compatible: false };
     const model = lockModel(instance, { separate: true });
-    const property = lockGoesAround(instance, model);
+    const property = lockCirculates(instance, model);
     const deaf = { ...property, asksFor: () => [] };
     expect(lines(livenessReport(model, checkLiveness(model, deaf, { clock })))).toEqual([
       expect.stringMatching(/^REFUSED: .*every host gets the lock again and again/),
@@ -137,7 +141,7 @@ describe('the report', () => {
 
     const instance = { hosts: 2, epochs: 3, compatible: true };
     const model = lockModel(instance, { separate: true });
-    const live = checkLiveness(model, lockGoesAround(instance, model), { clock });
+    const live = checkLiveness(model, lockCirculates(instance, model), { clock });
     expect(through(reportJson(model, explore(model, { clock }), live)).liveness).toMatchObject({
       holds: false,
       lasso: { initial: 'history ⟨a⟩', stem: [{ action: 'grant' }], cycle: [] },

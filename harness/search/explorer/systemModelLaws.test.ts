@@ -2,20 +2,20 @@ import { describe, expect, test } from 'vitest';
 import type { Host } from '../../../protocol/lock/host.ts';
 import type { Violation } from '../../../spec/framework/verdict.ts';
 import { clause } from '../../../spec/framework/verdict.ts';
+import { restarts } from '../../services/lock/explorer/lockMutants.ts';
 import {
-  type LockLaws,
-  lockLaws,
+  forgedPackets,
+  instanceRefinement,
+  type LockInstanceRefinement,
   lockModel,
-  strangers,
 } from '../../services/lock/explorer/model.ts';
-import { restarts } from '../../services/lock/explorer/wrongLocks.ts';
 import { GREETING } from '../../testing/greeters.ts';
 import { explore } from './breadthFirst.ts';
 import { SystemModel } from './systemModel.ts';
 import { textbookModel } from './textbookModel.ts';
 
 const INSTANCE = { hosts: 3, epochs: 4, compatible: false };
-const LAWS = lockLaws(INSTANCE);
+const LAWS = instanceRefinement(INSTANCE);
 /** A host that starts again forgets that it has offered the lock. */
 const FORGETFUL = restarts((h) => ({ ...h, offeredAt: undefined }))(LAWS);
 
@@ -26,9 +26,9 @@ const path = ({ failed, because = [] }: Violation): readonly string[] => [
 ];
 
 /** What both models say of a system, which must be the same. */
-function refusalOf(laws: LockLaws) {
+function refusalOf(laws: LockInstanceRefinement) {
   const fast = explore(lockModel(INSTANCE, { laws })).counterexample;
-  const slow = explore(textbookModel(laws, strangers(INSTANCE))).counterexample;
+  const slow = explore(textbookModel(laws, forgedPackets(INSTANCE))).counterexample;
   expect(fast && path(fast.refusal)).toEqual(slow && path(slow.refusal));
   expect(fast?.behaviour.steps.length).toBe(slow?.behaviour.steps.length);
   return fast && [path(fast.refusal).at(-1), fast.behaviour.steps.map(({ action }) => action)];
@@ -45,7 +45,7 @@ describe('a law that looks at other hosts', () => {
   });
 
   test('is asked of a packet that is sent, whatever was said of it when others were elsewhere', () => {
-    const laws: LockLaws = {
+    const laws: LockInstanceRefinement = {
       ...FORGETFUL,
       packetInvariants: {
         X: ({ src, msg }, { states }) =>
@@ -63,7 +63,7 @@ describe('a law that looks at other hosts', () => {
   });
 
   test('is asked with the place of the host', () => {
-    const laws: LockLaws = {
+    const laws: LockInstanceRefinement = {
       ...LAWS,
       hostInvariants: { X: (h, _, host) => clause('c is not the holder', host !== 2 || !h.held) },
     };
@@ -71,7 +71,7 @@ describe('a law that looks at other hosts', () => {
   });
 
   test('now and then in a campaign is asked always by the explorer', () => {
-    const X: LockLaws['sampledInvariants'][string] = ({ states }) =>
+    const X: LockInstanceRefinement['sampledInvariants'][string] = ({ states }) =>
       clause('c is not the holder', !states[2]?.held);
     expect(refusalOf({ ...LAWS, sampledInvariants: { X } })?.[0]).toBe('c is not the holder');
   });

@@ -13,131 +13,131 @@ import { field } from './trials.ts';
 const COUNTER: ServiceTrial = { requests: trials.COUNTER.requests, seed: 1, runs: 400 };
 const KEY_VALUE: ServiceTrial = { requests: trials.KEY_VALUE.requests, seed: 1, runs: 400 };
 
-const found = ({ service, application, requests }: trials.Trial, runs = 400) =>
+const check = ({ service, application, requests }: trials.ApplicationTrial, runs = 400) =>
   checkService(service, application, { requests, seed: 1, runs });
 
-describe('the services that run', () => {
-  test('count as the counter does', () => {
-    expect(found(trials.COUNTER)).toBeUndefined();
+describe('the built-in services', () => {
+  test('the counter matches its specification', () => {
+    expect(check(trials.COUNTER)).toBeUndefined();
   });
 
-  test('count on after 2³², after 2⁵³ and after 2⁶⁴', () => {
-    for (const trial of trials.FAR_COUNTERS) expect(found(trial, 50)).toBeUndefined();
+  test('the counter matches beyond 2³², 2⁵³ and 2⁶⁴', () => {
+    for (const trial of trials.NEAR_OVERFLOW_COUNTERS) expect(check(trial, 50)).toBeUndefined();
   });
 
-  test('keep values as the key-value store does', () => {
-    expect(found(trials.KEY_VALUE)).toBeUndefined();
+  test('the key-value store matches its specification', () => {
+    expect(check(trials.KEY_VALUE)).toBeUndefined();
   });
 
-  test('come to their limits where the key-value store does', () => {
-    expect(found(trials.SMALL_KEY_VALUE)).toBeUndefined();
+  test('the key-value store enforces the specified limits', () => {
+    expect(check(trials.SMALL_KEY_VALUE)).toBeUndefined();
   });
 
-  test('are full where the key-value store is', () => {
-    expect(found(trials.FULL_KEY_VALUE)).toBeUndefined();
+  test('the key-value store enforces the specified byte budget', () => {
+    expect(check(trials.FULL_KEY_VALUE)).toBeUndefined();
   });
 
   test.each([
-    ['does what the store does', trials.STORE],
-    ['comes to its limits where the store does', trials.SMALL_STORE],
-    ['is full where the store is', trials.FULL_STORE],
-  ])('a store %s', (_, trial) => {
-    expect(found(trial, 50)).toBeUndefined();
+    ['matches its specification', trials.STORE],
+    ['enforces the specified limits', trials.SMALL_STORE],
+    ['enforces the specified byte budget', trials.FULL_STORE],
+  ])('the store %s', (_, trial) => {
+    expect(check(trial, 50)).toBeUndefined();
   });
 });
 
-/** A class whose services are right, but for what happens to requests, replies and states. */
-function flawed<S extends { serialize(): Uint8Array; handleRequest(r: Uint8Array): Uint8Array }>(
-  right: ServiceClass<S>,
-  flaws: {
+/** Wraps a correct service class with hooks that alter its requests, replies and states. */
+function withBugs<S extends { serialize(): Uint8Array; handleRequest(r: Uint8Array): Uint8Array }>(
+  correct: ServiceClass<S>,
+  bugs: {
     readonly request?: (request: Uint8Array, service: S) => Uint8Array;
     readonly reply?: (reply: Uint8Array, request: Uint8Array, service: S) => Uint8Array;
     readonly atRest?: (state: Uint8Array) => Uint8Array;
     readonly restore?: (state: Uint8Array) => Uint8Array;
   },
 ): ServiceClass {
-  const { request: bend = (r) => r, reply: twist = (r) => r } = flaws;
-  const { atRest = (s) => s, restore = (s) => s } = flaws;
+  const { request: alterRequest = (r) => r, reply: alterReply = (r) => r } = bugs;
+  const { atRest: serialized = (s) => s, restore = (s) => s } = bugs;
   const wrap = (service: S) => ({
     handleRequest: (request: Uint8Array) =>
-      twist(service.handleRequest(bend(request, service)), request, service),
-    serialize: () => atRest(service.serialize()),
+      alterReply(service.handleRequest(alterRequest(request, service)), request, service),
+    serialize: () => serialized(service.serialize()),
   });
   return {
-    serviceName: right.serviceName,
-    initialize: () => wrap(right.initialize()),
-    deserialize: (state) => wrap(right.deserialize(restore(state))),
+    serviceName: correct.serviceName,
+    initialize: () => wrap(correct.initialize()),
+    deserialize: (state) => wrap(correct.deserialize(restore(state))),
   };
 }
 
-const ofType = (type: number, bytes: Uint8Array): boolean =>
+const hasType = (type: number, bytes: Uint8Array): boolean =>
   bytes.length >= 4 && Buffer.from(bytes).readInt32BE() === type;
 
-const withLast = (bytes: Uint8Array, last: number): Uint8Array => {
+const withLastByte = (bytes: Uint8Array, last: number): Uint8Array => {
   const changed = bytes.slice();
   changed[changed.length - 1] = last;
   return changed;
 };
 
-/** Where entries begin. */
-function entries(state: Uint8Array): readonly Uint8Array[] {
-  const found: Uint8Array[] = [];
+/** Splits a serialised key-value state into its entries. */
+function splitEntries(state: Uint8Array): readonly Uint8Array[] {
+  const result: Uint8Array[] = [];
   const bytes = Buffer.from(state);
-  for (let at = 0; at < bytes.length; ) {
-    const valueAt = at + 4 + bytes.readInt32BE(at);
-    const end = valueAt + 4 + bytes.readInt32BE(valueAt);
-    found.push(bytes.subarray(at, end));
-    at = end;
+  for (let offset = 0; offset < bytes.length; ) {
+    const valueOffset = offset + 4 + bytes.readInt32BE(offset);
+    const end = valueOffset + 4 + bytes.readInt32BE(valueOffset);
+    result.push(bytes.subarray(offset, end));
+    offset = end;
   }
-  return found;
+  return result;
 }
 
-const join = (pieces: readonly Uint8Array[]): Uint8Array => new Uint8Array(Buffer.concat(pieces));
+const join = (chunks: readonly Uint8Array[]): Uint8Array => new Uint8Array(Buffer.concat(chunks));
 
-/** Reads what .NET would: without the mark of its byte order. */
-const withoutMark = (bytes: Uint8Array): Uint8Array => {
+/** Drops the byte order mark from the key of a get request, as .NET would. */
+const stripByteOrderMark = (bytes: Uint8Array): Uint8Array => {
   const text = Buffer.from(bytes).toString('latin1');
-  if (!ofType(1, bytes) || !text.startsWith('\xef\xbb\xbf', 8)) return bytes;
+  if (!hasType(1, bytes) || !text.startsWith('\xef\xbb\xbf', 8)) return bytes;
   return asked(i32(1) + field(text.slice(11)));
 };
 
-describe('a service with a bug is refused', () => {
+describe('checkService', () => {
   test.each<[string, ServiceClass, RegExp]>([
     [
-      'that says a key was set when it was deleted',
-      flawed(KeyValueService, { reply: (r) => (ofType(5, r) ? withLast(r, 3) : r) }),
+      'replies to a delete as if it were a set',
+      withBugs(KeyValueService, { reply: (r) => (hasType(5, r) ? withLastByte(r, 3) : r) }),
       /the reply is/,
     ],
     [
-      'that keeps what is deleted',
-      flawed(KeyValueService, {
-        request: (r) => (ofType(3, r) ? join([Uint8Array.of(0, 0, 0, 1), r.subarray(4)]) : r),
-        reply: (r, asked) =>
-          ofType(3, asked) && r.length !== 4
+      'keeps deleted keys',
+      withBugs(KeyValueService, {
+        request: (r) => (hasType(3, r) ? join([Uint8Array.of(0, 0, 0, 1), r.subarray(4)]) : r),
+        reply: (r, request) =>
+          hasType(3, request) && r.length !== 4
             ? Uint8Array.of(0, 0, 0, 5)
-            : ofType(3, asked) && ofType(2, r)
+            : hasType(3, request) && hasType(2, r)
               ? Uint8Array.of(0, 0, 0, 6)
               : r,
       }),
       /the (reply|state|deserialized state) is/,
     ],
     [
-      'whose order at rest is another',
-      flawed(KeyValueService, { atRest: (state) => join([...entries(state)].reverse()) }),
+      'serialises entries in the wrong order',
+      withBugs(KeyValueService, { atRest: (state) => join([...splitEntries(state)].reverse()) }),
       /the state is|the deserialized state is/,
     ],
     [
-      'that takes what is missing of a request for zeros',
-      flawed(KeyValueService, {
+      'pads a short request with zeros',
+      withBugs(KeyValueService, {
         request: (r) => (r.length < 8 ? join([r, new Uint8Array(8 - r.length)]) : r),
       }),
       /the reply is/,
     ],
     [
-      'that does not look at what comes after a key',
-      flawed(KeyValueService, {
+      'ignores trailing bytes after a key',
+      withBugs(KeyValueService, {
         request: (r) => {
-          if (!ofType(1, r) || r.length < 8) return r;
+          if (!hasType(1, r) || r.length < 8) return r;
           const length = Buffer.from(r).readInt32BE(4);
           return length >= 0 && r.length > 8 + length ? r.slice(0, 8 + length) : r;
         },
@@ -145,20 +145,20 @@ describe('a service with a bug is refused', () => {
       /the reply is/,
     ],
     [
-      'that loses the mark of a byte order',
-      flawed(KeyValueService, { request: withoutMark }),
+      'drops a byte order mark',
+      withBugs(KeyValueService, { request: stripByteOrderMark }),
       /the reply is/,
     ],
     [
-      'that is restored from the whole entries of half a state',
-      flawed(KeyValueService, {
+      'restores the complete entries of a truncated state',
+      withBugs(KeyValueService, {
         restore: (state) => {
           for (let length = state.length; length > 0; length--) {
             try {
               KeyValueService.deserialize(state.subarray(0, length));
               return state.subarray(0, length);
             } catch {
-              // One byte less, then.
+              // Retry with one byte less.
             }
           }
           return state.subarray(0, 0);
@@ -167,26 +167,26 @@ describe('a service with a bug is refused', () => {
       /deserialize refuses bytes that are not a state/,
     ],
     [
-      'that forgets what it was restored from',
-      flawed(KeyValueService, { restore: (state) => state.subarray(0, 0) }),
+      'restores an empty state',
+      withBugs(KeyValueService, { restore: (state) => state.subarray(0, 0) }),
       /the deserialized state is|deserialize refuses bytes that are not a state/,
     ],
     [
-      'that takes all requests of eight bytes for an increment',
-      flawed(CounterService, { request: (r) => (r.length === 8 ? new Uint8Array(8) : r) }),
+      'treats every eight-byte request as an increment',
+      withBugs(CounterService, { request: (r) => (r.length === 8 ? new Uint8Array(8) : r) }),
       /the reply is/,
     ],
     [
-      'that replies with the count as it was',
-      flawed(CounterService, {
+      'replies with the previous count',
+      withBugs(CounterService, {
         reply: (r, request) =>
           request.every((byte) => byte === 0) && request.length === 8
-            ? withLast(r, (r[7] ?? 0) - 1)
+            ? withLastByte(r, (r[7] ?? 0) - 1)
             : r,
       }),
       /the reply is/,
     ],
-  ])('%s', (_, service, clause) => {
+  ])('catches a service that %s', (_, service, clause) => {
     const isCounter = service.serviceName === 'Counter';
     const finding = checkService(
       service,
@@ -197,9 +197,9 @@ describe('a service with a bug is refused', () => {
     expect(finding?.events.length).toBeLessThanOrEqual(4);
   });
 
-  test('that counts in numbers of 53 bits', () => {
+  test('catches a counter with 53 bits of precision', () => {
     const big = 2n ** 53n - 2n;
-    const inNumbers = (count: number) => ({
+    const floatCounter = (count: number) => ({
       handleRequest(request: Uint8Array) {
         if (Buffer.from(request).equals(new Uint8Array(8))) count++;
         return this.serialize();
@@ -212,27 +212,27 @@ describe('a service with a bug is refused', () => {
     });
     const services: ServiceClass = {
       serviceName: 'Counter',
-      initialize: () => inNumbers(Number(big)),
+      initialize: () => floatCounter(Number(big)),
       deserialize: (state) => {
-        if (state.length !== 8) throw new RangeError('no state');
-        return inNumbers(Number(Buffer.from(state).readBigUInt64BE()));
+        if (state.length !== 8) throw new RangeError('invalid state');
+        return floatCounter(Number(Buffer.from(state).readBigUInt64BE()));
       },
     };
     const finding = checkService(services, { ...counter, initial: big }, COUNTER);
     expect(finding?.refusal.boundary).toBe('B6');
   });
 
-  test('and the same seed finds it again, at the same place', () => {
-    const service = flawed(KeyValueService, {
-      reply: (r) => (ofType(6, r) ? withLast(r, 5) : r),
+  test('finds the same counterexample with the same seed', () => {
+    const service = withBugs(KeyValueService, {
+      reply: (r) => (hasType(6, r) ? withLastByte(r, 5) : r),
     });
-    const [one, other] = [0, 1].map(() => checkService(service, keyValue, KEY_VALUE));
-    expect(one?.events).toEqual(other?.events);
-    expect(one?.seed).toBe(1);
-    expect(one?.refusal.message).toBe(other?.refusal.message);
+    const [first, second] = [0, 1].map(() => checkService(service, keyValue, KEY_VALUE));
+    expect(first?.events).toEqual(second?.events);
+    expect(first?.seed).toBe(1);
+    expect(first?.refusal.message).toBe(second?.refusal.message);
   });
 
-  test('and an error that is no refusal is nobody’s finding', () => {
+  test('rethrows an error that is not a violation', () => {
     const broken = {
       ...keyValue,
       handle: () => {

@@ -1,13 +1,12 @@
 /**
- * # Checking a service of one's own
+ * # Checking a user's service
  *
- * Asks a service that runs, and the pure application that it is meant to be, random sequences of
- * requests, and holds them against one another (B6). In the middle of a sequence the service is put
- * to rest and restored, as a replica that lags behind restores the state of another; snapshots of it
- * are read while it goes on; and it is offered states that somebody has tampered with.
+ * Sends random sequences of requests to a service implementation and to the pure application that specifies it, and
+ * compares the two (B6). During a sequence the service is serialised and restored, as when a lagging replica installs
+ * another's state. Its snapshots are read while it continues to execute, and it is offered corrupted states.
  *
- * Whoever calls this says which requests make sense. Others come by themselves: clients may send
- * any bytes, and no service may fail of it.
+ * The caller generates the valid requests. Malformed ones are added automatically: clients may send any bytes, and
+ * these must not make a service fail.
  */
 import fc from 'fast-check';
 import type { Service, ServiceClass } from '../../../impl/apps/service.ts';
@@ -24,59 +23,56 @@ import { catchViolation } from '../../search/campaign/behaviourRun.ts';
 import { RESTORE_METHODS } from './guidedEvents.ts';
 
 export interface ServiceTrial {
-  /** Requests that make sense. */
+  /** Generates valid requests. */
   readonly requests: Arbitrary<Uint8Array>;
-  /** How many sequences: 1,000, unless this says so. */
+  /** The number of sequences. Default: 1,000. */
   readonly runs?: number;
-  /** How long a sequence may be: 50 events, unless this says so. */
+  /** The maximum number of events in a sequence. Default: 50. */
   readonly length?: number;
   /** The same seed leads to the same sequences. */
   readonly seed?: number;
-  /** After how many requests the states are compared: each, unless this says so. */
+  /** The states are compared after every n-th request. Default: 1. */
   readonly every?: number;
 }
 
-/** What happens to a service. */
+/** One event of a test sequence. */
 export type ServiceEvent =
   | { readonly type: 'ask'; readonly request: Uint8Array }
-  /** Another service is restored from its state by this method, answers the latest reads again, and goes on. */
+  /** Replaces the service with a copy restored by this method, and repeats the latest reads. */
   | { readonly type: 'restore'; readonly method?: (typeof RESTORE_METHODS)[number] }
-  /** A snapshot of it is begun. */
+  /** Starts a snapshot. */
   | { readonly type: 'snapshot' }
-  /** The next piece of one of the snapshots is read; a complete one must be restorable. */
+  /** Reads the next chunk of an open snapshot. A complete snapshot must be restorable. */
   | { readonly type: 'readPiece'; readonly of: number }
-  /** Another is to be restored from what was put to rest and then changed. */
-  | { readonly type: 'restoreChanged'; readonly change: Change };
+  /** Tries to restore the service from a corrupted copy of its serialised state. */
+  | { readonly type: 'restoreChanged'; readonly change: ByteCorruption };
 
-/**
- * How bytes change on their way: all come twice, some are cut off, some are added, one becomes
- * another.
- */
-export interface Change {
+/** Damage to bytes, applied in this order: repeat them, truncate, append, alter one byte. */
+export interface ByteCorruption {
   readonly twice: boolean;
   readonly drop: number;
   readonly add: Uint8Array;
-  /** Where, as a part of the whole length, and what is added to the byte there. */
+  /** The position of the altered byte as a fraction of the length. `by` is added to that byte. */
   readonly at: number;
   readonly by: number;
 }
 
 export interface ServiceFinding {
   readonly refusal: ApplicationViolation;
-  /** The shortest sequence that was found to be refused; the refusal is that of this one. */
+  /** The shortest failing sequence found. `refusal` is its violation. */
   readonly events: readonly ServiceEvent[];
-  /** With it the same sequences come again. */
+  /** Reproduces the same sequences. */
   readonly seed: number;
 }
 
-/** Gives the first sequence at which the two part; nothing if they never do. */
+/** Returns the first sequence on which the service and the application differ, or `undefined`. */
 export function checkService<S extends Service>(
   serviceClass: ServiceClass<S>,
   application: Application,
   trial: ServiceTrial,
 ): ServiceFinding | undefined {
   const { runs = 1_000, length = 50, every = 1 } = trial;
-  const sequences = fc.array(eventsOf(toLocalArbitrary(trial.requests)), {
+  const sequences = fc.array(arbitraryEvents(toLocalArbitrary(trial.requests)), {
     maxLength: length,
     size: 'max',
   });
@@ -86,36 +82,36 @@ export function checkService<S extends Service>(
   const seed = trial.seed === undefined ? {} : { seed: trial.seed };
   const details = fc.check(property, { numRuns: runs, ...seed });
   if (!details.failed) return undefined;
-  const refusal = details.errorInstance;
-  if (!(refusal instanceof ApplicationViolation)) throw refusal;
-  return { refusal, events: details.counterexample?.[0] ?? [], seed: details.seed };
+  const violation = details.errorInstance;
+  if (!(violation instanceof ApplicationViolation)) throw violation;
+  return { refusal: violation, events: details.counterexample?.[0] ?? [], seed: details.seed };
 }
 
-/** If these events are refused, gives those of them that the refusal needs. */
+/** Runs the events. If they cause a violation, returns it with a shrunk sequence. */
 export function checkEvents(
   serviceClass: ServiceClass,
   application: Application,
-  all: readonly ServiceEvent[],
+  sequence: readonly ServiceEvent[],
   every: number,
 ): Omit<ServiceFinding, 'seed'> | undefined {
   const check = (events: readonly ServiceEvent[]) => {
-    const refusal = catchViolation(() =>
+    const violation = catchViolation(() =>
       runEvents(checkedService(serviceClass, application, { every }), events),
     );
-    return refusal instanceof ApplicationViolation ? { refusal, events } : undefined;
+    return violation instanceof ApplicationViolation ? { refusal: violation, events } : undefined;
   };
-  let found = check(all);
+  let shortest = check(sequence);
   for (const size of [32, 8, 1, 1]) {
-    for (let end = found?.events.length ?? 0; found !== undefined && end > 0; end -= size) {
+    for (let end = shortest?.events.length ?? 0; shortest !== undefined && end > 0; end -= size) {
       const from = Math.max(0, end - size);
-      const shorter = check(found.events.toSpliced(from, end - from));
-      if (shorter?.refusal.clause === found.refusal.clause) found = shorter;
+      const shorter = check(shortest.events.toSpliced(from, end - from));
+      if (shorter?.refusal.clause === shortest.refusal.clause) shortest = shorter;
     }
   }
-  return found;
+  return shortest;
 }
 
-/** Lets these events happen to a service. Throws what is refused. */
+/** Applies the events to a new service. Throws on a violation. */
 export function runEvents<S extends Service>(
   serviceClass: ReturnType<typeof checkedService<S>>,
   events: readonly ServiceEvent[],
@@ -123,33 +119,33 @@ export function runEvents<S extends Service>(
   let service: Checked<S> = serviceClass.initialize();
   const snapshots: Snapshot[] = [];
   const reads: Uint8Array[] = [];
-  const readPiece = (place: number) => {
-    const snapshot = snapshots[place];
+  const readChunk = (index: number) => {
+    const snapshot = snapshots[index];
     if (snapshot === undefined || snapshot.readPiece()) return;
-    snapshots.splice(place, 1);
-    serviceClass.restore(snapshot.pieces).serialize();
+    snapshots.splice(index, 1);
+    serviceClass.restore(snapshot.chunks).serialize();
   };
   for (const event of events) {
     if (event.type === 'ask') {
       if (service.service.reads && service.reads(event.request)) reads.push(event.request);
       service.handleRequest(event.request);
     } else if (event.type === 'snapshot') snapshots.push(new Snapshot(service.snapshot()));
-    else if (event.type === 'readPiece') readPiece(event.of % snapshots.length);
+    else if (event.type === 'readPiece') readChunk(event.of % snapshots.length);
     else if (event.type === 'restore') {
       service = copyOf(serviceClass, service, event);
-      for (const request of reads.slice(-READ_AGAIN)) service.handleRequest(request);
+      for (const request of reads.slice(-REPEATED_READS)) service.handleRequest(request);
     } else {
-      const changed = change(service.serialize(), event.change);
-      // Most of these are no state, and both know it.
-      service = restored(serviceClass, changed) ?? service;
+      const corrupted = corrupt(service.serialize(), event.change);
+      // Corrupted bytes are rarely a valid state, so both sides normally reject them.
+      service = tryDeserialize(serviceClass, corrupted) ?? service;
     }
   }
-  while (snapshots.length > 0) readPiece(0);
+  while (snapshots.length > 0) readChunk(0);
   service.serialize();
 }
 
-/** How many reads a restored service answers again. They show indexes and counts that were not rebuilt. */
-const READ_AGAIN = 3;
+/** The number of reads repeated after a restore. They expose indexes and counts that were not rebuilt. */
+const REPEATED_READS = 3;
 
 function copyOf<S extends Service>(
   serviceClass: CheckedClass<S>,
@@ -160,27 +156,27 @@ function copyOf<S extends Service>(
   if (method !== 'restore') return finish(serviceClass.deserializeInSteps(service.serialize()));
   const snapshot = new Snapshot(service.snapshot());
   while (snapshot.readPiece());
-  return serviceClass.restore(snapshot.pieces);
+  return serviceClass.restore(snapshot.chunks);
 }
 
 /** A snapshot that is being read. */
 class Snapshot {
-  readonly pieces: Uint8Array[] = [];
-  readonly #rest: Iterator<Uint8Array>;
+  readonly chunks: Uint8Array[] = [];
+  readonly #iterator: Iterator<Uint8Array>;
 
-  constructor(rest: Iterator<Uint8Array>) {
-    this.#rest = rest;
+  constructor(iterator: Iterator<Uint8Array>) {
+    this.#iterator = iterator;
   }
 
-  /** Says whether there was another piece. */
+  /** Returns false if there are no more chunks. */
   readPiece(): boolean {
-    const { done, value } = this.#rest.next();
-    if (!done) this.pieces.push(value);
+    const { done, value } = this.#iterator.next();
+    if (!done) this.chunks.push(value);
     return !done;
   }
 }
 
-function restored<S extends Service>(
+function tryDeserialize<S extends Service>(
   serviceClass: ReturnType<typeof checkedService<S>>,
   bytes: Uint8Array,
 ): Checked<S> | undefined {
@@ -194,7 +190,7 @@ function restored<S extends Service>(
 
 const BYTES = fc.uint8Array({ maxLength: 40 });
 
-const CHANGES: fc.Arbitrary<Change> = fc.record({
+const CORRUPTIONS: fc.Arbitrary<ByteCorruption> = fc.record({
   twice: fc.oneof({ weight: 7, arbitrary: fc.constant(false) }, fc.constant(true)),
   drop: fc.oneof(fc.constant(0), fc.nat(8)),
   add: fc.oneof(fc.constant(new Uint8Array(0)), fc.uint8Array({ maxLength: 8 })),
@@ -202,14 +198,17 @@ const CHANGES: fc.Arbitrary<Change> = fc.record({
   by: fc.oneof(fc.constant(0), fc.nat(255)),
 });
 
-function eventsOf(requests: fc.Arbitrary<Uint8Array>): fc.Arbitrary<ServiceEvent> {
+function arbitraryEvents(requests: fc.Arbitrary<Uint8Array>): fc.Arbitrary<ServiceEvent> {
   const malformed = fc.oneof(
     BYTES,
-    fc.tuple(requests, CHANGES).map(([request, how]) => change(request, how)),
+    fc.tuple(requests, CORRUPTIONS).map(([request, corruption]) => corrupt(request, corruption)),
   );
-  const asked = fc.oneof({ weight: 4, arbitrary: requests }, { weight: 1, arbitrary: malformed });
+  const anyRequest = fc.oneof(
+    { weight: 4, arbitrary: requests },
+    { weight: 1, arbitrary: malformed },
+  );
   return fc.oneof(
-    { weight: 20, arbitrary: asked.map((request) => ({ type: 'ask' as const, request })) },
+    { weight: 20, arbitrary: anyRequest.map((request) => ({ type: 'ask' as const, request })) },
     {
       weight: 1,
       arbitrary: fc
@@ -220,17 +219,20 @@ function eventsOf(requests: fc.Arbitrary<Uint8Array>): fc.Arbitrary<ServiceEvent
     { weight: 2, arbitrary: fc.nat(3).map((of) => ({ type: 'readPiece' as const, of })) },
     {
       weight: 1,
-      arbitrary: CHANGES.map((how) => ({ type: 'restoreChanged' as const, change: how })),
+      arbitrary: CORRUPTIONS.map((corruption) => ({
+        type: 'restoreChanged' as const,
+        change: corruption,
+      })),
     },
   );
 }
 
-function change(bytes: Uint8Array, { twice, drop, add, at, by }: Change): Uint8Array {
-  const all = twice ? [...bytes, ...bytes] : bytes;
-  const kept = all.slice(0, Math.max(all.length - drop, 0));
-  const changed = Uint8Array.from([...kept, ...add]);
-  const place = Math.floor(at * changed.length);
-  const byte = changed[place];
-  if (byte !== undefined) changed[place] = byte + by;
-  return changed;
+function corrupt(bytes: Uint8Array, { twice, drop, add, at, by }: ByteCorruption): Uint8Array {
+  const repeated = twice ? [...bytes, ...bytes] : bytes;
+  const truncated = repeated.slice(0, Math.max(repeated.length - drop, 0));
+  const corrupted = Uint8Array.from([...truncated, ...add]);
+  const index = Math.floor(at * corrupted.length);
+  const byte = corrupted[index];
+  if (byte !== undefined) corrupted[index] = byte + by;
+  return corrupted;
 }

@@ -1,84 +1,85 @@
 /**
- * # Requests that the specification chooses
+ * # Coverage-guided request sequences
  *
- * Draws a sequence of events for a service from its pure application alone. For each request several candidates are
- * drawn in the present state and tried on the application. The one that takes the rarest branches is chosen.
+ * Generates a sequence of events for a service, using only its pure application. For each request, several candidates
+ * are generated from the current state and tried on the application. The one that covers the rarest branches is chosen.
  */
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { Application, AppState } from '../../../spec/apps/application.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { ServiceEvent } from './checkService.ts';
-import type { Exchange } from './limits.ts';
+import type { HandledRequest } from './limits.ts';
 
-export interface Guide {
+export interface RequestGuide {
   readonly application: Application;
   /** The number of events before the last restore. */
   readonly length: number;
-  /** The requests with which the sequence begins. */
   readonly first?: readonly Bytes[];
-  /** Reads whose replies show the whole state. Each restored service is asked these first. */
+  /** Reads whose replies expose the entire state. They are submitted after each restore. */
   readonly overview?: readonly Bytes[];
   /** A candidate for the next request. */
-  draw(state: AppState): Bytes;
-  /** The names of the branches that a request took. `isCopy` says whether the service has been restored. */
-  branchesOf(exchange: Exchange, isCopy: boolean): readonly string[];
+  generate(state: AppState): Bytes;
+  /** The names of the branches that a request covered. `isRestored` is true once the service has been restored. */
+  branchesOf(exchange: HandledRequest, isRestored: boolean): readonly string[];
 }
 
 const CANDIDATES = 2;
-/** The probabilities of a restore, of an event of a snapshot, and that a candidate is damaged. */
-const [RESTORE, SNAPSHOT, DAMAGED] = [0.03, 0.04, 0.04];
+/** The probabilities of a restore, a snapshot event, and a corrupted candidate. */
+const [RESTORE_RATE, SNAPSHOT_RATE, CORRUPTION_RATE] = [0.03, 0.04, 0.04];
 
 export const RESTORE_METHODS = ['deserializeInSteps', 'deserialize', 'restore'] as const;
 
-/** The events, their requests with what the application does, and how often they take each branch. */
-export function guidedEvents(guide: Guide, random: Random) {
-  const { application, length, first = [], overview = [] } = guide;
+/** Returns the events, each request with the application's result, and the hit count of each branch. */
+export function guidedEvents(guide: RequestGuide, random: Random) {
+  const { application, length, first: initialRequests = [], overview = [] } = guide;
   const events: ServiceEvent[] = [];
-  const exchanges: Exchange[] = [];
-  const taken = new Map<string, number>();
-  let [state, isCopy] = [application.initial, false];
+  const exchanges: HandledRequest[] = [];
+  const branchCounts = new Map<string, number>();
+  let [state, isRestored] = [application.initial, false];
 
-  const countOf = (branch: string): number => taken.get(branch) ?? 0;
-  const askRarest = (candidates: readonly Bytes[]): void => {
+  const countOf = (branch: string): number => branchCounts.get(branch) ?? 0;
+  const submitRarest = (candidates: readonly Bytes[]): void => {
     const { exchange, branches } = candidates
       .map((request) => {
         const exchange = { before: state, request, after: application.handle(state, request) };
-        const branches = guide.branchesOf(exchange, isCopy);
+        const branches = guide.branchesOf(exchange, isRestored);
         const rarity = branches.reduce((sum, each) => sum + 4 ** -countOf(each), 0);
         return { exchange, branches, rarity };
       })
       .reduce((best, each) => (each.rarity > best.rarity ? each : best));
     events.push({ type: 'ask', request: ofBytes(exchange.request) });
     exchanges.push(exchange);
-    for (const branch of branches) taken.set(branch, countOf(branch) + 1);
+    for (const branch of branches) branchCounts.set(branch, countOf(branch) + 1);
     ({ state } = exchange.after);
   };
   const candidate = (): Bytes =>
-    random.happens(DAMAGED) ? nearMiss(guide.draw(state), random) : guide.draw(state);
+    random.happens(CORRUPTION_RATE)
+      ? nearMiss(guide.generate(state), random)
+      : guide.generate(state);
   const restore = (): void => {
     events.push({ type: 'restore', method: random.pick(RESTORE_METHODS) });
-    isCopy = true;
-    for (const request of overview) askRarest([request]);
+    isRestored = true;
+    for (const request of overview) submitRarest([request]);
   };
 
-  for (const request of first) askRarest([request]);
+  for (const request of initialRequests) submitRarest([request]);
   while (events.length < length) {
-    if (random.happens(RESTORE)) restore();
-    else if (random.happens(SNAPSHOT)) {
+    if (random.happens(RESTORE_RATE)) restore();
+    else if (random.happens(SNAPSHOT_RATE)) {
       const of = random.below(2);
       events.push(random.happens(0.3) ? { type: 'snapshot' } : { type: 'readPiece', of });
-    } else askRarest(Array.from({ length: CANDIDATES }, candidate));
+    } else submitRarest(Array.from({ length: CANDIDATES }, candidate));
   }
   restore();
-  return { events, exchanges, taken };
+  return { events, exchanges, taken: branchCounts };
 }
 
-/** Almost the same bytes: one more, one fewer, or one with another bit, often at the end. */
+/** Alters the bytes slightly: appends one, drops one, or flips a bit, often in the last byte. */
 export function nearMiss(bytes: Bytes, random: Random): Bytes {
   if (bytes === '' || random.happens(0.2)) return bytes + random.pick(['\0', '0', ' ', '\xff']);
   if (random.happens(0.2)) return bytes.slice(0, -1);
-  const at = random.happens(0.4) ? bytes.length - 1 : random.below(bytes.length);
-  const other = String.fromCharCode(bytes.charCodeAt(at) ^ random.pick([0x01, 0x20, 0x80]));
-  return bytes.slice(0, at) + other + bytes.slice(at + 1);
+  const offset = random.happens(0.4) ? bytes.length - 1 : random.below(bytes.length);
+  const flipped = String.fromCharCode(bytes.charCodeAt(offset) ^ random.pick([0x01, 0x20, 0x80]));
+  return bytes.slice(0, offset) + flipped + bytes.slice(offset + 1);
 }

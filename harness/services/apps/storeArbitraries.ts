@@ -1,4 +1,4 @@
-/** # Any message of a store, drawn from the tables of its specification */
+/** # Arbitrary store messages, generated from the tables of the specification */
 import fc from 'fast-check';
 import {
   BATCHED,
@@ -19,40 +19,47 @@ import {
   WATCHED,
 } from '../../../spec/apps/storeMessages.ts';
 
-type Drawn = { readonly [Kind in keyof Kinds]: fc.Arbitrary<Kinds[Kind]> };
+type FieldArbitraries = { readonly [Kind in keyof Kinds]: fc.Arbitrary<Kinds[Kind]> };
 
-/** Requests and replies with these fields, and with lists of at most `longest` elements. */
+/** Generates requests and replies from these fields, with lists of at most `maxListLength` elements. */
 export function storeMessages(
-  fields: Pick<Drawn, 'key' | 'value' | 'integer' | 'count' | 'yesOrNo'> & Partial<Drawn>,
-  longest: number,
+  fields: Pick<FieldArbitraries, 'key' | 'value' | 'integer' | 'count' | 'yesOrNo'> &
+    Partial<FieldArbitraries>,
+  maxListLength: number,
 ) {
   const list = <Element>(element: fc.Arbitrary<Element>) =>
-    fc.array(element, { maxLength: longest });
-  const drawn = { natural: fc.nat(3), ...fields };
-  // Each kind is made of those before it.
-  const of = <Table extends Messages>(table: Table) => oneOf(table, drawn);
-  drawn.conditions = list(of(CONDITIONS));
-  drawn.operations = list(of(OPERATIONS));
-  drawn.entries = list(fc.tuple(fields.key, fields.value));
-  drawn.reply = of(OPERATION_REPLIES);
-  drawn.replies = list(drawn.reply);
-  drawn.watched = fc.array(of(WATCHED), { maxLength: 2 });
-  drawn.batch = list(of(BATCHED));
-  drawn.batchReplies = list(of(BATCHED_REPLIES));
-  drawn.request = of(USER_REQUESTS);
-  drawn.changes = list(of(CHANGES));
-  drawn.rights = list(of(RIGHTS));
-  drawn.user = of(USERS);
-  drawn.users = list(drawn.user);
-  return { request: of(REQUESTS), reply: of(REPLIES), management: of(MANAGEMENT) };
+    fc.array(element, { maxLength: maxListLength });
+  const arbitraries = { natural: fc.nat(3), ...fields };
+  // Order matters: each kind is built from earlier ones.
+  const messageFrom = <Table extends Messages>(table: Table) => oneOf(table, arbitraries);
+  arbitraries.conditions = list(messageFrom(CONDITIONS));
+  arbitraries.operations = list(messageFrom(OPERATIONS));
+  arbitraries.entries = list(fc.tuple(fields.key, fields.value));
+  arbitraries.reply = messageFrom(OPERATION_REPLIES);
+  arbitraries.replies = list(arbitraries.reply);
+  arbitraries.watched = fc.array(messageFrom(WATCHED), { maxLength: 2 });
+  arbitraries.batch = list(messageFrom(BATCHED));
+  arbitraries.batchReplies = list(messageFrom(BATCHED_REPLIES));
+  arbitraries.request = messageFrom(USER_REQUESTS);
+  arbitraries.changes = list(messageFrom(CHANGES));
+  arbitraries.rights = list(messageFrom(RIGHTS));
+  arbitraries.user = messageFrom(USERS);
+  arbitraries.users = list(arbitraries.user);
+  return {
+    request: messageFrom(REQUESTS),
+    reply: messageFrom(REPLIES),
+    management: messageFrom(MANAGEMENT),
+  };
 }
 
 function oneOf<Table extends Messages>(
   table: Table,
-  drawn: Partial<Drawn>,
+  arbitraries: Partial<FieldArbitraries>,
 ): fc.Arbitrary<MessageOf<Table>> {
   const messages = Object.entries(table).map(([type, { fields }]) => {
-    const contents = Object.entries(fields).map(([name, kind]) => [name, drawn[kind]] as const);
+    const contents = Object.entries(fields).map(
+      ([name, kind]) => [name, arbitraries[kind]] as const,
+    );
     return fc.record({ type: fc.constant(type), ...Object.fromEntries(contents) });
   });
   return fc.oneof(...messages) as fc.Arbitrary<MessageOf<Table>>;

@@ -1,15 +1,15 @@
 /**
  * # The branches of the store's specification
  *
- * They follow from its tables: each reply to each request, with all values of their flags, in each place where the
- * request can stand; each condition true and false; and each read in a restored store.
+ * The branches are derived from the message tables: each reply to each request, with all values of their flags, in each
+ * context where the request can occur; each condition both true and false; and each read of a restored store.
  */
 import { LONG_BYTES } from '../../../impl/framework/allocate.ts';
 import type { Store } from '../../../spec/apps/store.ts';
 import * as tables from '../../../spec/apps/storeMessages.ts';
-import type { Exchange } from './limits.ts';
+import type { HandledRequest } from './limits.ts';
 
-const PLACES = {
+const CONTEXTS = {
   alone: ['', tables.USER_REQUESTS],
   batch: [' in a batch', tables.BATCHED],
   operations: [" in a transaction's operations", tables.OPERATIONS],
@@ -18,7 +18,7 @@ const PLACES = {
 
 type Message = { readonly type: string } & Readonly<Record<string, unknown>>;
 
-/** The type of a message, and its flags. */
+/** Formats a message's type and boolean flags. */
 function nameOf(message: Message): string {
   let name = message.type;
   for (const field in message) {
@@ -27,50 +27,51 @@ function nameOf(message: Message): string {
   return name;
 }
 
-/** All names that messages of a row can have. */
+/** All results of `nameOf` for one message type. */
 const namesOf = (type: string, { fields }: tables.Messages[string]): readonly string[] =>
   Object.keys(fields)
     .filter((field) => fields[field] === 'yesOrNo')
     .reduce<Message[]>(
-      (all, flag) => all.flatMap((each) => [true, false].map((is) => ({ ...each, [flag]: is }))),
+      (all, flag) =>
+        all.flatMap((each) => [true, false].map((value) => ({ ...each, [flag]: value }))),
       [{ type }],
     )
     .map(nameOf);
 
-const answered = (request: string, place: string, reply: string): string =>
-  `${request}${place} is answered with ${reply}`;
-const decided = (type: string, holds: boolean, isLong = false): string =>
+const replyBranch = (request: string, context: string, reply: string): string =>
+  `${request}${context} is answered with ${reply}`;
+const conditionBranch = (type: string, holds: boolean, isLong = false): string =>
   `the condition "${type}" is ${holds}${isLong ? ` for values of ${LONG_BYTES} bytes` : ''}`;
-const restored = (type: string): string => `${type} reads a restored store`;
-const listed = (type: string): string => `changes lists one of the type ${type}`;
-const executed = (type: string): string => `${type} is executed`;
+const restoredReadBranch = (type: string): string => `${type} reads a restored store`;
+const changeBranch = (type: string): string => `changes lists one of the type ${type}`;
+const executionBranch = (type: string): string => `${type} is executed`;
 const EXPIRED = 'a key expires';
 
 export const STORE_BRANCHES: readonly string[] = [
-  ...Object.values(PLACES).flatMap(([place, table]) =>
+  ...Object.values(CONTEXTS).flatMap(([context, table]) =>
     Object.entries(table).flatMap(([type, row]) =>
       [...(row.replies as readonly (keyof typeof tables.REPLIES)[])]
         .flatMap((reply) => namesOf(reply, tables.REPLIES[reply]))
-        .flatMap((reply) => namesOf(type, row).map((name) => answered(name, place, reply))),
+        .flatMap((reply) => namesOf(type, row).map((name) => replyBranch(name, context, reply))),
     ),
   ),
   ...[true, false].flatMap((holds) => [
-    ...Object.keys(tables.CONDITIONS).map((type) => decided(type, holds)),
-    decided('is', holds, true),
+    ...Object.keys(tables.CONDITIONS).map((type) => conditionBranch(type, holds)),
+    conditionBranch('is', holds, true),
   ]),
   ...Object.entries(tables.REQUESTS).flatMap(([type, row]) =>
-    'reads' in row ? restored(type) : [],
+    'reads' in row ? restoredReadBranch(type) : [],
   ),
-  ...Object.keys(tables.CHANGES).map(listed),
-  ...['as', ...Object.keys(tables.MANAGEMENT)].map(executed),
-  answered('as', '', 'denied'),
+  ...Object.keys(tables.CHANGES).map(changeBranch),
+  ...['as', ...Object.keys(tables.MANAGEMENT)].map(executionBranch),
+  replyBranch('as', '', 'denied'),
   EXPIRED,
 ];
 
-/** The replies of managing requests that were executed. */
-const DONE: readonly string[] = ['stored', 'deleted', 'users'];
+/** The reply types of successful management requests. */
+const SUCCESS_REPLIES: readonly string[] = ['stored', 'deleted', 'users'];
 
-export function storeBranches(exchange: Exchange, isCopy: boolean): readonly string[] {
+export function storeBranches(exchange: HandledRequest, isRestored: boolean): readonly string[] {
   const { request: bytes, after } = exchange;
   const { entries } = exchange.before as Store;
   const [request, reply] = [tables.decodeRequest(bytes), tables.decodeReply(after.reply)];
@@ -78,35 +79,45 @@ export function storeBranches(exchange: Exchange, isCopy: boolean): readonly str
     const { type = 'malformed' } = tables.decodeManagement(bytes) ?? {};
     const { type: result = '' } = tables.decodeManagementReply(after.reply) ?? {};
     if ((after.state as Store).entries.size < entries.size) return [EXPIRED];
-    return [DONE.includes(result) ? executed(type) : answered(type, '', result)];
+    return [
+      SUCCESS_REPLIES.includes(result) ? executionBranch(type) : replyBranch(type, '', result),
+    ];
   }
   const branches: string[] = [];
-  const visit = (part: tables.StoreRequest | undefined, its: tables.StoreReply, place: string) => {
+  const visit = (
+    part: tables.StoreRequest | undefined,
+    partReply: tables.StoreReply,
+    context: string,
+  ) => {
     if (part === undefined) return;
-    if (part.type === 'as' && !tables.isFailure(its)) {
-      branches.push(executed('as'));
-      visit(part.request, its, place);
+    if (part.type === 'as' && !tables.isFailure(partReply)) {
+      branches.push(executionBranch('as'));
+      visit(part.request, partReply, context);
       return;
     }
-    branches.push(answered(nameOf(part), place, nameOf(its)));
-    if (tables.isFailure(its)) return;
-    if (isCopy && 'reads' in tables.REQUESTS[part.type]) branches.push(restored(part.type));
-    if (its.type === 'changed') branches.push(...its.changes.map(({ type }) => listed(type)));
-    if (part.type === 'batch' && its.type === 'batched') {
-      for (const [at, each] of its.replies.entries())
-        visit(part.requests[at], each, PLACES.batch[0]);
+    branches.push(replyBranch(nameOf(part), context, nameOf(partReply)));
+    if (tables.isFailure(partReply)) return;
+    if (isRestored && 'reads' in tables.REQUESTS[part.type])
+      branches.push(restoredReadBranch(part.type));
+    if (partReply.type === 'changed')
+      branches.push(...partReply.changes.map(({ type }) => changeBranch(type)));
+    if (part.type === 'batch' && partReply.type === 'batched') {
+      for (const [index, each] of partReply.replies.entries())
+        visit(part.requests[index], each, CONTEXTS.batch[0]);
     }
-    if (part.type !== 'transaction' || !('holds' in its)) return;
-    // If several conditions do not hold together, the reply does not say which one is false.
-    for (const each of its.holds || part.conditions.length === 1 ? part.conditions : []) {
+    if (part.type !== 'transaction' || !('holds' in partReply)) return;
+    // If a conjunction of several conditions fails, the reply does not identify the false one.
+    for (const each of partReply.holds || part.conditions.length === 1 ? part.conditions : []) {
       const { length } = entries.get(each.key) ?? '';
       const isLong = each.type === 'is' && length >= LONG_BYTES && each.value.length === length;
-      branches.push(decided(each.type, its.holds, isLong));
+      branches.push(conditionBranch(each.type, partReply.holds, isLong));
     }
-    const half = its.holds ? 'operations' : 'otherwise';
+    const arm = partReply.holds ? 'operations' : 'otherwise';
     const replies =
-      its.type === 'aborted' ? [[its.index, its.reply] as const] : its.replies.entries();
-    for (const [at, each] of replies) visit(part[half][at], each, PLACES[half][0]);
+      partReply.type === 'aborted'
+        ? [[partReply.index, partReply.reply] as const]
+        : partReply.replies.entries();
+    for (const [index, each] of replies) visit(part[arm][index], each, CONTEXTS[arm][0]);
   };
   visit(request, reply, '');
   return branches;

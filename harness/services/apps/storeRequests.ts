@@ -1,8 +1,9 @@
 /**
- * # Requests of a store, drawn from its tables and its state
+ * # Random store requests, generated from the message tables and the current state
  *
- * A request is any row of the specification's tables. A field has what the state compares it with, a near miss of that,
- * or any value of its kind. So a new row needs nothing here, unless it has a new kind of field.
+ * A request is built from any row of the specification's tables. Each field gets the value in the state that it will be
+ * compared with, a near miss of that value, or any value of its kind. So a new row needs no change here, unless it has
+ * a new kind of field.
  */
 import type { Store } from '../../../spec/apps/store.ts';
 import { forgottenOf } from '../../../spec/apps/storeChanges.ts';
@@ -16,17 +17,17 @@ import { nearMiss } from './guidedEvents.ts';
 type Kind = keyof tables.Kinds;
 type Row = tables.Messages[string];
 
-/** What the requests of one sequence are made of. */
+/** The values from which one sequence's requests are built. */
 export interface Vocabulary {
   readonly keys: readonly Bytes[];
   readonly values: readonly Bytes[];
   /** The lengths of lists. */
   readonly lengths: readonly number[];
-  /** The types of requests and conditions; all, if absent. */
+  /** The allowed types of requests and conditions. Default: all. */
   readonly types?: readonly string[];
 }
 
-/** The kinds of fields that have a list of messages, and those that have one. */
+/** Field kinds that hold a list of messages. The kinds in `NESTED` hold a single message. */
 const LISTS: Partial<Record<Kind, tables.Messages>> = {
   conditions: tables.CONDITIONS,
   operations: tables.OPERATIONS,
@@ -35,9 +36,9 @@ const LISTS: Partial<Record<Kind, tables.Messages>> = {
   rights: tables.RIGHTS,
   users: tables.USERS,
 };
-const PARTS: typeof LISTS = { request: tables.USER_REQUESTS, user: tables.USERS };
+const NESTED: typeof LISTS = { request: tables.USER_REQUESTS, user: tables.USERS };
 
-const ALL = { ...tables.REQUESTS, ...tables.MANAGEMENT };
+const ALL_REQUESTS = { ...tables.REQUESTS, ...tables.MANAGEMENT };
 
 const NUMBERS = {
   integer: [1n, -1n, 0n, 10n, 2n ** 53n + 1n, 2n ** 63n - 1n, 2n ** 63n - 1n, -(2n ** 63n)],
@@ -45,8 +46,8 @@ const NUMBERS = {
   count: [0, 1, 2, 3, 100, 2 ** 31 - 1, -1],
 } as const;
 
-/** What the state compares a field with, by the field's kind and name. `key` is that of the same message. */
-const COMPARED: Readonly<
+/** The values in the state that a field is compared with, by the field's kind and name. `key` is the message's key. */
+const RELEVANT_VALUES: Readonly<
   Record<string, (state: Store, key: Bytes) => readonly (Bytes | number | bigint | undefined)[]>
 > = {
   'value value': ({ entries }, key) => [entries.get(key)],
@@ -56,7 +57,7 @@ const COMPARED: Readonly<
   'key prefix': () => [''],
   'key from': () => [''],
   'key to': () => [''],
-  'integer amount': ({ entries }, key) => [...overflowing(entries.get(key)), undefined],
+  'integer amount': ({ entries }, key) => [...overflowAmounts(entries.get(key)), undefined],
   'count version': ({ version }) => [version + 1],
   'natural ttl': ({ time }, key) => [timeLeft(time, key)],
   'natural since': ({ changes }) => [changes.revision, forgottenOf(changes)],
@@ -70,30 +71,30 @@ const COMPARED: Readonly<
   'natural seen': ({ time }) => [time.timersSet],
 };
 
-/** The amounts nearest to 0 that take a number out of 64 bits, as far as they have 64 bits themselves. */
-const overflowing = (value = ''): readonly bigint[] =>
+/** The 64-bit increments closest to 0 that make the value overflow 64 bits. */
+const overflowAmounts = (value = ''): readonly bigint[] =>
   (/^-?\d{1,19}$/.test(value) ? [2n ** 63n, -(2n ** 63n) - 1n] : [])
     .map((beyond) => beyond - BigInt(value))
     .filter((amount) => amount === BigInt.asIntN(64, amount));
 
-/** The probabilities that a field has what it is compared with, and then a near miss: any field, and a value. */
-const [FROM_STATE, NEAR, OTHER_VALUE] = [0.8, 0.2, 0.5];
+/** The probabilities that a field is taken from the state, and that it then becomes a near miss (higher for values). */
+const [FROM_STATE, NEAR_MISS, VALUE_NEAR_MISS] = [0.8, 0.2, 0.5];
 
 /** A key expires only after an `expire` and two ticks, and a batch has the most branches. */
 const WEIGHTS: Readonly<Record<string, number>> = { expire: 6, tick: 16, batch: 14 };
 
-/** Any other row is drawn the more often, the more fields and parts it has. */
+/** The default weight of a row grows with its number of fields and nested messages. */
 const weightOf = ({ fields }: Row): number =>
-  Object.values(fields).reduce((sum, kind) => sum + (kind in LISTS || kind in PARTS ? 3 : 1), 0)
+  Object.values(fields).reduce((sum, kind) => sum + (kind in LISTS || kind in NESTED ? 3 : 1), 0)
   || 1;
 
-/** Gives the function that draws a request in a state. */
+/** Returns a function that generates a request for a given state. */
 export function storeRequests(vocabulary: Vocabulary, random: Random): (state: Store) => Bytes {
   const { keys, values, lengths, types } = vocabulary;
   const pools = { ...NUMBERS, key: keys, value: values, yesOrNo: [false, true] };
   const weighted = new Map<tables.Messages, readonly (readonly [string, Row])[]>();
 
-  function message(table: tables.Messages, state: Store): { readonly type: string } {
+  function randomMessage(table: tables.Messages, state: Store): { readonly type: string } {
     const rows =
       weighted.get(table)
       ?? Object.entries(table)
@@ -101,30 +102,31 @@ export function storeRequests(vocabulary: Vocabulary, random: Random): (state: S
         .flatMap((row) => Array.from({ length: WEIGHTS[row[0]] ?? weightOf(row[1]) }, () => row));
     weighted.set(table, rows);
     const [type, { fields }] = random.pick(rows);
-    const drawn: Record<string, unknown> & { type: string } = { type };
+    const result: Record<string, unknown> & { type: string } = { type };
     for (const [name, kind] of Object.entries(fields)) {
-      drawn[name] = field(name, kind, `${drawn['key']}`, state);
+      result[name] = randomField(name, kind, `${result['key']}`, state);
     }
-    return drawn;
+    return result;
   }
 
-  function field(name: string, kind: Kind, key: Bytes, state: Store): unknown {
-    const [list, part] = [LISTS[kind], PARTS[kind]];
-    if (part) return message(part, state);
-    if (list) return Array.from({ length: random.pick(lengths) }, () => message(list, state));
+  function randomField(name: string, kind: Kind, key: Bytes, state: Store): unknown {
+    const [list, nested] = [LISTS[kind], NESTED[kind]];
+    if (nested) return randomMessage(nested, state);
+    if (list) return Array.from({ length: random.pick(lengths) }, () => randomMessage(list, state));
     const pool = (pools as Partial<Record<Kind, readonly unknown[]>>)[kind];
     if (pool === undefined) throw new RangeError(`no values are known for fields of kind ${kind}`);
-    const compared = random.happens(FROM_STATE) && COMPARED[`${kind} ${name}`]?.(state, key);
-    const known = compared ? random.pick(compared) : undefined;
-    if (known === undefined) return random.pick(pool);
-    if (!random.happens(kind === 'value' ? OTHER_VALUE : NEAR)) return known;
-    if (typeof known === 'string') return nearMiss(known, random);
+    const candidates =
+      random.happens(FROM_STATE) && RELEVANT_VALUES[`${kind} ${name}`]?.(state, key);
+    const candidate = candidates ? random.pick(candidates) : undefined;
+    if (candidate === undefined) return random.pick(pool);
+    if (!random.happens(kind === 'value' ? VALUE_NEAR_MISS : NEAR_MISS)) return candidate;
+    if (typeof candidate === 'string') return nearMiss(candidate, random);
     const step = random.pick([-1, 1]);
-    return typeof known === 'bigint' ? known + BigInt(step) : Math.max(0, known + step);
+    return typeof candidate === 'bigint' ? candidate + BigInt(step) : Math.max(0, candidate + step);
   }
 
   return (state) => {
-    const request = message(ALL, state);
+    const request = randomMessage(ALL_REQUESTS, state);
     return request.type in tables.MANAGEMENT
       ? tables.encodeManagement(request as tables.Management)
       : tables.encodeRequest(request as tables.StoreRequest);

@@ -1,8 +1,7 @@
 /**
- * # What the applications are asked when they are checked
+ * # Test inputs for the built-in applications
  *
- * Texts as anyone may send them, as UTF-8 and as bytes that are none; and counters that have
- * already counted so far that a number of 32, 53 or 64 bits is about to end.
+ * Includes texts that are valid and invalid UTF-8, and counters that are about to overflow 32, 53 or 64 bits.
  */
 import fc from 'fast-check';
 import { CounterService } from '../../../impl/apps/counter.ts';
@@ -19,8 +18,8 @@ import type { Arbitrary } from '../../search/campaign/arbitrary.ts';
 import { Random } from '../../simulation/random.ts';
 import { storeRequests } from './storeRequests.ts';
 
-/** A service that runs, the application that it is meant to be, and what makes sense to ask. */
-export interface Trial {
+/** A service implementation, its specification, and a generator of valid requests. */
+export interface ApplicationTrial {
   readonly service: ServiceClass;
   readonly application: Application;
   readonly requests: Arbitrary<Uint8Array>;
@@ -52,17 +51,17 @@ const KEY_VALUE_REQUESTS = fc
   )
   .map(ofBytes);
 
-export const COUNTER: Trial = {
+export const COUNTER: ApplicationTrial = {
   service: CounterService,
   application: counter,
   requests: fc.constant(ofBytes(INCREMENT)),
 };
 
-/** The same service and application, which begin in this serialized state. */
+/** Returns the service and the application with this serialised state as their initial state. */
 export function startingFrom(
-  { service, application }: Omit<Trial, 'requests'>,
+  { service, application }: Omit<ApplicationTrial, 'requests'>,
   state: Bytes,
-): Omit<Trial, 'requests'> {
+): Omit<ApplicationTrial, 'requests'> {
   const initialize = { value: () => service.deserialize(ofBytes(state)) };
   return {
     service: Object.create(service, { initialize }),
@@ -70,18 +69,17 @@ export function startingFrom(
   };
 }
 
-/** A counter that has counted so far. */
-export const counterFrom = (count: bigint): Trial => ({
+/** A counter that starts at `count`. */
+export const counterFrom = (count: bigint): ApplicationTrial => ({
   ...COUNTER,
   ...startingFrom(COUNTER, u64(count)),
 });
 
-/** Counters whose numbers end soon. */
-export const FAR_COUNTERS: readonly Trial[] = [32n, 53n, 64n].map((bits) =>
+export const NEAR_OVERFLOW_COUNTERS: readonly ApplicationTrial[] = [32n, 53n, 64n].map((bits) =>
   counterFrom(2n ** bits - 2n),
 );
 
-export const KEY_VALUE: Trial = {
+export const KEY_VALUE: ApplicationTrial = {
   service: KeyValueService,
   application: keyValue,
   requests: KEY_VALUE_REQUESTS,
@@ -89,24 +87,24 @@ export const KEY_VALUE: Trial = {
 
 const SMALL = { keys: 3, keyLength: 2, valueLength: 3, reply: 12 };
 
-/** A key-value store that is soon full, keeps short texts only, and hands out each entry alone. */
-export const SMALL_KEY_VALUE: Trial = {
+/** A key-value store with few keys, short texts, and one entry per snapshot chunk. */
+export const SMALL_KEY_VALUE: ApplicationTrial = {
   service: KeyValueService.within(SMALL, 1),
   application: keyValueWithin(SMALL),
   requests: KEY_VALUE_REQUESTS,
 };
 
-/** Room for two entries with short texts. */
+/** Enough for two entries with short texts. */
 const LIMITS_IN_BYTES = { ...SMALL, keyLength: 6, valueLength: 6, stateBytes: 2 * ENTRY_BYTES + 8 };
 
-/** A key-value store whose budget is soon used up, and which hands out each entry alone. */
-export const FULL_KEY_VALUE: Trial = {
+/** A key-value store with a small byte budget and one entry per snapshot chunk. */
+export const FULL_KEY_VALUE: ApplicationTrial = {
   service: KeyValueService.within(LIMITS_IN_BYTES, 1),
   application: keyValueWithin(LIMITS_IN_BYTES),
   requests: KEY_VALUE_REQUESTS,
 };
 
-/** In an order that is not that of their characters in UTF-16 or in an alphabet. */
+/** Keys whose order is neither alphabetical nor that of UTF-16. */
 export const KEYS: readonly Bytes[] = ['', 'a', 'aa', 'b', 'B', '\0', '\xff', '\xffa', '\xc3\xa9'];
 
 export const VALUES: readonly Bytes[] = [
@@ -115,14 +113,14 @@ export const VALUES: readonly Bytes[] = [
 ];
 
 const STORE_REQUESTS = fc.noShrink(fc.integer()).map((seed) => {
-  const draw = storeRequests(
+  const generate = storeRequests(
     { keys: KEYS, values: VALUES, lengths: [0, 1, 2, 5] },
     new Random(seed),
   );
-  return ofBytes(draw(store.initial as Store));
+  return ofBytes(generate(store.initial as Store));
 });
 
-export const STORE: Trial = {
+export const STORE: ApplicationTrial = {
   service: StoreService,
   application: store,
   requests: STORE_REQUESTS,
@@ -140,8 +138,8 @@ const SMALL_STORE_LIMITS = {
   changedValueBytes: 2,
 };
 
-/** A store whose limits are soon reached, and which hands out each entry alone. */
-export const SMALL_STORE: Trial = {
+/** A store with small limits and one entry per snapshot chunk. */
+export const SMALL_STORE: ApplicationTrial = {
   service: storesWithin(SMALL_STORE_LIMITS, 1),
   application: storeWithin(SMALL_STORE_LIMITS),
   requests: STORE_REQUESTS,
@@ -149,8 +147,8 @@ export const SMALL_STORE: Trial = {
 
 const STORE_BUDGET = { ...SMALL_STORE_LIMITS, stateBytes: 2 * ENTRY_BYTES + 8 };
 
-/** A store whose budget is soon used up. */
-export const FULL_STORE: Trial = {
+/** A store with a small byte budget. */
+export const FULL_STORE: ApplicationTrial = {
   service: storesWithin(STORE_BUDGET, 1),
   application: storeWithin(STORE_BUDGET),
   requests: STORE_REQUESTS,

@@ -4,10 +4,10 @@ import { expect, test } from 'vitest';
 import { DEFAULT_OPTIONS } from '../../../impl/lock/host.ts';
 import { lockHostCampaign } from './campaign.ts';
 
-test('campaigns on the lock try what servers run by default', () => {
+test('campaigns on the lock include the default server options', () => {
   const configs = fc.sample(lockHostCampaign.shapes({}), 500).map(({ config }) => config);
-  const served = configs.filter(({ hosts: _, durable: __, ...options }) =>
+  const withDefaults = configs.filter(({ hosts: _, durable: __, ...options }) =>
     equals(options, DEFAULT_OPTIONS),
   );
-  expect(served.length).toBeGreaterThan(20);
+  expect(withDefaults.length).toBeGreaterThan(20);
 });

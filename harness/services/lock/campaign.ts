@@ -1,4 +1,4 @@
-/** # Campaigns on the lock: which configurations are tried. */
+/** # Campaigns on the lock: settings and generated configurations */
 import fc from 'fast-check';
 import { DEFAULT_OPTIONS } from '../../../impl/lock/host.ts';
 import { behavioursOf, protocolBehavioursOf } from '../../search/campaign/behaviour.ts';
@@ -10,25 +10,27 @@ import { type LockConfig, lockConfig, lockHosts, lockProtocol } from './hosts.ts
 const LOCK_SETTINGS = {
   durable: {
     takes: 'nothing',
-    about: 'hosts write down what a crash must not undo, and may start again',
-    otherwise: 'hosts that stop are gone for good',
+    about: 'hosts persist their state and may restart after a crash',
+    otherwise: 'crashed hosts never restart',
   },
 } as const satisfies SettingDefinitions;
 
 type LockSettings = SettingsOf<typeof LOCK_SETTINGS>;
 
-/** One in this many configurations is durable: its steps cost more, and a lock has little to remember. */
-const DURABLE = 8;
+/** One in this many configurations is durable: its steps are slower, and a lock has little state to persist. */
+const DURABLE_EVERY = 8;
 
-/** Why no lock is both. */
-export const NOT_DURABLE = 'hosts as in the original never start again: not with --durable';
+/** The error for `--compatible` together with `--durable`. */
+export const COMPATIBLE_NOT_DURABLE =
+  'hosts of the original IronFleet never restart: not with --durable';
 
 export const lockProtocolCampaign: CampaignService<LockConfig, LockSettings> = {
   name: 'lock',
   level: 'protocol',
   runs: 10_000,
   settings: LOCK_SETTINGS,
-  objections: ({ compatible, settings }) => (compatible && settings?.durable ? [NOT_DURABLE] : []),
+  objections: ({ compatible, settings }) =>
+    compatible && settings?.durable ? [COMPATIBLE_NOT_DURABLE] : [],
   remarks: () => [],
   config: lockConfig,
   usual: { hosts: 1, ...DEFAULT_OPTIONS, durable: false },
@@ -41,7 +43,7 @@ export const lockProtocolCampaign: CampaignService<LockConfig, LockSettings> = {
         durable:
           compatible || settings.durable !== undefined
             ? fc.constant(settings.durable ?? false)
-            : fc.nat({ max: DURABLE - 1 }).map((drawn) => drawn === 0),
+            : fc.nat({ max: DURABLE_EVERY - 1 }).map((sample) => sample === 0),
         hold: fc.constantFrom(0, 0, 0, 25),
         maxEpoch: fc.oneof(
           { weight: 7, arbitrary: fc.constant(Number.MAX_SAFE_INTEGER) },
@@ -53,7 +55,7 @@ export const lockProtocolCampaign: CampaignService<LockConfig, LockSettings> = {
   behaviours: (config) => protocolBehavioursOf(lockProtocol(config)),
 };
 
-/** Running hosts; durable ones on machines that lose power. */
+/** The campaign on the implementation. Durable hosts run on machines that can lose power. */
 export const lockHostCampaign: CampaignService<LockConfig, LockSettings> = {
   ...lockProtocolCampaign,
   level: 'impl',

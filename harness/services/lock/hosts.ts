@@ -1,4 +1,4 @@
-/** # The lock, as the harness simulates it: hosts of the protocol, and hosts that run. */
+/** # The simulated lock, at the protocol and implementation levels */
 import { z } from 'zod';
 import type { Storage } from '../../../impl/framework/durable.ts';
 import type { Flow } from '../../../impl/framework/io.ts';
@@ -26,14 +26,14 @@ import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
 import { malformedBytes } from '../../simulation/strangers.ts';
 
-/** More hosts than there are letters to name them would be no ring of this harness. */
+/** Hosts are named by single letters. */
 export const MAX_HOSTS = 26;
 
 export const lockConfig = z.strictObject({
   hosts: z.int().min(1).max(MAX_HOSTS),
   retryPeriod: z.int().min(1),
   compatible: z.boolean(),
-  /** Whether hosts may stop without warning and start again. */
+  /** Whether hosts may crash and restart. */
   durable: z.boolean().optional(),
   /** How long a host keeps the lock. */
   hold: z.int().min(0),
@@ -43,7 +43,7 @@ export const lockConfig = z.strictObject({
 export type LockConfig = Readonly<z.infer<typeof lockConfig>>;
 
 /** Steps from arbitrary states that are checked along with each behaviour. */
-const ANY_STATES = 16;
+const ARBITRARY_STATES = 16;
 
 const RECEIVERS = [accept, answer, confirm, ignore].map(({ name }) => name);
 const TYPES: readonly unknown[] = ['transfer', 'locked', 'invalid'] satisfies Message['type'][];
@@ -58,10 +58,10 @@ export function lockProtocol(
   const options = { maxEpoch, retryPeriod, compatible, hold };
   const createHost = (me: EndPoint, _?: Flow, storage?: Storage): LockHost =>
     new LockHost(me, ring, options, undefined, storage);
-  // Otherwise a lost transfer, or the last epoch, ends it.
-  const goesAround = !compatible && maxEpoch === Number.MAX_SAFE_INTEGER;
-  // Each pass takes the time for which the lock is kept, an offer, and the way there. A clock that
-  // was set back may make of one period almost three.
+  // Otherwise a lost transfer, or the last epoch, stops the lock from circulating.
+  const isLive = !compatible && maxEpoch === Number.MAX_SAFE_INTEGER;
+  // Each handover takes the hold time, a retry period and the network latency. A clock that was set back can stretch
+  // one period to almost three.
   const expect = everyHostTakes(
     accept.name,
     ring,
@@ -81,14 +81,16 @@ export function lockProtocol(
     ...(durable && { createDurable: createHost }),
     arbitraryStates: (random) => ({
       refinement,
-      situations: Array.from({ length: ANY_STATES }, () => anySituation(config, ring, random)),
+      situations: Array.from({ length: ARBITRARY_STATES }, () =>
+        randomSituation(config, ring, random),
+      ),
     }),
     watch: () => watchGoals(goalsOf(config)),
-    boundaries: goesAround ? ['liveness'] : [],
-    ...(goesAround && { expect: () => expect }),
+    boundaries: isLive ? ['liveness'] : [],
+    ...(isLive && { expect: () => expect }),
     never: [
-      // A host alone has its offer back before it can hear that it was accepted, and loses nothing
-      // that it sends to itself.
+      // A single host receives its own offer before any confirmation, and packets that it sends to itself are never
+      // lost.
       ...(hosts === 1 ? [confirm.name, 'a packet was lost', ...LINK_FAULTS] : []),
       // No packet leaves a record.
       PACKET_KEPT,
@@ -97,7 +99,7 @@ export function lockProtocol(
   };
 }
 
-/** Hosts that run. */
+/** The lock at the implementation level. */
 export const lockHosts = (config: LockConfig) => runningHosts(lockProtocol(config));
 
 /** The coverage goals. */
@@ -117,21 +119,22 @@ export function goalsOf({ compatible }: LockConfig): StepGoals<Host, Message> {
   };
 }
 
-/** Such as `history ⟨a b c⟩`, with the latest holders only where there are many. */
+/** Formats the state as `history ⟨a b c⟩`. A long history shows only the latest holders. */
 export function showHistory({ history }: State): string {
-  const all = [...history];
-  const shown = all.length <= 12 ? all : [`…(${all.length - 10} more)`, ...all.slice(-10)];
+  const holders = [...history];
+  const shown =
+    holders.length <= 12 ? holders : [`…(${holders.length - 10} more)`, ...holders.slice(-10)];
   return `history ⟨${shown.join(' ')}⟩`;
 }
 
-/** Epochs are drawn from few, so that they often meet those that are in use. */
+/** Epochs come from a small range, so that they often match those in use. */
 function forgedMessage(random: Random): Message {
   if (random.happens(0.1)) return { type: 'invalid' };
   return { type: random.happens(0.6) ? 'transfer' : 'locked', epoch: random.below(6) };
 }
 
-/** Epochs and times are drawn from few values, so that they often meet. */
-function anySituation(
+/** Epochs and times come from small ranges, so that they often coincide. */
+function randomSituation(
   { retryPeriod, compatible, maxEpoch, hold }: LockConfig,
   ring: readonly EndPoint[],
   random: Random,

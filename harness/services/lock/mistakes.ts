@@ -1,8 +1,7 @@
 /**
- * # Mistakes of the lock's protocol
+ * # Mutations of the lock protocol
  *
- * Each must be refused by an invariant that it names; the explorer's shortest behaviour breaks the
- * first of them.
+ * Each must violate one of the clauses that it lists. The explorer's shortest counterexample violates the first.
  */
 import { type Host, init, type Message, successor } from '../../../protocol/lock/host.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
@@ -30,7 +29,7 @@ const epochOf = (packet: Received): number =>
 
 const next = ({ constants }: Host): EndPoint => successor(constants);
 
-const say = (
+const packetFrom = (
   h: Host,
   type: 'transfer' | 'locked',
   dst: EndPoint,
@@ -38,17 +37,20 @@ const say = (
 ): Packet<Message> => ({ src: h.constants.me, dst, msg: { type, epoch } });
 
 const grantsTo = (dst: (h: Host) => EndPoint, epoch = (h: Host) => h.epoch + 1): LockChange =>
-  does('grant', ({ state }, h) => ({ state, sends: [say(h, 'transfer', dst(h), epoch(h))] }));
+  does('grant', ({ state }, h) => ({
+    state,
+    sends: [packetFrom(h, 'transfer', dst(h), epoch(h))],
+  }));
 
-/** The host accepts transfers of which this holds. */
-const accepts = (holds: (h: Host, packet: Received) => boolean): LockChange =>
-  allows('accept', (h, packet) => isTransfer(packet) && holds(h, packet));
+/** Makes the host accept the transfers that satisfy the predicate. */
+const accepts = (predicate: (h: Host, packet: Received) => boolean): LockChange =>
+  allows('accept', (h, packet) => isTransfer(packet) && predicate(h, packet));
 
-/** The host sends locked for a later epoch than the one that it is offered: by how many. */
-const saysLocked = (action: 'accept' | 'answer', later: number): LockChange =>
+/** Makes the host send `locked` for the offered epoch plus `epochOffset`. */
+const sendsLocked = (action: 'accept' | 'answer', epochOffset: number): LockChange =>
   does(action, ({ state }, h, packet) => ({
     state,
-    sends: [say(h, 'locked', packet?.src ?? '', epochOf(packet) + later)],
+    sends: [packetFrom(h, 'locked', packet?.src ?? '', epochOf(packet) + epochOffset)],
   }));
 
 const FIRST_EPOCH = 'L1: no transfer names the first epoch';
@@ -59,7 +61,7 @@ const NOT_BELOW = 'L2: the epoch of a host is not below the last one that it gra
 const TO_SUCCESSOR =
   'L8: a host that has held the lock and no longer does has granted it to its successor';
 
-const granting: readonly Mutation<Host, Message>[] = [
+const grantMutations: readonly Mutation<Host, Message>[] = [
   {
     name: 'keeps the lock that it grants',
     clauses: [HOLDER, KNOWS_EPOCH],
@@ -114,7 +116,7 @@ const granting: readonly Mutation<Host, Message>[] = [
     options: { hosts: 3 },
     change: does('grant', ({ state, sends }, h) => ({
       state,
-      sends: [...sends, say(h, 'locked', next(h), h.epoch + 1)],
+      sends: [...sends, packetFrom(h, 'locked', next(h), h.epoch + 1)],
     })),
   },
   {
@@ -123,12 +125,12 @@ const granting: readonly Mutation<Host, Message>[] = [
     clauses: ['epochs count from one'],
     change: does('grant', ({ state, sends }, h) => ({
       state,
-      sends: [...sends, say(h, 'locked', next(h), 0)],
+      sends: [...sends, packetFrom(h, 'locked', next(h), 0)],
     })),
   },
 ];
 
-const accepting: readonly Mutation<Host, Message>[] = [
+const acceptMutations: readonly Mutation<Host, Message>[] = [
   {
     name: 'accepts while it holds the lock',
     clauses: [HOLDER, KNOWS_EPOCH],
@@ -149,7 +151,7 @@ const accepting: readonly Mutation<Host, Message>[] = [
     clauses: [HOLDER, KNOWS_EPOCH],
     change: both(
       accepts((h, p) => !h.held && epochOf(p) > h.epoch),
-      allows('answer', (h, p, rightly) => rightly || (isTransfer(p) && epochOf(p) === h.epoch)),
+      allows('answer', (h, p, isEnabled) => isEnabled || (isTransfer(p) && epochOf(p) === h.epoch)),
     ),
   },
   {
@@ -161,13 +163,13 @@ const accepting: readonly Mutation<Host, Message>[] = [
     name: 'says locked for the next epoch',
     refusedBy: 'B4',
     clauses: ['the epoch has begun'],
-    change: saysLocked('accept', 1),
+    change: sendsLocked('accept', 1),
   },
   {
     name: 'says locked for the epoch before its own',
     refusedBy: 'B4',
     clauses: ['the sender of locked held the lock in that epoch'],
-    change: saysLocked('answer', -1),
+    change: sendsLocked('answer', -1),
   },
   {
     name: 'says locked to all hosts for any epoch that a stranger names',
@@ -184,7 +186,7 @@ const accepting: readonly Mutation<Host, Message>[] = [
           : { failed: 'it is a transfer of a stranger' },
       step: (h, { packet }) => ({
         state: h,
-        sends: h.constants.ring.map((dst) => say(h, 'locked', dst, epochOf(packet))),
+        sends: h.constants.ring.map((dst) => packetFrom(h, 'locked', dst, epochOf(packet))),
       }),
     }),
   },
@@ -201,30 +203,30 @@ const accepting: readonly Mutation<Host, Message>[] = [
   },
 ];
 
-const restarted = (
+const restartMutation = (
   name: string,
   clauses: readonly string[],
   change: LockChange,
 ): Mutation<Host, Message> => ({ name, clauses, change, options: { settings: { durable: true } } });
 
-/** Those that show only where hosts may start again. */
-export const RESTARTING: readonly Mutation<Host, Message>[] = [
-  restarted(
+/** Mutations that only matter if hosts can restart. */
+export const RESTART_MUTATIONS: readonly Mutation<Host, Message>[] = [
+  restartMutation(
     'forgets all at a restart',
     [HOLDER, KNOWS_EPOCH, NOT_BELOW, TO_SUCCESSOR],
     restarts((_, { constants }) => init(constants)),
   ),
-  restarted(
+  restartMutation(
     'forgets at a restart that it holds the lock',
     [TO_SUCCESSOR],
     restarts(() => ({ held: false })),
   ),
-  restarted(
+  restartMutation(
     'forgets its epoch at a restart',
     [KNOWS_EPOCH, NOT_BELOW],
     restarts(() => ({ epoch: 0, offeredAt: undefined })),
   ),
-  restarted(
+  restartMutation(
     'does not declare that accepting the lock must last',
     ['an action that changes what a restart keeps declares it'],
     (protocol) => ({
@@ -239,7 +241,7 @@ export const RESTARTING: readonly Mutation<Host, Message>[] = [
 const ACCEPTS_IN_TIME = 'once the network delivers, every host comes to accept in time';
 
 /** Safe protocols that make no progress. */
-const liveness: readonly Mutation<Host, Message>[] = [
+const livenessMutations: readonly Mutation<Host, Message>[] = [
   {
     name: 'never grants',
     refusedBy: 'liveness',
@@ -253,7 +255,7 @@ const liveness: readonly Mutation<Host, Message>[] = [
     change: never('offer'),
   },
   {
-    ...restarted(
+    ...restartMutation(
       'does not offer again after a restart',
       [ACCEPTS_IN_TIME],
       restarts(() => ({ offeredAt: undefined })),
@@ -262,19 +264,18 @@ const liveness: readonly Mutation<Host, Message>[] = [
   },
 ];
 
-export const MISTAKES: readonly Mutation<Host, Message>[] = [
-  ...granting,
-  ...accepting,
-  ...RESTARTING,
-  ...liveness,
+export const MUTATIONS: readonly Mutation<Host, Message>[] = [
+  ...grantMutations,
+  ...acceptMutations,
+  ...RESTART_MUTATIONS,
+  ...livenessMutations,
 ];
 
 /** Protocols that differ from ours and are safe. */
-export const SAFE: readonly (readonly [name: string, change: LockChange])[] = [
+export const SAFE_VARIANTS: readonly (readonly [name: string, change: LockChange])[] = [
   ['does as ours', (protocol) => protocol],
   ['never says locked', silent('accept')],
-  // A transfer that a host has sent names an epoch that its destination has held, whenever that
-  // was.
+  // This is safe because a host's transfer names an epoch that its destination held at some time.
   [
     'answers every transfer of a host, whatever its epoch',
     changes('answer', {
@@ -284,9 +285,9 @@ export const SAFE: readonly (readonly [name: string, change: LockChange])[] = [
           : { failed: 'it is a transfer of a host' },
       step: (h, { packet }) => ({
         state: h,
-        sends: [say(h, 'locked', packet?.src ?? '', epochOf(packet))],
+        sends: [packetFrom(h, 'locked', packet?.src ?? '', epochOf(packet))],
       }),
     }),
   ],
-  ...liveness.map(({ name, change }) => [name, change] as const),
+  ...livenessMutations.map(({ name, change }) => [name, change] as const),
 ];

@@ -1,4 +1,4 @@
-/** # The lock, as the harness knows it. */
+/** # Registers the lock with the harness */
 import { anyService } from '../../search/campaign/services.ts';
 import type { System } from '../../system/system.ts';
 import { serverCampaign } from '../servers/campaign.ts';

@@ -1,6 +1,4 @@
-/**
- * # What a lock server records
- */
+/** # The trace format of a lock server */
 import { z } from 'zod';
 import { lockRefinement } from '../../../refinement/lock/service.ts';
 import { type TracedService, tracedService } from '../../evidence/trace/service.ts';

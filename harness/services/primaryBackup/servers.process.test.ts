@@ -8,24 +8,24 @@ import { killServers, ServerProcess, vacantPorts } from '../../testing/serverPro
 
 const CLI = fileURLToPath(new URL('../../../dist/harness/cli.js', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'ironfleet-'));
-const at = (name) => join(folder, name);
+const pathOf = (name) => join(folder, name);
 
 afterEach(() => {
   killServers();
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** Two servers that count for clients, each with a trace. */
-async function serve(...options) {
+/** Starts two counter servers, each recording a trace. */
+async function startServers(...options) {
   const ports = await vacantPorts(2);
-  const places = ports.flatMap((port, n) => [`addr${n + 1}=127.0.0.1`, `port${n + 1}=${port}`]);
-  const settings = ['name=My', 'type=PrimaryBackup', `outputdir=${folder}`, ...places];
+  const addresses = ports.flatMap((port, n) => [`addr${n + 1}=127.0.0.1`, `port${n + 1}=${port}`]);
+  const settings = ['name=My', 'type=PrimaryBackup', `outputdir=${folder}`, ...addresses];
   execFileSync(process.execPath, [CLI, 'create-certs', ...settings]);
   const servers = [1, 2].map((number) => {
     const files = ['service', `server${number}.private`].map((name) =>
-      at(`My.PrimaryBackup.${name}.txt`),
+      pathOf(`My.PrimaryBackup.${name}.txt`),
     );
-    const trace = `trace=${at(`${number}.trace`)}`;
+    const trace = `trace=${pathOf(`${number}.trace`)}`;
     return new ServerProcess([CLI, 'serve', 'primary-backup', ...files, trace, ...options], {});
   });
   await Promise.all(servers.map((each) => each.printed('Connected to 1 of 1')));
@@ -38,27 +38,26 @@ const run = (...args) =>
       resolve({ code: child.exitCode, stdout }),
     );
   });
-const asking = (history, duration = 0) => [
-  ...['clients', 'primary-backup', at('My.PrimaryBackup.service.txt')],
-  ...[`duration=${duration}`, 'rate=100', `history=${at(history)}`],
+const clientArgs = (history, duration = 0) => [
+  ...['clients', 'primary-backup', pathOf('My.PrimaryBackup.service.txt')],
+  ...[`duration=${duration}`, 'rate=100', `history=${pathOf(history)}`],
 ];
 
-/** Clients ask for as long as `meanwhile` takes. */
-async function withClients(history, meanwhile) {
-  const clients = new ServerProcess([CLI, ...asking(history)], {});
-  await meanwhile();
+/** Runs clients until `body` resolves. */
+async function withClients(history, body) {
+  const clients = new ServerProcess([CLI, ...clientArgs(history)], {});
+  await body();
   expect(await clients.stop('SIGINT')).toMatchObject({ code: 0 });
 }
 
-/** How many steps of an action a server has recorded, after a text in its trace. */
+/** Counts the steps of an action in a server's trace, from the first occurrence of `after`. */
 function countSteps(server, action, after = '') {
-  const trace = readFileSync(at(`${server}.trace`), 'utf8');
-  const since = trace.indexOf(after);
-  return since < 0 ? 0 : trace.slice(since).split(`"action":"${action}"`).length - 1;
+  const trace = readFileSync(pathOf(`${server}.trace`), 'utf8');
+  const start = trace.indexOf(after);
+  return start < 0 ? 0 : trace.slice(start).split(`"action":"${action}"`).length - 1;
 }
 
-/** Waits until there are that many. */
-async function recorded(server, action, count, after = '') {
+async function waitForSteps(server, action, count, after = '') {
   const steps = () => countSteps(server, action, after);
   await vi.waitFor(() => expect(steps(), `${action} at ${server}`).toBeGreaterThanOrEqual(count), {
     timeout: 60_000,
@@ -66,27 +65,27 @@ async function recorded(server, action, count, after = '') {
   });
 }
 
-test('one machine could have answered what clients saw, until both hosts go on alone', async () => {
-  const [primary, backup] = await serve('failover=true');
+test('the history is linearizable until failover causes a split brain', async () => {
+  const [primary, backup] = await startServers('failover=true');
   await withClients('first', async () => {
-    await recorded(1, 'copied', 20);
-    // The backup takes a host for dead that only stands still, and answers for it.
+    await waitForSteps(1, 'copied', 20);
+    // The backup mistakes the paused primary for dead and takes over.
     primary.pause();
-    await recorded(2, 'request', 100, '"goOnAlone"');
+    await waitForSteps(2, 'request', 100, '"goOnAlone"');
   });
-  expect(await run('check-history', at('first'))).toMatchObject({ code: 0 });
-  expect(await run(...asking('first'))).toMatchObject({ code: 2 }); // The file exists.
-  // The primary goes on, hears nothing of the backup when it is asked, and answers alone as well.
+  expect(await run('check-history', pathOf('first'))).toMatchObject({ code: 0 });
+  expect(await run(...clientArgs('first'))).toMatchObject({ code: 2 }); // The file exists.
+  // The primary resumes, gets no response from the backup, and also serves requests alone.
   primary.resume();
   // Clients stay with the server that answers, so the primary must be alone before the next ones start.
-  await run(...asking('between', 1));
-  await recorded(1, 'goOnAlone', 1);
+  await run(...clientArgs('between', 1));
+  await waitForSteps(1, 'goOnAlone', 1);
   const requests = () => countSteps(1, 'request') + countSteps(2, 'request');
-  const enough = requests() + 200;
-  await withClients('second', () => vi.waitUntil(() => requests() >= enough, 60_000));
-  const refused = { code: 1, stdout: expect.stringContaining('REFUSED') };
-  const histories = ['first', 'between', 'second'].map(at);
-  expect(await run('check-history', ...histories)).toMatchObject(refused);
+  const target = requests() + 200;
+  await withClients('second', () => vi.waitUntil(() => requests() >= target, 60_000));
+  const violation = { code: 1, stdout: expect.stringContaining('REFUSED') };
+  const histories = ['first', 'between', 'second'].map(pathOf);
+  expect(await run('check-history', ...histories)).toMatchObject(violation);
   await Promise.all([primary, backup].map((each) => each.stop('SIGTERM')));
-  expect(await run('check-trace', at('1.trace'), at('2.trace'))).toMatchObject(refused);
+  expect(await run('check-trace', pathOf('1.trace'), pathOf('2.trace'))).toMatchObject(violation);
 });

@@ -1,7 +1,7 @@
 /**
- * # Primary-backup replication, as the harness checks it
+ * # Registers primary-backup replication with the harness
  *
- * With `--failover` a campaign finds why two hosts are not enough.
+ * With `--failover`, a campaign finds the split brain that shows why two hosts are not enough.
  */
 import { PrimaryBackupHost, parse } from '../../../impl/primaryBackup/host.ts';
 import { APPLICATION, primaryBackup } from '../../../protocol/primaryBackup/host.ts';
@@ -10,7 +10,7 @@ import { INCREMENT } from '../../../spec/apps/counter.ts';
 import { defineSystem } from '../../system/defineSystem.ts';
 import type { System } from '../../system/system.ts';
 
-const described = defineSystem({
+const baseSystem = defineSystem({
   ...primaryBackup,
   name: 'primary-backup',
   about: 'a primary and its backup run one application',
@@ -58,11 +58,11 @@ const described = defineSystem({
 });
 
 export const system: System = {
-  ...described,
+  ...baseSystem,
   exploration: async () => {
     const { withMistakes } = await import('../../search/explorer/withMistakes.ts');
-    const { MISTAKES } = await import('./mistakes.ts');
-    return withMistakes(await described.exploration(), MISTAKES);
+    const { MUTATIONS: MISTAKES } = await import('./mistakes.ts');
+    return withMistakes(await baseSystem.exploration(), MISTAKES);
   },
   mutants: () => import('./mutants/all.ts'),
 };

@@ -7,24 +7,24 @@ import type { CampaignOptions } from '../../search/campaign/services.ts';
 import type { RslSettings } from './campaign.ts';
 import { rslProtocolCampaign } from './campaign.ts';
 
-const configs = (options: CampaignOptions<RslSettings>) =>
+const sampleConfigs = (options: CampaignOptions<RslSettings>) =>
   fc
     .sample(rslProtocolCampaign.shapes(options), { seed: 1, numRuns: 200 })
     .map(({ config }) => config);
 
 describe('campaigns on the replicated service', () => {
-  test('try configurations of every kind, each of which makes a service', () => {
-    const tried = configs({});
-    for (const config of tried) {
+  test('generate varied, valid configurations', () => {
+    const samples = sampleConfigs({});
+    for (const config of samples) {
       expect(rslProtocolCampaign.config.parse(config)).toEqual(config);
       expect(() => rslProtocolCampaign.behaviours(config)).not.toThrow();
     }
-    const parameters = tried.map((config) => config.parameters);
-    expect(new Set(tried.map(({ replicas }) => replicas))).toEqual(new Set([1, 2, 3, 4, 5, 6]));
-    expect(new Set(tried.map(({ application }) => application))).toEqual(
+    const parameters = samples.map((config) => config.parameters);
+    expect(new Set(samples.map(({ replicas }) => replicas))).toEqual(new Set([1, 2, 3, 4, 5, 6]));
+    expect(new Set(samples.map(({ application }) => application))).toEqual(
       new Set(['counter', 'kv', 'store']),
     );
-    for (const some of [
+    for (const subset of [
       parameters.filter(({ compatible }) => compatible),
       parameters.filter(({ durable }) => durable),
       parameters.filter(({ maxBatchBytes }) => maxBatchBytes < 30),
@@ -33,37 +33,37 @@ describe('campaigns on the replicated service', () => {
       parameters.filter(({ maxCachedBytes }) => maxCachedBytes < 31),
       parameters.filter(({ baselineViewTimeout }) => baselineViewTimeout < 10),
     ]) {
-      expect(some.length).toBeGreaterThan(5);
-      expect(some.length).toBeLessThan(tried.length);
+      expect(subset.length).toBeGreaterThan(5);
+      expect(subset.length).toBeLessThan(samples.length);
     }
     expect(parameters.some(({ compatible, durable }) => compatible && durable)).toBe(false);
   });
 
-  test('try what people will run, as it is', () => {
-    const firsts = [{}, { compatible: true }].map((options) =>
-      configs(options)
+  test('include the unmodified presets', () => {
+    const samples = [{}, { compatible: true }].map((options) =>
+      sampleConfigs(options)
         .slice(0, 100)
         .map(({ parameters }) => parameters),
     );
     const counts = (preset: Parameters) =>
-      firsts.map((all) => all.filter((each) => equals(each, preset)).length);
-    const [seldom = 0, often = 0] = counts(COMPATIBLE);
-    expect(seldom).toBeGreaterThan(2);
-    expect(often).toBeGreaterThan(10);
+      samples.map((all) => all.filter((each) => equals(each, preset)).length);
+    const [byDefault = 0, ifCompatible = 0] = counts(COMPATIBLE);
+    expect(byDefault).toBeGreaterThan(2);
+    expect(ifCompatible).toBeGreaterThan(10);
     expect(counts(DEFAULT)[0]).toBeGreaterThan(2);
     expect(counts(DEFAULT)[1]).toBe(0);
   });
 
-  test('try what servers run by default', () => {
+  test('include the default server options', () => {
     const { maxStateBytes, ...parameters } = parseServerOptions([]).parameters;
-    const served = configs({}).filter(({ parameters: { durable: _, ...drawn } }) =>
-      equals(drawn, parameters),
+    const withDefaults = sampleConfigs({}).filter(({ parameters: { durable: _, ...generated } }) =>
+      equals(generated, parameters),
     );
-    expect(served.length).toBeGreaterThan(15);
-    expect(served.map(({ stateBytes }) => stateBytes)).toContain(maxStateBytes);
+    expect(withDefaults.length).toBeGreaterThan(15);
+    expect(withDefaults.map(({ stateBytes }) => stateBytes)).toContain(maxStateBytes);
   });
 
-  test('leave to chance only what is not fixed', () => {
+  test('randomise only the settings that are not fixed', () => {
     const fixed = { window: 9, batch: 5, batchDelay: 7, viewTimeout: 77, heartbeat: 17, retry: 27 };
     const others = {
       batchBytes: 50,
@@ -75,7 +75,7 @@ describe('campaigns on the replicated service', () => {
       storeBytes: 150,
       clients: 3,
     };
-    for (const config of configs({ hosts: 7, settings: { ...fixed, ...others } })) {
+    for (const config of sampleConfigs({ hosts: 7, settings: { ...fixed, ...others } })) {
       expect(config).toMatchObject({
         replicas: 7,
         application: 'kv',
@@ -97,19 +97,22 @@ describe('campaigns on the replicated service', () => {
         compatible: false,
       });
     }
-    for (const { parameters } of configs({ compatible: false, settings: { durable: false } })) {
+    for (const { parameters } of sampleConfigs({
+      compatible: false,
+      settings: { durable: false },
+    })) {
       expect(parameters).toMatchObject({ compatible: false, durable: false });
     }
-    // The original has no such windows, so nobody who wants them is given it, nor such limits.
-    for (const { parameters } of configs({ settings: { window: 64 } })) {
+    // A window or limit that the original does not support rules out compatible mode.
+    for (const { parameters } of sampleConfigs({ settings: { window: 64 } })) {
       expect(parameters).toMatchObject({ maxLogLength: 64, compatible: false });
     }
-    for (const { parameters } of configs({ settings: { batchBytes: 9 } })) {
+    for (const { parameters } of sampleConfigs({ settings: { batchBytes: 9 } })) {
       expect(parameters).toMatchObject({ maxBatchBytes: 9, compatible: false });
     }
     const { maxBatchBytes, maxCachedBytes } = COMPATIBLE;
     const original = { compatible: true, durable: false, maxBatchBytes, maxCachedBytes };
-    for (const { parameters } of configs({ compatible: true })) {
+    for (const { parameters } of sampleConfigs({ compatible: true })) {
       expect(parameters).toMatchObject(original);
     }
   });
@@ -139,11 +142,11 @@ describe('campaigns on the replicated service', () => {
       { compatible: true, settings: { cachedBytes: 99 } },
       'the original does not count the bytes of replies',
     ],
-  ])('object to %j', (options, reason) => {
+  ])('reject %j', (options, reason) => {
     expect(rslProtocolCampaign.objections(options).join('; ')).toContain(reason);
   });
 
-  test('object to nothing else, and remark on a number of replicas that is even', () => {
+  test('accept valid options, and warn about an even number of replicas', () => {
     expect(rslProtocolCampaign.objections({})).toEqual([]);
     expect(
       rslProtocolCampaign.objections({ hosts: 4, settings: { window: 64, batch: 100 } }),

@@ -1,4 +1,4 @@
-/** # Campaigns on the replicated service: which configurations are tried. */
+/** # Campaigns on the replicated service: settings and generated configurations */
 import fc from 'fast-check';
 import { USUAL_STATE_BYTES } from '../../../impl/server/stateBudget.ts';
 import {
@@ -43,14 +43,14 @@ import {
 import { executesOnce, rslHosts, rslProtocol } from './hosts.ts';
 import { APPLICATIONS, SMALL_BUDGETS } from './requests.ts';
 
-const { maxInteger, ...OF_SERVERS } = settingsFor(PARAMETERS, {
-  maxLogLength: 'operations under way at once (default: 1 to 7)',
+const { maxInteger, ...SERVER_SETTINGS } = settingsFor(PARAMETERS, {
+  maxLogLength: 'operations in flight, at most (default: 1 to 7)',
   maxBatchSize: 'requests in a batch, at most (default: 1 to 4)',
   maxBatchBytes: 'bytes of requests in a batch, at most, unless one has more',
   maxBatchDelay: 'how long a batch waits to be full',
-  baselineViewTimeout: 'how long a leader may leave a request alone, at first',
-  heartbeatPeriod: 'how often replicas say that they are alive',
-  retryPeriod: 'after how long something lost is asked for again',
+  baselineViewTimeout: 'initial timeout for a leader to execute a request',
+  heartbeatPeriod: 'the interval between heartbeats',
+  retryPeriod: 'the delay before a lost message is requested again',
   maxCachedReplies: "how many clients' latest replies are kept",
   maxCachedBytes: 'how many bytes of replies are kept',
 });
@@ -58,14 +58,14 @@ const { maxInteger, ...OF_SERVERS } = settingsFor(PARAMETERS, {
 const RSL_SETTINGS = {
   clients: { takes: 'count', about: 'how many clients use the service (default: 1 to 6)' },
   application: { takes: 'name', about: 'what is replicated: counter, kv or store' },
-  ...OF_SERVERS,
+  ...SERVER_SETTINGS,
   storeBytes: { takes: 'bytes', about: 'how many bytes a key-value store may take' },
   maxInteger,
   durable: {
     takes: 'nothing',
     fixes: 'durable',
-    about: 'replicas write down what a crash must not undo, and may start again',
-    otherwise: 'replicas that stop are gone for good',
+    about: 'replicas persist their state and may restart after a crash',
+    otherwise: 'crashed replicas never restart',
   },
   members: {
     takes: 'nothing',
@@ -79,8 +79,8 @@ export type RslSettings = SettingsOf<typeof RSL_SETTINGS>;
 const fixedIn = (options: CampaignOptions<RslSettings>) =>
   fixedParameters<Parameters>(RSL_SETTINGS, options);
 
-/** Besides what makes no service, limits that would mean nothing. */
-function objectionsTo(replicas: readonly EndPoint[], parameters: Parameters): string[] {
+/** Returns the protocol's own parameter errors, plus errors for limits that would have no effect. */
+function validateParameters(replicas: readonly EndPoint[], parameters: Parameters): string[] {
   const { compatible, maxCachedBytes } = parameters;
   return [
     ...objections(replicas, parameters),
@@ -90,14 +90,14 @@ function objectionsTo(replicas: readonly EndPoint[], parameters: Parameters): st
   ];
 }
 
-/** Parameters at random; what is fixed is not drawn. */
+/** Generates random values for the parameters that are not fixed. */
 function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
-  const drawn = fc.record({
+  const generated = fc.record({
     maxLogLength: fc.constantFrom(1, 2, 3, 5, 7, 7, 7),
     maxBatchSize: fc.constantFrom(1, 1, 2, 4, 16),
     maxBatchBytes: orElse(2, DEFAULT.maxBatchBytes, fc.integer({ min: 1, max: 40 })),
     maxBatchDelay: fc.constantFrom(0, 10, 30),
-    // The shorter ones leave no leader the time that it needs, unless they are doubled.
+    // The shorter timeouts are too short for any leader until they have been doubled.
     baselineViewTimeout: fc.constantFrom(5, 25, 25, 50, 100, 1_000),
     heartbeatPeriod: fc.constantFrom(10, 50, 50, 100),
     retryPeriod: fc.constantFrom(20, 100),
@@ -108,8 +108,8 @@ function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
     durable: fc.boolean(),
     compatible: fc.constantFrom(true, false, false),
   });
-  const objectionsOf = (parameters: Parameters) => objectionsTo(replicasOf(3), parameters);
-  return arbitraryParameters(drawn, fixed, { COMPATIBLE, DEFAULT }, objectionsOf).map(
+  const validate = (parameters: Parameters) => validateParameters(replicasOf(3), parameters);
+  return arbitraryParameters(generated, fixed, { COMPATIBLE, DEFAULT }, validate).map(
     (parameters) => {
       const { maxBatchBytes, maxCachedBytes } = COMPATIBLE;
       return parameters.compatible
@@ -119,7 +119,7 @@ function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
   );
 }
 
-/** One in this many behaviours has each of the combinations below, which hardly ever come by chance. */
+/** One in this many behaviours uses each combination below. Random sampling would hardly ever produce them. */
 const COMBINED_EVERY = 6;
 
 interface Combination {
@@ -128,31 +128,31 @@ interface Combination {
 }
 
 /**
- * With a crowd of clients much is in flight when a leader is replaced, which happens soon: its successor
+ * With many clients and a short view timeout, many requests are in flight when a leader is replaced. Its successor
  * finds several gaps in the log, and has too few batches to fill them all.
  */
-const CROWDED: Combination = {
+const MANY_CLIENTS: Combination = {
   clients: 20,
   parameters: { maxLogLength: 7, maxBatchSize: 100, maxBatchDelay: 0, baselineViewTimeout: 25 },
 };
 
-/** Leaders follow one another so soon that a new one is told of votes from several ballots. */
-const HASTY: Combination = {
+/** Leaders change so quickly that a new one receives votes from several ballots. */
+const RAPID_ELECTIONS: Combination = {
   clients: 6,
   parameters: { maxBatchSize: 1, baselineViewTimeout: 5, heartbeatPeriod: 20 },
 };
 
-/** Decides by the seed, so that all other behaviours stay as they are. */
+/** Selects by seed, so that all other behaviours are unaffected. */
 function withCombinations(options: CampaignOptions<RslSettings>) {
   const fixed = fixedIn(options);
   const combinations = new Map([
-    [1, CROWDED],
-    [5, HASTY],
+    [1, MANY_CLIENTS],
+    [5, RAPID_ELECTIONS],
   ]);
   return ({ config, plan }: TestCase<RslConfig>): TestCase<RslConfig> => {
     const combination = combinations.get((plan.seed >>> 0) % COMBINED_EVERY);
-    // The transactions of many clients have too many orders to find out whether one explains all replies.
-    const isTooComplex = combination === CROWDED && config.application === 'store';
+    // Transactions of many clients have too many interleavings for the linearizability check.
+    const isTooComplex = combination === MANY_CLIENTS && config.application === 'store';
     if (combination === undefined || isTooComplex) return { config, plan };
     const parameters = { ...config.parameters, ...combination.parameters, ...fixed };
     const clients = options.settings?.clients ?? combination.clients;
@@ -160,18 +160,18 @@ function withCombinations(options: CampaignOptions<RslSettings>) {
   };
 }
 
-/** One in this many behaviours has members that change, unless settings say. */
+/** By default, one in this many behaviours has membership changes. */
 const CHANGING_EVERY = 6;
-/** So has one in this many, all of which have client libraries if they can. */
+/** So does one in this many, chosen among the seeds that use client libraries. */
 const CHANGING_WITH_LIBRARY_EVERY = 4 * LIBRARY_EVERY;
 const FEW = 2;
 /** How many replicas may join. */
-const SPARE = 3;
+const SPARE_REPLICAS = 3;
 
 /**
- * Whether members change is decided by the seed, too. Where hosts are counted, they do not. They change
- * often where the window is small, after which a change counts, clients ask for little, and behaviours
- * are long; one in four of these behaviours is like others.
+ * Adds membership changes to some behaviours, selected by seed, unless the number of hosts is fixed. Three in four of
+ * these are tuned for frequent changes: a small window (the delay before a change takes effect), few clients, and many
+ * steps.
  */
 function withMembers(options: CampaignOptions<RslSettings>) {
   const { hosts, steps = DEFAULT_STEPS, settings: { members, window, clients } = {} } = options;
@@ -181,20 +181,20 @@ function withMembers(options: CampaignOptions<RslSettings>) {
     if (!(members ?? (isChosen && hosts === undefined)) || config.parameters.compatible)
       return { config, plan };
     const founders = members ? config.replicas : Math.min(config.replicas, 3);
-    const changing = { ...config, founders, replicas: founders + SPARE };
+    const changing = { ...config, founders, replicas: founders + SPARE_REPLICAS };
     if ((plan.seed >>> 0) % 8 === 3) return { config: changing, plan };
     const maxLogLength = window ?? Math.min(config.parameters.maxLogLength, FEW);
     const parameters = { ...config.parameters, maxLogLength };
-    const asking = clients ?? Math.min(config.clients, FEW);
-    return { config: { ...changing, parameters, clients: asking }, plan: { ...plan, steps } };
+    const clientCount = clients ?? Math.min(config.clients, FEW);
+    return { config: { ...changing, parameters, clients: clientCount }, plan: { ...plan, steps } };
   };
 }
 
 /** Neither a counter nor the original has a budget. */
-const withoutVainBudget = ({ stateBytes, ...others }: RslConfig): RslConfig =>
-  stateBytes === undefined || others.application === 'counter' || others.parameters.compatible
-    ? others
-    : { ...others, stateBytes };
+const withoutUnusedBudget = ({ stateBytes, ...rest }: RslConfig): RslConfig =>
+  stateBytes === undefined || rest.application === 'counter' || rest.parameters.compatible
+    ? rest
+    : { ...rest, stateBytes };
 
 const replicaCounts = fc.oneof(
   weighted(1, 1),
@@ -215,7 +215,7 @@ export const rslProtocolCampaign: CampaignService<RslConfig, RslSettings> = {
     const { application, clients = 1, members, storeBytes } = options.settings ?? {};
     const known: readonly string[] = APPLICATIONS;
     return [
-      ...objectionsTo(replicasOf(options.hosts ?? 3), { ...preset, ...fixed }),
+      ...validateParameters(replicasOf(options.hosts ?? 3), { ...preset, ...fixed }),
       ...(application === undefined || known.includes(application)
         ? []
         : [`there is no application "${application}"; choose one of: ${known.join(', ')}`]),
@@ -223,8 +223,8 @@ export const rslProtocolCampaign: CampaignService<RslConfig, RslSettings> = {
         ? [`${fixed.compatible ? 'the original' : 'a counter'} has no budget for its state`]
         : []),
       ...(members && fixed.compatible ? ['the original cannot change its members'] : []),
-      ...((options.hosts ?? 3) + (members ? SPARE : 0) > MAX_REPLICAS
-        ? [`there can be at most ${MAX_REPLICAS - SPARE} replicas if members change`]
+      ...((options.hosts ?? 3) + (members ? SPARE_REPLICAS : 0) > MAX_REPLICAS
+        ? [`there can be at most ${MAX_REPLICAS - SPARE_REPLICAS} replicas if members change`]
         : []),
       ...(storeBytes === 0 ? ['storeBytes must be at least 1, not 0'] : []),
       ...(clients >= 1 && clients <= MAX_CLIENTS
@@ -243,7 +243,7 @@ export const rslProtocolCampaign: CampaignService<RslConfig, RslSettings> = {
   shapes: (options) => {
     const { hosts, steps = DEFAULT_STEPS, settings = {} } = options;
     const { clients, application, storeBytes } = settings;
-    const shapes = fc.record({
+    const testCases = fc.record({
       config: fc
         .record({
           replicas: hosts === undefined ? replicaCounts : fc.constant(hosts),
@@ -257,10 +257,10 @@ export const rslProtocolCampaign: CampaignService<RslConfig, RslSettings> = {
           parameters: parametersWith(fixedIn(options)),
           clients: clients === undefined ? fc.constantFrom(1, 2, 4, 6, 6) : fc.constant(clients),
         })
-        .map(withoutVainBudget),
+        .map(withoutUnusedBudget),
       plan: longPlans(steps),
     });
-    return shapes
+    return testCases
       .map(withNewerParameters(PARAMETERS, fixedIn(options)))
       .map(withCombinations(options))
       .map(withMembers(options));
@@ -272,8 +272,8 @@ export const rslProtocolCampaign: CampaignService<RslConfig, RslSettings> = {
 const LAGGING_EVERY = 8;
 
 /**
- * A steady leader, many lost packets, and replicas that soon ask for a state. The records of their disks
- * then replace one another.
+ * A stable leader, heavy packet loss, and replicas that quickly request a state transfer. The records on their disks
+ * then supersede one another.
  */
 const withLagging =
   (options: CampaignOptions<RslSettings>) =>
@@ -291,17 +291,17 @@ const withLagging =
     };
   };
 
-/** Running replicas, in the same configurations; durable ones on machines that lose power. */
+/** The campaign on the implementation. Durable replicas run on machines that can lose power. */
 export const rslHostCampaign: CampaignService<RslConfig, RslSettings> = {
   ...rslProtocolCampaign,
   level: 'impl',
   runs: 8_000,
-  // Client libraries count on it that no request is executed twice.
+  // Client libraries assume that no request is executed twice.
   shapes: (options) =>
     rslProtocolCampaign
       .shapes(options)
       .map(withLagging(options))
-      .map((shape) => (executesOnce(shape.config) ? withClientLibrary(shape) : shape)),
+      .map((testCase) => (executesOnce(testCase.config) ? withClientLibrary(testCase) : testCase)),
   config: rslHostConfig,
   behaviours: (config) => behavioursOf(rslHosts(config)),
 };

@@ -9,7 +9,7 @@ import { checkArbitraryStates } from '../../simulation/arbitraryStates.ts';
 import { clientInBytes, hostsInBytes, STRANGERS_IN_BYTES } from '../../simulation/names.ts';
 import { Random } from '../../simulation/random.ts';
 import { expectShrinks, firstRefused, testSimulation } from '../../testing/simulationSuite.ts';
-import { anyReplicas } from './anyReplica.ts';
+import { arbitraryReplicas } from './arbitraryReplicas.ts';
 import type { RslSettings } from './campaign.ts';
 import { rslHostCampaign } from './campaign.ts';
 import type { RslConfig } from './configuration.ts';
@@ -80,7 +80,7 @@ describe('running replicas in any state', () => {
     const taken = new Map<string, number>();
     let steps = 0;
     for (let seed = 0; seed < 25; seed++) {
-      const states = anyReplicas(replicated, new Random(seed));
+      const states = arbitraryReplicas(replicated, new Random(seed));
       steps += checkArbitraryStates(states, (_, action) => {
         taken.set(action, (taken.get(action) ?? 0) + 1);
       });

@@ -39,15 +39,15 @@ import { clientInBytes, hostsInBytes, STRANGERS_IN_BYTES } from '../../simulatio
 import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
-import { checkAlone } from '../apps/guidedTrials.ts';
+import { checkApplication } from '../apps/guidedTrials.ts';
 import { administratorsOf } from './administrator.ts';
-import { anyReplicas } from './anyReplica.ts';
+import { arbitraryReplicas } from './arbitraryReplicas.ts';
 import { rslCallers } from './callers.ts';
-import { RslHistoryRecorder } from './calls.ts';
 import { clausesFor, isNeverRead } from './clauses.ts';
 import { type RslConfig, replicasOf } from './configuration.ts';
 import { forgedMessage } from './forgedMessages.ts';
 import { goalsOf, ofRecords } from './goals.ts';
+import { RslHistoryRecorder } from './historyRecorder.ts';
 import { leaderRules } from './leaderRules.ts';
 import { expectReply, RUNNING } from './liveness.ts';
 import { type ApplicationName, ASKED, clientsOf, isEachFull } from './requests.ts';
@@ -129,8 +129,8 @@ function simulated(
     isWholeState: isSupply,
     stepRules: leaderRules,
     arbitraryStates: (random) =>
-      random.below(ANY_STATES_EVERY) === 0 ? anyReplicas(COUNTER, random) : undefined,
-    checkApplication: (random) => checkAlone(name, random),
+      random.below(ANY_STATES_EVERY) === 0 ? arbitraryReplicas(COUNTER, random) : undefined,
+    checkApplication: (random) => checkApplication(name, random),
     requestsOf: (hosts) =>
       hosts.reduce((sum, { service }) => sum + (service as CheckedClass).requests, 0),
     clients: (random) => [

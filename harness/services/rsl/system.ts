@@ -1,8 +1,8 @@
 /** # The replicated service, as the harness knows it. */
 import { anyService } from '../../search/campaign/services.ts';
 import type { System } from '../../system/system.ts';
-import { CALL_MODELS } from './calls.ts';
 import { rslHostCampaign, rslProtocolCampaign } from './campaign.ts';
+import { CALL_MODELS } from './historyRecorder.ts';
 import { REPLICA_STORES } from './stores.ts';
 import { REPLICA_TRACES } from './trace.ts';
 

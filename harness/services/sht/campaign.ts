@@ -64,8 +64,8 @@ const SHT_SETTINGS = {
   }),
   durable: {
     takes: 'nothing',
-    about: 'hosts write down what a crash must not undo, and may start again',
-    otherwise: 'hosts that stop are gone for good',
+    about: 'hosts persist their state and may restart after a crash',
+    otherwise: 'crashed hosts never restart',
   },
 } as const satisfies SettingDefinitions;
 

@@ -17,7 +17,11 @@ import type { CampaignSettings } from '../../search/campaign/settings.ts';
 import { explore } from '../../search/explorer/breadthFirst.ts';
 import type { Model } from '../../search/explorer/model.ts';
 import { textbookModel } from '../../search/explorer/textbookModel.ts';
-import { lockLaws, lockModel, strangers } from '../../services/lock/explorer/model.ts';
+import {
+  forgedPackets,
+  instanceRefinement,
+  lockModel,
+} from '../../services/lock/explorer/model.ts';
 import { loadSystem } from '../../system/load.ts';
 import { CLI } from '../serverProcess.ts';
 import { alternate, beside, type Figure, figure, type Row, row, show } from './figures.ts';
@@ -75,7 +79,7 @@ async function statesPerSecondOn(cores: number): Promise<number> {
 export async function benchExplorer(): Promise<readonly Row[]> {
   const large = inSomeRuns(() => lockModel(LARGE));
   const small = inSomeRuns(() => lockModel(SMALL));
-  const textbook = inSomeRuns(() => textbookModel(lockLaws(SMALL), strangers(SMALL)));
+  const textbook = inSomeRuns(() => textbookModel(instanceRefinement(SMALL), forgedPackets(SMALL)));
   // Paxos, and the whole with its clients and its timers.
   const parts = await Promise.all(['takeover', 'service'].map((part) => rslInstance({ part })));
   const partRows = parts.map((part) =>

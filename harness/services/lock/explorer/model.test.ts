@@ -1,19 +1,32 @@
 import { describe, expect, test } from 'vitest';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { checkLiveness } from '../../../search/explorer/liveness.ts';
-import { type LockInstance, type LockLaws, lockGoesAround, lockLaws, lockModel } from './model.ts';
+import {
+  instanceRefinement,
+  type LockInstance,
+  type LockInstanceRefinement,
+  lockCirculates,
+  lockModel,
+} from './model.ts';
 
-const without = (laws: LockLaws, ...names: string[]): LockLaws => ({
-  ...laws,
+const withoutActions = (
+  refinement: LockInstanceRefinement,
+  ...names: string[]
+): LockInstanceRefinement => ({
+  ...refinement,
   protocol: {
-    ...laws.protocol,
-    actions: laws.protocol.actions.filter(({ name }) => !names.includes(name)),
+    ...refinement.protocol,
+    actions: refinement.protocol.actions.filter(({ name }) => !names.includes(name)),
   },
 });
 
-const live = (instance: LockInstance, laws = lockLaws(instance), fair = true) => {
-  const model = lockModel(instance, { laws, separate: true });
-  const property = lockGoesAround(instance, model);
+const livenessOf = (
+  instance: LockInstance,
+  refinement = instanceRefinement(instance),
+  fair = true,
+) => {
+  const model = lockModel(instance, { laws: refinement, separate: true });
+  const property = lockCirculates(instance, model);
   const { holds, lasso } = checkLiveness(
     model,
     fair ? property : { ...property, asksFor: () => [] },
@@ -36,13 +49,13 @@ const INSTANCES: readonly LockInstance[] = [
 describe('the lock protocol', () => {
   test.each([
     ...INSTANCES,
-    ...INSTANCES.map((of) => ({ ...of, compatible: true, durable: false })),
-  ])('keeps every law in every state and step: %o', (instance) => {
-    const found = explore(lockModel(instance), { refuseDeadlocks: true });
-    expect(found.counterexample).toBeUndefined();
-    expect(found.complete).toBe(true);
-    expect(found.coverage['accept']).toBeGreaterThan(0);
-    expect(found.coverage['ignore']).toBeGreaterThan(0);
+    ...INSTANCES.map((instance) => ({ ...instance, compatible: true, durable: false })),
+  ])('satisfies every invariant in every state and step: %o', (instance) => {
+    const result = explore(lockModel(instance), { refuseDeadlocks: true });
+    expect(result.counterexample).toBeUndefined();
+    expect(result.complete).toBe(true);
+    expect(result.coverage['accept']).toBeGreaterThan(0);
+    expect(result.coverage['ignore']).toBeGreaterThan(0);
   });
 
   test('takes every action', () => {
@@ -51,7 +64,7 @@ describe('the lock protocol', () => {
     expect(Math.min(...Object.values(coverage))).toBeGreaterThan(0);
   });
 
-  test('has one state an epoch and one a transfer, if nothing is repeated', () => {
+  test('has one state per epoch and one per transfer without retries', () => {
     for (const epochs of [1, 2, 9]) {
       const { distinctStates } = explore(lockModel({ hosts: 3, epochs, compatible: true }));
       expect(distinctStates).toBe(2 * epochs - 1);
@@ -59,29 +72,32 @@ describe('the lock protocol', () => {
   });
 });
 
-describe('the lock goes around', () => {
-  test.each(INSTANCES)('because offers are repeated: %o', (instance) => {
-    expect(live(instance).holds).toBe(true);
+describe('liveness of the lock', () => {
+  test.each(INSTANCES)('holds because offers are repeated: %o', (instance) => {
+    expect(livenessOf(instance).holds).toBe(true);
   });
 
-  test('but not in the original, which a lost transfer stops', () => {
-    expect(live({ hosts: 3, epochs: 4, compatible: true })).toEqual({
+  test('fails in the original after a lost transfer', () => {
+    expect(livenessOf({ hosts: 3, epochs: 4, compatible: true })).toEqual({
       holds: false,
       stem: ['a grant → b: transfer(2)'],
       cycle: [],
     });
   });
 
-  test('but not where whoever is never answered gives up', () => {
+  test('fails if an unanswered offer is not repeated', () => {
     const instance = { hosts: 3, epochs: 4, compatible: false };
-    const { holds, stem } = live(instance, without(lockLaws(instance), 'offer'));
+    const { holds, stem } = livenessOf(
+      instance,
+      withoutActions(instanceRefinement(instance), 'offer'),
+    );
     expect(holds).toBe(false);
     expect(stem).toEqual(['a grant → b: transfer(2)']);
   });
 
-  test('but not on a network that never delivers', () => {
+  test('fails on a network that never delivers', () => {
     const instance = { hosts: 3, epochs: 4, compatible: false };
-    expect(live(instance, lockLaws(instance), false)).toEqual({
+    expect(livenessOf(instance, instanceRefinement(instance), false)).toEqual({
       holds: false,
       stem: ['a grant → b: transfer(2)'],
       cycle: ['a offer → b: transfer(2)'],

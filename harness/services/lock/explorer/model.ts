@@ -1,9 +1,8 @@
 /**
- * # The lock, explored
+ * # The explorer's model of the lock
  *
- * An instance of the lock small enough to know all of it: so many hosts, and a last epoch. Retry periods have
- * always passed, so whatever may happen at some time may happen at any time, and the model is finite
- * without being cut.
+ * An instance has a fixed number of hosts and a last epoch, so it can be explored exhaustively. The retry period is
+ * zero, so no action waits for the clock, and the model is finite without further bounds.
  */
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { accept, type Host, type Message } from '../../../../protocol/lock/host.ts';
@@ -21,9 +20,9 @@ import type { Transition } from '../../../search/explorer/transition.ts';
 import { type Variant, variantOf } from '../../../search/explorer/variant.ts';
 import { withMistakes } from '../../../search/explorer/withMistakes.ts';
 import { namesOf } from '../../../simulation/names.ts';
-import { NOT_DURABLE } from '../campaign.ts';
+import { COMPATIBLE_NOT_DURABLE } from '../campaign.ts';
 import { MAX_HOSTS } from '../hosts.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 
 export interface LockInstance {
   readonly hosts: number;
@@ -31,20 +30,25 @@ export interface LockInstance {
   readonly epochs: number;
   /** Whether to behave as the original: grant once and forget. */
   readonly compatible: boolean;
-  /** Whether hosts may stop at any time and start again. */
+  /** Whether hosts may crash and restart at any time. */
   readonly durable?: boolean;
 }
 
-export type LockLaws = SystemRefinement<Host, Message, Service, Service>;
-export type LockState = SystemState<Host, Message, Service>;
+export type LockInstanceRefinement = SystemRefinement<Host, Message, Service, Service>;
+export type LockModelState = SystemState<Host, Message, Service>;
 export type LockTransition = Transition<Host, Message, Service>;
 
-/** All that must be true of an instance. */
-export const lockLaws = ({ hosts, epochs, compatible, durable = false }: LockInstance): LockLaws =>
+/** The protocol of an instance, with its invariants and its specification. */
+export const instanceRefinement = ({
+  hosts,
+  epochs,
+  compatible,
+  durable = false,
+}: LockInstance): LockInstanceRefinement =>
   lockSystem(namesOf(hosts), { maxEpoch: epochs, retryPeriod: 0, compatible, durable });
 
-/** Messages of a stranger to each host, as a host would send them; all should be ignored. */
-export const strangers = ({ hosts, epochs }: LockInstance): Packet<Message>[] =>
+/** Well-formed messages from a stranger to each host. All should be ignored. */
+export const forgedPackets = ({ hosts, epochs }: LockInstance): Packet<Message>[] =>
   namesOf(hosts).flatMap((dst) =>
     [2, epochs].flatMap((epoch) => [
       { src: 'stranger', dst, msg: { type: 'transfer', epoch } } as const,
@@ -52,14 +56,14 @@ export const strangers = ({ hosts, epochs }: LockInstance): Packet<Message>[] =>
     ]),
   );
 
-/** The model of an instance. With `laws` of its own it is the model of a changed protocol. */
+/** Builds the model of an instance. */
 export const lockModel = (
   instance: LockInstance,
-  { laws = lockLaws(instance), ...options }: LockOptions = {},
+  { laws: refinement = instanceRefinement(instance), ...options }: LockModelOptions = {},
 ): SystemModel<Host, Message, Service, Service> =>
-  new SystemModel(laws, {
+  new SystemModel(refinement, {
     name: nameOf(instance),
-    strangers: strangers(instance),
+    strangers: forgedPackets(instance),
     showSpec,
     ...options,
   });
@@ -67,25 +71,25 @@ export const lockModel = (
 const nameOf = ({ hosts, epochs, compatible, durable }: LockInstance): string =>
   `lock, ${hosts} hosts, ${epochs} epochs${compatible ? ', as the original' : ''}${durable ? ', with restarts' : ''}`;
 
-export interface LockOptions extends SystemOptions<Message, Service> {
-  readonly laws?: LockLaws;
+export interface LockModelOptions extends SystemOptions<Message, Service> {
+  /** Replaces the instance's refinement, to explore a mutated protocol. */
+  readonly laws?: LockInstanceRefinement;
 }
 
-/** How many of the latest holders a reader is shown. */
-const SHOWN = 12;
+const MAX_SHOWN_HOLDERS = 12;
 
 const showSpec = ({ history }: Service): string => {
   const holders = [...history];
-  return holders.length <= SHOWN
+  return holders.length <= MAX_SHOWN_HOLDERS
     ? `history ⟨${holders.join(' ')}⟩`
-    : `history ⟨… ${holders.slice(-SHOWN).join(' ')}⟩, ${holders.length} holders`;
+    : `history ⟨… ${holders.slice(-MAX_SHOWN_HOLDERS).join(' ')}⟩, ${holders.length} holders`;
 };
 
-/** The lock goes around, as long as there is a next epoch. */
-export const lockGoesAround = (
+/** Liveness: the lock keeps circulating until the last epoch. */
+export const lockCirculates = (
   { epochs }: LockInstance,
   model: SystemModel<Host, Message, Service, Service>,
-): LivenessProperty<LockState, LockTransition> => ({
+): LivenessProperty<LockModelState, LockTransition> => ({
   ...model.fairness,
   name: 'every host gets the lock again and again',
   isProgress: (s, { move }, t) => move.action === accept.name && s !== t,
@@ -98,34 +102,34 @@ const SETTINGS = {
   compatible: { takes: 'nothing', about: 'hosts do only what those of the original IronFleet do' },
   durable: {
     takes: 'nothing',
-    about: 'hosts may stop at any time and start again (default, unless --compatible)',
-    otherwise: 'hosts never start again',
+    about: 'hosts may crash and restart at any time (default, unless --compatible)',
+    otherwise: 'hosts never restart',
   },
 } as const satisfies SettingDefinitions;
 
 const HELP = `Examples:
   $ ironfleet explore lock --compatible               one lost transfer stops it for ever
   $ ironfleet explore lock --hosts 10 --epochs 1000   a million states
-  $ ironfleet explore lock --wrong grants-to-itself   a deliberate mistake`;
+  $ ironfleet explore lock --wrong grants-to-itself   a deliberate bug`;
 
-const right: SystemExploration = {
+const unmutated: SystemExploration = {
   settings: SETTINGS,
   help: HELP,
   instances(settings) {
     requireRanges(settings, { hosts: [1, MAX_HOSTS], epochs: [1, 10_000] });
-    const given: SettingsOf<typeof SETTINGS> = settings as never;
-    const { hosts = 3, epochs = 20, compatible = false, durable = !compatible } = given;
-    if (compatible && durable) throw new UsageError(NOT_DURABLE);
+    const typedSettings: SettingsOf<typeof SETTINGS> = settings as never;
+    const { hosts = 3, epochs = 20, compatible = false, durable = !compatible } = typedSettings;
+    if (compatible && durable) throw new UsageError(COMPATIBLE_NOT_DURABLE);
     const instance: LockInstance = { hosts, epochs, compatible, durable };
     const modelOf = (separate: boolean, variant?: Variant) =>
-      lockModel(instance, { separate, laws: variantOf(lockLaws(instance), variant) });
+      lockModel(instance, { separate, laws: variantOf(instanceRefinement(instance), variant) });
     return [
       wholeInstance(nameOf(instance), instance, modelOf, (model) => [
         model,
-        lockGoesAround(instance, model),
+        lockCirculates(instance, model),
       ]),
     ];
   },
 };
 
-export const exploration = withMistakes(right, MISTAKES);
+export const exploration = withMistakes(unmutated, MUTATIONS);

@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { everything } from '../../../search/induction/induction.ts';
 import { search } from '../../../search/induction/search.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import { lockModel } from './model.ts';
 
-const look = (model: ReturnType<typeof lockModel>, states: number) =>
+const searchModel = (model: ReturnType<typeof lockModel>, states: number) =>
   search([model], everything, { seed: 1, states, enough: 1, strange: 3 });
 
 describe('the lock', () => {
   test('has inductive invariants, and every action is tried', () => {
     const model = lockModel(['a', 'b', 'c']);
-    const { counterexamples, actions, distinct } = look(model, 200);
+    const { counterexamples, actions, distinct } = searchModel(model, 200);
     expect(counterexamples).toEqual([]);
     expect(distinct).toBeGreaterThan(150);
     for (const { name } of model.refinement.protocol.actions) {
@@ -18,20 +18,20 @@ describe('the lock', () => {
     }
   });
 
-  test('has not without the law that a host has granted the lock that it no longer holds', () => {
+  test('has a counterexample to induction without L8 (a former holder has granted the lock)', () => {
     const weaker = lockModel(['a', 'b'], (system) => ({
       ...system,
       hostInvariants: { ...system.hostInvariants, L8: () => undefined },
     }));
-    expect(look(weaker, 500).counterexamples).toHaveLength(1);
+    expect(searchModel(weaker, 500).counterexamples).toHaveLength(1);
   });
 
-  test('has not if a host accepts any epoch', () => {
-    const { change } = MISTAKES.find(({ name }) => name === 'accepts any epoch');
-    const wrong = lockModel(['a', 'b'], (system) => ({
+  test('has a counterexample to induction if a host accepts any epoch', () => {
+    const { change } = MUTATIONS.find(({ name }) => name === 'accepts any epoch');
+    const mutant = lockModel(['a', 'b'], (system) => ({
       ...system,
       protocol: change(system.protocol),
     }));
-    expect(look(wrong, 500).counterexamples).toHaveLength(1);
+    expect(searchModel(mutant, 500).counterexamples).toHaveLength(1);
   });
 });

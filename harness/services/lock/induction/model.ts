@@ -1,7 +1,8 @@
 /**
- * # The lock, to be searched for counterexamples to induction
+ * # The lock's model for the search for counterexamples to induction
  *
- * A state does not say who has held the lock before. The ring does: it has gone around.
+ * Host states do not record earlier holders. The history is reconstructed from the ring, because the lock is passed in
+ * ring order.
  */
 import type { Host, Message } from '../../../../protocol/lock/host.ts';
 import { lockSystem } from '../../../../refinement/lock/service.ts';
@@ -10,7 +11,7 @@ import { Log } from '../../../../spec/framework/log.ts';
 import type { State } from '../../../../spec/lock/service.ts';
 import { type AnyInduction, anyInduction, type Model } from '../../../search/induction/model.ts';
 
-/** The beginning, and so late that every offer is repeated. */
+/** Time zero, and a time at which every retry period has passed. */
 const TIMES = [0, 1_000];
 
 const RINGS: readonly (readonly EndPoint[])[] = [
@@ -18,10 +19,11 @@ const RINGS: readonly (readonly EndPoint[])[] = [
   ['a', 'b', 'c'],
 ];
 
-/** A ring with its invariants, or with another protocol. */
+/** Builds the model of a ring. `change` can replace its protocol or invariants. */
 export function lockModel(
   ring: readonly EndPoint[],
-  change: (system: ReturnType<typeof lockSystem>) => ReturnType<typeof lockSystem> = (same) => same,
+  change: (system: ReturnType<typeof lockSystem>) => ReturnType<typeof lockSystem> = (system) =>
+    system,
 ): Model<Host, Message, State, State> {
   const parameters = { maxEpoch: 6, retryPeriod: 10, compatible: false, durable: true };
   const refinement = change(lockSystem(ring, parameters));
@@ -35,7 +37,7 @@ export function lockModel(
   };
 }
 
-/** The holders of all epochs that have begun: each that a host has held or granted. */
+/** The holder of each epoch, up to the last one that a host has held or granted. */
 function historyOf(
   ring: readonly EndPoint[],
   sent: readonly Packet<Message>[],
@@ -45,7 +47,7 @@ function historyOf(
     msg.type === 'transfer' && ring.includes(src) ? [msg.epoch] : [],
   );
   const last = Math.max(1, ...hosts.map(({ epoch }) => epoch), ...granted);
-  return Log.of(...Array.from({ length: last }, (_, at) => ring[at % ring.length] ?? ''));
+  return Log.of(...Array.from({ length: last }, (_, index) => ring[index % ring.length] ?? ''));
 }
 
 export const induction: AnyInduction = anyInduction(RINGS.map((ring) => lockModel(ring)));

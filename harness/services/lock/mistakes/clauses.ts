@@ -1,4 +1,4 @@
-/** # Hosts of the lock that lack a clause of a guard */
+/** # Mutations of the lock that delete one clause of a guard */
 import type { Host, Message } from '../../../../protocol/lock/host.ts';
 import {
   clauseDeletions,
@@ -12,7 +12,7 @@ const STUCK = {
   clauses: ['once the network delivers, every host comes to accept in time'],
 } as const;
 
-/** By the clause, what refuses a host without it. */
+/** The violation expected when each clause is deleted. */
 const NEEDED_FOR: Readonly<Record<string, Omit<Mutation<Host, Message>, 'name' | 'change'>>> = {
   'the host holds the lock': { clauses: ['L1', 'L2'] },
   'a retry period has passed': STUCK,
@@ -30,10 +30,10 @@ const NEEDED_FOR: Readonly<Record<string, Omit<Mutation<Host, Message>, 'name' |
   'the epoch is the one offered': STUCK,
 };
 
-const NEXT_CLAUSE = 'the last clause of the guard says so as well';
+const NEXT_CLAUSE = 'the last clause of the guard implies it';
 const LOST = 'the network may lose the packet as well';
 
-/** By action, why nothing is wrong without some clauses. */
+/** The clauses that can safely be deleted, by action, each with the reason. */
 const NOT_NEEDED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   grant: { 'there is a next epoch': 'the specification has no last epoch' },
   offer: { 'an offer is unanswered': 'then no retry period has passed' },
@@ -44,7 +44,7 @@ const NOT_NEEDED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   answer: {
     'offers are repeated': 'otherwise there is no such action',
     'the packet is a transfer': NEXT_CLAUSE,
-    'the sender is a host': 'what the host says is true',
+    'the sender is a host': 'the message that the host sends is still true',
   },
   confirm: {
     'the packet is a locked message': NEXT_CLAUSE,
@@ -57,7 +57,7 @@ const NOT_NEEDED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 };
 
-export const lacking: readonly Mutation<Host, Message>[] = clauseDeletions(
+export const clauseMutations: readonly Mutation<Host, Message>[] = clauseDeletions(
   clausesOfGuards(new URL('../../../../protocol/lock/', import.meta.url)),
   expectedWithoutClause(NEEDED_FOR, NOT_NEEDED),
 );

@@ -1,4 +1,4 @@
-/** # The lock's mutants, by the boundary that must refuse them. */
+/** # The lock's mutants, grouped by the boundary that must kill them */
 
 import type { Host, Message } from '../../../../protocol/lock/host.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
@@ -14,9 +14,9 @@ import {
 } from '../../../testing/mutants/mutant.ts';
 import { storage, stores } from '../../../testing/mutants/storage.ts';
 import { lockHostCampaign } from '../campaign.ts';
-import { lockLaws, lockModel } from '../explorer/model.ts';
-import { lacking } from '../mistakes/clauses.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { instanceRefinement, lockModel } from '../explorer/model.ts';
+import { clauseMutations } from '../mistakes/clauses.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import { durable, order, wire } from './host.ts';
 import { abstraction, bothLevels, determinism, liveness, packets } from './system.ts';
 
@@ -24,30 +24,30 @@ const HOST_STEP = 'refinement/framework/hostStep.ts';
 const MONITOR = 'refinement/framework/monitor.ts';
 const SYSTEM = 'refinement/framework/systemMonitor.ts';
 
-const all = (
+const killedAt = (
   refusedBy: Mutant['refusedBy'],
   mutants: readonly ServiceMutant[],
 ): SystemMutants['mutants'] => mutants.map((mutant) => ({ refusedBy, ...mutant }));
 
 export const mutants: SystemMutants['mutants'] = [
-  ...all('B0', wire),
-  ...all('B2', order),
-  ...all('B3', abstraction),
-  ...all('B4', packets),
-  ...all('B5', durable),
-  ...ofProtocol(MISTAKES),
-  ...ofHosts(MISTAKES, lockHostCampaign),
-  ...ofProtocol(lacking),
+  ...killedAt('B0', wire),
+  ...killedAt('B2', order),
+  ...killedAt('B3', abstraction),
+  ...killedAt('B4', packets),
+  ...killedAt('B5', durable),
+  ...ofProtocol(MUTATIONS),
+  ...ofHosts(MUTATIONS, lockHostCampaign),
+  ...ofProtocol(clauseMutations),
   ...bothLevels,
-  ...all('liveness', liveness),
-  ...all('determinism', determinism),
+  ...killedAt('liveness', liveness),
+  ...killedAt('determinism', determinism),
   {
     name: 'nothing is checked at B3',
     refusedBy: 'coverage',
     clauses: ['the specification never took a step'],
     patches: [patch(SYSTEM, 'this.#refinement.spec(this.#whole.ghost);', 'this.#spec;')],
   },
-  // What is the same for all services is tried with the lock.
+  // Code that all services share is mutated under the lock.
   ...storage,
   ...disabledChecks(
     'impl',
@@ -96,13 +96,15 @@ export const mutants: SystemMutants['mutants'] = [
 
 export const testDrivers: SystemMutants['testDrivers'] = { 'stores alone': stores };
 
-/** Large enough that every mutant shows, small enough to be explored in no time. */
+/** Large enough to expose every mutant, small enough to explore quickly. */
 const INSTANCE = { hosts: 3, epochs: 8, compatible: false };
 
 export function shortestRefusal(
   change: Change<Host, Message> = (protocol) => protocol,
 ): number | undefined {
-  const laws = lockLaws(INSTANCE);
-  const model = lockModel(INSTANCE, { laws: { ...laws, protocol: change(laws.protocol) } });
+  const refinement = instanceRefinement(INSTANCE);
+  const model = lockModel(INSTANCE, {
+    laws: { ...refinement, protocol: change(refinement.protocol) },
+  });
   return explore(model).counterexample?.behaviour.steps.length;
 }

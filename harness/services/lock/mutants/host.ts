@@ -1,11 +1,11 @@
-/** # Mutants of the running lock: its bytes, the order of what a step does, and what it writes down */
+/** # Mutants of the lock's implementation: wire format, I/O order and durability */
 
 import { RECOVERS } from '../../../testing/mutants/clauses.ts';
 import { bugsIn, by, type ServiceMutant } from '../../../testing/mutants/mutant.ts';
 
 const HOST = 'impl/lock/host.ts';
 
-/** B2. */
+/** B2: a step performs its I/O in the wrong order. */
 export const order: readonly ServiceMutant[] = [
   ...bugsIn(
     HOST,
@@ -13,7 +13,7 @@ export const order: readonly ServiceMutant[] = [
       'a step receives, then reads the clock at most once, then sends: R* (C|T)? S*: this one did S R',
     ),
     {
-      'says locked before it has received the transfer': [
+      'sends locked before it has received the transfer': [
         `    const packet = io.receive();
     if (packet === undefined) return 'idle';`,
         `    if (this.held) io.send(this.#successor, marshal({ type: 'locked', epoch: this.epoch }));
@@ -52,7 +52,7 @@ export const order: readonly ServiceMutant[] = [
       'a step receives, then reads the clock at most once, then sends: R* (C|T)? S*: this one did C R',
     ),
     {
-      'receives after it has looked at the clock': [
+      'receives after it has read the clock': [
         `    const packet = io.receive();
     if (packet === undefined) return 'idle';`,
         `    io.readClock();
@@ -65,7 +65,7 @@ export const order: readonly ServiceMutant[] = [
 
 const MARSHAL = 'impl/framework/marshal.ts';
 
-/** B0: bytes and messages part. */
+/** B0: the bytes do not match the wire format. */
 export const wire: readonly ServiceMutant[] = [
   ...bugsIn(MARSHAL, by('a host sends only valid messages'), {
     'integers are written little-endian': [
@@ -80,7 +80,7 @@ export const wire: readonly ServiceMutant[] = [
       'return input.at === bytes.length ? value : undefined;',
       'return value;',
     ],
-    'a message cut short is accepted': [
+    'a truncated message is accepted': [
       [
         `    if (bytes.length - at < 8) return undefined;
     const high = readHalf(bytes, at);`,
@@ -97,7 +97,7 @@ export const wire: readonly ServiceMutant[] = [
     'impl/lock/messages.ts',
     by('the implementation parses the bytes as the wire format defines'),
     {
-      'transfer and locked change their case numbers': [
+      'transfer and locked swap their case numbers': [
         `  transfer: { epoch: u64 },
   locked: { epoch: u64 },`,
         `  locked: { epoch: u64 },
@@ -110,7 +110,7 @@ export const wire: readonly ServiceMutant[] = [
       '  writeWord(into, at + 4, length);',
       '  writeWord(into, at + 4, length + HEADER);',
     ],
-    'a frame that comes in two chunks loses a byte': [
+    'a frame that arrives in two chunks loses a byte': [
       'const payload = this.#partial.subarray(HEADER);',
       'const payload = this.#partial.subarray(HEADER + 1);',
     ],
@@ -122,33 +122,30 @@ const GRANT_SENDS =
   "    this.offeredAt = this.#options.compatible ? undefined : now;\n    io.send(this.#successor, marshal({ type: 'transfer', epoch: this.epoch + 1 }));\n";
 
 /**
- * B5: what a host recovers is not what the protocol's restart step keeps, or others learn of something
- * that the host can still forget.
+ * B5: the recovered state differs from the result of the protocol's restart step, or the host reveals state that is not
+ * yet durable.
  */
 export const durable: readonly ServiceMutant[] = [
   ...bugsIn(HOST, by(RECOVERS), {
-    'does not write down that it has granted the lock': [REMEMBER_GRANT, ''],
-    'does not write down that it has accepted the lock': [
-      '      this.#remember(true, epoch);\n',
-      '',
-    ],
-    'goes on when a record could not be written': [
+    'does not persist that it has granted the lock': [REMEMBER_GRANT, ''],
+    'does not persist that it has accepted the lock': ['      this.#remember(true, epoch);\n', ''],
+    'continues when a record could not be written': [
       '    storage.write([record]);\n',
       '    try {\n      storage.write([record]);\n    } catch {}\n',
     ],
-    'saves a whole state as it was before the step': [
+    'saves a snapshot of the state before the step': [
       'storage.save([record].values())',
       'storage.save([writeRecord(this)].values())',
     ],
   }),
   ...bugsIn(HOST, by('a step sends nothing before its record is on disk'), {
-    'writes down that it grants the lock after it has told its successor': [
+    'persists a grant after it has sent the transfer': [
       [REMEMBER_GRANT, ''],
       [GRANT_SENDS, GRANT_SENDS + REMEMBER_GRANT],
     ],
   }),
   ...bugsIn(HOST, by('a step changes nothing before its record is on disk'), {
-    'lets go of the lock before that is written down': [
+    'releases the lock before the grant is persisted': [
       REMEMBER_GRANT,
       `    this.held = false;\n${REMEMBER_GRANT}`,
     ],

@@ -1,19 +1,19 @@
 /**
- * # Mutants of the lock that its running hosts do not betray
+ * # Mutants of the lock that pass the checks of a single host
  *
- * In these, hosts follow a mistake of the protocol, or the checker takes what happens for something
- * else; or nothing wrong is done, but not what must be done.
+ * Either the implementation and the protocol share a bug, or the checker misinterprets a step, or the hosts are safe
+ * but make no progress.
  */
 import { followed } from '../../../testing/mutants/bothLevels.ts';
 import { bugsIn, by, patch, type ServiceMutant } from '../../../testing/mutants/mutant.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 
 const HOST = 'impl/lock/host.ts';
 
 const GRANTS =
   "    io.send(this.#successor, marshal({ type: 'transfer', epoch: this.epoch + 1 }));\n";
 
-export const bothLevels = followed(MISTAKES, {
+export const bothLevels = followed(MUTATIONS, {
   'accepts its own epoch again': [
     patch(HOST, '!this.held && epoch > this.epoch', '!this.held && epoch >= this.epoch'),
   ],
@@ -81,7 +81,7 @@ export const abstraction: readonly ServiceMutant[] = [
   ),
 ];
 
-/** B4: what is said on the network contradicts the specification. */
+/** B4: the packets on the network contradict the specification. */
 export const packets: readonly ServiceMutant[] = [
   ...bugsIn('harness/simulation/network.ts', by('a packet is received only after it was sent'), {
     'network: packets reach other recipients': [
@@ -90,14 +90,14 @@ export const packets: readonly ServiceMutant[] = [
     ],
   }),
 ];
-/** Liveness: nothing wrong is done, but not what must be done. */
+/** Liveness: the hosts are safe but make no progress. */
 export const liveness: readonly ServiceMutant[] = [
   ...bugsIn(HOST, by('once the network delivers, every host comes to accept in time'), {
-    'never asks to be woken for an offer': [
+    'sets no timer to repeat an offer': [
       'return this.offeredAt + this.#options.retryPeriod;',
       'return Number.POSITIVE_INFINITY;',
     ],
-    'never asks to be woken to grant': [
+    'sets no timer to grant the lock': [
       'if (this.#heldSince === undefined) return Number.NEGATIVE_INFINITY;',
       'if (this.#heldSince === undefined) return Number.POSITIVE_INFINITY;',
     ],

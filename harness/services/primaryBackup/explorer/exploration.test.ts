@@ -10,19 +10,19 @@ async function exploreWith(settings: CampaignSettings) {
   return exploreInstance(instance);
 }
 
-test('a primary and its backup answer as one machine, whatever clients ask', async () => {
+test('a primary and its backup are linearizable for all requests', async () => {
   const { found } = await exploreWith({});
   expect([found.complete, found.counterexample]).toEqual([true, undefined]);
   expect(found.distinctStates).toBeGreaterThan(100);
   expect(found.coverage['client sends']).toBeGreaterThan(100);
 });
 
-test('two hosts that each go on alone forget what the other has answered', async () => {
+test('after a split brain, each host misses the requests of the other', async () => {
   const explored = await exploreWith({ failover: true });
   expect(explored.found.counterexample?.behaviour.steps).toHaveLength(6);
   expect(instanceReport(explored)).toMatch(/goOnAlone.*goOnAlone/s);
 });
 
-test('a setting that the system does not have is refused', async () => {
+test('an invalid setting is rejected', async () => {
   await expect(exploreWith({ failover: 7 })).rejects.toThrow('failover must be one of');
 });

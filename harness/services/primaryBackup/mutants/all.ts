@@ -1,35 +1,35 @@
 /**
  * # Mutants of primary-backup replication
  *
- * The ones at B0 prove that the two sides of a described system, which share its table of messages,
- * do not share their mistakes.
+ * The B0 mutants show that the implementation and the checker share only the table of messages, not the bugs of their
+ * codecs.
  */
 import { ofProtocol, patch, type SystemMutants } from '../../../testing/mutants/mutant.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 
-const WRITES = 'impl/framework/messageBytes.ts';
-const READS = 'refinement/framework/messageReader.ts';
-const RUNS = 'impl/primaryBackup/host.ts';
+const IMPL_CODEC = 'impl/framework/messageBytes.ts';
+const CHECKER_READER = 'refinement/framework/messageReader.ts';
+const HOST = 'impl/primaryBackup/host.ts';
 
-const READ_ALIKE = 'the implementation parses the bytes as the wire format defines';
+const PARSES_WIRE_FORMAT = 'the implementation parses the bytes as the wire format defines';
 
 export const mutants: SystemMutants['mutants'] = [
   {
-    name: 'hosts write and read numbers the other way round',
+    name: 'hosts write and read numbers little-endian',
     refusedBy: 'B0',
-    clauses: [READ_ALIKE],
+    clauses: [PARSES_WIRE_FORMAT],
     patches: [
-      patch(WRITES, 'scratch.setFloat64(0, value);', 'scratch.setFloat64(0, value, true);'),
-      patch(WRITES, '= scratch.getFloat64(0);', '= scratch.getFloat64(0, true);'),
+      patch(IMPL_CODEC, 'scratch.setFloat64(0, value);', 'scratch.setFloat64(0, value, true);'),
+      patch(IMPL_CODEC, '= scratch.getFloat64(0);', '= scratch.getFloat64(0, true);'),
     ],
   },
   {
     name: 'hosts number the messages in another order',
     refusedBy: 'B0',
-    clauses: [READ_ALIKE],
+    clauses: [PARSES_WIRE_FORMAT],
     patches: [
       patch(
-        RUNS,
+        HOST,
         `  copied: { executed: 'number' },
   heartbeat: { number: 'number' },`,
         `  heartbeat: { number: 'number' },
@@ -38,12 +38,12 @@ export const mutants: SystemMutants['mutants'] = [
     ],
   },
   {
-    name: 'the checker reads a text without its last character',
+    name: 'the checker drops the first character of a text',
     refusedBy: 'B0',
-    clauses: [READ_ALIKE],
+    clauses: [PARSES_WIRE_FORMAT],
     patches: [
       patch(
-        READS,
+        CHECKER_READER,
         'return decodeURIComponent(escaped);',
         'return decodeURIComponent(escaped).slice(1);',
       ),
@@ -53,13 +53,13 @@ export const mutants: SystemMutants['mutants'] = [
     name: 'the running primary answers before the backup has the request',
     refusedBy: 'B1',
     clauses: ['the host sends the packets that the protocol sends'],
-    patches: [patch(RUNS, '    if (this.isAlone) {\n', '    if (!this.isAlone) {\n')],
+    patches: [patch(HOST, '    if (this.isAlone) {\n', '    if (!this.isAlone) {\n')],
   },
   {
     name: 'the running backup forgets what it executed last',
     refusedBy: 'B1',
     clauses: ['the host reaches the state that the protocol reaches'],
-    patches: [patch(RUNS, '    this.last = last;\n', '')],
+    patches: [patch(HOST, '    this.last = last;\n', '')],
   },
-  ...ofProtocol(MISTAKES),
+  ...ofProtocol(MUTATIONS),
 ];

@@ -6,8 +6,8 @@ import { checkPieces } from '../../../simulation/pieces.ts';
 import { Random } from '../../../simulation/random.ts';
 import type { SystemMutants } from '../../../testing/mutants/mutant.ts';
 import { messagesAlone, once } from '../../../testing/mutants/testDrivers.ts';
-import { checkAlone } from '../../apps/guidedTrials.ts';
-import { anyReplicas } from '../anyReplica.ts';
+import { checkApplication } from '../../apps/guidedTrials.ts';
+import { arbitraryReplicas } from '../arbitraryReplicas.ts';
 import { rslHostCampaign } from '../campaign.ts';
 import { rslHosts } from '../hosts.ts';
 import { APPLICATIONS } from '../requests.ts';
@@ -18,14 +18,14 @@ const SEQUENCES = 5;
 function askApplications(seed: number): number {
   const random = new Random(seed);
   for (let run = 0; run < SEQUENCES; run++)
-    for (const name of APPLICATIONS) checkAlone(name, random);
+    for (const name of APPLICATIONS) checkApplication(name, random);
   return APPLICATIONS.length * SEQUENCES;
 }
 
 export const testDrivers: SystemMutants['testDrivers'] = {
   'arbitrary states': once((seed) =>
     checkArbitraryStates(
-      anyReplicas({ service: CounterService, application: counter }, new Random(seed)),
+      arbitraryReplicas({ service: CounterService, application: counter }, new Random(seed)),
     ),
   ),
   'applications alone': once(askApplications),

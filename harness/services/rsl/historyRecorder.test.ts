@@ -7,7 +7,7 @@ import { encodeReply, encodeRequest } from '../../../spec/apps/keyValueMessages.
 import { type Bytes, u64 } from '../../../spec/framework/bytes.ts';
 import { historyOf } from '../../evidence/record/historyRecord.ts';
 import { refusalOf } from '../../testing/refusalOf.ts';
-import { RslHistoryRecorder } from './calls.ts';
+import { RslHistoryRecorder } from './historyRecorder.ts';
 
 const wire = wireOf(counter, false);
 const SET = encodeRequest({ type: 'set', key: 'x', value: '1' });
@@ -16,16 +16,16 @@ const DONE = encodeReply({ type: 'setSuccess' });
 const FOUND = encodeReply({ type: 'getFound', value: '1' });
 const UNFOUND = encodeReply({ type: 'getUnfound' });
 
-/** A client puts a request to a0, or a0 gives an answer to it. */
-type CallEvent = readonly [client: string, seqno: number, 'asks' | 'hears', Bytes];
+/** A client sends a request to replica a0, or receives a reply from it. */
+type CallEvent = readonly [client: string, seqno: number, 'sends' | 'receives', Bytes];
 
 function recorderOf(
   application: 'counter' | 'kv',
   events: readonly CallEvent[],
 ): RslHistoryRecorder {
   const recorder = new RslHistoryRecorder(application);
-  for (const [client, seqno, what, bytes] of events) {
-    if (what === 'asks') {
+  for (const [client, seqno, kind, bytes] of events) {
+    if (kind === 'sends') {
       const msg = wire.write({ type: 'request', seqno, request: bytes });
       recorder.asked({ src: client, dst: 'a0', msg });
     } else {
@@ -36,46 +36,46 @@ function recorderOf(
   return recorder;
 }
 
-const ROWS: readonly (readonly [string, 'counter' | 'kv', readonly CallEvent[], string?])[] = [
-  ['nothing at all', 'kv', []],
+const CASES: readonly (readonly [string, 'counter' | 'kv', readonly CallEvent[], string?])[] = [
+  ['an empty history', 'kv', []],
   [
     'a value that was set before',
     'kv',
     [
-      ['01', 1, 'asks', SET],
-      ['01', 1, 'hears', DONE],
-      ['02', 1, 'asks', GET],
-      ['02', 1, 'hears', FOUND],
+      ['01', 1, 'sends', SET],
+      ['01', 1, 'receives', DONE],
+      ['02', 1, 'sends', GET],
+      ['02', 1, 'receives', FOUND],
     ],
   ],
   [
     'a value that is being set',
     'kv',
     [
-      ['01', 1, 'asks', SET],
-      ['02', 1, 'asks', GET],
-      ['02', 1, 'hears', FOUND],
-      ['02', 2, 'asks', GET],
-      ['02', 2, 'hears', FOUND],
+      ['01', 1, 'sends', SET],
+      ['02', 1, 'sends', GET],
+      ['02', 1, 'receives', FOUND],
+      ['02', 2, 'sends', GET],
+      ['02', 2, 'receives', FOUND],
     ],
   ],
   [
     'a value that was set, and is not found',
     'kv',
     [
-      ['01', 1, 'asks', SET],
-      ['01', 1, 'hears', DONE],
-      ['02', 1, 'asks', GET],
-      ['02', 1, 'hears', UNFOUND],
+      ['01', 1, 'sends', SET],
+      ['01', 1, 'receives', DONE],
+      ['02', 1, 'sends', GET],
+      ['02', 1, 'receives', UNFOUND],
     ],
     'B7',
   ],
   [
-    'a value that nobody set',
+    'a value that was never set',
     'kv',
     [
-      ['02', 1, 'asks', GET],
-      ['02', 1, 'hears', FOUND],
+      ['02', 1, 'sends', GET],
+      ['02', 1, 'receives', FOUND],
     ],
     'B7',
   ],
@@ -83,11 +83,11 @@ const ROWS: readonly (readonly [string, 'counter' | 'kv', readonly CallEvent[], 
     'a value that was found, and then not',
     'kv',
     [
-      ['01', 1, 'asks', SET],
-      ['02', 1, 'asks', GET],
-      ['02', 1, 'hears', FOUND],
-      ['02', 2, 'asks', GET],
-      ['02', 2, 'hears', UNFOUND],
+      ['01', 1, 'sends', SET],
+      ['02', 1, 'sends', GET],
+      ['02', 1, 'receives', FOUND],
+      ['02', 2, 'sends', GET],
+      ['02', 2, 'receives', UNFOUND],
     ],
     'B7',
   ],
@@ -95,46 +95,46 @@ const ROWS: readonly (readonly [string, 'counter' | 'kv', readonly CallEvent[], 
     'an increment that counted though it was not answered',
     'counter',
     [
-      ['01', 1, 'asks', INCREMENT],
-      ['02', 1, 'asks', INCREMENT],
-      ['02', 1, 'hears', u64(2)],
+      ['01', 1, 'sends', INCREMENT],
+      ['02', 1, 'sends', INCREMENT],
+      ['02', 1, 'receives', u64(2)],
     ],
   ],
   [
     'an increment that counted twice',
     'counter',
     [
-      ['01', 1, 'asks', INCREMENT],
-      ['01', 1, 'asks', INCREMENT],
-      ['02', 1, 'asks', INCREMENT],
-      ['02', 1, 'hears', u64(3)],
+      ['01', 1, 'sends', INCREMENT],
+      ['01', 1, 'sends', INCREMENT],
+      ['02', 1, 'sends', INCREMENT],
+      ['02', 1, 'receives', u64(3)],
     ],
     'B7',
   ],
   [
-    'one of two requests under one number',
+    'two requests with the same sequence number',
     'counter',
     [
-      ['bad1', 1, 'asks', INCREMENT],
-      ['bad1', 1, 'asks', 'x'],
-      ['bad1', 1, 'hears', u64(0)],
-      ['01', 1, 'asks', INCREMENT],
-      ['01', 1, 'hears', u64(2)],
+      ['bad1', 1, 'sends', INCREMENT],
+      ['bad1', 1, 'sends', 'x'],
+      ['bad1', 1, 'receives', u64(0)],
+      ['01', 1, 'sends', INCREMENT],
+      ['01', 1, 'receives', u64(2)],
     ],
   ],
   [
     'the same answer twice',
     'counter',
     [
-      ['01', 1, 'asks', INCREMENT],
-      ['01', 1, 'hears', u64(1)],
-      ['01', 1, 'hears', u64(1)],
+      ['01', 1, 'sends', INCREMENT],
+      ['01', 1, 'receives', u64(1)],
+      ['01', 1, 'receives', u64(1)],
     ],
   ],
 ];
 
-describe('who sees a service only from outside', () => {
-  const rows = ROWS.map(([what, ...row]) => ({ what, row }));
+describe('RslHistoryRecorder', () => {
+  const rows = CASES.map(([what, ...row]) => ({ what, row }));
 
   test.each(rows)('checks $what', ({ row: [application, events, boundary] }) => {
     const recorder = recorderOf(application, events);
@@ -143,39 +143,39 @@ describe('who sees a service only from outside', () => {
       expect(recorder.testimony.undecided).toBe(0);
       expect(recorder.testimony.calls > 0).toBe(events.length > 0);
     } else {
-      const refusal = refusalOf(() => recorder.check());
-      expect(refusal.boundary).toBe(boundary);
-      const { unit, partitions } = historyOf('rsl', refusal) ?? {};
+      const violation = refusalOf(() => recorder.check());
+      expect(violation.boundary).toBe(boundary);
+      const { unit, partitions } = historyOf('rsl', violation) ?? {};
       expect(unit).toBe('events');
       expect(partitions?.flatMap(({ unexplained }) => unexplained)).not.toEqual([]);
     }
   });
 
-  test.each<readonly [law: string, events: readonly CallEvent[]]>([
-    ['every reply answers a request', [['01', 1, 'hears', u64(1)]]],
+  test.each<readonly [clause: string, events: readonly CallEvent[]]>([
+    ['every reply answers a request', [['01', 1, 'receives', u64(1)]]],
     [
       'every reply answers a request',
       [
-        ['01', 1, 'asks', INCREMENT],
-        ['02', 1, 'hears', u64(1)],
+        ['01', 1, 'sends', INCREMENT],
+        ['02', 1, 'receives', u64(1)],
       ],
     ],
     [
       'a request has one answer',
       [
-        ['01', 1, 'asks', INCREMENT],
-        ['01', 1, 'hears', u64(1)],
-        ['01', 1, 'hears', u64(2)],
+        ['01', 1, 'sends', INCREMENT],
+        ['01', 1, 'receives', u64(1)],
+        ['01', 1, 'receives', u64(2)],
       ],
     ],
-  ])('sees at once that %s', (law, events) => {
-    const refusal = refusalOf(() => recorderOf('counter', events));
-    expect([refusal.boundary, refusal.clause]).toEqual(['B7', law]);
+  ])('immediately reports a violation of "%s"', (clause, events) => {
+    const violation = refusalOf(() => recorderOf('counter', events));
+    expect([violation.boundary, violation.clause]).toEqual(['B7', clause]);
   });
 
-  test('hears neither what replicas say to each other nor what says nothing', () => {
+  test('ignores messages between replicas and malformed packets', () => {
     const recorder = new RslHistoryRecorder('kv');
-    const said: readonly Message[] = [
+    const messages: readonly Message[] = [
       { type: 'voteRequest', operation: 1 },
       {
         type: 'appStateSupply',
@@ -185,7 +185,7 @@ describe('who sees a service only from outside', () => {
         replyCache: [],
       },
     ];
-    for (const each of said) {
+    for (const each of messages) {
       const msg = wireOf(keyValue, false).write(each);
       recorder.asked({ src: 'bad1', dst: 'a0', msg });
       recorder.answered({ src: 'a0', dst: 'bad1', msg });

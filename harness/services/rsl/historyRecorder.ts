@@ -1,16 +1,15 @@
 /**
  * # The history of a replicated service
  *
- * Records calls from packets (B7): each request that is sent to some replica, from when it is first
- * sent, and its reply, from when some replica first sends it. Replies that are lost count as well,
- * for the replica has executed the request. A call without a reply may have taken effect once, at any
- * time after it was made.
+ * Records calls from packets (B7). A call is invoked when its request is first sent to a replica, and completes when a
+ * replica first sends its reply. Lost replies count too, because the replica has executed the request. A call without a
+ * reply may have taken effect once, at any time after its invocation.
  *
- * A read may be answered several times, each time from a state since it was sent; so each different answer is that of
- * a call of its own.
+ * A read may be answered several times, each time from some state after its invocation. So each distinct reply counts
+ * as a separate call.
  *
- * Strangers call as clients do. If a client uses a number for two different requests, only one of
- * them is executed: either may have been, and the replies do not tell which.
+ * Strangers' requests count like those of clients. If a client uses one sequence number for two different requests,
+ * only one is executed, and the replies do not show which.
  */
 import type { CallModel, History } from '../../../refinement/framework/linearizability.ts';
 import { HistoryViolation } from '../../../refinement/framework/violation.ts';
@@ -24,18 +23,18 @@ import { HistoryRecorder } from '../../simulation/historyRecorder.ts';
 import type { ReportedCalls } from '../../simulation/reportedCalls.ts';
 import { type ApplicationName, ASKED } from './requests.ts';
 
-interface Call {
+interface RecordedCall {
   readonly client: EndPoint;
   readonly invoked: number;
   readonly request: Bytes;
-  /** Other requests under the same number. */
-  readonly others: Bytes[];
+  /** Different requests with the same sequence number. */
+  readonly conflicting: Bytes[];
   /** Whether one of them was sent as a read. */
   isRead: boolean;
   readonly answers: { readonly completed: number; readonly reply: Bytes }[];
 }
 
-/** What calls of each application mean. */
+/** The sequential model of each application. */
 export const CALL_MODELS: Readonly<Record<ApplicationName, () => CallModel>> = {
   counter: () => counterCalls,
   kv: () => new KeyValueCalls(),
@@ -51,8 +50,8 @@ const UNKNOWN = { completed: undefined, reply: undefined };
 export class RslHistoryRecorder extends HistoryRecorder {
   readonly #application: ApplicationName;
   readonly #read: Wire['read'];
-  readonly #calls = new Map<EndPoint, Map<number, Call>>();
-  /** Clients whose packets tell nothing of the application: programs, and administrators. */
+  readonly #calls = new Map<EndPoint, Map<number, RecordedCall>>();
+  /** Clients whose packets are not recorded: programs, which report their own calls, and administrators. */
   readonly #ignored: ReadonlySet<EndPoint>;
 
   constructor(
@@ -79,11 +78,12 @@ export class RslHistoryRecorder extends HistoryRecorder {
     const call = calls.get(seqno);
     if (call !== undefined) {
       call.isRead ||= isRead;
-      if (call.request !== request && !call.others.includes(request)) call.others.push(request);
+      if (call.request !== request && !call.conflicting.includes(request))
+        call.conflicting.push(request);
       return;
     }
     const invoked = this.reported.moment();
-    calls.set(seqno, { client: src, invoked, request, others: [], isRead, answers: [] });
+    calls.set(seqno, { client: src, invoked, request, conflicting: [], isRead, answers: [] });
   }
 
   answered({ src, dst, msg: bytes }: Packet<Uint8Array>): void {
@@ -91,30 +91,30 @@ export class RslHistoryRecorder extends HistoryRecorder {
     const msg = this.#read(bytes);
     if (msg.type !== 'reply') return;
     const { seqno, reply } = msg;
-    if (typeof reply === 'number') return; // Only the reply's length, which is no answer.
+    if (typeof reply === 'number') return; // Only the reply's length, without its content.
     const call = this.#calls.get(dst)?.get(seqno);
-    const place = { host: src, step: this.reported.now, action: `answers ${dst}#${seqno}` };
+    const location = { host: src, step: this.reported.now, action: `answers ${dst}#${seqno}` };
     if (call === undefined) {
-      throw new HistoryViolation(place, { failed: 'every reply answers a request' }, []);
+      throw new HistoryViolation(location, { failed: 'every reply answers a request' }, []);
     }
     if (call.answers.some((answer) => answer.reply === reply)) return;
     if (call.answers.length > 0 && !call.isRead) {
-      throw new HistoryViolation(place, { failed: 'a request has one answer' }, []);
+      throw new HistoryViolation(location, { failed: 'a request has one answer' }, []);
     }
     call.answers.push({ completed: this.reported.moment(), reply });
   }
 
   protected createModel(): CallModel {
-    // Here clients make the ticks, so time passes as they say.
+    // Clients send the ticks here, so they control the store's time.
     return this.#application === 'store' ? new StoreCalls(0) : CALL_MODELS[this.#application]();
   }
 
   protected addTo(history: History): void {
     for (const calls of this.#calls.values()) {
-      for (const { client, invoked, request, others, answers } of calls.values()) {
-        const known = others.length === 0 && answers.length > 0 ? answers : [UNKNOWN];
-        for (const { completed, reply } of known) {
-          for (const each of [request, ...others]) {
+      for (const { client, invoked, request, conflicting, answers } of calls.values()) {
+        const outcomes = conflicting.length === 0 && answers.length > 0 ? answers : [UNKNOWN];
+        for (const { completed, reply } of outcomes) {
+          for (const each of [request, ...conflicting]) {
             history.add({ client, invoked, request: each, completed, reply });
           }
         }
