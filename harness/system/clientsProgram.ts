@@ -9,7 +9,12 @@ import { FirstConnections } from '../../impl/client/firstConnections.ts';
 import type { ClientNetwork } from '../../impl/client/network.ts';
 import { ServerLinks } from '../../impl/client/serverLinks.ts';
 import { showCount } from '../../impl/commandLine/counts.ts';
-import { flag, parseKeyValues, wholeNumber, wordsFirst } from '../../impl/commandLine/keyValue.ts';
+import {
+  flag,
+  parseKeyValues,
+  positionalsFirst,
+  wholeNumber,
+} from '../../impl/commandLine/keyValue.ts';
 import { seconds } from '../../impl/commandLine/quantity.ts';
 import { typedPath } from '../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
@@ -44,7 +49,11 @@ export async function runClients(
   args: readonly string[],
   { stdout, signal }: Surroundings,
 ): Promise<0 | 1> {
-  const [serviceFile = '', ...options] = wordsFirst(args, ['service file'], Object.keys(OPTIONS));
+  const [serviceFile = '', ...options] = positionalsFirst(
+    args,
+    ['service file'],
+    Object.keys(OPTIONS),
+  );
   const given = parseKeyValues(options, OPTIONS);
   const { clients = asking.count, duration = 10, rate, seed = 1 } = given;
   const { history, overwrite = false } = given;
@@ -119,7 +128,7 @@ export class ServerClient implements AskingClient {
   ): Promise<ServerClient> {
     const me = await transientIdentity(service);
     const first = new FirstConnections(systemTimers);
-    const note = (): void => first.noteChange();
+    const note = (): void => first.notifyChange();
     const client = new ServerClient((received) => {
       const listener = {
         connected: note,

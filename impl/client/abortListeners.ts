@@ -1,8 +1,8 @@
 /**
  * # Requests that a signal can abort
  *
- * Many requests may be given the same signal. Each signal gets one listener, however many wait for
- * it, because Node warns of a leak where there are more than ten.
+ * Many requests may share a signal. Each signal gets only one listener, because Node warns of a leak when there are
+ * more than ten.
  */
 
 export interface Abortable {
@@ -12,7 +12,7 @@ export interface Abortable {
 export class AbortListeners {
   readonly #waiting = new Map<AbortSignal, Set<Abortable>>();
 
-  /** It is aborted when the signal is, which must not be aborted yet. */
+  /** Aborts `abortable` when `signal` fires. The signal must not be aborted yet. */
   add(signal: AbortSignal, abortable: Abortable): void {
     const waiting = this.#waiting.get(signal);
     if (waiting !== undefined) {

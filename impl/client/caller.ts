@@ -1,6 +1,4 @@
-/**
- * # What the callers of clients give, and how they learn of the result
- */
+/** # Options and argument checks shared by all clients */
 import { UsageError } from '../commandLine/usageError.ts';
 import type { Timers } from '../framework/timers.ts';
 import type { Credentials } from '../identity/certificate.ts';
@@ -8,23 +6,20 @@ import type { ServiceIdentity } from '../identity/identity.ts';
 import type { RequestError } from './errors.ts';
 
 export interface ClientOptions {
-  /**
-   * How long to wait for a reply, unless a request says otherwise, in milliseconds: 30,000. With
-   * `Infinity` it waits for ever, as the original does.
-   */
+  /** Default request timeout, in milliseconds: 30,000. `Infinity` waits indefinitely, as the original does. */
   readonly timeout?: number | undefined;
-  /** After how long without any answer every server is asked again, in milliseconds: 1000. */
+  /** Time without any reply after which requests are resent to every server, in milliseconds. Default: 1000. */
   readonly retry?: number | undefined;
 }
 
 export interface ConnectionOptions {
-  /** How long to try to reach the first server, in milliseconds: 10,000. */
+  /** Timeout for reaching the first server, in milliseconds. Default: 10,000. */
   readonly connectTimeout?: number | undefined;
-  /** Gives up connecting. */
+  /** Aborts the connection attempt. */
   readonly signal?: AbortSignal | undefined;
-  /** Credentials that no client has ever used; unless given, fresh ones are made. */
+  /** Credentials that no client has ever used. By default, new ones are generated. */
   readonly identity?: Credentials | undefined;
-  /** Receives a line for each server that is not reached or whose connection breaks. */
+  /** Receives a line for each server that is unreachable or whose connection breaks. */
   readonly log?: ((line: string) => void) | undefined;
   readonly timers?: Timers | undefined;
 }
@@ -43,15 +38,15 @@ export interface Settlement {
 }
 
 export interface AdministratorOptions {
-  /** The administrator's own key, where the service has administrators. */
+  /** The administrator's key, if the service has administrators. */
   readonly key?: Credentials | undefined;
-  /** How long to try to reach the first server, and to wait for an answer, in milliseconds: 10,000. */
+  /** Timeout for reaching the first server, and for each reply, in milliseconds. Default: 10,000. */
   readonly timeout?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly log?: ((line: string) => void) | undefined;
 }
 
-/** Throws a {@link UsageError} unless the key is that of an administrator of the service. */
+/** Throws a {@link UsageError} unless the key belongs to an administrator of the service. */
 export function requireAdministrator(
   { administrators, friendlyName }: ServiceIdentity,
   key: Credentials,
@@ -67,17 +62,19 @@ export function requireAdministrator(
   );
 }
 
-/** Throws a TypeError unless it is a Uint8Array; `what` begins the message, such as "A value". */
-export function requireBytes(what: string, given: unknown): asserts given is Uint8Array {
-  // Not by `instanceof` alone: test runners and other realms have classes of their own.
-  if (given instanceof Uint8Array || describeKind(given) === 'Uint8Array') return;
-  const advice = typeof given === 'string' ? '; for a text, give Buffer.from(text)' : '';
-  throw new TypeError(`${what} must be bytes in a Uint8Array, not ${describeKind(given)}${advice}`);
+/** Throws a TypeError unless `value` is a Uint8Array. `subject` starts the message, such as "A value". */
+export function requireBytes(subject: string, value: unknown): asserts value is Uint8Array {
+  // `instanceof` is not enough: test runners and other realms have their own Uint8Array class.
+  if (value instanceof Uint8Array || describeKind(value) === 'Uint8Array') return;
+  const advice = typeof value === 'string' ? '; for a text, give Buffer.from(text)' : '';
+  throw new TypeError(
+    `${subject} must be bytes in a Uint8Array, not ${describeKind(value)}${advice}`,
+  );
 }
 
-/** What something is, for a message that must not repeat it: it may be long, or a secret. */
-export function describeKind(given: unknown): string {
-  if (given === null || given === undefined) return `${given}`;
-  if (typeof given !== 'object') return `a ${typeof given}`;
-  return Object.prototype.toString.call(given).slice('[object '.length, -1);
+/** Names a value's type for an error message. The value itself may be long or secret. */
+export function describeKind(value: unknown): string {
+  if (value === null || value === undefined) return `${value}`;
+  if (typeof value !== 'object') return `a ${typeof value}`;
+  return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }

@@ -1,15 +1,14 @@
 /**
- * # What can go wrong for a client
+ * # Client errors
  *
- * Each kind of failure has a class of its own. What matters most about a request that failed is its
- * *fate*: one that was never sent has not been executed and never will be, nor has one of which the
- * service itself said so; the fate of any other that was sent is unknown: it may have been executed, and
- * if not, it still may be.
+ * Each kind of failure has its own class. A failed request also has a *fate*, which determines whether it is safe to
+ * retry. If it was never sent, or the service reported it as not executed, it has not been executed and never will be.
+ * Otherwise its fate is unknown: it may have been executed, or may be executed later.
  */
 
 export type Fate = 'never sent' | 'not executed' | 'unknown';
 
-/** A request that brought no reply. */
+/** Base class of errors for requests that got no reply. */
 export abstract class RequestError extends Error {
   readonly fate: Fate;
 
@@ -21,37 +20,40 @@ export abstract class RequestError extends Error {
 
 const fateOf = (sent: boolean): Fate => (sent ? 'unknown' : 'never sent');
 
-const told = (sent: boolean): string =>
-  sent ? 'it may have been executed, or still be' : 'it was not sent, and will not be executed';
+const describeFate = (sent: boolean): string =>
+  sent ? 'it may have been executed, or may be later' : 'it was not sent, and will not be executed';
 
-/** No reply came in time. */
+/** No reply arrived before the timeout. */
 export class RequestTimeoutError extends RequestError {
   override readonly name = 'RequestTimeoutError';
-  /** For how long it was waited, in milliseconds. */
+  /** How long the client waited, in milliseconds. */
   readonly afterMs: number;
-  /** The servers that were asked, as people read them. */
+  /** Display names of the servers that the request was sent to. */
   readonly asked: readonly string[];
 
-  /** `unreachable` are the servers without a connection now, each with the reason. */
-  constructor(afterMs: number, asked: readonly string[], unreachable: readonly string[]) {
-    const whom = asked.length > 0 ? `from ${asked.join(', ')}` : 'because no server could be asked';
+  /** `unreachable` lists the currently disconnected servers, each with the reason. */
+  constructor(afterMs: number, contacted: readonly string[], unreachable: readonly string[]) {
+    const source =
+      contacted.length > 0
+        ? `from ${contacted.join(', ')}`
+        : 'because no server could be contacted';
     const missing = unreachable.length > 0 ? ` (no connection with ${unreachable.join(', ')})` : '';
     super(
-      `No reply within ${afterMs} ms ${whom}${missing}: ${told(asked.length > 0)}`,
-      fateOf(asked.length > 0),
+      `No reply within ${afterMs} ms ${source}${missing}: ${describeFate(contacted.length > 0)}`,
+      fateOf(contacted.length > 0),
     );
     this.afterMs = afterMs;
-    this.asked = asked;
+    this.asked = contacted;
   }
 }
 
 /** The caller's signal was aborted; its reason is the cause. */
 export class RequestAbortedError extends RequestError {
-  // As everything that is aborted by a signal is called.
+  // The conventional name for errors caused by an AbortSignal.
   override readonly name = 'AbortError';
 
   constructor(sent: boolean, reason: unknown) {
-    super(`The request was aborted: ${told(sent)}`, fateOf(sent), { cause: reason });
+    super(`The request was aborted: ${describeFate(sent)}`, fateOf(sent), { cause: reason });
   }
 }
 
@@ -60,54 +62,60 @@ export class ClientClosedError extends RequestError {
   override readonly name = 'ClientClosedError';
 
   constructor(sent: boolean) {
-    super(`The client is closed: ${told(sent)}`, fateOf(sent));
+    super(`The client is closed: ${describeFate(sent)}`, fateOf(sent));
   }
 }
 
 /**
- * A later request of the same client has been answered, and servers keep only the latest reply:
- * this one's is lost, or it never took effect. Only clients with several requests in flight meet this,
- * and only when servers fail.
+ * A later request of the same client has been answered, and servers cache only the latest reply. Either this request's
+ * reply was lost, or it never took effect. Occurs only with several requests in flight, and only when servers fail.
  */
 export class FateUnknownError extends RequestError {
   override readonly name = 'FateUnknownError';
 
   constructor() {
-    super(`A later request was answered, and this one never will be: ${told(true)}`, 'unknown');
+    super(
+      `A later request was answered, and this one never will be: ${describeFate(true)}`,
+      'unknown',
+    );
   }
 }
 
 /**
- * The request was executed, and there is no reply to be had: it is too long to be sent, or was lost
- * on its way and servers had no room to keep it. Its fate is `unknown`, like that of all requests
- * that may have had an effect, so a program that repeats only what was not executed does right.
+ * The request was executed, but its reply is unavailable: it is too long to send, or it was lost in transit and did not
+ * fit in the servers' cache. The fate is `unknown`, as for every request that may have had an effect, so a program that
+ * retries only unexecuted requests stays correct.
  */
 export class ReplyUnavailableError extends RequestError {
   override readonly name = 'ReplyUnavailableError';
-  /** How many bytes the reply has. */
+  /** Length of the reply, in bytes. */
   readonly length: number;
 
-  constructor(length: number, longest: number) {
-    const why = length > longest ? `only ${longest} can be sent` : 'servers no longer keep it';
-    super(`The request was executed, but its reply of ${length} bytes is lost: ${why}`, 'unknown');
+  constructor(length: number, maxLength: number) {
+    const reason =
+      length > maxLength ? `only ${maxLength} can be sent` : 'servers no longer keep it';
+    super(
+      `The request was executed, but its reply of ${length} bytes is lost: ${reason}`,
+      'unknown',
+    );
     this.length = length;
   }
 }
 
-/** Servers of an earlier release do not know this request. */
+/** Some servers run an earlier release that does not support this request. */
 export class ServersOutdatedError extends RequestError {
   override readonly name = 'ServersOutdatedError';
-  /** These servers, as people read them. */
+  /** Display names of the outdated servers. */
   readonly servers: readonly string[];
 
-  /** `sent` is `refused` if the service has answered so. */
+  /** `sent` is `'refused'` if the service itself rejected the request. */
   constructor(sent: boolean | 'refused', servers: readonly string[]) {
     const names = servers.join(', ');
     super(
       sent === 'refused'
         ? 'The request is new, and was not executed. The service takes it once all its servers have run together with a '
             + `release that knows it${names && `; start, upgrade or replace ${names}`}`
-        : `The request is new, and ${names} must be upgraded first: ${told(sent)}`,
+        : `The request is new, and ${names} must be upgraded first: ${describeFate(sent)}`,
       sent === 'refused' ? 'not executed' : fateOf(sent),
     );
     this.servers = servers;
@@ -118,34 +126,34 @@ export class ServersOutdatedError extends RequestError {
 export class RequestTooLongError extends RequestError {
   override readonly name = 'RequestTooLongError';
 
-  constructor(length: number, longest: number) {
-    super(`A request of ${length} bytes is longer than the ${longest} allowed`, 'never sent');
+  constructor(length: number, maxLength: number) {
+    super(`A request of ${length} bytes is longer than the ${maxLength} allowed`, 'never sent');
   }
 }
 
-/** Servers refuse the client, because they are full for instance, and no other can be asked. */
+/** Servers reject the client, for example because they are full, and no other server is available. */
 export class ClientRefusedError extends RequestError {
   override readonly name = 'ClientRefusedError';
-  /** Each server with the reason, as people read them. */
+  /** Each server's display name, with the reason. */
   readonly servers: readonly string[];
 
   constructor(servers: readonly string[], fate: Fate = 'never sent') {
-    const end = fate === 'never sent' ? 'was not sent' : 'was not executed';
-    super(`This client is refused, and the request ${end}: ${servers.join('; ')}`, fate);
+    const outcome = fate === 'never sent' ? 'was not sent' : 'was not executed';
+    super(`This client was rejected, and the request ${outcome}: ${servers.join('; ')}`, fate);
     this.servers = servers;
   }
 }
 
-/** Not one server of the service could be connected to, or none accepts the client. */
+/** No server of the service could be reached, or none accepts the client. */
 export class ServiceUnreachableError extends Error {
   override readonly name = 'ServiceUnreachableError';
-  /** Each server with the reason, as people read them. */
+  /** Each server's display name, with the reason. */
   readonly servers: readonly string[];
 
-  constructor(service: string, afterMs: number, servers: readonly string[], isRefused = false) {
+  constructor(service: string, afterMs: number, servers: readonly string[], isRejected = false) {
     const reasons = servers.join('; ');
     super(
-      isRefused
+      isRejected
         ? `No server of ${service} accepts this client: ${reasons}`
         : `No server of ${service} could be reached within ${afterMs} ms: ${reasons}; `
             + 'are the servers running, and is this their service file?',
@@ -154,21 +162,21 @@ export class ServiceUnreachableError extends Error {
   }
 }
 
-/** The store refused the request: a key or a value is too long, or the store is full. */
+/** The store rejected the request: a key or a value is too long, or the store is full. */
 export class RequestRefusedError extends Error {
   override readonly name = 'RequestRefusedError';
 }
 
-/** The service answered what such a service never answers; it may be another one. */
+/** The reply is not valid for this kind of service. The client may be connected to the wrong one. */
 export class UnexpectedReplyError extends Error {
   override readonly name = 'UnexpectedReplyError';
 }
 
-/** Nothing has moved for too long. */
+/** An operation has made no progress for too long. */
 export class StuckError extends Error {
   override readonly name = 'StuckError';
 
   constructor(afterMs: number, reason: string) {
-    super(`Nothing has moved for ${afterMs / 1000} s: ${reason}`);
+    super(`No progress for ${afterMs / 1000} s: ${reason}`);
   }
 }

@@ -1,22 +1,20 @@
-/**
- * # The first connections of a client
- */
+/** # Waiting for a client's first connections */
 import type { Timers } from '../framework/timers.ts';
 import { ServiceUnreachableError } from './errors.ts';
 import type { ClientNetwork } from './network.ts';
 
-/** For how long the first connection waits for those with the other servers, in milliseconds. */
-const COMPANY_MS = 250;
+/** How long to wait for the other servers once the first is connected. */
+const GRACE_PERIOD_MS = 250;
 
-/** The numbers of the servers that are members of the service. */
+/** Returns the indices of the servers that are members of the service. */
 export const membersOf = (network: ClientNetwork): readonly number[] =>
   [...network.names.keys()].filter((server) => network.isMember?.(server) !== false);
 
-/** The members that are not connected, each with the reason. */
-export const troublesOf = (network: ClientNetwork): readonly string[] =>
+/** Lists the disconnected members, each with the reason. */
+export const connectionErrors = (network: ClientNetwork): readonly string[] =>
   membersOf(network).flatMap((server) => {
-    const trouble = network.trouble(server);
-    return trouble === undefined ? [] : `${network.names[server]}: ${trouble}`;
+    const reason = network.trouble(server);
+    return reason === undefined ? [] : `${network.names[server]}: ${reason}`;
   });
 
 export class FirstConnections {
@@ -27,15 +25,14 @@ export class FirstConnections {
     this.#timers = timers;
   }
 
-  /** A server has been connected, or none will be. */
-  noteChange(): void {
+  /** Call when a server has connected, or when it is clear that none will. */
+  notifyChange(): void {
     this.#onChange();
   }
 
   /**
-   * Waits for the first connection with a server of this service, and a moment for the others. Throws a
-   * {@link ServiceUnreachableError} if there is none in time, or a server refuses the client and no other
-   * is left; and the signal's reason if that is aborted.
+   * Waits for the first connection to a server, then briefly for the others. Throws a {@link ServiceUnreachableError}
+   * on timeout, or if a server rejects the client and no other is available. Throws the signal's reason on abort.
    */
   async wait(
     service: string,
@@ -46,7 +43,12 @@ export class FirstConnections {
     const isConnected = await this.#wait(network, timeout, signal);
     signal?.throwIfAborted();
     if (isConnected) return;
-    throw new ServiceUnreachableError(service, timeout, troublesOf(network), network.isRefused);
+    throw new ServiceUnreachableError(
+      service,
+      timeout,
+      connectionErrors(network),
+      network.isRefused,
+    );
   }
 
   async #wait(
@@ -54,9 +56,9 @@ export class FirstConnections {
     timeout: number,
     signal: AbortSignal | undefined,
   ): Promise<boolean> {
-    const count = (): number => membersOf(network).length;
-    const missing = (): number => troublesOf(network).length;
-    const until = (enough: () => boolean, ms: number): Promise<void> =>
+    const memberCount = (): number => membersOf(network).length;
+    const disconnectedCount = (): number => connectionErrors(network).length;
+    const waitUntil = (condition: () => boolean, ms: number): Promise<void> =>
       new Promise((resolve) => {
         const done = (): void => {
           this.#onChange = () => {};
@@ -66,14 +68,17 @@ export class FirstConnections {
         };
         const cancel = this.#timers.after(ms, done);
         this.#onChange = () => {
-          if (enough()) done();
+          if (condition()) done();
         };
         signal?.addEventListener('abort', done);
         this.#onChange();
       });
-    await until(() => missing() < count() || network.isRefused === true, timeout);
-    if (missing() === count() || signal?.aborted) return false;
-    await until(() => missing() === 0, COMPANY_MS);
-    return missing() < count() && !signal?.aborted;
+    await waitUntil(
+      () => disconnectedCount() < memberCount() || network.isRefused === true,
+      timeout,
+    );
+    if (disconnectedCount() === memberCount() || signal?.aborted) return false;
+    await waitUntil(() => disconnectedCount() === 0, GRACE_PERIOD_MS);
+    return disconnectedCount() < memberCount() && !signal?.aborted;
   }
 }

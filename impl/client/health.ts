@@ -1,7 +1,7 @@
 /**
- * # How the servers of a service are doing
+ * # Health of a service's servers
  *
- * As each of them tells every client.
+ * Servers report their health to every client in their hello.
  */
 import { systemTimers } from '../framework/timers.ts';
 import type { Credentials } from '../identity/certificate.ts';
@@ -13,20 +13,20 @@ import { ServerLinks } from './serverLinks.ts';
 
 export interface ServerHealth {
   readonly server: ServerIdentity;
-  /** Why there is no connection with it; nothing if there is one. */
+  /** Why the server is disconnected, or `undefined` if it is connected. */
   readonly trouble: string | undefined;
-  /** What it tells: its release, and how it is doing. Nothing from servers of the original. */
+  /** The release and health from the server's hello. `undefined` for the original IronFleet's servers. */
   readonly told: Pick<Hello, 'version' | 'health' | 'refusal'> | undefined;
 }
 
-/** How often is looked whether all have answered, in milliseconds. */
-const LOOK_MS = 10;
+/** How often to check whether all servers have replied. */
+const POLL_INTERVAL_MS = 10;
 
-/** Stays connected with all servers, also with those that join meanwhile. */
+/** Stays connected to all servers, including any that join later. */
 export class HealthWatch {
   readonly #links: ServerLinks;
-  /** What each told the last time, by its number. */
-  readonly #told = new Map<number, Hello | undefined>();
+  /** The hello seen by the previous poll, by server index. */
+  readonly #lastHellos = new Map<number, Hello | undefined>();
 
   private constructor(service: ServiceIdentity, me: Credentials) {
     const ignore = () => {};
@@ -43,27 +43,27 @@ export class HealthWatch {
     return new HealthWatch(service, await transientIdentity(service));
   }
 
-  /** What all members tell now, as far as they do so in time, in milliseconds. */
-  async ask(timeout: number): Promise<readonly ServerHealth[]> {
+  /** Requests a new hello from every member, and waits up to `timeout` milliseconds for the replies. */
+  async poll(timeout: number): Promise<readonly ServerHealth[]> {
     const links = this.#links;
-    for (const server of this.#members) links.greet(server);
-    const isAwaited = (server: number): boolean => {
-      const trouble = links.trouble(server);
-      if (trouble !== undefined) return trouble === STILL_CONNECTING;
-      const greeting = links.greeting(server);
-      return greeting !== undefined && greeting === this.#told.get(server);
+    for (const server of this.#members) links.requestHello(server);
+    const isPending = (server: number): boolean => {
+      const connectionError = links.trouble(server);
+      if (connectionError !== undefined) return connectionError === STILL_CONNECTING;
+      const hello = links.greeting(server);
+      return hello !== undefined && hello === this.#lastHellos.get(server);
     };
-    const end = systemTimers.now() + timeout;
-    while (this.#members.some(isAwaited) && systemTimers.now() < end) {
-      await new Promise<void>((resolve) => void systemTimers.after(LOOK_MS, resolve));
+    const deadline = systemTimers.now() + timeout;
+    while (this.#members.some(isPending) && systemTimers.now() < deadline) {
+      await new Promise<void>((resolve) => void systemTimers.after(POLL_INTERVAL_MS, resolve));
     }
     return this.#members.map((server) => {
-      const told = links.greeting(server);
-      this.#told.set(server, told);
+      const hello = links.greeting(server);
+      this.#lastHellos.set(server, hello);
       return {
         server: links.servers[server] as ServerIdentity,
         trouble: links.trouble(server),
-        told,
+        told: hello,
       };
     });
   }

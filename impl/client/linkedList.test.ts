@@ -1,21 +1,21 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { type Entry, LinkedList } from './linkedList.ts';
+import { LinkedList, type ListNode } from './linkedList.ts';
 
-test('a linked list is a set in the order in which items were added', () => {
+test('a linked list behaves like an insertion-ordered set', () => {
   const events = fc.array(fc.option(fc.nat(50), { nil: undefined }), { maxLength: 100 });
   fc.assert(
-    fc.property(events, (all) => {
+    fc.property(events, (operations) => {
       const list = new LinkedList<number>();
       const set = new Set<number>();
-      const entries: Entry<number>[] = [];
-      for (const place of all) {
-        if (place === undefined) {
-          set.add(entries.length);
-          entries.push(list.add(entries.length));
+      const nodes: ListNode<number>[] = [];
+      for (const indexToDelete of operations) {
+        if (indexToDelete === undefined) {
+          set.add(nodes.length);
+          nodes.push(list.add(nodes.length));
         } else {
-          set.delete(place);
-          list.delete(entries[place]);
+          set.delete(indexToDelete);
+          list.delete(nodes[indexToDelete]);
         }
         expect(list.items).toEqual([...set]);
         expect([list.length, list.first?.item]).toEqual([set.size, [...set][0]]);

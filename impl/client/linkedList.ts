@@ -1,65 +1,65 @@
 /**
- * # A list of which any item can be taken out
+ * # A doubly linked list
  *
- * It takes the place of a `Set` for what is under way. A `Set` whose members keep changing makes one table
- * after another, and each keeps alive what was in it until Node collects all garbage. That takes longer than
- * all else that becomes of a request. What is taken out of this list is linked to nothing any more.
+ * Used instead of a `Set` for requests in flight. A `Set` with high turnover keeps allocating new hash tables, and each
+ * old table keeps its contents alive until a full garbage collection. That costs more than all other processing of a
+ * request. A node removed from this list is unlinked immediately.
  */
 
-/** Where an item is in a list. */
-export class Entry<Item> {
+/** A handle to an item, used to delete it. */
+export class ListNode<Item> {
   readonly item: Item;
   isListed = true;
-  before: Entry<Item> | undefined;
-  after: Entry<Item> | undefined;
+  before: ListNode<Item> | undefined;
+  after: ListNode<Item> | undefined;
 
-  constructor(item: Item, before: Entry<Item> | undefined) {
+  constructor(item: Item, previous: ListNode<Item> | undefined) {
     this.item = item;
-    this.before = before;
+    this.before = previous;
   }
 }
 
 export class LinkedList<Item> {
-  #first: Entry<Item> | undefined;
-  #last: Entry<Item> | undefined;
+  #first: ListNode<Item> | undefined;
+  #last: ListNode<Item> | undefined;
   #length = 0;
 
   get length(): number {
     return this.#length;
   }
 
-  get first(): Entry<Item> | undefined {
+  get first(): ListNode<Item> | undefined {
     return this.#first;
   }
 
-  /** All items, the first first; a copy. */
+  /** A copy of the items, in insertion order. */
   get items(): readonly Item[] {
     const items: Item[] = [];
-    for (let entry = this.#first; entry !== undefined; entry = entry.after) items.push(entry.item);
+    for (let node = this.#first; node !== undefined; node = node.after) items.push(node.item);
     return items;
   }
 
-  /** Puts an item at the end. */
-  add(item: Item): Entry<Item> {
-    const entry = new Entry(item, this.#last);
-    if (this.#last === undefined) this.#first = entry;
-    else this.#last.after = entry;
-    this.#last = entry;
+  /** Appends an item. */
+  add(item: Item): ListNode<Item> {
+    const node = new ListNode(item, this.#last);
+    if (this.#last === undefined) this.#first = node;
+    else this.#last.after = node;
+    this.#last = node;
     this.#length++;
-    return entry;
+    return node;
   }
 
-  /** Does nothing if there is no such entry any more. */
-  delete(entry: Entry<Item> | undefined): void {
-    if (!entry?.isListed) return;
-    const { before, after } = entry;
-    if (before === undefined) this.#first = after;
-    else before.after = after;
-    if (after === undefined) this.#last = before;
-    else after.before = before;
-    entry.isListed = false;
-    entry.before = undefined;
-    entry.after = undefined;
+  /** Has no effect if the node was already deleted. */
+  delete(node: ListNode<Item> | undefined): void {
+    if (!node?.isListed) return;
+    const { before: previous, after: next } = node;
+    if (previous === undefined) this.#first = next;
+    else previous.after = next;
+    if (next === undefined) this.#last = previous;
+    else next.before = previous;
+    node.isListed = false;
+    node.before = undefined;
+    node.after = undefined;
     this.#length--;
   }
 

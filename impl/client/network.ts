@@ -1,68 +1,66 @@
 /**
- * # What a client needs of the network
+ * # The network interface of clients
  *
- * A connection with each server, as far as it can be had. Servers are numbered from 0, as in the
- * service file. Over one connection messages arrive in the order in which they were sent, or not
- * at all; a broken one is replaced, and the client is told.
+ * A client has one connection to each reachable server. Servers are numbered from 0, as in the service file. On one
+ * connection, messages arrive in order or not at all. A broken connection is replaced, and the client is notified.
  *
- * Where the members of a service can change, new servers get the next numbers, and a server that is
- * a member no more keeps its own.
+ * When the membership changes, new servers get the next indices, and removed servers keep theirs.
  *
- * Over sockets these are {@link ServerLinks}; tests have their own.
+ * {@link ServerLinks} implements this over sockets. Tests use fakes.
  */
 import type { Hello } from '../network/hello.ts';
 import type { Movement } from '../network/socketWriter.ts';
 
-export interface Network {
+export interface ServerConnections {
   /**
-   * Takes a message for a server that is connected. Says whether there is room for more; if not,
-   * {@link NetworkListener.drained} says when there is.
+   * Queues a message for a connected server. Returns false if the send buffer is now full;
+   * {@link NetworkListener.drained} then signals when to resume.
    */
   send(server: number, message: Uint8Array): boolean;
-  /** The connection with this server seems stuck: try another in its place. */
+  /** Tries to replace a connection that appears to have stalled. */
   renew(server: number): void;
-  /** How the bytes of long messages move on the connection with this server, if that is known. */
+  /** Transfer progress of long messages on the connection to this server, if known. */
   movement?(server: number): Movement | undefined;
 }
 
-/** Called after what has happened, and never from within {@link Network}. */
+/** Network event callbacks. Never called from within a method of {@link ServerConnections}. */
 export interface NetworkListener {
-  /** There is a fresh connection with this server, and nothing on it. */
+  /** A new connection to this server is open, with no messages in flight. */
   connected(server: number): void;
-  /** The connection is gone, and with it whatever was in flight on it. */
+  /** The connection has closed. Messages in flight on it are lost. */
   disconnected(server: number): void;
   drained(server: number): void;
   received(server: number, message: Uint8Array): void;
-  /** {@link ClientNetwork.greeting} has news of this server; before it is connected, if it will be. */
+  /** The server sent a new hello; see {@link ClientNetwork.greeting}. Precedes `connected`, if that follows. */
   greeted?(server: number): void;
-  /** {@link ClientNetwork.isRefused}, from now on or still. */
+  /** {@link ClientNetwork.isRefused} is true. May be called repeatedly. */
   refused?(): void;
   /**
-   * Other servers are members than before: see {@link ClientNetwork.names} and
-   * {@link ClientNetwork.isMember}. Without this function, the members stay those of the service file.
+   * The membership has changed: see {@link ClientNetwork.names} and {@link ClientNetwork.isMember}. Without this
+   * callback, the client keeps the membership of its service file.
    */
   membersChanged?(): void;
 }
 
 /** A network that can be closed, and whose servers have names. */
-export interface ClientNetwork extends Network {
-  /** Each server as people read it. There may be more of them later. */
+export interface ClientNetwork extends ServerConnections {
+  /** Display names of the servers. The list may grow. */
   readonly names: readonly string[];
   /** Whether the server is a member of the service; without this function, all are. */
   isMember?(server: number): boolean;
-  /** Why there is no connection with a server; nothing if there is one. */
+  /** Returns why a server is disconnected, or `undefined` if it is connected. */
   trouble(server: number): string | undefined;
   /**
-   * What a server told when it was connected last: the longest request that it takes, its
-   * parameters, or why it refuses this client, which is then its {@link trouble}, too. Nothing
-   * before it has told, which servers of the original and earlier ones of this project never do.
+   * Returns the server's latest hello: its maximum request length, its parameters, or its reason for rejecting this
+   * client, which is then also the connection error. `undefined` until a hello arrives. The original's servers and
+   * early releases of this project send none.
    */
   greeting?(server: number): Hello | undefined;
   /**
-   * Whether a server refuses this client, and no other is left: none is connected, and an attempt to
-   * connect to each has failed.
+   * True if a server rejects this client and no other is available: none is connected, and a connection attempt to each
+   * has failed.
    */
   readonly isRefused?: boolean;
-  /** Ends all connections; the client is told nothing more. */
+  /** Closes all connections. The listener receives no further events. */
   close(): void;
 }

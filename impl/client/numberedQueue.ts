@@ -1,11 +1,11 @@
 /**
  * # A queue whose items have consecutive numbers
  *
- * It is a ring of places that are used again and again, and cleared when their items are taken: so it leaves
- * no garbage, unlike a `Map`; see `linkedList.ts`.
+ * A ring buffer. Slots are reused, and cleared when their items are removed, so unlike a `Map` it produces no garbage;
+ * see `linkedList.ts`.
  */
 export class NumberedQueue<Item> {
-  #places: (Item | undefined)[] = Array.from({ length: 16 });
+  #slots: (Item | undefined)[] = Array.from({ length: 16 });
   #first: number;
   #next: number;
 
@@ -24,47 +24,47 @@ export class NumberedQueue<Item> {
     return this.#first;
   }
 
-  /** The number that is given next. */
+  /** The number that the next pushed item will get. */
   get next(): number {
     return this.#next;
   }
 
   at(number: number): Item | undefined {
     return number >= this.#first && number < this.#next
-      ? this.#places[this.#placeOf(number)]
+      ? this.#slots[this.#slotOf(number)]
       : undefined;
   }
 
   push(item: Item): void {
-    if (this.length === this.#places.length) this.#grow();
-    this.#places[this.#placeOf(this.#next++)] = item;
+    if (this.length === this.#slots.length) this.#grow();
+    this.#slots[this.#slotOf(this.#next++)] = item;
   }
 
   shift(): Item | undefined {
     if (this.length === 0) return undefined;
-    const place = this.#placeOf(this.#first++);
-    const item = this.#places[place];
-    this.#places[place] = undefined;
+    const slot = this.#slotOf(this.#first++);
+    const item = this.#slots[slot];
+    this.#slots[slot] = undefined;
     return item;
   }
 
-  /** Puts another item in the place of the one with this number. */
+  /** Replaces the item with this number. */
   replace(number: number, item: Item): void {
-    this.#places[this.#placeOf(number)] = item;
+    this.#slots[this.#slotOf(number)] = item;
   }
 
   *[Symbol.iterator](): Generator<Item> {
     for (let number = this.#first; number < this.#next; number++) yield this.at(number) as Item;
   }
 
-  /** There are 2ⁿ places, so the last bits of a number tell its place. */
-  #placeOf(number: number): number {
-    return number & (this.#places.length - 1);
+  /** The capacity is a power of two, so the low bits of a number select its slot. */
+  #slotOf(number: number): number {
+    return number & (this.#slots.length - 1);
   }
 
   #grow(): void {
     const items = [...this];
-    this.#places = Array.from({ length: 2 * this.#places.length });
+    this.#slots = Array.from({ length: 2 * this.#slots.length });
     for (const [index, item] of items.entries()) this.replace(this.#first + index, item);
   }
 }

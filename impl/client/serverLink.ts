@@ -1,14 +1,14 @@
 /**
- * # The connection with one server
+ * # A client's connection to one server
  *
- * It is dialled again whenever it breaks, with a pause between attempts that grows. Nothing outlives
- * its connection: what was in flight on a broken one is lost, and the client is told that it broke.
+ * The link redials with exponential back-off whenever the connection breaks. Messages in flight on a broken connection
+ * are lost, and the client is notified.
  *
- * A server of this project greets first. The client is told of the connection once the greeting has
- * come, because it says whether the server accepts the client, and how long its requests may be. An
- * earlier server or one of the original sends none, so the wait is short.
+ * This project's servers send a hello first. The connection is reported to the client only after that, because the
+ * hello states whether the client is accepted and how long its requests may be. Early releases and the original send no
+ * hello, so the timeout is short.
  *
- * What is sent while a program runs on goes out in one write at the end of it.
+ * Messages sent in one synchronous run of the program are coalesced into a single write.
  */
 import type { Socket } from 'node:net';
 import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
@@ -32,48 +32,49 @@ import type { NetworkListener } from './network.ts';
 /** The longest message that a server may send, in bytes: a reply of 128 MiB with its header. */
 export const MAX_MESSAGE = 24 + 0x800_0000;
 
-/** A connection that has this many bytes still to send is full. */
-const ROOM = 1024 * 1024;
+/** `send` signals backpressure once this many bytes are unsent. */
+const HIGH_WATER_MARK = 1024 * 1024;
 
-/** A connection that lasted this long was a good one, in milliseconds. */
-const GOOD_MS = 5000;
+/** A connection that lasts this long resets the back-off. */
+const STABLE_CONNECTION_MS = 5000;
 
-/** The longest pause before a server is dialled again that has refused the client, in milliseconds. */
-const REFUSED_MS = 5000;
+/** Maximum delay before redialling a server that has rejected the client. */
+const MAX_REJECTED_REDIAL_MS = 5000;
 
 /**
- * How long a greeting is waited for, in milliseconds; or as long as the handshake took, for that is
- * longer than a message and its answer take.
+ * Minimum wait for a hello. If the handshake took longer, its duration is used instead, since it exceeds one round
+ * trip.
  */
-const GREETING_MS = 250;
+const HELLO_TIMEOUT_MS = 250;
 
-/** How long the length of a message is, in bytes. */
+/** Size of a message's length prefix. */
 const LENGTH_BYTES = 8;
 
 /**
- * A server of the original writes the length of a message by itself. Its system keeps the rest until ours has
- * acknowledged that: after 40 ms, or together with anything that is sent. Such a server ignores greetings.
+ * The original's servers write the length prefix separately. Their kernel holds back the rest until ours acknowledges
+ * it, which happens after 40 ms or with any outgoing data. They ignore hellos, so an empty one serves to trigger the
+ * ACK.
  */
-const DRAWING = encodeHello({});
+const ACK_TRIGGER = encodeHello({});
 
-/** The trouble before the first attempt has ended. */
+/** The connection error reported until the first attempt completes. */
 export const STILL_CONNECTING = 'still connecting';
 
-/** What all links of a client share. */
+/** State and callbacks shared by all links of a client. */
 export interface LinkContext {
   readonly handshake: Handshake;
   readonly timers: Timers;
   readonly listener: NetworkListener;
   readonly log: RateLimitedLog;
-  /** What the client tells. */
+  /** The client's hello. */
   readonly greeting: Hello;
   /** An attempt to connect has failed. */
   failed(): void;
-  /** Whether a server with another key may tell of a service file, too. */
+  /** Whether to accept a service file from a server with an unexpected key. */
   readonly hearsStrangers: boolean;
   /** Whether the service is known to have no servers of the original. */
   readonly survivesBrokenHandshakes: () => boolean;
-  /** A server told of a service file, which may be newer. */
+  /** Called with a service file that a server sent, which may be newer than the client's. */
   readonly told: (members: string) => void;
 }
 
@@ -81,35 +82,34 @@ interface Connection {
   readonly socket: Socket;
   readonly writer: SocketWriter;
   readonly openedAt: number;
-  /** Whether the client knows of it. */
+  /** True once the connection has been reported to the client. */
   isReady: boolean;
   /** Whether the server has sent anything. */
   isHeard: boolean;
-  /** When a piece of a message came last that was not whole by then. */
+  /** When bytes of a still incomplete message last arrived. */
   receivedAt: number;
 }
 
 export class ServerLink implements OpeningListener {
   readonly hearsStrangers: boolean;
-  /** What the server told when it was connected last. */
+  /** The server's latest hello. */
   greeting: Hello | undefined;
   /** Whether an attempt to connect has failed since the server was last connected. */
   hasFailed = false;
   readonly #server: ServerIdentity;
   readonly #index: number;
   readonly #context: LinkContext;
-  #trouble = STILL_CONNECTING;
+  #lastError = STILL_CONNECTING;
   #connection: Connection | undefined;
   #outbox: Uint8Array[] = [];
   #outboxBytes = 0;
   #opening: Pick<Opening, 'fail'> | undefined;
   #dialledAt = 0;
   #cancelRedial: (() => void) | undefined;
-  /** Whether the server sent no greeting in time. */
-  #isSilent = false;
-  #cancelWait = (): void => {};
-  /** Failed attempts since the last good connection. */
-  #fruitless = 0;
+  #helloTimedOut = false;
+  #cancelHelloTimeout = (): void => {};
+  /** Counted since the last stable connection. */
+  #failedAttempts = 0;
   #closed = false;
   #isRetired = false;
 
@@ -126,7 +126,7 @@ export class ServerLink implements OpeningListener {
   }
 
   get trouble(): string | undefined {
-    return this.#connection?.isReady ? undefined : this.#trouble;
+    return this.#connection?.isReady ? undefined : this.#lastError;
   }
 
   get movement(): Movement | undefined {
@@ -138,20 +138,20 @@ export class ServerLink implements OpeningListener {
 
   send(message: Uint8Array): boolean {
     const connection = this.#connection;
-    if (!connection?.isReady) return true; // It breaks this moment, and that will be told.
+    if (!connection?.isReady) return true; // The connection is breaking; the client will be notified.
     if (this.#outbox.length === 0) queueMicrotask(() => this.#flush());
     this.#outbox.push(message);
     this.#outboxBytes += message.length;
-    return this.#outboxBytes + connection.writer.backlog < ROOM;
+    return this.#outboxBytes + connection.writer.backlog < HIGH_WATER_MARK;
   }
 
-  /** The server is a member no more: it is not dialled again. A connection that there is stays. */
+  /** Stops redialling a server that is no longer a member. An existing connection stays open. */
   retire(): void {
     this.#isRetired = true;
     this.#cancelRedial?.();
   }
 
-  /** Asks a connected server to greet again; says whether it is connected. */
+  /** Requests a new hello from the server. Returns false if it is not connected. */
   greet(): boolean {
     const connection = this.#connection;
     if (!connection?.isReady) return false;
@@ -159,7 +159,7 @@ export class ServerLink implements OpeningListener {
     return true;
   }
 
-  /** Tries to connect now, unless an attempt is under way. A connection that there is stays. */
+  /** Dials now, unless an attempt is in progress. An existing connection stays open. */
   dial(): void {
     if (this.#closed || this.#isRetired || this.#opening !== undefined) return;
     this.#cancelRedial?.();
@@ -169,9 +169,11 @@ export class ServerLink implements OpeningListener {
   }
 
   opened(opened: Opened): void {
-    const { listener, timers, told, greeting } = this.#context;
+    const { listener, timers, told: onServiceFile, greeting } = this.#context;
     if (opened.peer !== this.#server.endPoint) {
-      this.#opening = new Stranger(opened, timers, told, (failure) => this.failed(failure));
+      this.#opening = new UnexpectedServer(opened, timers, onServiceFile, (failure) =>
+        this.failed(failure),
+      );
       return;
     }
     this.#opening = undefined;
@@ -193,27 +195,28 @@ export class ServerLink implements OpeningListener {
     this.#connection = connection;
     reader.limit = MAX_MESSAGE;
     connection.writer.write(encodeHello(greeting));
-    const greetings = new GreetingReader();
+    const helloReader = new GreetingReader();
     const receive = (): void => {
       for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
         if (this.#connection !== connection) return;
         if (isGreeting(frame)) {
-          this.#greeted(greetings.read(frame));
+          this.#onHello(helloReader.read(frame));
         } else {
-          this.#ready();
+          this.#markReady();
           listener.received(this.#index, frame);
         }
       }
       if (reader.failure !== undefined) socket.destroy(new Error(reader.failure));
       else if (reader.incomplete > 0) connection.receivedAt = timers.now();
-      if (reader.incomplete === LENGTH_BYTES && this.#isSilent) connection.writer.write(DRAWING);
+      if (reader.incomplete === LENGTH_BYTES && this.#helloTimedOut)
+        connection.writer.write(ACK_TRIGGER);
     };
-    let trouble = 'the server closed the connection';
+    let reason = 'the server closed the connection';
     socket.on('error', (error) => {
-      trouble = error.message;
+      reason = error.message;
     });
     socket.once('close', () => {
-      if (this.#connection === connection) this.#broken(trouble);
+      if (this.#connection === connection) this.#onConnectionLost(reason);
     });
     socket.on('drain', drained);
     socket.on('data', (chunk: Uint8Array) => {
@@ -222,112 +225,113 @@ export class ServerLink implements OpeningListener {
       reader.feed(chunk);
       receive();
     });
-    const wait = this.#isSilent ? 0 : Math.max(GREETING_MS, timers.now() - this.#dialledAt);
-    this.#cancelWait = timers.after(wait, () => {
-      this.#isSilent = true;
+    const timeoutMs = this.#helloTimedOut
+      ? 0
+      : Math.max(HELLO_TIMEOUT_MS, timers.now() - this.#dialledAt);
+    this.#cancelHelloTimeout = timers.after(timeoutMs, () => {
+      this.#helloTimedOut = true;
       this.greeting = undefined;
-      this.#ready();
+      this.#markReady();
     });
-    receive(); // What came together with the handshake.
+    receive(); // Frames may have arrived with the handshake.
   }
 
   failed({ reason, detail, address }: OpeningFailure): void {
     this.#opening = undefined;
     if (this.#closed) return;
-    this.#trouble = detail;
+    this.#lastError = detail;
     this.greeting = undefined;
-    const what = reason === 'unreachable' ? 'Cannot reach' : 'Refused';
-    // One line tells of a server that is away; it need not be repeated.
-    if (reason !== 'unreachable' || this.#fruitless === 0) {
-      this.#context.log.line(`${what} ${address}: ${detail}`);
+    const prefix = reason === 'unreachable' ? 'Cannot reach' : 'Refused';
+    // Log an unreachable server only once.
+    if (reason !== 'unreachable' || this.#failedAttempts === 0) {
+      this.#context.log.line(`${prefix} ${address}: ${detail}`);
     }
     if (this.#connection !== undefined) return;
     this.#dialLater();
-    this.#noteFailure();
+    this.#reportFailure();
   }
 
   close(): void {
     this.#closed = true;
     this.#cancelRedial?.();
-    this.#cancelWait();
+    this.#cancelHelloTimeout();
     this.#opening?.fail('brokenHandshake', 'the client is closed');
     this.#flush();
     const connection = this.#connection;
     this.#connection = undefined;
     if (connection === undefined) return;
-    const { socket, writer, isHeard } = connection;
-    // A server that has not sent anything may still be busy with the end of the handshake, and ends
-    // the connection when that is over.
-    if (isHeard) writer.end();
+    const { socket, writer, isHeard: hasReceived } = connection;
+    // A server that has sent nothing may still be finishing the handshake. It closes the connection when it is done.
+    if (hasReceived) writer.end();
     else writer.end(() => void socket.end());
-    // A server that does not take what was written must not keep the program from ending.
+    // A server that stops reading must not prevent the process from exiting.
     const cancel = this.#context.timers.after(DEFAULT_LIMITS.closingMs, () => socket.destroy());
     socket.once('close', cancel);
   }
 
-  #greeted(greeting: Hello | undefined): void {
-    if (greeting === undefined) return; // There is more of it to come.
-    const before = this.greeting?.refusal;
-    const { refusal } = greeting;
-    this.greeting = greeting;
-    this.#isSilent = false;
-    if (greeting.members !== undefined) this.#context.told(greeting.members);
-    if (refusal === undefined) {
+  #onHello(hello: Hello | undefined): void {
+    if (hello === undefined) return; // The hello is still incomplete.
+    const previousRejection = this.greeting?.refusal;
+    const { refusal: rejection } = hello;
+    this.greeting = hello;
+    this.#helloTimedOut = false;
+    if (hello.members !== undefined) this.#context.told(hello.members);
+    if (rejection === undefined) {
       this.#context.listener.greeted?.(this.#index);
-      this.#ready();
+      this.#markReady();
       return;
     }
-    this.#trouble = refusal;
-    if (refusal !== before) {
-      this.#context.log.line(`${describe(this.#server)} refuses this client: ${refusal}`);
+    this.#lastError = rejection;
+    if (rejection !== previousRejection) {
+      this.#context.log.line(`${describe(this.#server)} rejects this client: ${rejection}`);
     }
     this.#drop();
-    this.#dialLater(REFUSED_MS);
+    this.#dialLater(MAX_REJECTED_REDIAL_MS);
     this.#context.listener.greeted?.(this.#index);
-    this.#noteFailure();
+    this.#reportFailure();
   }
 
-  /** The client may use the connection. */
-  #ready(): void {
+  /** Reports the connection to the client, once. */
+  #markReady(): void {
     const connection = this.#connection;
     if (connection === undefined || connection.isReady) return;
-    this.#cancelWait();
+    this.#cancelHelloTimeout();
     connection.isReady = true;
     this.hasFailed = false;
     this.#context.listener.connected(this.#index);
   }
 
-  #noteFailure(): void {
+  #reportFailure(): void {
     this.hasFailed = true;
     this.#context.failed();
   }
 
-  #broken(trouble: string): void {
-    this.#trouble = trouble;
-    this.#context.log.line(`Lost the connection with ${describe(this.#server)}: ${trouble}`);
+  #onConnectionLost(reason: string): void {
+    this.#lastError = reason;
+    this.#context.log.line(`Lost the connection with ${describe(this.#server)}: ${reason}`);
     const { openedAt = 0, isReady = false } = this.#connection ?? {};
-    if (this.#context.timers.now() - openedAt >= GOOD_MS) this.#fruitless = 0;
+    if (this.#context.timers.now() - openedAt >= STABLE_CONNECTION_MS) this.#failedAttempts = 0;
     this.#drop();
     this.#dialLater();
-    if (!isReady) this.#noteFailure();
+    if (!isReady) this.#reportFailure();
   }
 
-  /** Forgets the connection, if there is one. */
+  /** Destroys the current connection, if any. */
   #drop(): void {
     const connection = this.#connection;
     if (connection === undefined) return;
     this.#connection = undefined;
-    this.#cancelWait();
+    this.#cancelHelloTimeout();
     this.#outbox = [];
     this.#outboxBytes = 0;
     connection.socket.destroy();
     if (connection.isReady) this.#context.listener.disconnected(this.#index);
   }
 
-  #dialLater(most = DEFAULT_LIMITS.redialMs[1]): void {
+  #dialLater(maxDelayMs = DEFAULT_LIMITS.redialMs[1]): void {
     if (this.#isRetired || this.#opening !== undefined) return;
-    const pause = Math.min(DEFAULT_LIMITS.redialMs[0] * 2 ** this.#fruitless++, most);
-    this.#cancelRedial = this.#context.timers.after(pause, () => this.dial());
+    const delayMs = Math.min(DEFAULT_LIMITS.redialMs[0] * 2 ** this.#failedAttempts++, maxDelayMs);
+    this.#cancelRedial = this.#context.timers.after(delayMs, () => this.dial());
   }
 
   #flush(): void {
@@ -338,58 +342,58 @@ export class ServerLink implements OpeningListener {
   }
 }
 
-/** How long its greeting is waited for, in milliseconds. */
-const STRANGER_GREETING_MS = 1000;
+/** How long to wait for the hello of an {@link UnexpectedServer}. */
+const UNEXPECTED_HELLO_TIMEOUT_MS = 1000;
 
 const WRONG_KEY = 'its key is not the one in the service file';
 
 /**
- * A server that is not the expected one. Where a server has been replaced by a new one at the same address, an old
- * service file leads to a server with another key. Requests are not for it. But it may tell of the newest service
- * file, which an administrator has signed, so it can be trusted from any server.
+ * A connection to a server with an unexpected key. An old service file leads to one when a server has been replaced at
+ * the same address. It is sent no requests. But its hello may carry the latest service file, which is signed by an
+ * administrator and so can be trusted from any server.
  */
-export class Stranger {
+export class UnexpectedServer {
   readonly #opened: Opened;
   readonly #failed: (failure: OpeningFailure) => void;
   readonly #cancel: () => void;
-  #isOver = false;
+  #isClosed = false;
 
-  /** `told` hears of a service file; `failed` is called once, when the connection is over. */
+  /** `failed` is called once, when the connection is closed. */
   constructor(
     opened: Opened,
     timers: Timers,
-    told: (members: string) => void,
+    onServiceFile: (members: string) => void,
     failed: (failure: OpeningFailure) => void,
   ) {
     this.#opened = opened;
     this.#failed = failed;
     const { socket, reader } = opened;
-    const greetings = new GreetingReader();
-    const end = (): void => this.fail('wrongKey', WRONG_KEY);
-    this.#cancel = timers.after(STRANGER_GREETING_MS, end);
+    const helloReader = new GreetingReader();
+    const close = (): void => this.fail('wrongKey', WRONG_KEY);
+    this.#cancel = timers.after(UNEXPECTED_HELLO_TIMEOUT_MS, close);
     reader.limit = MAX_GREETING_FRAME;
-    socket.on('error', () => {}); // It closes next.
-    socket.once('close', end);
+    socket.on('error', () => {}); // A `close` event follows.
+    socket.once('close', close);
     const read = (): void => {
       for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
-        const greeting = isGreeting(frame) ? greetings.read(frame) : {};
-        if (greeting === undefined) continue; // There is more of it to come.
-        if (greeting.members !== undefined && !this.#isOver) told(greeting.members);
-        end();
+        const hello = isGreeting(frame) ? helloReader.read(frame) : {};
+        if (hello === undefined) continue; // The hello is still incomplete.
+        if (hello.members !== undefined && !this.#isClosed) onServiceFile(hello.members);
+        close();
       }
-      if (reader.failure !== undefined) end();
+      if (reader.failure !== undefined) close();
     };
     socket.on('data', (chunk: Uint8Array) => {
       reader.feed(chunk);
       read();
     });
     for (const frame of encodeHello({})) socket.write(encodeFrame(frame));
-    read(); // What came together with the handshake.
+    read(); // Frames may have arrived with the handshake.
   }
 
   fail(reason: OpeningFailure['reason'], detail: string): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#cancel();
     endGently(this.#opened.socket, DEFAULT_LIMITS);
     this.#failed({ reason, detail, address: this.#opened.address });

@@ -1,11 +1,11 @@
 /**
- * # Connections with the servers
+ * # A client's connections to all servers
  *
- * A client's network over sockets: one connection with each server.
+ * Implements {@link ClientNetwork} over sockets, with one connection per server.
  *
- * Any server may tell of a newer service file, signed by an administrator. The client then connects to
- * the servers in it, and no longer to those that are missing. So an old service file leads to all
- * members as long as one server in it is reached, be that a member or not.
+ * Any server may send a newer service file, signed by an administrator. The client then connects to the servers in it
+ * and stops redialling the others. So an old service file is enough to find all members, as long as one server in it is
+ * reachable, even one that has been removed.
  */
 
 import { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
@@ -22,31 +22,31 @@ import type { ClientNetwork, NetworkListener } from './network.ts';
 import { type LinkContext, ServerLink } from './serverLink.ts';
 
 /** A connection with one server. */
-export type Link = Pick<
+export type ClientLink = Pick<
   ServerLink,
   'greeting' | 'hasFailed' | 'trouble' | 'send' | 'greet' | 'dial' | 'retire' | 'close'
 > & { readonly movement?: Movement | undefined };
 
-/** Makes the connection with this server, where it is not the usual one. */
-export type LinkMaker = (server: ServerIdentity, index: number) => Link | undefined;
+/** Creates a custom link to a server, or returns `undefined` for the default {@link ServerLink}. */
+export type LinkFactory = (server: ServerIdentity, index: number) => ClientLink | undefined;
 
 export class ServerLinks implements ClientNetwork {
   readonly names: string[] = [];
-  readonly #links: Link[] = [];
+  readonly #links: ClientLink[] = [];
   /** In the order of {@link names}. */
   readonly servers: ServerIdentity[] = [];
   readonly #context: LinkContext;
   readonly #known: KnownService;
-  readonly #makeLink: LinkMaker;
+  readonly #makeLink: LinkFactory;
 
-  /** Throws a UsageError if the key cannot be used. Begins to dial at once. */
+  /** Starts dialling immediately. Throws a UsageError if the key cannot be used. */
   constructor(
     service: ServiceIdentity,
     me: Credentials,
     timers: Timers,
     listener: NetworkListener,
     log: (line: string) => void = () => {},
-    makeLink: LinkMaker = () => undefined,
+    makeLink: LinkFactory = () => undefined,
     { wantsRelay, proof }: Pick<Hello, 'wantsRelay' | 'proof'> = {},
   ) {
     this.#makeLink = makeLink;
@@ -65,9 +65,9 @@ export class ServerLinks implements ClientNetwork {
         this.#links.some(
           ({ greeting: { parameters } = {} }) => parameters && parameters['compatible'] !== true,
         ),
-      told: (members) => this.#hear(members),
+      told: (members) => this.#onServiceFile(members),
     };
-    this.#meetMembers();
+    this.#connectToMembers();
   }
 
   /** The newest service file that the client knows. */
@@ -75,7 +75,7 @@ export class ServerLinks implements ClientNetwork {
     return this.#known.service;
   }
 
-  /** Its text, if a server told it. */
+  /** The text of that service file, if it was received from a server. */
   get file(): string | undefined {
     return this.#known.file;
   }
@@ -85,7 +85,7 @@ export class ServerLinks implements ClientNetwork {
   }
 
   /** Connects to a server, unless it is known already. It need not be a member yet. */
-  meet(server: ServerIdentity): void {
+  addServer(server: ServerIdentity): void {
     if (this.servers.some(({ endPoint }) => endPoint === server.endPoint)) return;
     this.names.push(describe(server));
     this.servers.push(server);
@@ -93,8 +93,8 @@ export class ServerLinks implements ClientNetwork {
     this.#links.push(this.#makeLink(server, index) ?? new ServerLink(server, index, this.#context));
   }
 
-  /** Asks a server to greet again; says whether it is connected. */
-  greet(server: number): boolean {
+  /** Requests a new hello from a server. Returns false if it is not connected. */
+  requestHello(server: number): boolean {
     return this.#links[server]?.greet() ?? false;
   }
 
@@ -122,8 +122,8 @@ export class ServerLinks implements ClientNetwork {
     return (
       this.#links.some(({ greeting }) => greeting?.refusal !== undefined)
       && this.#links.every(
-        ({ hasFailed, trouble }, server) =>
-          !this.isMember(server) || (hasFailed && trouble !== undefined),
+        ({ hasFailed, trouble: connectionError }, server) =>
+          !this.isMember(server) || (hasFailed && connectionError !== undefined),
       )
     );
   }
@@ -132,23 +132,24 @@ export class ServerLinks implements ClientNetwork {
     for (const link of this.#links) link.close();
   }
 
-  /** Takes over a newer service file, if a server tells of one. */
-  #hear(members: string): void {
+  /** Adopts a service file received from a server, if it is newer. */
+  #onServiceFile(members: string): void {
     const { listener, log } = this.#context;
     if (listener.membersChanged === undefined) return;
     const { file } = this;
-    const before = this.servers.map((_, server) => this.isMember(server));
+    const previousMembership = this.servers.map((_, server) => this.isMember(server));
     const problem = this.#known.hear(members);
-    if (problem !== undefined) log.line(`Ignored a service file that a server told: it ${problem}`);
+    if (problem !== undefined)
+      log.line(`Ignored a service file received from a server: it ${problem}`);
     if (this.file === file) return;
-    this.#meetMembers();
-    for (const [server, wasMember] of before.entries()) {
+    this.#connectToMembers();
+    for (const [server, wasMember] of previousMembership.entries()) {
       if (wasMember && !this.isMember(server)) this.#links[server]?.retire();
     }
     listener.membersChanged();
   }
 
-  #meetMembers(): void {
-    for (const server of this.service.servers) this.meet(server);
+  #connectToMembers(): void {
+    for (const server of this.service.servers) this.addServer(server);
   }
 }

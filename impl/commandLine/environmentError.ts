@@ -1,4 +1,8 @@
-/** # Errors of the environment, which are no bugs: commands report them in one line, without a stack */
+/**
+ * # Environment errors
+ *
+ * These are not bugs, so commands report them in one line, without a stack trace.
+ */
 
 const ADVICE: Readonly<Record<string, string>> = {
   EACCES: 'check its permissions, or run this as the user who owns it',
@@ -13,10 +17,10 @@ const ADVICE: Readonly<Record<string, string>> = {
 /** Returns the message for the user if a system call or a disk failed, or the error is a UsageError. */
 export function environmentMessage(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
-  // Not by their classes: a user's module may have imported another copy of them.
+  // Compare names, not classes: a user's module may have imported another copy of them.
   if (error.name === 'UsageError' || error.name === 'DiskError') return error.message;
   const { code = '', syscall, message } = error as NodeJS.ErrnoException;
-  // A bad file descriptor or argument is the program's own mistake.
+  // A bad file descriptor or argument is a bug in the program.
   if (syscall === undefined || code === 'EBADF' || code === 'EINVAL') return undefined;
   return code in ADVICE ? `${message}; ${ADVICE[code]}` : message;
 }

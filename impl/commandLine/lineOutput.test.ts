@@ -18,8 +18,8 @@ function slowStream() {
   return { stream, chunks, take: () => waiting.shift()?.() };
 }
 
-describe('lines for whoever watches', () => {
-  test('many lines make one write', () => {
+describe('buffered log output', () => {
+  test('batches lines into one write', () => {
     const { stream, chunks, take } = slowStream();
     const output = new LineOutput(stream);
     output.line('a');
@@ -33,7 +33,7 @@ describe('lines for whoever watches', () => {
     expect(chunks).toEqual(['a\nb\n']);
   });
 
-  test('what a slow reader has not read is bounded, and it is told what it missed', () => {
+  test('bounds the backlog of a slow reader, and reports how many lines were dropped', () => {
     const { stream, chunks, take } = slowStream();
     const output = new LineOutput(stream, 100);
     for (let number = 0; number < 1000; number++) {
@@ -46,13 +46,13 @@ describe('lines for whoever watches', () => {
     output.flush();
     take();
     const lines = chunks.join('').split('\n');
-    const [leftOut] = /\d+/.exec(lines.find((line) => line.startsWith('(')) ?? '') ?? [];
+    const [droppedCount] = /\d+/.exec(lines.find((line) => line.startsWith('(')) ?? '') ?? [];
     const written = lines.filter((line) => line.startsWith('line'));
-    expect(written.length + Number(leftOut)).toBe(1000);
+    expect(written.length + Number(droppedCount)).toBe(1000);
     expect(lines.at(-2)).toBe('later');
   });
 
-  test('a reader that goes away harms nobody', async () => {
+  test('tolerates a reader that disconnects', async () => {
     const stream = new Writable({
       write(_chunk, _encoding, done) {
         done(new Error('EPIPE'));
@@ -67,7 +67,7 @@ describe('lines for whoever watches', () => {
     expect(await output.end()).toBe(true);
   });
 
-  test('the end writes the rest and waits until it is read', async () => {
+  test('end() flushes and waits for the stream to drain', async () => {
     const { stream, chunks, take } = slowStream();
     const output = new LineOutput(stream);
     output.line('a');

@@ -1,66 +1,64 @@
 /**
- * # Lines for whoever watches
+ * # Buffered log output
  *
- * A server may have more to say than its watcher can read. Lines are collected and written many at
- * a time, and when whoever reads them falls behind, lines are left out, and it is said how many,
- * rather than kept waiting in memory.
+ * A server may log faster than its output is read. Lines are buffered and written in batches. If the reader falls
+ * behind, lines are dropped instead of accumulating in memory, and the number dropped is logged.
  */
 import type { Writable } from 'node:stream';
-import { type LogStyle, logLine } from './logLine.ts';
+import { formatLogLine, type LogStyle } from './logLine.ts';
 
-/** How much may be waiting to be read before lines are left out, in bytes or UTF-16 units. */
+/** Lines are dropped once this much output is unread, in bytes or UTF-16 code units. */
 const MAX_BACKLOG = 1024 * 1024;
 
-/** How long the end waits for the reader, in milliseconds. */
-const PATIENCE_MS = 1000;
+/** How long `end` waits for the reader. */
+const DRAIN_TIMEOUT_MS = 1000;
 
 export class LineOutput {
   readonly #stream: Writable;
   readonly #maxBacklog: number;
   readonly #style: LogStyle;
   #lines = '';
-  /** How many lines that is. */
-  #count = 0;
-  #leftOut = 0;
+  #lineCount = 0;
+  #droppedCount = 0;
   #broken = false;
 
   constructor(stream: Writable, maxBacklog = MAX_BACKLOG, style: LogStyle = 'plain') {
     this.#stream = stream;
     this.#style = style;
     this.#maxBacklog = maxBacklog;
-    // A reader that goes away is no reason to stop serving.
+    // Keep serving if the reader disconnects.
     stream.on('error', () => {
       this.#broken = true;
     });
   }
 
-  /** Collects a line until the next flush. Whatever it quotes, it stays one line of text. */
+  /** Buffers a line until the next flush. Line breaks and control characters in it are escaped. */
   line(text: string): void {
-    this.#lines += `${logLine(this.#style, text)}\n`;
-    this.#count++;
+    this.#lines += `${formatLogLine(this.#style, text)}\n`;
+    this.#lineCount++;
   }
 
-  /** Writes what has been collected, or leaves it out if the reader is too far behind. */
+  /** Writes the buffered lines, or drops them if the reader is too far behind. */
   flush(): void {
-    if (this.#count === 0) return;
-    const [lines, count] = [this.#lines, this.#count];
+    if (this.#lineCount === 0) return;
+    const [lines, count] = [this.#lines, this.#lineCount];
     this.#lines = '';
-    this.#count = 0;
+    this.#lineCount = 0;
     if (this.#broken) return;
     if (this.#stream.writableLength > this.#maxBacklog) {
-      this.#leftOut += count;
+      this.#droppedCount += count;
       return;
     }
-    this.#stream.write(this.#leftOut > 0 ? `${this.#apology()}${lines}` : lines);
-    this.#leftOut = 0;
+    this.#stream.write(this.#droppedCount > 0 ? `${this.#dropNotice()}${lines}` : lines);
+    this.#droppedCount = 0;
   }
 
-  /** Writes the rest and waits until it has been taken, but not for long; says whether it has. */
+  /** Flushes and waits for the stream to drain. Resolves to false on timeout. */
   end(): Promise<boolean> {
     this.flush();
     return new Promise((resolve) => {
-      const timer = setTimeout(() => resolve(false), PATIENCE_MS);
-      // An empty write is over when all that went before it is, or has failed.
+      const timer = setTimeout(() => resolve(false), DRAIN_TIMEOUT_MS);
+      // An empty write completes once all earlier writes have completed or failed.
       this.#stream.write('', () => {
         clearTimeout(timer);
         resolve(true);
@@ -68,9 +66,9 @@ export class LineOutput {
     });
   }
 
-  #apology(): string {
-    const lines = `${this.#leftOut} lines are left out here`;
-    const text = `(${lines}: they were read too slowly, or there was no room)`;
-    return `${logLine(this.#style, text)}\n`;
+  #dropNotice(): string {
+    const lines = `${this.#droppedCount} lines are left out here`;
+    const text = `(${lines}: they were read too slowly, or the disk was full)`;
+    return `${formatLogLine(this.#style, text)}\n`;
   }
 }

@@ -1,8 +1,8 @@
 /**
- * # Lines of a log
+ * # Log line formats
  *
- * Servers print the lines of the original, and more of the same kind. With `log=text` each begins with the
- * time and a level, and with `log=json` each is an object with both.
+ * By default, servers print plain lines like the original's. `log=text` prefixes each with a timestamp and a level.
+ * `log=json` prints each as an object that includes both.
  */
 import type { ValueKind } from './keyValue.ts';
 import { terminalLine } from './terminalText.ts';
@@ -15,18 +15,18 @@ export const logStyle: ValueKind<LogStyle> = {
   read: (text) => STYLES.find((style) => style === text),
 };
 
-/** The style that options ask for, before they are checked. One that does not exist changes nothing. */
-export const styleIn = (options: readonly string[]): LogStyle =>
+/** Extracts the log style from options that have not been validated yet. Ignores unknown styles. */
+export const findLogStyle = (options: readonly string[]): LogStyle =>
   options
     .filter((option) => /^log=/i.test(option))
     .flatMap((option) => logStyle.read(option.slice('log='.length)) ?? [])
     .at(-1) ?? 'plain';
 
-/** Lines that begin like this have their level already. */
+/** Matches the prefix of a line that already has a level. */
 const LEVEL = /^(ERROR|WARNING) - /;
 
-/** One line, whatever the text quotes, without its end. */
-export function logLine(style: LogStyle, text: string, now = () => new Date()): string {
+/** Formats `text` as a single escaped line, without a trailing newline. */
+export function formatLogLine(style: LogStyle, text: string, now = () => new Date()): string {
   if (style === 'plain') return terminalLine(text);
   const [prefix = '', level = 'INFO'] = LEVEL.exec(text) ?? [];
   const message = text.slice(prefix.length);

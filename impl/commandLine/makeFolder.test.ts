@@ -16,7 +16,7 @@ afterEach(() => {
   rmSync(root, { recursive: true });
 });
 
-test('each folder that is made keeps its name after a power cut', () => {
+test('flushes the directory entry of each new folder, to survive a power cut', () => {
   const names = vi.spyOn(NodeDisk.prototype, 'names', 'get');
   makeFolder(join(root, 'a', 'b'));
   expect(names).toHaveBeenCalledTimes(2);
@@ -24,7 +24,7 @@ test('each folder that is made keeps its name after a power cut', () => {
   expect(names).toHaveBeenCalledTimes(2);
 });
 
-test('permissions are those of the folder, and not of its parents', () => {
+test('applies the mode to the folder, but not to its parents', () => {
   makeFolder(join(root, 'a', 'b'), undefined, 0o700);
   const modes = ['a', 'a/b'].map((path) => statSync(join(root, path)).mode & 0o777);
   expect(modes).toEqual([0o777 & ~process.umask(), 0o700]);

@@ -1,4 +1,4 @@
-/** # Folders that programs are told to write to */
+/** # Creating output folders */
 import { accessSync, constants, existsSync, mkdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { NodeDisk } from '../storage/nodeDisk.ts';
@@ -6,9 +6,8 @@ import { NodeDisk } from '../storage/nodeDisk.ts';
 const { R_OK, W_OK, X_OK } = constants;
 
 /**
- * Makes a folder and its parents where they are missing. The folder gets the permissions of `mode`, as far as
- * the umask allows; its parents get the usual ones. Throws an Error that says why, if that fails or this user
- * may not use the folder.
+ * Creates a folder and any missing parents. The folder gets `mode`, subject to the umask; its parents get default
+ * permissions. Throws an Error with the reason if creation fails or the user lacks `access`.
  */
 export function makeFolder(path: string, access: number = R_OK | W_OK | X_OK, mode?: number): void {
   try {
@@ -20,20 +19,20 @@ export function makeFolder(path: string, access: number = R_OK | W_OK | X_OK, mo
   }
 }
 
-/** One by one: `mkdirSync` does not return if it is to make parents, too, below /proc. */
+/** Creates one level at a time, because a recursive `mkdirSync` hangs below /proc. */
 function makeMissing(path: string, mode?: number): void {
   if (existsSync(path)) return;
   makeMissing(dirname(path));
   try {
     mkdirSync(path, { mode });
   } catch (error) {
-    // Another process may have made it meanwhile.
+    // Another process may have created it concurrently.
     if (!existsSync(path)) throw error;
   }
   try {
-    // What is flushed in the folder lasts only if the folder itself does.
+    // Files flushed in the folder are durable only if its own directory entry is.
     new NodeDisk(dirname(path)).names.flushNow();
   } catch {
-    // This user may not read the parent. The folder can be used all the same.
+    // The parent is not readable by this user. The folder is still usable.
   }
 }

@@ -13,14 +13,14 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-test('makes the folder that is missing, and not the file', () => {
+test('creates the missing folder, but not the file', () => {
   const path = join(folder, 'not', 'there', 'result.xml');
   prepareFile(path, 'the result');
   expect(existsSync(join(folder, 'not', 'there'))).toBe(true);
   expect(existsSync(path)).toBe(false);
 });
 
-test('leaves a file as it is', () => {
+test('leaves an existing file unchanged', () => {
   const path = join(folder, 'old.xml');
   writeFileSync(path, 'old');
   prepareFile(path, 'the result');
@@ -30,9 +30,9 @@ test('leaves a file as it is', () => {
 test.each([
   ['a folder', (): string => folder, 'it is a folder'],
   ['a file below a file', (): string => join(folder, 'old.xml', 'new.xml'), 'it is not a folder'],
-])('says what cannot be written, and why: %s', (_, path, why) => {
+])('reports an unwritable path with the reason: %s', (_, path, reason) => {
   writeFileSync(join(folder, 'old.xml'), 'old');
   const prepare = (): void => prepareFile(path(), 'the result');
   expect(prepare).toThrow(UsageError);
-  expect(prepare).toThrow(`could not write the result to ${path()}: ${why}`);
+  expect(prepare).toThrow(`could not write the result to ${path()}: ${reason}`);
 });

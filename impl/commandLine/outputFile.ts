@@ -1,4 +1,4 @@
-/** # Files that programs are told to write when their work is done */
+/** # Checking output files in advance */
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { makeFolder } from './makeFolder.ts';
@@ -7,16 +7,16 @@ import { UsageError } from './usageError.ts';
 const { W_OK, X_OK } = constants;
 
 /**
- * Makes the folder of a file that will be written later, and throws a {@link UsageError} if the file
- * cannot be: ask before long work, not after it. `what` is to be written, such as `the report`. A file
- * that exists is left as it is.
+ * Creates the parent folder of an output file, and throws a {@link UsageError} if the file is not writable. Call it
+ * before long work, to fail early. `description` names the contents, such as `the report`. An existing file is left
+ * unchanged.
  */
-export function prepareFile(path: string, what: string): void {
+export function prepareFile(path: string, description: string): void {
   try {
     if (!existsSync(path)) makeFolder(dirname(path), W_OK | X_OK);
     else if (statSync(path).isDirectory()) throw new Error('it is a folder');
     else accessSync(path, W_OK);
   } catch (error) {
-    throw new UsageError(`could not write ${what} to ${path}: ${(error as Error).message}`);
+    throw new UsageError(`could not write ${description} to ${path}: ${(error as Error).message}`);
   }
 }

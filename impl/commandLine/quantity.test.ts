@@ -19,7 +19,7 @@ describe('times', () => {
     expect(milliseconds(0).read(text)).toBe(expected);
   });
 
-  test('are whole numbers of the unit in which the option counts', () => {
+  test('must be integers in the base unit', () => {
     expect(seconds(0).read('10')).toBe(10);
     expect(seconds(0).read('1.5m')).toBe(90);
     expect(seconds(0).read('1500ms')).toBeUndefined();
@@ -27,13 +27,13 @@ describe('times', () => {
   });
 
   test.each(['', 's', '-1s', '1x', '1 0s', '1h30', '1e3', '1,5s', '10s!', '1m5', ' 1s'])(
-    '%j is none',
+    '%j is rejected',
     (text) => {
       expect(milliseconds(0).read(text)).toBeUndefined();
     },
   );
 
-  test('keep their limits, whatever the unit', () => {
+  test('are range-checked in any unit', () => {
     const kind = seconds(1, 3600);
     expect([kind.read('1h'), kind.read('61m'), kind.read('0s')]).toEqual([
       3600,
@@ -64,7 +64,7 @@ describe('sizes', () => {
     expect(byteCount(0, 2 ** 40).read(text)).toBe(expected);
   });
 
-  test.each(['1kib2', '1ki', '0.3k', '1t', '99999999999999999'])('%j is none', (text) => {
+  test.each(['1kib2', '1ki', '0.3k', '1t', '99999999999999999'])('%j is rejected', (text) => {
     expect(byteCount(0, 2 ** 40).read(text)).toBeUndefined();
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { oneLine, RateLimitedLog } from './rateLimitedLog.ts';
 
 describe('a rate-limited log', () => {
-  test('passes ten lines in ten seconds and then says how many it kept to itself', () => {
+  test('writes ten lines per ten seconds, then reports how many it suppressed', () => {
     let now = 0;
     const lines: string[] = [];
     const log = new RateLimitedLog(
@@ -20,7 +20,7 @@ describe('a rate-limited log', () => {
     expect(lines.slice(10)).toEqual(['later (and 91 lines like it before)', 'next']);
   });
 
-  test('makes one line of any text', () => {
+  test('escapes any text to a single line', () => {
     const lines: string[] = [];
     const log = new RateLimitedLog((line) => lines.push(line));
     log.line('wrong version number:../deps/openssl/ssl3_record.c:355:\n');
@@ -34,8 +34,8 @@ describe('a rate-limited log', () => {
   });
 });
 
-describe('one line', () => {
-  test('is of bounded length, and cuts no character in half', () => {
+describe('oneLine', () => {
+  test('truncates without splitting a surrogate pair', () => {
     expect(oneLine('x'.repeat(500))).toBe('x'.repeat(500));
     expect(oneLine('x'.repeat(501))).toBe(`${'x'.repeat(500)}…`);
     expect(oneLine(`${'x'.repeat(499)}🚢`)).toBe(`${'x'.repeat(499)}…`);

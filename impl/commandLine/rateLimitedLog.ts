@@ -1,34 +1,34 @@
 /**
- * # A log that strangers cannot flood
+ * # A log that peers cannot flood
  *
- * Passes on a few lines in any stretch of time and counts the rest; the next line that it passes on
- * says how many there were. Whatever a text holds, it comes out as one line of moderate length.
+ * Writes a few lines per time window and suppresses the rest. The next line written reports how many were suppressed.
+ * Every text becomes a single line of bounded length.
  */
 
 import { terminalLine } from './terminalText.ts';
 
-/** How many lines may pass in a stretch of so many milliseconds. */
-const LINES = 10;
-const STRETCH_MS = 10_000;
+/** Maximum number of lines per window. */
+const MAX_LINES = 10;
+const WINDOW_MS = 10_000;
 
 /** The longest text, in UTF-16 code units. */
-const LONGEST = 500;
+const MAX_LENGTH = 500;
 
 /**
- * The text as a single line; what is too long is cut, but no character in half. Texts of errors come
- * from libraries, and quote whatever a peer has sent.
+ * Escapes and truncates text to one line, without splitting a surrogate pair. Error messages from libraries may quote
+ * anything that a peer sent.
  */
 export const oneLine = (text: string): string => {
-  const whole = text.trim();
-  if (whole.length <= LONGEST) return terminalLine(whole);
-  return `${terminalLine(whole.slice(0, LONGEST).replace(/[\ud800-\udbff]$/, ''))}…`;
+  const trimmed = text.trim();
+  if (trimmed.length <= MAX_LENGTH) return terminalLine(trimmed);
+  return `${terminalLine(trimmed.slice(0, MAX_LENGTH).replace(/[\ud800-\udbff]$/, ''))}…`;
 };
 
 export class RateLimitedLog {
   readonly #write: (line: string) => void;
   readonly #now: () => number;
-  #stretchEnd = Number.NEGATIVE_INFINITY;
-  #passed = 0;
+  #windowEnd = Number.NEGATIVE_INFINITY;
+  #written = 0;
   #suppressed = 0;
 
   constructor(write: (line: string) => void, now: () => number = () => performance.now()) {
@@ -38,15 +38,15 @@ export class RateLimitedLog {
 
   line(text: string): void {
     const now = this.#now();
-    if (now >= this.#stretchEnd) {
-      this.#stretchEnd = now + STRETCH_MS;
-      this.#passed = 0;
+    if (now >= this.#windowEnd) {
+      this.#windowEnd = now + WINDOW_MS;
+      this.#written = 0;
     }
-    if (this.#passed === LINES) {
+    if (this.#written === MAX_LINES) {
       this.#suppressed++;
       return;
     }
-    this.#passed++;
+    this.#written++;
     const line = oneLine(text);
     this.#write(
       this.#suppressed > 0 ? `${line} (and ${this.#suppressed} lines like it before)` : line,

@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import { VERSION } from './version.ts';
 
 /**
- * What this program is, to tell it apart from others: its version, and eight digits that follow from its code, as in
- * `0.2.0+1f0c9a3e`. A program that runs from its sources has the version only, and so have earlier releases.
+ * Identifies this build: the version and an eight-digit hash of the code, as in `0.2.0+1f0c9a3e`. The hash is absent
+ * when running from source, and in earlier releases.
  */
-export const RELEASE = VERSION + ownBuild();
+export const RELEASE = VERSION + buildSuffix();
 
-/** `harness/released/writeBuild.ts` writes it. */
-function ownBuild(): string {
+/** Reads the hash written by `harness/released/writeBuild.ts`. */
+function buildSuffix(): string {
   try {
     return `+${readFileSync(new URL('../../build.txt', import.meta.url), 'utf8').trim()}`;
   } catch {

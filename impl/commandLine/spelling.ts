@@ -8,15 +8,15 @@ export const closest = (word: string, candidates: readonly string[]): string | u
     .filter((each) => each.distance <= 2)
     .sort((a, b) => a.distance - b.distance)[0]?.candidate;
 
-/** How many letters must be put in, left out or changed to make one word of the other. */
+/** Levenshtein distance: the number of insertions, deletions and substitutions between two words. */
 function distance(from: string, to: string): number {
-  if (Math.abs(from.length - to.length) > 2) return 3; // Too far to be a slip, however far.
+  if (Math.abs(from.length - to.length) > 2) return 3; // Too different to be a typo.
   let row = Array.from({ length: to.length + 1 }, (_, column) => column);
   for (const [index, letter] of [...from].entries()) {
     const next = [index + 1];
     for (const [column, other] of [...to].entries()) {
-      const changed = (row[column] ?? 0) + (letter === other ? 0 : 1);
-      next.push(Math.min(changed, (row[column + 1] ?? 0) + 1, (next[column] ?? 0) + 1));
+      const substitution = (row[column] ?? 0) + (letter === other ? 0 : 1);
+      next.push(Math.min(substitution, (row[column + 1] ?? 0) + 1, (next[column] ?? 0) + 1));
     }
     row = next;
   }

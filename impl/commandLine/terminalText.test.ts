@@ -5,17 +5,17 @@ import { terminalLine, terminalText } from './terminalText.ts';
 describe('text on a terminal', () => {
   test.each([
     ['an escape code', '\u001b[31mred', '\\u001b[31mred'],
-    ['the same in one character', '\u009b31mred', '\\u009b31mred'],
-    ['a title', '\u001b]0;x\u0007', '\\u001b]0;x\\u0007'],
+    ['a single-character escape code', '\u009b31mred', '\\u009b31mred'],
+    ['a window title', '\u001b]0;x\u0007', '\\u001b]0;x\\u0007'],
     ['a new line', 'a\nERROR - b\r\tc', 'a\\nERROR - b\\r\\tc'],
-    ['another end of a line', 'a\u0085b\u2028c\u2029d', 'a\\u0085b\\u2028c\\u2029d'],
-    ['text that turns round', 'a\u202eb\u2066c\u200fd', 'a\\u202eb\\u2066c\\u200fd'],
-    ['what cannot be seen', 'a\u200bb\u00adc\ufeffd\u3164e', 'a\\u200bb\\u00adc\\ufeffd\\u3164e'],
-    ['what joins nothing', 'pass\u200dword\u200c', 'pass\\u200dword\\u200c'],
+    ['other line separators', 'a\u0085b\u2028c\u2029d', 'a\\u0085b\\u2028c\\u2029d'],
+    ['bidirectional controls', 'a\u202eb\u2066c\u200fd', 'a\\u202eb\\u2066c\\u200fd'],
+    ['invisible characters', 'a\u200bb\u00adc\ufeffd\u3164e', 'a\\u200bb\\u00adc\\ufeffd\\u3164e'],
+    ['stray joiners', 'pass\u200dword\u200c', 'pass\\u200dword\\u200c'],
     ['text hidden in marks', '😀\ufe0f\ufe01\u{e0041}', '😀\ufe0f\\ufe01\\udb40\\udc41'],
-    ['half a character', 'a\ud83d', 'a\\ud83d'],
-  ])('has no power: %s', (_, text, shown) => {
-    expect(terminalLine(text)).toBe(shown);
+    ['a lone surrogate', 'a\ud83d', 'a\\ud83d'],
+  ])('is escaped: %s', (_, text, escaped) => {
+    expect(terminalLine(text)).toBe(escaped);
   });
 
   test.each([
@@ -36,18 +36,18 @@ describe('text on a terminal', () => {
     expect(terminalLine(text)).toBe(text);
   });
 
-  test('shows the same when it is made safe again, and JSON stays the same JSON', () => {
+  test('is escaped idempotently, and JSON keeps its meaning', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
-        const shown = terminalLine(text);
-        expect(terminalLine(shown)).toBe(shown);
-        expect(shown).not.toMatch(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/u);
+        const escaped = terminalLine(text);
+        expect(terminalLine(escaped)).toBe(escaped);
+        expect(escaped).not.toMatch(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/u);
         expect(JSON.parse(terminalLine(JSON.stringify(text)))).toBe(text);
       }),
     );
   });
 
-  test('may have lines of its own', () => {
+  test('keeps its newlines with terminalText', () => {
     expect(terminalText('a\n\u001bb\n')).toBe('a\n\\u001bb\n');
   });
 });

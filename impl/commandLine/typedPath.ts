@@ -1,15 +1,16 @@
 /**
- * # Paths as people type them
+ * # Expanding user-supplied paths
  *
- * No shell expands `~/kv` in a file of options, in a systemd unit, within quotes or after `--data=`. So programs do it
- * themselves. Earlier releases took such a path literally: where the literal path exists, it still counts, with a warning.
+ * The shell does not expand `~/kv` in an options file, in a systemd unit, within quotes or after `--data=`, so programs
+ * expand it themselves. Earlier releases used such paths literally. If the literal path exists, it is still used, with
+ * a warning.
  */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
 import { text, type ValueKind } from './keyValue.ts';
-import { type LogStyle, logLine } from './logLine.ts';
+import { formatLogLine, type LogStyle } from './logLine.ts';
 import { UsageError } from './usageError.ts';
 
 const HOME = /^(?:~|\$HOME|\$\{HOME\})(?=\/|$)/;
@@ -19,47 +20,47 @@ const VARIABLE = /\$\{\w+\}|(?<=\/)\$[A-Z_]+(?=\/|$)/;
 
 export type Warn = (message: string) => void;
 
-/** A command that runs in a thread reads its arguments a second time there. */
+/** Prints only in the main thread, because a command that runs in a worker parses its arguments again there. */
 export function printWarning(message: string, style: LogStyle = 'plain'): void {
-  if (isMainThread) process.stderr.write(`${logLine(style, `WARNING - ${message}`)}\n`);
+  if (isMainThread) process.stderr.write(`${formatLogLine(style, `WARNING - ${message}`)}\n`);
 }
 
 /**
- * Returns the path that was meant. `cleaned` is the literal path without a comment or quotes. Throws a {@link UsageError}
- * for a new path that begins with something that only a shell can expand.
+ * Expands a leading `~` or `$HOME`. `cleaned` is the literal path without a comment or quotes. Throws a
+ * {@link UsageError} for a new path whose prefix only a shell can expand.
  */
-export function pathMeant(literal: string, warn: Warn = printWarning, cleaned = literal): string {
-  const meant = cleaned.replace(HOME, () => homedir());
+export function expandPath(literal: string, warn: Warn = printWarning, cleaned = literal): string {
+  const expanded = cleaned.replace(HOME, () => homedir());
   // A comment is part of the path, too, if the parent folder has it in its name, as in `/mnt/disk #2/kv`.
   const hasParent = cleaned !== literal && dirname(literal).includes(`${cleaned} `);
-  if (meant !== literal && existsSync(hasParent ? dirname(literal) : literal)) {
-    warn(literalPathWarning(literal, meant));
+  if (expanded !== literal && existsSync(hasParent ? dirname(literal) : literal)) {
+    warn(literalPathWarning(literal, expanded));
     return literal;
   }
-  const [start] = UNEXPANDED.exec(meant) ?? [];
-  const [unexpanded = start] = VARIABLE.exec(meant) ?? [];
-  if (unexpanded === undefined) return meant;
-  const cause = `${start ?? unexpanded} in ${JSON.stringify(meant)} is not expanded, only ~ and $HOME at the start of a path are`;
+  const [start] = UNEXPANDED.exec(expanded) ?? [];
+  const [unexpanded = start] = VARIABLE.exec(expanded) ?? [];
+  if (unexpanded === undefined) return expanded;
+  const cause = `${start ?? unexpanded} in ${JSON.stringify(expanded)} is not expanded, only ~ and $HOME at the start of a path are`;
   if (start !== undefined && !existsSync(start))
     throw new UsageError(
       `${cause}. Write the path in full, or begin it with ./ if that is its name`,
     );
   warn(`${cause}. It is part of the name`);
-  return meant;
+  return expanded;
 }
 
-export function literalPathWarning(literal: string, meant: string): string {
+export function literalPathWarning(literal: string, expanded: string): string {
   const cause = HOME.test(literal)
     ? 'its start is the name of a folder, not the home folder'
     : 'its comment, quotes or blanks are part of the name';
   return (
-    `${JSON.stringify(resolve(literal))} is used because it exists: ${cause}. If ${JSON.stringify(meant)} is meant, `
+    `${JSON.stringify(resolve(literal))} is used because it exists: ${cause}. If ${JSON.stringify(expanded)} is meant, `
     + 'move it there while no program uses it'
   );
 }
 
-/** The kind of a `key=value` option that is a path. Those of servers are read by `serverArguments`. */
+/** Parses a `key=value` option that is a path. Servers use `serverArguments` instead. */
 export const typedPath: ValueKind<string> = {
   mustBe: text.mustBe,
-  read: (value) => text.read(pathMeant(value)),
+  read: (value) => text.read(expandPath(value)),
 };

@@ -11,8 +11,8 @@
 import { createPublicKey } from 'node:crypto';
 import { z } from 'zod';
 import { closest } from '../commandLine/spelling.ts';
-import { NotYetError, UsageError } from '../commandLine/usageError.ts';
-import { kindOf, readJsonFile } from '../commandLine/userFile.ts';
+import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
+import { describeFileKind, readJsonFile } from '../commandLine/userFile.ts';
 import { withoutBrackets } from './hostAddress.ts';
 
 // Fields as people spell them. JSON tells `useSsl` from `UseSsl`, people do not. A field in another letter case
@@ -146,7 +146,7 @@ type Kind = keyof typeof ENDINGS;
 /** The content of a file in the shape wanted, or a {@link UsageError}. */
 export function readIdentityFile<Shape>(kind: Kind, path: string, shape: z.ZodType<Shape>): Shape {
   const content = contentOf(kind, path);
-  const found = kindOf(content);
+  const found = describeFileKind(content);
   if (found !== undefined && found !== `a ${kind}`) {
     throw unreadable(
       kind,
@@ -172,7 +172,7 @@ function contentOf(kind: Kind, path: string): unknown {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== 'ENOENT') throw unreadable(kind, path, message);
     const why = 'there is no such file; create-certs makes them';
-    throw new NotYetError(unreadable(kind, path, why).message); // Its disk may be mounted later.
+    throw new TransientUsageError(unreadable(kind, path, why).message); // Its disk may be mounted later.
   }
 }
 

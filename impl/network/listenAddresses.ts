@@ -9,7 +9,7 @@ import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
-import { NotYetError } from '../commandLine/usageError.ts';
+import { TransientUsageError } from '../commandLine/usageError.ts';
 import type { Address } from './listener.ts';
 
 export interface ListenAddresses {
@@ -48,7 +48,7 @@ const systemRoutes: Routes = {
   },
 };
 
-/** Where the server of a name listens among `others`. Throws a {@link NotYetError} if the name is unknown. */
+/** Where the server of a name listens among `others`. Throws a {@link TransientUsageError} if the name is unknown. */
 export async function listenAddresses(
   host: string,
   others: readonly Address[],
@@ -60,7 +60,9 @@ export async function listenAddresses(
   if (reachable.length > 0) return { addresses: reachable };
   const address = preferred(all);
   if (address === undefined) {
-    throw new NotYetError(`Cannot listen on ${host}: no such host; check the name, or give addr=`);
+    throw new TransientUsageError(
+      `Cannot listen on ${host}: no such host; check the name, or give addr=`,
+    );
   }
   if (/^(?:.*\.)?localhost\.?$/i.test(host)) return { addresses: [address] };
   const leads = `WARNING - The name ${host} leads to ${address} on this machine, where no other machine reaches it`;

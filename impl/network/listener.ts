@@ -7,7 +7,7 @@
  */
 import { once } from 'node:events';
 import { createServer, isIP, type Server, type Socket } from 'node:net';
-import { NotYetError, UsageError } from '../commandLine/usageError.ts';
+import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { hostAndPort } from '../identity/hostAddress.ts';
 import {
   bindingTo,
@@ -74,7 +74,7 @@ export class Listener {
 
   /**
    * Listens where the others look for the server, and warns if they may not find it. Throws a
-   * {@link UsageError} if it cannot, which is a {@link NotYetError} if it may be able to later.
+   * {@link UsageError} if it cannot, which is a {@link TransientUsageError} if it may be able to later.
    */
   static async open(
     place: ListenerPlace,
@@ -124,7 +124,7 @@ export class Listener {
         const { code } = error as NodeJS.ErrnoException;
         const why = await explain(error as NodeJS.ErrnoException, this.#place, address);
         const text = `Cannot listen on ${hostAndPort(this.#place)}: ${why}`;
-        problem = mayPass(code) ? new NotYetError(text) : new UsageError(text);
+        problem = mayPass(code) ? new TransientUsageError(text) : new UsageError(text);
         if (!isMissing(code)) throw problem;
       }
     }

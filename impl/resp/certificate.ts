@@ -5,7 +5,7 @@
  */
 import { stat } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
-import { NotYetError, UsageError } from '../commandLine/usageError.ts';
+import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { readTextFile } from '../commandLine/userFile.ts';
 
 /** The certificate and its private key, in PEM. They may be in the same file. */
@@ -39,7 +39,7 @@ export function certificateIn(files: CertificateFiles): Certificate {
     const { code, message } = error as NodeJS.ErrnoException;
     const text = `respcert= and respkey= cannot be used: ${message}`;
     // Their disk may be mounted later, or another program may still have to make them.
-    throw code === 'ENOENT' ? new NotYetError(text) : new UsageError(text);
+    throw code === 'ENOENT' ? new TransientUsageError(text) : new UsageError(text);
   }
 }
 

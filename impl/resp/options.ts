@@ -1,7 +1,7 @@
 /**
  * # Options for Redis clients
  */
-import { text, type Values } from '../commandLine/keyValue.ts';
+import { type OptionValues, text } from '../commandLine/keyValue.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { type PortAddress, portAddress } from '../server/extraPort.ts';
 import { option } from '../server/optionHelp.ts';
@@ -34,7 +34,7 @@ export function respSettings({
   resppassword: password,
   respcert: cert,
   respkey: key,
-}: Values<typeof RESP_OPTIONS>): RespSettings | undefined {
+}: OptionValues<typeof RESP_OPTIONS>): RespSettings | undefined {
   if ((cert === undefined) !== (key === undefined)) {
     throw new UsageError('respcert= and respkey= are only of use together');
   }

@@ -5,7 +5,7 @@
  * connections like those of any client.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { InnerLink } from '../client/innerLink.ts';
+import { InProcessLink } from '../client/inProcessLink.ts';
 import type { ClientNetwork, NetworkListener } from '../client/network.ts';
 import { ServerLinks } from '../client/serverLinks.ts';
 import { UsageError } from '../commandLine/usageError.ts';
@@ -160,7 +160,7 @@ async function openKeyspace(
           undefined,
           ({ endPoint }, index) =>
             endPoint === server.endPoint
-              ? new InnerLink(transport, me.endPoint, index, systemTimers, listener)
+              ? new InProcessLink(transport, me.endPoint, index, systemTimers, listener)
               : undefined,
           { proof },
         );

@@ -2,14 +2,14 @@
  * # The password of Redis clients
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { withoutFileMarks } from '../commandLine/typedPassword.ts';
+import { stripBomAndNewline } from '../commandLine/typedPassword.ts';
 
 export class Password {
   /** A password that came from a file counts with its byte-order mark and line end, and without them. */
   readonly #hashes: readonly Uint8Array[];
 
   constructor(password: string) {
-    this.#hashes = [password, withoutFileMarks(password) || password].map(hashOf);
+    this.#hashes = [password, stripBomAndNewline(password) || password].map(hashOf);
   }
 
   /** Takes as long whatever is given. */

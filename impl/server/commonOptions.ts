@@ -3,7 +3,7 @@
  *
  * This loads little, so that a help text is there at once.
  */
-import { flag, port, text, type Values } from '../commandLine/keyValue.ts';
+import { flag, type OptionValues, port, text } from '../commandLine/keyValue.ts';
 import { logStyle } from '../commandLine/logLine.ts';
 import { milliseconds } from '../commandLine/quantity.ts';
 import { hostAddress } from '../identity/hostAddress.ts';
@@ -58,4 +58,4 @@ export const COMMON_OPTIONS = {
 };
 
 /** What they say, where they are given. */
-export type CommonOptions = Values<typeof ORIGINAL_OPTIONS & typeof COMMON_OPTIONS>;
+export type CommonOptions = OptionValues<typeof ORIGINAL_OPTIONS & typeof COMMON_OPTIONS>;

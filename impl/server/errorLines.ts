@@ -5,19 +5,19 @@
  * why its process ends. So the style is looked for before the options are checked, and errors that Node would print
  * itself are printed here.
  */
-import { type LogStyle, logLine, styleIn } from '../commandLine/logLine.ts';
+import { findLogStyle, formatLogLine, type LogStyle } from '../commandLine/logLine.ts';
 import { terminalLine, terminalText } from '../commandLine/terminalText.ts';
 import { logStyleElsewhere } from './optionSources.ts';
 
 /** How a server with these arguments prints lines, wherever that is said. */
 export const styleOfServer = (args: readonly string[]): LogStyle =>
-  styleIn([...logStyleElsewhere(args), ...args]);
+  findLogStyle([...logStyleElsewhere(args), ...args]);
 
 /** An error as it is printed, with the end of its last line. Only in a plain log it may have several. */
 export function errorText(style: LogStyle, text: string): string {
   if (style === 'plain') return terminalText(text);
   const message = text.trim().replace(/^(?:ERROR - |INTERNAL ERROR - |error: )/, '');
-  return `${logLine(style, `ERROR - ${message}`)}\n`;
+  return `${formatLogLine(style, `ERROR - ${message}`)}\n`;
 }
 
 /** The same of what a user can mend, which is one line. In a plain log, indented lines of detail may follow it. */
@@ -40,6 +40,6 @@ export function logErrorsOfProcess(style: LogStyle): void {
   });
   process.removeAllListeners('warning');
   process.on('warning', ({ message }) => {
-    process.stderr.write(`${logLine(style, `WARNING - ${message}`)}\n`);
+    process.stderr.write(`${formatLogLine(style, `WARNING - ${message}`)}\n`);
   });
 }

@@ -5,7 +5,7 @@
  */
 import type { Server } from 'node:net';
 import { port, type ValueKind } from '../commandLine/keyValue.ts';
-import { NotYetError, UsageError } from '../commandLine/usageError.ts';
+import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { hostAddress, hostAndPort } from '../identity/hostAddress.ts';
 import { bindingTo, mayPass } from '../network/listenAddresses.ts';
 
@@ -37,7 +37,7 @@ export async function listenAt(
     server.once('error', ({ code, message }: NodeJS.ErrnoException) => {
       const why = code === 'EADDRINUSE' ? 'another program uses this port' : message;
       const text = `Cannot answer ${what} at ${hostAndPort(address)}: ${why}; give ${option}= another address`;
-      reject(mayPass(code) ? new NotYetError(text) : new UsageError(text));
+      reject(mayPass(code) ? new TransientUsageError(text) : new UsageError(text));
     });
     server.listen({ port, host: bindingTo(host) }, resolve);
   });

@@ -4,8 +4,8 @@
  * Values in files and in the environment come with comments, quotes and line ends. These are left out, unless the value may
  * work as it stands: a path that exists, or a password.
  */
-import { passwordWarning, withoutFileMarks } from '../commandLine/typedPassword.ts';
-import { pathMeant, printWarning, type Warn } from '../commandLine/typedPath.ts';
+import { passwordWarning, stripBomAndNewline } from '../commandLine/typedPassword.ts';
+import { expandPath, printWarning, type Warn } from '../commandLine/typedPath.ts';
 
 const PATH_OPTIONS = [
   ...['service', 'private', 'config'],
@@ -34,9 +34,9 @@ export function cleanedValue(value: string): string {
 export function valueMeant(name: string, typed: TypedValue, warn: Warn = printWarning): string {
   const { location, literal, cleaned, isQuoted } = typed;
   const warnHere: Warn = (message) => warn(`${location}${message}`);
-  if (PATH_OPTIONS.includes(name)) return pathMeant(literal, warnHere, cleaned);
+  if (PATH_OPTIONS.includes(name)) return expandPath(literal, warnHere, cleaned);
   if (name !== PASSWORD_OPTION) return cleaned;
-  const warning = isQuoted ? undefined : passwordWarning(withoutFileMarks(literal));
+  const warning = isQuoted ? undefined : passwordWarning(stripBomAndNewline(literal));
   if (warning !== undefined) warnHere(warning);
   return literal;
 }

@@ -1,4 +1,4 @@
-import { wordsFirst } from '../commandLine/keyValue.ts';
+import { positionalsFirst } from '../commandLine/keyValue.ts';
 import { printWarning, type Warn } from '../commandLine/typedPath.ts';
 import { styleOfServer } from './errorLines.ts';
 import { optionsElsewhere } from './optionSources.ts';
@@ -49,7 +49,7 @@ export function serverArguments(
   for (const name of [...FILES, 'config']) elsewhere.delete(name);
   const others = [...elsewhere].map(([key, value]) => `${key}=${value}`);
   const names = ['service file', 'private key file'];
-  const [service = '', key = '', ...given] = wordsFirst([...words, ...own], names, keys);
+  const [service = '', key = '', ...given] = positionalsFirst([...words, ...own], names, keys);
   const options = given.map((arg) => {
     const start = arg.indexOf('=') + 1;
     return arg.slice(0, start) + argument(nameOf(arg), arg.slice(start));

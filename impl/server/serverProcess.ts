@@ -6,8 +6,8 @@
  */
 
 import { execFile } from 'node:child_process';
-import { logLine } from '../commandLine/logLine.ts';
-import { keepForFile, keepForTerminal } from '../commandLine/processOutput.ts';
+import { formatLogLine } from '../commandLine/logLine.ts';
+import { bufferFileOutput, bufferTerminalOutput } from '../commandLine/processOutput.ts';
 import { watchOpenFiles } from '../network/openFiles.ts';
 import { logErrorsOfProcess, styleOfServer } from './errorLines.ts';
 import type { Surroundings } from './serve.ts';
@@ -23,12 +23,12 @@ export async function serveInProcess(
 ): Promise<void> {
   const { stdout, stderr } = process;
   for (const stream of [stdout, stderr]) {
-    keepForTerminal(stream);
-    keepForFile(stream);
+    bufferTerminalOutput(stream);
+    bufferFileOutput(stream);
   }
   const style = styleOfServer(options);
   logErrorsOfProcess(style);
-  const warn = (line: string) => void stderr.write(`${logLine(style, line)}\n`);
+  const warn = (line: string) => void stderr.write(`${formatLogLine(style, line)}\n`);
   const endWatch = watchOpenFiles(warn);
   const signal = stopSignal();
   try {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { NotYetError, UsageError } from '../commandLine/usageError.ts';
+import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { longestWait, whenPossible } from './startWait.ts';
 
 beforeEach(() => {
@@ -15,7 +15,7 @@ function start(thereAfterMs: number, longestMs: number, signal = new AbortContro
   const told: string[] = [];
   const attempt = (): string => {
     if (performance.now() >= thereAfterMs) return 'there';
-    throw new NotYetError('No such host');
+    throw new TransientUsageError('No such host');
   };
   const tell = (line: string) => told.push(line);
   return { told, result: whenPossible(attempt, { longestMs, signal, tell }) };

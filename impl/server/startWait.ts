@@ -6,7 +6,7 @@
  * has its port. A server with data was right before, so it says what is missing and waits; one without ends at once,
  * unless `startwait=` says otherwise, for it was started by hand, and its user has mistyped something.
  */
-import { NotYetError } from '../commandLine/usageError.ts';
+import { TransientUsageError } from '../commandLine/usageError.ts';
 
 /** The shortest and the longest pause between two attempts, in milliseconds. */
 const PAUSE_MS = [250, 2000] as const;
@@ -27,7 +27,7 @@ export const longestWait = (startwait: number | undefined, data: unknown): numbe
   startwait ?? (data === undefined ? 0 : Number.POSITIVE_INFINITY);
 
 /**
- * Repeats the attempt while it throws a {@link NotYetError}, and throws that when the time is over. Throws the
+ * Repeats the attempt while it throws a {@link TransientUsageError}, and throws that when the time is over. Throws the
  * reason of the signal once that is aborted.
  */
 export async function whenPossible<T>(
@@ -42,7 +42,7 @@ export async function whenPossible<T>(
     try {
       return await attempt();
     } catch (error) {
-      if (!(error instanceof NotYetError) || now >= end) throw error;
+      if (!(error instanceof TransientUsageError) || now >= end) throw error;
       const { message } = error;
       if (message !== told.message || now - told.at >= REPEAT_MS) {
         tell(`ERROR - ${message}. This server waits for that, and tries again`);

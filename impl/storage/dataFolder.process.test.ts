@@ -20,7 +20,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Ledger } from '../../harness/testing/ledger.ts';
 import { ListedNetwork } from '../../harness/testing/scriptedHosts.ts';
 import { makeIdentities } from '../../harness/testing/transports.ts';
-import { NotYetError } from '../commandLine/usageError.ts';
+import { TransientUsageError } from '../commandLine/usageError.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 import { serve } from '../server/serve.ts';
 import { DataFolder, requireFolder } from './dataFolder.ts';
@@ -221,7 +221,7 @@ describe('a data folder', () => {
     requireFolder(settings);
     renameSync(folder, join(root, 'disk'));
     const attempt = (): void => requireFolder(settings);
-    expect(attempt).toThrow(NotYetError);
+    expect(attempt).toThrow(TransientUsageError);
     expect(attempt).toThrow(`${folder} does not exist: is its disk mounted?`);
     expect(existsSync(folder)).toBe(false);
     mkdirSync(folder);

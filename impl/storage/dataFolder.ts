@@ -10,7 +10,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join, resolve } from 'node:path';
 import { makeFolder } from '../commandLine/makeFolder.ts';
-import { NotYetError, UsageError } from '../commandLine/usageError.ts';
+import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import type { DurableHost } from '../framework/durable.ts';
 import type { Network } from '../framework/hostRunner.ts';
 import type { Host } from '../framework/io.ts';
@@ -161,7 +161,7 @@ export class DataFolder {
 }
 
 /**
- * Throws a {@link NotYetError} if the folder cannot be used, or is empty though the server has data: its disk may
+ * Throws a {@link TransientUsageError} if the folder cannot be used, or is empty though the server has data: its disk may
  * not be mounted yet. Makes no folder in the place of that disk.
  */
 export function requireFolder({ folder, keyFile }: DataSettings): void {
@@ -191,6 +191,6 @@ function prepare(path: string): void {
     const { message, cause } = error as Error;
     const text = `Cannot keep data in ${path}: ${message}; give data= a folder that this user may write to`;
     const isFile = (cause as NodeJS.ErrnoException | undefined)?.code === 'ENOTDIR';
-    throw isFile ? new UsageError(text) : new NotYetError(text);
+    throw isFile ? new UsageError(text) : new TransientUsageError(text);
   }
 }

@@ -7,7 +7,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
-import { NotYetError, UsageError } from '../commandLine/usageError.ts';
+import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { replaceFile, takeNow } from './disk.ts';
 import type { DurableStore } from './durableStore.ts';
 import { REPLACEMENT } from './manifest.ts';
@@ -45,12 +45,12 @@ export class DataNote {
     throw new UsageError(this.#describe(noted, folder, `${what}.`));
   }
 
-  /** Throws a {@link NotYetError} if the server has had a store. The folder has none, but its disk may come later. */
+  /** Throws a {@link TransientUsageError} if the server has had a store. The folder has none, but its disk may come later. */
   requireSome(folder: string): void {
     const noted = this.#read();
     if (noted === undefined) return;
     const what = existsSync(folder) ? 'is empty' : 'does not exist';
-    throw new NotYetError(this.#describe(noted, folder, `${what}: is its disk mounted?`));
+    throw new TransientUsageError(this.#describe(noted, folder, `${what}: is its disk mounted?`));
   }
 
   #describe(noted: Noted, folder: string, what: string): string {

@@ -1,7 +1,7 @@
 /** # A password from the standard input */
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
-import { passwordWarning, withoutFileMarks } from '../../../impl/commandLine/typedPassword.ts';
+import { passwordWarning, stripBomAndNewline } from '../../../impl/commandLine/typedPassword.ts';
 import { printWarning, type Warn } from '../../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 
@@ -13,7 +13,7 @@ export async function readPassword(
   warn: Warn = printWarning,
 ): Promise<string> {
   const text = input.isTTY ? await readFromTerminal() : await readFirstLine(input);
-  const [password = '', ...rest] = withoutFileMarks(text).split(/[\r\n]/);
+  const [password = '', ...rest] = stripBomAndNewline(text).split(/[\r\n]/);
   const hasMore = rest.join('').trim() !== '';
   if (password === '') {
     throw new UsageError(

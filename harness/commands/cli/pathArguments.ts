@@ -1,6 +1,6 @@
 /** # Expands `~` in the arguments and flags of a command that are paths, according to their placeholders */
 import type { Command } from 'commander';
-import { pathMeant } from '../../../impl/commandLine/typedPath.ts';
+import { expandPath } from '../../../impl/commandLine/typedPath.ts';
 
 const PATH_ARGUMENTS = ['file', 'folder', 'data', 'service', 'system', 'trace'];
 const PATH_FLAG = /<(?:file|folder|path|module)\b/;
@@ -9,11 +9,11 @@ export function expandPaths(command: Command): void {
   for (const option of command.options.filter(({ flags }) => PATH_FLAG.test(flags))) {
     const name = option.attributeName();
     const value: unknown = command.getOptionValue(name);
-    if (typeof value === 'string') command.setOptionValue(name, pathMeant(value));
+    if (typeof value === 'string') command.setOptionValue(name, expandPath(value));
     if (Array.isArray(value))
       command.setOptionValue(
         name,
-        value.map((each) => pathMeant(each)),
+        value.map((each) => expandPath(each)),
       );
   }
   const declared = command.registeredArguments;
@@ -25,7 +25,7 @@ export function expandPaths(command: Command): void {
       ? !arg.includes('=')
       : PATH_ARGUMENTS.includes(names[Math.min(index, names.length - 1)] ?? '');
   const given = command.args;
-  const args = given.map((arg, index) => (isPath(arg, index) ? pathMeant(arg) : arg));
+  const args = given.map((arg, index) => (isPath(arg, index) ? expandPath(arg) : arg));
   command.args = args;
   for (const [index, { variadic }] of declared.entries()) {
     if (variadic && index < args.length) command.processedArgs[index] = args.slice(index);

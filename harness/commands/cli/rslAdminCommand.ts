@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { StuckError } from '../../../impl/client/errors.ts';
-import { parseKeyValues, port, wordsFirst } from '../../../impl/commandLine/keyValue.ts';
+import { parseKeyValues, port, positionalsFirst } from '../../../impl/commandLine/keyValue.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { hostAddress, hostAndPort } from '../../../impl/identity/hostAddress.ts';
 import {
@@ -46,7 +46,7 @@ const PAUSE_MS = 100;
 
 /** Prints who the members are. Throws a {@link UsageError}, as the others do. */
 export function show(args: readonly string[], json: boolean): Promise<ExitCode> {
-  const [path = '', ...rest] = wordsFirst(args, [SERVICE_FILE], Object.keys(SHOW_OPTIONS));
+  const [path = '', ...rest] = positionalsFirst(args, [SERVICE_FILE], Object.keys(SHOW_OPTIONS));
   const options = parseKeyValues(rest, SHOW_OPTIONS);
   const service = readServiceIdentity(path);
   return administrate(service, options, async (administrator) => {
@@ -61,20 +61,20 @@ export function show(args: readonly string[], json: boolean): Promise<ExitCode> 
 }
 
 export function add(args: readonly string[]): Promise<ExitCode> {
-  const [path = '', ...rest] = wordsFirst(args, [SERVICE_FILE], Object.keys(ADD_OPTIONS));
+  const [path = '', ...rest] = positionalsFirst(args, [SERVICE_FILE], Object.keys(ADD_OPTIONS));
   const options = parseKeyValues(rest, ADD_OPTIONS);
   return change(path, options, { address: addressIn(options) });
 }
 
 export function remove(args: readonly string[]): Promise<ExitCode> {
   const keys = Object.keys(CHANGE_OPTIONS);
-  const [path = '', old, ...rest] = wordsFirst(args, [SERVICE_FILE, SERVER], keys);
+  const [path = '', old, ...rest] = positionalsFirst(args, [SERVICE_FILE, SERVER], keys);
   return change(path, parseKeyValues(rest, CHANGE_OPTIONS), { old });
 }
 
 export function replace(args: readonly string[]): Promise<ExitCode> {
   const keys = Object.keys(ADD_OPTIONS);
-  const [path = '', old, ...rest] = wordsFirst(args, [SERVICE_FILE, SERVER], keys);
+  const [path = '', old, ...rest] = positionalsFirst(args, [SERVICE_FILE, SERVER], keys);
   const options = parseKeyValues(rest, ADD_OPTIONS);
   return change(path, options, { old, address: addressIn(options) });
 }

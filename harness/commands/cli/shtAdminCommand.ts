@@ -2,7 +2,7 @@
  * # What administrators have done
  */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
-import { parseKeyValues, wordsFirst } from '../../../impl/commandLine/keyValue.ts';
+import { parseKeyValues, positionalsFirst } from '../../../impl/commandLine/keyValue.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { readServiceIdentity, type ServiceIdentity } from '../../../impl/identity/identity.ts';
 import { type ArrangeOptions, ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
@@ -30,7 +30,7 @@ const SERVICE_FILE = 'service file';
 
 /** Prints where keys are. Throws a {@link UsageError}, as the others do. */
 export function show(args: readonly string[], json: boolean): Promise<ExitCode> {
-  const [path = '', ...rest] = wordsFirst(args, [SERVICE_FILE], Object.keys(SHOW_OPTIONS));
+  const [path = '', ...rest] = positionalsFirst(args, [SERVICE_FILE], Object.keys(SHOW_OPTIONS));
   const options = parseKeyValues(rest, SHOW_OPTIONS);
   const service = readServiceIdentity(path);
   return administrate(service, options, async (administrator) => {
@@ -43,7 +43,7 @@ export function show(args: readonly string[], json: boolean): Promise<ExitCode> 
 
 /** Has a range moved; it is given by its bounds and its recipient, as a user writes them. */
 export function move(args: readonly string[]): Promise<ExitCode> {
-  const [path = '', low = '', high = '', recipient = '', ...rest] = wordsFirst(
+  const [path = '', low = '', high = '', recipient = '', ...rest] = positionalsFirst(
     args,
     [SERVICE_FILE, 'first key', 'bound behind the last key', 'recipient'],
     Object.keys(CHANGE_OPTIONS),
@@ -94,7 +94,7 @@ const whatIsThere = ({ low, high }: KeyRange): string =>
 
 /** Shares all keys out evenly. */
 export function rebalance(args: readonly string[]): Promise<ExitCode> {
-  const [path = '', ...rest] = wordsFirst(args, [SERVICE_FILE], Object.keys(CHANGE_OPTIONS));
+  const [path = '', ...rest] = positionalsFirst(args, [SERVICE_FILE], Object.keys(CHANGE_OPTIONS));
   const options = parseKeyValues(rest, CHANGE_OPTIONS);
   const service = readServiceIdentity(path);
   requireKey(service, options, 'have keys moved');

@@ -34,11 +34,11 @@ export function showStatus(path: string, { watch, json, timeout }: Flags): Promi
   return useService({
     connect: () => HealthWatch.connect(service),
     work: async (health, signal) => {
-      let servers = await health.ask(timeout * 1000);
+      let servers = await health.poll(timeout * 1000);
       show(servers);
       while (watch) {
         await pause(PERIOD_MS, undefined, { signal });
-        servers = await health.ask(timeout * 1000);
+        servers = await health.poll(timeout * 1000);
         show(servers);
       }
       return servers.every(({ trouble }) => trouble === undefined) ? 0 : 1;

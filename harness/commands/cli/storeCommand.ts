@@ -46,7 +46,7 @@ const CONDITION_FAILED = 5;
 const FORGOTTEN = 6;
 
 const EXPECTED = [ServiceUnreachableError, RequestError, RequestRefusedError, UnexpectedReplyError];
-const MAY_CHANGE = 'The request may have been executed, or still be';
+const MAY_CHANGE = 'The request may have been executed, or may be later';
 
 /** Prints the value of a key. */
 export function get(request: Request, json: boolean): Promise<ExitCode> {

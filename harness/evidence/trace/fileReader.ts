@@ -1,7 +1,7 @@
 /** # Reading the steps or calls that a file has */
 
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { kindOf } from '../../../impl/commandLine/userFile.ts';
+import { describeFileKind } from '../../../impl/commandLine/userFile.ts';
 import type { InputFile } from './inputFile.ts';
 
 interface FileWithLines extends InputFile {
@@ -66,7 +66,7 @@ export function requireFormat(path: string, first: unknown, wanted: RecordingFor
   const { called, format, versions } = wanted;
   const given = typeof first === 'object' && first !== null ? first : {};
   if (!('format' in given && given.format === format)) {
-    const kind = kindOf(first);
+    const kind = describeFileKind(first);
     throw new UsageError(
       `${path} is no ${called}: ${kind ? `it is ${kind}` : 'its first line does not say so'}`,
     );

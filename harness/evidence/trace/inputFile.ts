@@ -1,7 +1,7 @@
 /** # A file that is read chunk by chunk. Whatever goes wrong with it is an error for its user. */
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { withoutMark } from '../../../impl/commandLine/userFile.ts';
+import { stripBom } from '../../../impl/commandLine/userFile.ts';
 
 /** Of a pipe, takes what there is, and does not wait for more. */
 const { O_RDONLY, O_NONBLOCK = 0 } = constants;
@@ -78,7 +78,7 @@ export class InputFile {
 
   /** The beginning of the file without its byte-order mark. */
   protected withoutMark(bytes: Buffer): Buffer {
-    return this.#attempt(() => withoutMark(bytes));
+    return this.#attempt(() => stripBom(bytes));
   }
 
   #attempt<T>(action: () => T): T {

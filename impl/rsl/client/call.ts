@@ -14,7 +14,7 @@ import {
   type RequestError,
   RequestTimeoutError,
 } from '../../client/errors.ts';
-import type { Entry, LinkedList } from '../../client/linkedList.ts';
+import type { LinkedList, ListNode } from '../../client/linkedList.ts';
 import type { Failure, Request, Waiter } from './requests.ts';
 
 export type { Settlement };
@@ -45,7 +45,7 @@ export class Call implements Waiter, Abortable {
   /** Nothing until it is made. */
   request: Request | undefined;
   /** Its place among those that are not settled. */
-  entry: Entry<Call> | undefined;
+  entry: ListNode<Call> | undefined;
   readonly #calls: Calls;
   readonly #caller: Caller;
 

@@ -170,7 +170,7 @@ describe('a change of members', () => {
     const error = await service.change({ leaving: 0 }).catch((reason: unknown) => reason);
     expect(error).toBeInstanceOf(StuckError);
     expect(`${error}`).toMatch(
-      /^StuckError: Nothing has moved for 10 s: a majority of server2, server3 must be up to date: server2 is not connected: it is down; server3 is [\d,]+ operations behind$/,
+      /^StuckError: No progress for 10 s: a majority of server2, server3 must be up to date: server2 is not connected: it is down; server3 is [\d,]+ operations behind$/,
     );
     expect(service.orders).toEqual([]);
   });
@@ -178,7 +178,7 @@ describe('a change of members', () => {
   test('gives up a server that is not started', async () => {
     const error = await new Service().change({ joining: identity(3) }, 5000).catch(String);
     expect(error).toBe(
-      'StuckError: Nothing has moved for 5 s: server4 has to be started: it is not connected: it is down',
+      'StuckError: No progress for 5 s: server4 has to be started: it is not connected: it is down',
     );
   });
 

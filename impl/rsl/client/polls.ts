@@ -7,7 +7,7 @@
  * a write.
  */
 import { type Abortable, AbortListeners } from '../../client/abortListeners.ts';
-import type { Network } from '../../client/network.ts';
+import type { ServerConnections } from '../../client/network.ts';
 import { Alarm } from '../../client/retry.ts';
 import type { Timers } from '../../framework/timers.ts';
 import { POLL_MS, pollFrame, readPoll } from '../../store/polls.ts';
@@ -18,7 +18,7 @@ interface Pending extends Abortable {
 }
 
 export class Polls {
-  readonly #network: Network;
+  readonly #network: ServerConnections;
   readonly #timers: Timers;
   readonly #aborts = new AbortListeners();
   readonly #pending = new Map<number, Pending>();
@@ -27,7 +27,7 @@ export class Polls {
   readonly #alarm: Alarm;
   #lastId = 0;
 
-  constructor(network: Network, timers: Timers) {
+  constructor(network: ServerConnections, timers: Timers) {
     this.#network = network;
     this.#timers = timers;
     this.#alarm = new Alarm(timers, () => this.#flush());

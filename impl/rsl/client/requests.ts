@@ -8,7 +8,7 @@
  * Reads need no place in the log, but only while nothing else is in flight; and what does need one waits
  * for them. So requests take effect in their order.
  */
-import { type Entry, LinkedList } from '../../client/linkedList.ts';
+import { LinkedList, type ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
 import { requestMessage, setNumber } from './messages.ts';
 
@@ -44,7 +44,7 @@ export interface Request {
   /** The servers that it has been sent to. */
   readonly asked: number[];
   /** Its place among those that wait for their turn. */
-  entry: Entry<Request> | undefined;
+  entry: ListNode<Request> | undefined;
   /** Not yet any while it waits for its turn. */
   number: number | undefined;
   sentAt: number;
@@ -135,7 +135,7 @@ export class Requests {
    */
   admit(mayRead: boolean): boolean {
     const before = this.next;
-    let after: Entry<Request> | undefined;
+    let after: ListNode<Request> | undefined;
     for (let entry = this.#waiting.first; entry !== undefined; entry = after) {
       after = entry.after;
       const request = entry.item;

@@ -19,8 +19,8 @@
  * every request has a time limit, and that malformed replies are counted rather than fatal.
  */
 
-import type { Network, NetworkListener } from '../../client/network.ts';
-import { Alarm, silentUntil } from '../../client/retry.ts';
+import type { NetworkListener, ServerConnections } from '../../client/network.ts';
+import { Alarm, inTransitUntil } from '../../client/retry.ts';
 import type { Timers } from '../../framework/timers.ts';
 import { LeaderGuess } from './leaderGuess.ts';
 import { readMessage, readReply } from './messages.ts';
@@ -83,7 +83,7 @@ export class Session implements NetworkListener {
   readonly guess: LeaderGuess;
   /** Whether all servers take reads, as far as they have told. */
   takesReads = false;
-  readonly #network: Network;
+  readonly #network: ServerConnections;
   readonly #requests: Requests;
   readonly #silenceMs: number;
   readonly #timers: Timers;
@@ -99,7 +99,7 @@ export class Session implements NetworkListener {
   #renewalMs: number;
   readonly #alarm: Alarm;
 
-  constructor(network: Network, servers: number, limits: SessionLimits, timers: Timers) {
+  constructor(network: ServerConnections, servers: number, limits: SessionLimits, timers: Timers) {
     this.#network = network;
     this.#requests = new Requests(limits);
     this.#silenceMs = limits.silenceMs;
@@ -288,7 +288,7 @@ export class Session implements NetworkListener {
   get #silentUntil(): number {
     const bytes = this.#requests.bytesInFlight;
     const times = this.#links.map(({ connected, wanted }, server) =>
-      connected && wanted ? silentUntil(this.#network.movement?.(server), bytes) : 0,
+      connected && wanted ? inTransitUntil(this.#network.movement?.(server), bytes) : 0,
     );
     return Math.max(...times);
   }

@@ -103,7 +103,7 @@ describe('arrange', () => {
     const { admin, pollCount } = setUp(moving);
     const stuck = arrange(admin, target, { patience: 1000 });
     await expect(stuck).rejects.toMatchObject({ name: 'StuckError' });
-    await expect(stuck).rejects.toThrow(/^Nothing has moved for 1 s: /);
+    await expect(stuck).rejects.toThrow(/^No progress for 1 s: /);
     expect(pollCount()).toBe(50);
   });
 

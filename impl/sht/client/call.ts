@@ -12,7 +12,7 @@ import {
   type RequestError,
   RequestTimeoutError,
 } from '../../client/errors.ts';
-import type { Entry } from '../../client/linkedList.ts';
+import type { ListNode } from '../../client/linkedList.ts';
 import { AnswerLostError, CutOffError, RefusedError, UnansweredError } from './errors.ts';
 import { REASONS, type ShtReply, valueIn } from './messages.ts';
 import type { QueuedRequest, RequestRejection, ShtOutcome } from './requestQueue.ts';
@@ -51,9 +51,9 @@ export class ShtCall implements QueuedRequest, Abortable {
   readonly content: Uint8Array;
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
-  entry: Entry<QueuedRequest> | undefined;
+  entry: ListNode<QueuedRequest> | undefined;
   /** The call's entry in the client's list of unsettled calls. */
-  openEntry: Entry<ShtCall> | undefined;
+  openEntry: ListNode<ShtCall> | undefined;
   /** The index of the host that the call was last routed to. */
   host = 0;
   /** How often it was redirected. */

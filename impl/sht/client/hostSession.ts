@@ -21,7 +21,7 @@
  * This holds for every host. The differences between kinds of hosts are in `hostKinds.ts`.
  */
 import type { ClientNetwork } from '../../client/network.ts';
-import { Alarm, Backoff, silentUntil } from '../../client/retry.ts';
+import { Alarm, Backoff, inTransitUntil } from '../../client/retry.ts';
 import { atEndOfTurn, type Timers } from '../../framework/timers.ts';
 import type { Hello } from '../../network/hello.ts';
 import { type Message, marshal } from '../messages.ts';
@@ -158,7 +158,7 @@ export class HostSession {
     this.#connected = true;
     this.#isRenewing = false;
     this.#isFull = false;
-    this.#backoff.heard();
+    this.#backoff.onMessage();
     this.#queue.sendAgainFrom(this.#queue.oldest);
     this.#chooseKind();
     this.#kind.onConnected?.();
@@ -182,7 +182,7 @@ export class HostSession {
   }
 
   received(bytes: Uint8Array): void {
-    this.#backoff.heard();
+    this.#backoff.onMessage();
     const message = readMessage(bytes);
     if (message === undefined) this.counters.malformed++;
     else if (message.type === 'answers') this.#onAnswers(message, bytes.length);
@@ -346,7 +346,7 @@ export class HostSession {
   }
 
   #retrySoon(): void {
-    this.#backoff.hurry(this.#timers.now());
+    this.#backoff.retrySoon(this.#timers.now());
     this.#alarm.set(this.#backoff.retryAt);
   }
 
@@ -369,7 +369,7 @@ export class HostSession {
     if (now >= this.#acks.due) this.#acknowledge();
     if (now >= this.#backoff.retryAt && this.#connected) {
       const movement = this.#network.movement?.(this.#host);
-      const until = silentUntil(movement, this.#queue.bytesInFlight);
+      const until = inTransitUntil(movement, this.#queue.bytesInFlight);
       this.#backoff.postpone(until, this.#acks.hasGap);
     }
     if (now >= this.#backoff.retryAt) this.#retry(now);
@@ -377,7 +377,7 @@ export class HostSession {
   }
 
   #retry(now: number): void {
-    const isSilent = this.#backoff.expired(this.#isWaiting, now);
+    const isSilent = this.#backoff.onTimeout(this.#isWaiting, now);
     if (!this.#connected) return;
     this.counters.retries++;
     if (isSilent) {

@@ -5,7 +5,7 @@
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ConnectionOptions } from '../../client/caller.ts';
-import { FirstConnections, troublesOf } from '../../client/firstConnections.ts';
+import { connectionErrors, FirstConnections } from '../../client/firstConnections.ts';
 import type { ClientNetwork, NetworkListener } from '../../client/network.ts';
 import { ServerLinks } from '../../client/serverLinks.ts';
 import { systemTimers, type Timers } from '../../framework/timers.ts';
@@ -40,10 +40,10 @@ export class ShtHosts {
     this.network = network({
       connected: (host) => {
         this.conversations[host]?.connected();
-        this.#firstConnections.noteChange();
+        this.#firstConnections.notifyChange();
       },
       greeted: (host) => this.conversations[host]?.greeted(),
-      refused: () => this.#firstConnections.noteChange(),
+      refused: () => this.#firstConnections.notifyChange(),
       disconnected: (host) => this.conversations[host]?.disconnected(),
       drained: (host) => this.conversations[host]?.drained(),
       received: (host, message) => this.conversations[host]?.received(message),
@@ -84,7 +84,7 @@ export class ShtHosts {
 
   /** The hosts that are not connected, each with the reason. */
   get troubles(): readonly string[] {
-    return troublesOf(this.network);
+    return connectionErrors(this.network);
   }
 
   /** The totals over all sessions. */

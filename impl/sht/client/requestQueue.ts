@@ -5,7 +5,7 @@
  * settled. The sequence numbers in flight have no gaps. Requests are sent in that order, once per connection, except
  * for retries.
  */
-import { type Entry, LinkedList } from '../../client/linkedList.ts';
+import { LinkedList, type ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
 import type { Hello } from '../../network/hello.ts';
 import {
@@ -55,7 +55,7 @@ export interface QueuedRequest {
   /** The encoded payload. */
   readonly content: Uint8Array;
   /** The request's entry in the waiting list. Set by the queue. */
-  entry?: Entry<QueuedRequest> | undefined;
+  entry?: ListNode<QueuedRequest> | undefined;
   /** Called when the request gets its sequence number. From then on it may take effect. */
   sent?(): void;
   /** Called once, unless the request is withdrawn in time or rejected. */

@@ -1,27 +1,27 @@
 /**
- * # The connection with the server in whose process a client runs
+ * # A client's link to the server in the same process
  *
- * It goes straight to the server's inbox. If the server drops what waits there, that is a broken connection.
+ * Messages go straight to the server's inbox. If the server drops queued messages, the client sees a broken connection.
  */
 import type { Timers } from '../framework/timers.ts';
 import type { InnerClient } from '../network/innerClient.ts';
 import type { Transport } from '../network/transport.ts';
 import type { NetworkListener } from './network.ts';
-import type { Link } from './serverLinks.ts';
+import type { ClientLink } from './serverLinks.ts';
 
-/** After how long a client that was refused tries again, in milliseconds. */
-const REFUSED_MS = 5000;
+/** Delay before a rejected client tries again. */
+const REJECTED_RETRY_MS = 5000;
 
-export class InnerLink implements Link {
+export class InProcessLink implements ClientLink {
   trouble: string | undefined = 'still connecting';
-  greeting: Link['greeting'];
+  greeting: ClientLink['greeting'];
   hasFailed = false;
   readonly #index: number;
   readonly #timers: Timers;
   readonly #listener: NetworkListener;
   readonly #transport: Transport;
   readonly #client: InnerClient;
-  #cancel: () => void;
+  #cancelConnect: () => void;
 
   /** `client` is the client's own end point. */
   constructor(
@@ -40,28 +40,28 @@ export class InnerLink implements Link {
         if (this.trouble === undefined) listener.received(index, message);
       },
       drained: () => listener.drained(index),
-      overdrawn: () => this.#broken('the server was overloaded', 0),
-      refused: (reason) => this.#broken(reason, REFUSED_MS),
+      overdrawn: () => this.#disconnect('the server was overloaded', 0),
+      refused: (reason) => this.#disconnect(reason, REJECTED_RETRY_MS),
     });
-    this.#cancel = timers.after(0, () => this.#connect());
+    this.#cancelConnect = timers.after(0, () => this.#connect());
   }
 
   send(message: Uint8Array): boolean {
     return this.trouble !== undefined || this.#client.send(message);
   }
 
-  /** What the server tells is always known. */
+  /** Sends no hello, because the server's is available locally. */
   greet(): boolean {
     return this.trouble === undefined;
   }
 
-  /** It cannot be stuck. */
+  /** An in-process link cannot stall, so it never needs redialling. */
   dial(): void {}
 
   retire(): void {}
 
   close(): void {
-    this.#cancel();
+    this.#cancelConnect();
     this.trouble = 'the client is closed';
     this.#client.close();
   }
@@ -74,11 +74,11 @@ export class InnerLink implements Link {
     this.#listener.connected(this.#index);
   }
 
-  #broken(trouble: string, pauseMs: number): void {
+  #disconnect(reason: string, retryMs: number): void {
     if (this.trouble !== undefined) return;
-    this.trouble = trouble;
+    this.trouble = reason;
     this.hasFailed = true;
     this.#listener.disconnected(this.#index);
-    this.#cancel = this.#timers.after(pauseMs, () => this.#connect());
+    this.#cancelConnect = this.#timers.after(retryMs, () => this.#connect());
   }
 }
