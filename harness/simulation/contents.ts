@@ -4,7 +4,7 @@
  * Plain data is made of parts: those of a record or a map have keys, those of a list are in an order, and a
  * set has elements. Here they are all entries, of which a value of the same kind can be made again.
  */
-import { ArrivalMap } from '../../spec/framework/arrivalMap.ts';
+import { InsertionOrderMap } from '../../spec/framework/insertionOrderMap.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
 import { Log } from '../../spec/framework/log.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
@@ -38,8 +38,8 @@ export function contentsOf(value: unknown): Contents | undefined {
     case 'map':
       return contents(
         value as ReadonlyMap<unknown, unknown>,
-        value instanceof ArrivalMap
-          ? (entries) => ArrivalMap.from(entries as readonly (readonly [string, unknown])[])
+        value instanceof InsertionOrderMap
+          ? (entries) => InsertionOrderMap.from(entries as readonly (readonly [string, unknown])[])
           : (entries) => new Map(entries),
         true,
       );

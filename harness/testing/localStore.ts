@@ -11,7 +11,7 @@ import {
 import { ServersOutdatedError } from '../../impl/client/errors.ts';
 import type { KeyEvent, Keyspace, KeyspaceOwner, StoreFeatures } from '../../impl/resp/keyspace.ts';
 import { RespServer } from '../../impl/resp/respServer.ts';
-import { encodeManagement, type Management } from '../../spec/apps/storeMessages.ts';
+import { encodeManagement, type ManagementRequest } from '../../spec/apps/storeMessages.ts';
 import { vacantPorts } from './serverProcess.ts';
 
 export class LocalStore implements StoreFeatures {
@@ -47,7 +47,7 @@ export class LocalStore implements StoreFeatures {
     return this.#server?.connected ?? 0;
   }
 
-  manage(request: Management): void {
+  manage(request: ManagementRequest): void {
     this.#handle(Buffer.from(encodeManagement(request), 'latin1'));
   }
 

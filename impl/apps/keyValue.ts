@@ -11,7 +11,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
-import type { Limits } from '../../spec/apps/keyValue.ts';
+import type { KeyValueLimits } from '../../spec/apps/keyValue.ts';
 import { allocateRoomy } from '../framework/allocate.ts';
 import { Entries, PIECE_BYTES, servicesOf } from './entries.ts';
 import {
@@ -44,7 +44,7 @@ const GET_FOUND = 1;
 const GET_FOUND_HEADER = 8;
 
 /** Texts are measured in UTF-16 code units, of which UTF-8 has never more than bytes. */
-const ORIGINAL_LIMITS: Limits = {
+const ORIGINAL_LIMITS: KeyValueLimits = {
   keys: 100_000_000,
   keyLength: 0x10_0000,
   valueLength: 0x800_0000,
@@ -54,10 +54,10 @@ const ORIGINAL_LIMITS: Limits = {
 export class KeyValueService implements Service {
   static readonly serviceName = 'KV';
 
-  readonly #limits: Limits;
+  readonly #limits: KeyValueLimits;
   readonly #entries: Entries;
 
-  constructor(limits: Limits = ORIGINAL_LIMITS, pieceBytes = PIECE_BYTES) {
+  constructor(limits: KeyValueLimits = ORIGINAL_LIMITS, pieceBytes = PIECE_BYTES) {
     this.#limits = limits;
     const { keys, stateBytes } = limits;
     this.#entries = new Entries({ keysAs: 'utf8', keys, stateBytes, pieceBytes });

@@ -10,7 +10,7 @@
  * They are not part of the replicated state, and no request reads them. Only the server does, for its watchers.
  */
 import type { ChangeLimits } from '../../spec/apps/storeChanges.ts';
-import type { Change } from '../../spec/apps/storeMessages.ts';
+import type { StoreChange } from '../../spec/apps/storeMessages.ts';
 import { ENTRY_BYTES } from './entries.ts';
 import { type ByteString, bytesOf, type Value } from './fields.ts';
 import type { SentReply } from './storeMessages.ts';
@@ -67,7 +67,7 @@ export class StoreChanges {
   }
 
   /** Keeps the next change. */
-  keep(change: Change): void {
+  keep(change: StoreChange): void {
     const { type, key } = change;
     const value = type === 'set' ? change.value : '';
     const length = HEAD + key.length + value.length;
@@ -135,7 +135,7 @@ export class StoreChanges {
   }
 
   /** All changes that are kept now, in order, whatever changes while they are read. */
-  snapshot(): Iterable<Change> {
+  snapshot(): Iterable<StoreChange> {
     const [starts, { forgotten }] = [this.#starts.slice(this.#first), this];
     const from = this.#start(this.#first);
     const copy = Buffer.from(this.#buffer.subarray(from, this.#start(this.#end)));
@@ -156,7 +156,7 @@ export class StoreChanges {
   read(prefix: ByteString, since: number): SentReply {
     if (since < this.forgotten) return { type: 'forgotten', revision: this.forgotten };
     const { rangeEntries, rangeBytes } = this.#limits;
-    const changes: Change[] = [];
+    const changes: StoreChange[] = [];
     let bytes = 0;
     for (let at = this.#indexAfter(since); at < this.#end; at++) {
       if (!hasPrefix(this.#buffer, this.#start(at), prefix)) continue;
@@ -197,7 +197,8 @@ export class StoreChanges {
   }
 }
 
-const typeIn = (buffer: Buffer, start: number) => TYPES[buffer.readUInt8(start)] as Change['type'];
+const typeIn = (buffer: Buffer, start: number) =>
+  TYPES[buffer.readUInt8(start)] as StoreChange['type'];
 
 function keyIn(buffer: Buffer, start: number, maxBytes = buffer.length): ByteString {
   const length = Math.min(buffer.readUInt32BE(start + 1), maxBytes);
@@ -210,7 +211,7 @@ function hasPrefix(buffer: Buffer, start: number, prefix: ByteString): boolean {
   return prefix.length <= buffer.readUInt32BE(start + 1);
 }
 
-function changeIn(buffer: Buffer, start: number, end: number, revision: number): Change {
+function changeIn(buffer: Buffer, start: number, end: number, revision: number): StoreChange {
   const [type, key] = [typeIn(buffer, start), keyIn(buffer, start)];
   if (type !== 'set') return { type, revision, key };
   return { type, revision, key, value: buffer.toString('latin1', start + HEAD + key.length, end) };

@@ -5,7 +5,7 @@
  * looks only at the timers that it starts or ends.
  */
 import type { StoreRecord, Tick } from '../../spec/apps/storeMessages.ts';
-import { LAST_TIME, type Timer } from '../../spec/apps/storeTime.ts';
+import { MAX_TIME, type Timer } from '../../spec/apps/storeTime.ts';
 import type { ByteString } from './fields.ts';
 import { OrderedKeys } from './orderedKeys.ts';
 import { SnapshotMap } from './snapshotMap.ts';
@@ -70,7 +70,7 @@ export class StoreTime {
 
   /** Says whether the tick counts. */
   tick({ from, to, seen }: Tick): boolean {
-    if (from !== this.now || to <= from || to > LAST_TIME || seen > this.timersSet) return false;
+    if (from !== this.now || to <= from || to > MAX_TIME || seen > this.timersSet) return false;
     this.now = to;
     for (const [key, { ttl, number }] of this.#starting)
       if (number <= seen) this.set(key, to + ttl);

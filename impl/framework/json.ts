@@ -4,7 +4,7 @@
  * JSON has no maps, sets, bytes, big integers or absence. Each is written as an object with one
  * key that says what it is; everything else is written as it is, so that a reader can read it.
  */
-import { kindOf, notData } from '../../spec/framework/kind.ts';
+import { kindOf, notDataError } from '../../spec/framework/kind.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 
 /** What was to be read back is nothing that was ever written. */
@@ -42,7 +42,7 @@ export function toJson(value: unknown): unknown {
       return recordToJson(Object.entries(value as object));
     case 'log':
     case undefined:
-      throw notData(value);
+      throw notDataError(value);
   }
 }
 

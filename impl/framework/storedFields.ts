@@ -4,7 +4,7 @@
  * Compares the state of a host with what is on disk, and writes what has changed. Each record is a {@link Change} of
  * all fields together, as JSON text; a whole state consists of such records, too.
  */
-import { tooDeep } from '../../spec/framework/kind.ts';
+import { tooDeepError } from '../../spec/framework/kind.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { type Change, changed, changeOf, piecesOf } from './change.ts';
 import type { Storage } from './durable.ts';
@@ -63,7 +63,7 @@ export class StoredFields {
       if (!Object.hasOwn(this.#fields, name)) return { is: toJson(value) };
       return changeOf(this.#fields[name], value);
     } catch (error) {
-      const reason = error instanceof RangeError ? tooDeep() : (error as Error);
+      const reason = error instanceof RangeError ? tooDeepError() : (error as Error);
       throw new TypeError(`the durable field \`${name}\` cannot be stored: ${reason.message}`);
     }
   }

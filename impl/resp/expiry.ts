@@ -4,7 +4,7 @@
  * The store knows only how long a key has left. A point in time is converted by this server's wall clock, when the
  * command is executed.
  */
-import { LONGEST_TTL } from '../../spec/apps/storeMessages.ts';
+import { MAX_TTL } from '../../spec/apps/storeMessages.ts';
 import type { Condition, Operation } from '../apps/storeMessages.ts';
 import { numberIn, one, provided, type Question } from './questions.ts';
 import { Failure, MOST_TOLD, NO_INTEGER } from './replies.ts';
@@ -29,7 +29,7 @@ export const EXPIRY_SYNTAX = Object.entries(UNITS)
   .join('|');
 
 /** Longer than every time to live. */
-export const FOREVER = LONGEST_TTL + 1;
+export const FOREVER = MAX_TTL + 1;
 
 const invalidTime = (command: Buffer | string, reason = ''): Failure =>
   new Failure(`ERR invalid expire time in '${`${command}`.toLowerCase()}' command${reason}`);
@@ -45,7 +45,7 @@ export function ttlOf(
   const deadline = unit.isAbsolute ? ms : ms + now;
   if ([ms, deadline].some((each) => each !== BigInt.asIntN(64, each))) return invalidTime(command);
   const ttl = Number(deadline - now);
-  return ttl > LONGEST_TTL ? invalidTime(command, ': a time to live is at most 100 years') : ttl;
+  return ttl > MAX_TTL ? invalidTime(command, ': a time to live is at most 100 years') : ttl;
 }
 
 /** A time that has passed deletes the key. */

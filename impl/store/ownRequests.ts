@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto';
 import {
   decodeManagementReply,
   encodeManagement,
-  type Management,
+  type ManagementRequest,
 } from '../../spec/apps/storeMessages.ts';
 import type { InnerClient } from '../network/innerClient.ts';
 import type { Transport } from '../network/transport.ts';
@@ -47,14 +47,14 @@ export class OwnRequests {
   }
 
   /** Sends a request, and waits for no reply. */
-  send(request: Management): void {
+  send(request: ManagementRequest): void {
     const message = requestMessage(Buffer.from(encodeManagement(request), 'latin1'));
     setNumber(message, ++this.#seqno);
     this.#client.send(message);
   }
 
   /** `done` is told whether the request is known to have taken effect. */
-  ask(request: Management, done: (isStored: boolean) => void): void {
+  ask(request: ManagementRequest, done: (isStored: boolean) => void): void {
     this.#pending = { done, timer: setTimeout(() => this.#settle(false), REPLY_MS) };
     this.send(request);
   }

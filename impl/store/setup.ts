@@ -8,7 +8,7 @@
  * clock does. So the new revision is the leader's wall clock in microseconds: a store makes fewer changes than a million a
  * second, so its revision stays behind that clock. These numbers are safe integers until the year 2255.
  */
-import { MANAGEMENT, type Management } from '../../spec/apps/storeMessages.ts';
+import { MANAGEMENT, type ManagementRequest } from '../../spec/apps/storeMessages.ts';
 import type { Store } from '../apps/store.ts';
 import { fingerprint, type ServiceIdentity, userNameOf } from '../identity/identity.ts';
 
@@ -61,7 +61,7 @@ export class Setup {
   }
 
   /** For the leader, while the setup is not done. */
-  nextRequest(store: Store): Management {
+  nextRequest(store: Store): ManagementRequest {
     const backup = this.#pendingBackup(store);
     if (backup !== undefined)
       return { type: 'bumpRevision', backup, revision: this.#revisionAfter(store) };

@@ -10,8 +10,8 @@ import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import {
   decodeManagementReply,
   encodeManagement,
-  type Management,
   type ManagementReply,
+  type ManagementRequest,
   type Right,
   USER_LIMITS,
   type User,
@@ -115,7 +115,7 @@ export class StoreUsers {
     return reply.type === 'users' ? reply.users : [];
   }
 
-  async #ask(request: Management): Promise<ManagementReply> {
+  async #ask(request: ManagementRequest): Promise<ManagementReply> {
     const bytes = Buffer.from(encodeManagement(request), 'latin1');
     const reply = decodeManagementReply(latin1(await this.#client.submit(bytes, this.#options)));
     const refusal = REFUSALS[reply?.type ?? 'invalid'];

@@ -19,8 +19,9 @@
  *
  * All of this is new, and `compatible` turns it off.
  */
-import { withEntry } from '../../spec/framework/arrivalMap.ts';
+
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
+import { withEntry } from '../../spec/framework/insertionOrderMap.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import { withRoom } from './forgetting.ts';
 import { type Host, mayTell, peerAt } from './host.ts';

@@ -10,8 +10,9 @@
  * Follows `Protocol/SHT/Host.i.dfy`. New are `orders`, because a range moves in pieces (see `moving.ts`), `forgotten`
  * (see `forgetting.ts`), and `noted`.
  */
-import { withEntry } from '../../spec/framework/arrivalMap.ts';
+
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
+import { withEntry } from '../../spec/framework/insertionOrderMap.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import { clause, type Verdict } from '../../spec/framework/verdict.ts';
 import type { LocalAction, Step } from '../framework/action.ts';

@@ -10,8 +10,9 @@
  * Follows `Protocol/SHT/SingleDelivery.i.dfy` and `Protocol/LiveSHT/Scheduler.i.dfy`, with the departures that
  * `singleDelivery.ts` lists.
  */
-import { withEntry } from '../../spec/framework/arrivalMap.ts';
+
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
+import { withEntry } from '../../spec/framework/insertionOrderMap.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import type { LocalAction } from '../framework/action.ts';
 import { unchanged } from '../framework/action.ts';

@@ -9,7 +9,7 @@
  * changed in the parts that the statement depends on.
  */
 
-import { tellChanges } from '../../spec/framework/difference.ts';
+import { formatChanges } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { forAll, type Verdict, type Violation, withDetails } from '../../spec/framework/verdict.ts';
 import { type InvariantCheck, type NamedInvariants, withCheck } from './invariantCheck.ts';
@@ -149,7 +149,7 @@ function firstBroken<Subject extends readonly unknown[]>(
 const withChanges = (refusal: Violation, parts: readonly string[], states: readonly unknown[]) =>
   withDetails(refusal, () => {
     const [before, after] = states.map(Object);
-    const changes = parts.flatMap((part) => [...tellChanges(before[part], after[part], part)]);
+    const changes = parts.flatMap((part) => [...formatChanges(before[part], after[part], part)]);
     const more = changes.length > SHOWN ? [`and ${changes.length - SHOWN} more`] : [];
     return [...changes.slice(0, SHOWN), ...more].map((change) => `changed   ${change}`);
   });

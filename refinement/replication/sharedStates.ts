@@ -5,7 +5,7 @@
  * execution takes place, and all others give the same object. So equal states are found to be equal at once, however
  * large they are, and are in memory only once.
  */
-import type { Application, AppState, Handled } from '../../spec/apps/application.ts';
+import type { Application, AppState, HandleResult } from '../../spec/apps/application.ts';
 import { equal } from '../../spec/framework/equal.ts';
 
 /** What came of the latest request that changed a state. */
@@ -21,7 +21,7 @@ const twins = new WeakMap<object, WeakRef<object>>();
 
 export function withSharedStates(application: Application): Application {
   const executions = new WeakMap<object, Execution>();
-  const handle = (state: AppState, request: string): Handled => {
+  const handle = (state: AppState, request: string): HandleResult => {
     if (!isObject(state)) return application.handle(state, request);
     const shared = twins.get(state)?.deref() ?? state;
     const known = executions.get(shared);

@@ -1,36 +1,36 @@
 /**
  * # Applications
  *
- * A replicated service replicates an application: a deterministic machine that starts in one state and answers
- * requests one after another. A request may change the state. An application knows nothing of clients, replicas or
- * time. The same requests in the same order always lead to the same state and the same replies, and replication needs
- * nothing else.
+ * A replicated service replicates an application: a deterministic state machine that has one initial state and handles
+ * requests one at a time. A request may change the state. An application is unaware of clients, replicas and time. The
+ * same requests in the same order always lead to the same state and the same replies, which is all that replication
+ * needs.
  *
- * Requests, replies and serialized states are byte strings. A running application may keep its state as any plain
- * data, which is never changed in place.
+ * Requests, replies and serialized states are byte strings. A running application may keep its state as any plain data,
+ * which is never mutated.
  *
  * Follows `Services/RSL/AppStateMachine.s.dfy` of IronFleet.
  */
 import type { Bytes } from '../framework/bytes.ts';
 
-/** Plain data, known only to its application. */
+/** Plain data that is opaque outside its application. */
 export type AppState = unknown;
 
-/** The longest request that may be executed, and the longest reply: 128 MiB. */
+/** The maximum size of a request and of a reply: 128 MiB. */
 export const MAX_REQUEST_BYTES = 0x800_0000;
 export const MAX_REPLY_BYTES = 0x800_0000;
 
-/** A deterministic machine. All its functions are pure. */
+/** A deterministic state machine. All its functions are pure. */
 export interface Application<State = AppState> {
   readonly name: string;
   readonly initial: State;
 
-  /** The state after a request, and the reply. Any bytes may be a request. */
-  handle(state: State, request: Bytes): Handled<State>;
+  /** Returns the next state and the reply. Must accept any bytes as a request. */
+  handle(state: State, request: Bytes): HandleResult<State>;
 
   /**
-   * Whether a request only reads: it changes no state, and its reply may be given without a place
-   * in the log. Absent if all requests go through the log.
+   * True if a request is read-only: it changes no state, so it may be answered without a log entry. Absent if all
+   * requests go through the log.
    */
   reads?(request: Bytes): boolean;
 
@@ -38,28 +38,28 @@ export interface Application<State = AppState> {
   serialize(state: State): Bytes;
 
   /**
-   * The state with these bytes; nothing if there is none. An application may accept other bytes
-   * than it writes.
+   * Restores a state, or returns `undefined` if the bytes are malformed. May accept encodings that `serialize` does not
+   * produce.
    */
   deserialize(bytes: Bytes): State | undefined;
 
   /**
-   * The same application with a limit on the size of its state. A request that would need more than
-   * `stateBytes` changes nothing, and its reply says so. How the bytes are counted is up to the
-   * application. Absent if the size of the state is constant or has no limit.
+   * Returns this application with a limit on the size of its state. A request that would exceed `stateBytes` changes
+   * nothing and gets an error reply. The application decides how bytes are counted. Absent if the size of the state is
+   * constant or unlimited.
    */
   limitedTo?(stateBytes: number): Application;
 
-  /** A request and a reply as values; undefined if the bytes are none. Checkers use them only to show a refusal. */
+  /** Decoders, which return `undefined` for malformed bytes. Checkers use them only to print a violation. */
   decodeRequest?(request: Bytes): unknown;
   decodeReply?(reply: Bytes): unknown;
 }
 
-/** What one request does. */
-export interface Handled<State = AppState> {
+/** The result of handling one request. */
+export interface HandleResult<State = AppState> {
   readonly state: State;
   readonly reply: Bytes;
 }
 
-/** Hides the type of the state from generic code, which only gives an application states that came from it. */
+/** Erases the state type. This is safe because generic code passes an application only states that it produced. */
 export const application = <State>(typed: Application<State>): Application => typed;

@@ -6,7 +6,7 @@ import { counter, INCREMENT } from './counter.ts';
 const COUNT = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
 
 describe('the counter', () => {
-  test('begins at 0', () => {
+  test('starts at 0', () => {
     expect(toHex(counter.serialize(counter.initial))).toBe('0000000000000000');
   });
 
@@ -17,7 +17,7 @@ describe('the counter', () => {
     expect(toHex(counter.handle(state, INCREMENT).reply)).toBe('0000000000000002');
   });
 
-  test('counts exactly beyond what a number can, and goes from its end to 0', () => {
+  test('is exact beyond 2⁵³, and wraps around to 0', () => {
     const next = (count: bigint): string => toHex(counter.handle(count, INCREMENT).reply);
     expect(next(2n ** 53n)).toBe('0020000000000001');
     expect(next(2n ** 64n - 2n)).toBe('ffffffffffffffff');
@@ -25,13 +25,13 @@ describe('the counter', () => {
   });
 
   test.each(['', '00', '00000000000000', '000000000000000000', '0000000000000001'])(
-    'counts nothing for the request %s, and replies with the count as it is',
+    'ignores the request %s, and replies with the current count',
     (request) => {
       expect(counter.handle(41n, fromHex(request))).toEqual({ state: 41n, reply: u64(41) });
     },
   );
 
-  test('is restored from what it wrote', () => {
+  test('round-trips through serialization', () => {
     fc.assert(
       fc.property(COUNT, (count) => {
         expect(counter.deserialize(counter.serialize(count))).toBe(count);
@@ -39,7 +39,10 @@ describe('the counter', () => {
     );
   });
 
-  test.each(['', '00000000000001', '000000000000000001'])('is never %s at rest', (bytes) => {
-    expect(counter.deserialize(fromHex(bytes))).toBeUndefined();
-  });
+  test.each(['', '00000000000001', '000000000000000001'])(
+    'rejects the serialized state %s',
+    (bytes) => {
+      expect(counter.deserialize(fromHex(bytes))).toBeUndefined();
+    },
+  );
 });

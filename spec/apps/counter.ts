@@ -9,21 +9,21 @@
  * ## Departures from IronFleet
  *
  * Follows `src/IronRSLCounterServer/Service.cs`. There, a counter that is restored from anything but eight bytes
- * starts at 0 again. Here such bytes are refused, because no counter writes them.
+ * starts at 0 again. Here such bytes are rejected, because no counter writes them.
  */
 import { type Bytes, readU64, u64 } from '../framework/bytes.ts';
 import { type Application, application } from './application.ts';
 
-/** The one request of a counter. */
+/** The counter's only request. */
 export const INCREMENT: Bytes = u64(0);
 
-/** How often it was incremented, modulo 2⁶⁴. */
-export type Count = bigint;
+/** The number of increments, modulo 2⁶⁴. */
+export type CounterState = bigint;
 
-const countIn = (bytes: Bytes): Count | undefined =>
+const decodeCount = (bytes: Bytes): CounterState | undefined =>
   bytes.length === 8 ? readU64(bytes) : undefined;
 
-export const counter: Application = application<Count>({
+export const counter: Application = application<CounterState>({
   name: 'Counter',
   initial: 0n,
 
@@ -33,8 +33,8 @@ export const counter: Application = application<Count>({
   },
 
   serialize: u64,
-  deserialize: countIn,
+  deserialize: decodeCount,
 
   decodeRequest: (bytes) => (bytes === INCREMENT ? { type: 'increment' } : undefined),
-  decodeReply: countIn,
+  decodeReply: decodeCount,
 });

@@ -1,7 +1,7 @@
 /**
  * # The key-value store
  *
- * A map from keys to values, both of them texts. It answers three requests:
+ * A map from string keys to string values. It handles three requests:
  *
  *     get(k):       the value of k, if it has one                     getFound, getUnfound
  *     set(k, v):    store′ = store with k ↦ v                         setSuccess
@@ -10,9 +10,9 @@
  *
  * Any other request, and one with a key or a value that is too long, changes nothing. The reply is `invalidRequest`.
  *
- * A store has a greatest number of keys, and may have a budget in bytes. An entry takes as many bytes as its key and
- * its value have in UTF-8, and `ENTRY_BYTES` more. A full store still answers every get and every delete, and accepts
- * every value that is no longer than the key's present one.
+ * A store has a maximum number of keys, and may have a budget in bytes. An entry costs the UTF-8 length of its key and
+ * value, plus `ENTRY_BYTES`. A full store still serves every get and delete, and accepts any value that is no longer
+ * than the key's current one.
  *
  * A serialized store is the list of its entries, sorted by the UTF-16 code units of the keys. Each entry is a key and
  * a value, written like the fields of a `set`. Entries are read in any order.
@@ -20,59 +20,59 @@
  * ## Departures from IronFleet
  *
  * Follows `src/IronRSLKVServer/Service.cs`, which has no budget and writes entries in no particular order. From
- * malformed bytes it restores the entries before the first malformed one. Here such bytes are refused, because half a
- * store is not the store. A value that is too long for a reply is answered with `invalidRequest`; there, the reply
+ * malformed bytes it restores the entries before the first malformed one. Here such bytes are rejected, because a
+ * partial restore loses data. A value that is too long for a reply is answered with `invalidRequest`; there, the reply
  * exceeds the limit.
  */
-import { withEntry } from '../framework/arrivalMap.ts';
+
 import { type Bytes, ofUtf8 } from '../framework/bytes.ts';
+import { withEntry } from '../framework/insertionOrderMap.ts';
 import { type Application, application, MAX_REPLY_BYTES } from './application.ts';
 import {
   decodeReply,
   decodeRequest,
+  encodeField,
   encodeReply,
-  field,
   type KeyValueReply,
   type KeyValueRequest,
   readField,
 } from './keyValueMessages.ts';
 
-export type Store = ReadonlyMap<string, string>;
+export type KeyValueState = ReadonlyMap<string, string>;
 
-/** How large a store may become. Texts are measured in UTF-16 code units. */
-export interface Limits {
+/** Size limits of a store. String lengths are in UTF-16 code units. */
+export interface KeyValueLimits {
   readonly keys: number;
   readonly keyLength: number;
   readonly valueLength: number;
-  /** In bytes. */
+  /** The maximum reply size, in bytes. */
   readonly reply: number;
   /** The budget, in bytes; absent if there is none. */
   readonly stateBytes?: number;
 }
 
-/** What an entry takes besides its texts: about as much memory as a server needs for it. */
+/** The overhead of an entry besides its key and value: roughly the memory that a server needs for it. */
 export const ENTRY_BYTES = 100;
 
-const LIMITS: Limits = {
+const LIMITS: KeyValueLimits = {
   keys: 100_000_000,
   keyLength: 0x10_0000,
   valueLength: 0x800_0000,
   reply: MAX_REPLY_BYTES,
 };
 
-/** A key-value store with these limits. */
-export const keyValueWithin = (limits: Limits): Application =>
-  application<Store>({
+export const keyValueWithLimits = (limits: KeyValueLimits): Application =>
+  application<KeyValueState>({
     name: 'KV',
     initial: new Map(),
 
     handle: (store, bytes) => {
       const request = decodeRequest(bytes);
       const [state, reply] =
-        request !== undefined && isWithin(limits, request)
-          ? answer(store, request, limits)
+        request !== undefined && entryFits(limits, request)
+          ? execute(store, request, limits)
           : [store, INVALID];
-      return { state, reply: fitting(encodeReply(reply), limits) };
+      return { state, reply: replyOrInvalid(encodeReply(reply), limits) };
     },
 
     reads: (bytes) => decodeRequest(bytes)?.type === 'get',
@@ -80,27 +80,27 @@ export const keyValueWithin = (limits: Limits): Application =>
     serialize: (store) =>
       [...store.keys()]
         .sort()
-        .map((key) => entryOf(key, store.get(key) as string))
+        .map((key) => encodeEntry(key, store.get(key) as string))
         .join(''),
 
     deserialize: (bytes) => restore(bytes, limits),
 
-    limitedTo: (stateBytes) => keyValueWithin({ ...limits, stateBytes }),
+    limitedTo: (stateBytes) => keyValueWithLimits({ ...limits, stateBytes }),
 
     decodeRequest,
     decodeReply,
   });
 
-/** The key-value store with the limits of IronFleet's. */
-export const keyValue: Application = keyValueWithin(LIMITS);
+/** The key-value store with IronFleet's limits. */
+export const keyValue: Application = keyValueWithLimits(LIMITS);
 
 const INVALID: KeyValueReply = { type: 'invalidRequest' };
 
-function answer(
-  store: Store,
+function execute(
+  store: KeyValueState,
   request: KeyValueRequest,
-  limits: Limits,
-): readonly [Store, KeyValueReply] {
+  limits: KeyValueLimits,
+): readonly [KeyValueState, KeyValueReply] {
   const { key } = request;
   switch (request.type) {
     case 'get': {
@@ -109,7 +109,7 @@ function answer(
     }
     case 'set': {
       const after = withValue(store, key, request.value);
-      return isAllowed(after, limits)
+      return storeFits(after, limits)
         ? [after, { type: 'setSuccess' }]
         : [store, { type: 'setFailure' }];
     }
@@ -120,50 +120,51 @@ function answer(
   }
 }
 
-/** Whether a store of this size is allowed. */
-const isAllowed = (store: Store, { keys, stateBytes }: Limits): boolean =>
-  store.size <= keys && (stateBytes === undefined || bytesOf(store) <= stateBytes);
+const storeFits = (store: KeyValueState, { keys, stateBytes }: KeyValueLimits): boolean =>
+  store.size <= keys && (stateBytes === undefined || storeBytes(store) <= stateBytes);
 
 /** The size of an entry; 0 for a key without a value. */
 const entryBytes = (key: string, value: string | undefined): number =>
   value === undefined ? 0 : ENTRY_BYTES + ofUtf8(key).length + ofUtf8(value).length;
 
 /** The size of all entries of a store. */
-function bytesOf(store: Store): number {
-  let bytes = KNOWN_BYTES.get(store);
+function storeBytes(store: KeyValueState): number {
+  let bytes = SIZE_CACHE.get(store);
   if (bytes === undefined) {
     bytes = 0;
     for (const [key, value] of store) bytes += entryBytes(key, value);
-    KNOWN_BYTES.set(store, bytes);
+    SIZE_CACHE.set(store, bytes);
   }
   return bytes;
 }
 
-/** Known sizes of stores. Without them, each set would go through the whole store. */
-const KNOWN_BYTES = new WeakMap<Store, number>();
+/** Caches the sizes of stores, so that a set need not scan all entries. */
+const SIZE_CACHE = new WeakMap<KeyValueState, number>();
 
-/** The store in which a key has this value, or none. */
-function withValue(store: Store, key: string, value: string | undefined): Store {
+/** Returns the store with `key` set to `value`, or deleted if `value` is `undefined`. */
+function withValue(store: KeyValueState, key: string, value: string | undefined): KeyValueState {
   const after = withEntry(store, key, value);
-  const others = bytesOf(store) - entryBytes(key, store.get(key));
-  KNOWN_BYTES.set(after, others + entryBytes(key, value));
+  const otherBytes = storeBytes(store) - entryBytes(key, store.get(key));
+  SIZE_CACHE.set(after, otherBytes + entryBytes(key, value));
   return after;
 }
 
-const entryOf = (key: string, value: string): Bytes => field(key) + field(value);
+const encodeEntry = (key: string, value: string): Bytes => encodeField(key) + encodeField(value);
 
-const isWithin = (limits: Limits, { key, value = '' }: { key: string; value?: string }): boolean =>
-  key.length <= limits.keyLength && value.length <= limits.valueLength;
+const entryFits = (
+  limits: KeyValueLimits,
+  { key, value = '' }: { key: string; value?: string },
+): boolean => key.length <= limits.keyLength && value.length <= limits.valueLength;
 
 /**
- * The reply, if it is short enough. Bytes that are not UTF-8 grow up to three times when they are read as text, so a
+ * Replaces an oversized reply with `invalidRequest`. Invalid UTF-8 grows up to threefold when it is decoded, so a
  * stored value may be too long for a reply.
  */
-const fitting = (reply: Bytes, limits: Limits): Bytes =>
+const replyOrInvalid = (reply: Bytes, limits: KeyValueLimits): Bytes =>
   reply.length <= limits.reply ? reply : encodeReply(INVALID);
 
-/** The store with these entries, in any order; nothing if the bytes are malformed. */
-function restore(bytes: Bytes, limits: Limits): Store | undefined {
+/** Parses entries in any order. Returns `undefined` if the bytes are malformed. */
+function restore(bytes: Bytes, limits: KeyValueLimits): KeyValueState | undefined {
   const store = new Map<string, string>();
   for (let offset = 0; offset < bytes.length; ) {
     const key = readField(bytes, offset);
@@ -171,10 +172,11 @@ function restore(bytes: Bytes, limits: Limits): Store | undefined {
     if (key === undefined || value === undefined) return undefined;
     if (store.has(key.text)) return undefined;
     const entry = { key: key.text, value: value.text };
-    const written = bytes.slice(offset, value.end);
-    if (!isWithin(limits, entry) || entryOf(entry.key, entry.value) !== written) return undefined;
+    const encoded = bytes.slice(offset, value.end);
+    if (!entryFits(limits, entry) || encodeEntry(entry.key, entry.value) !== encoded)
+      return undefined;
     store.set(entry.key, entry.value);
     offset = value.end;
   }
-  return isAllowed(store, limits) ? store : undefined;
+  return storeFits(store, limits) ? store : undefined;
 }

@@ -33,77 +33,83 @@ const REPLIES: readonly [bytes: string, reply: KeyValueReply][] = [
 ];
 
 describe('a request of the key-value store', () => {
-  test.each(REQUESTS)('is written %s', (bytes, request) => {
+  test.each(REQUESTS)('is encoded as %s', (bytes, request) => {
     expect(toHex(encodeRequest(request))).toBe(bytes.replaceAll(' ', ''));
     expect(decodeRequest(hex(bytes))).toEqual(request);
   });
 
-  test('is read as it was written', () => {
+  test('round-trips', () => {
     const text = fc.string({ unit: 'grapheme' });
     const request = fc.oneof(
       fc.record({ type: fc.constantFrom('get' as const, 'delete' as const), key: text }),
       fc.record({ type: fc.constant('set' as const), key: text, value: text }),
     );
     fc.assert(
-      fc.property(request, (asked) => {
-        expect(decodeRequest(encodeRequest(asked))).toEqual(asked);
+      fc.property(request, (original) => {
+        expect(decodeRequest(encodeRequest(original))).toEqual(original);
       }),
     );
   });
 
-  test('is none with fewer bytes, or with more', () => {
+  test('is rejected if it is truncated or has a trailing byte', () => {
     for (const [bytes] of REQUESTS) {
-      const whole = hex(bytes);
-      for (let length = 0; length < whole.length; length++) {
-        expect(decodeRequest(whole.slice(0, length))).toBeUndefined();
+      const encoded = hex(bytes);
+      for (let length = 0; length < encoded.length; length++) {
+        expect(decodeRequest(encoded.slice(0, length))).toBeUndefined();
       }
-      expect(decodeRequest(`${whole}\0`)).toBeUndefined();
+      expect(decodeRequest(`${encoded}\0`)).toBeUndefined();
     }
   });
 
   test.each([
-    ['of type 0', '00000000 00000000'],
-    ['of type 4', '00000004 00000000'],
-    ['of a type below 0', 'ffffffff 00000000'],
-    ['with a key of fewer than no bytes', '00000001 ffffffff'],
-    ['with a key longer than what is left', '00000001 7fffffff 61'],
+    ['with type 0', '00000000 00000000'],
+    ['with type 4', '00000004 00000000'],
+    ['with a negative type', 'ffffffff 00000000'],
+    ['with a negative key length', '00000001 ffffffff'],
+    ['with a key longer than the remaining bytes', '00000001 7fffffff 61'],
     // Read from where such a key would end, a value would fill the rest exactly.
     ['with a key that ends before it begins', `00000002 fffffff9 ${'00'.repeat(764)}`],
-    ['with a value of fewer than no bytes', '00000002 00000001 6b ffffffff'],
-    ['with a value longer than what is left', '00000002 00000001 6b 00000002 61'],
-  ])('is none %s', (_, bytes) => {
+    ['with a negative value length', '00000002 00000001 6b ffffffff'],
+    ['with a value longer than the remaining bytes', '00000002 00000001 6b 00000002 61'],
+  ])('is rejected %s', (_, bytes) => {
     expect(decodeRequest(hex(bytes))).toBeUndefined();
   });
 
-  test('may have a key that is no UTF-8, and begins with a byte order mark', () => {
+  test('may have a key with a byte order mark and invalid UTF-8', () => {
     const request = decodeRequest(hex('00000001 00000005 efbbbf c3 61'));
     expect(request).toEqual({ type: 'get', key: '\ufeff\ufffda' });
   });
 });
 
 describe('a field', () => {
-  test('is the text that its length spans, and where it ends', () => {
+  test('is read as its text and its end offset', () => {
     const bytes = hex('ffff 00000002 c3a9 61');
     expect(readField(bytes, 2)).toEqual({ text: 'é', end: 8 });
   });
 
-  test.each(['000000', '00000001', '00000003 6161', '80000000'])('is not %s', (bytes) => {
-    expect(readField(hex(bytes), 0)).toBeUndefined();
-  });
+  test.each(['000000', '00000001', '00000003 6161', '80000000'])(
+    'cannot be read from %s',
+    (bytes) => {
+      expect(readField(hex(bytes), 0)).toBeUndefined();
+    },
+  );
 });
 
 describe('a reply of the key-value store', () => {
-  test.each(REPLIES)('is written %s', (bytes, reply) => {
+  test.each(REPLIES)('is encoded as %s', (bytes, reply) => {
     expect(toHex(encodeReply(reply))).toBe(bytes.replaceAll(' ', ''));
     expect(decodeReply(hex(bytes))).toEqual(reply);
   });
 
-  test.each(REPLIES)('is none with fewer bytes than %s, or with more', (bytes) => {
+  test.each(REPLIES)('is rejected if %s is truncated or has a trailing byte', (bytes) => {
     expect(decodeReply(hex(bytes).slice(0, -1))).toBeUndefined();
     expect(decodeReply(`${hex(bytes)}\0`)).toBeUndefined();
   });
 
-  test.each(['00000000', '00000008', 'ffffffff', '00000001 ffffffff'])('is none as %s', (bytes) => {
-    expect(decodeReply(hex(bytes))).toBeUndefined();
-  });
+  test.each(['00000000', '00000008', 'ffffffff', '00000001 ffffffff'])(
+    'cannot be decoded from %s',
+    (bytes) => {
+      expect(decodeReply(hex(bytes))).toBeUndefined();
+    },
+  );
 });

@@ -1,9 +1,8 @@
 /**
  * # Messages of the key-value store
  *
- * A message is a type, which is a number of four bytes, followed by the *fields* of that type. A field is a length of
- * four bytes and as many bytes of text in UTF-8. Nothing follows the last field. Numbers are signed and begin with
- * the highest byte.
+ * A message is a four-byte type followed by the *fields* of that type. A field is a four-byte length followed by that
+ * many bytes of UTF-8. Trailing bytes are not allowed. Numbers are signed and big-endian.
  *
  * | request | fields | replies |
  * | --- | --- | --- |
@@ -12,11 +11,11 @@
  * | 3: delete | key | 5: found · 6: not found |
  * | any other | | 7: invalid request |
  *
- * Any bytes are a valid text: bytes that are not UTF-8 are read as U+FFFD. So different bytes may be the same key.
+ * Decoding a string never fails: invalid UTF-8 is read as U+FFFD. So different bytes may be the same key.
  *
  * ## Departures from IronFleet
  *
- * Follows `src/IronRSLKVServer/KVMessages.cs`. There, a request that is too short to have a key stops the server.
+ * Follows `src/IronRSLKVServer/KVMessages.cs`. There, a request that is too short to have a key crashes the server.
  * Here it is invalid like any other.
  */
 import { type Bytes, i32, ofUtf8, readI32, toUtf8 } from '../framework/bytes.ts';
@@ -42,13 +41,12 @@ const REPLY_TYPES = {
   invalidRequest: 7,
 } as const;
 
-/** A request as the bytes that are sent. */
 export const encodeRequest = (request: KeyValueRequest): Bytes =>
   i32(REQUEST_TYPES[request.type])
-  + field(request.key)
-  + (request.type === 'set' ? field(request.value) : '');
+  + encodeField(request.key)
+  + (request.type === 'set' ? encodeField(request.value) : '');
 
-/** The request with these bytes; nothing if they are none. */
+/** Returns `undefined` if the bytes are not a valid request. */
 export function decodeRequest(bytes: Bytes): KeyValueRequest | undefined {
   const type = readI32(bytes);
   const key = readField(bytes, 4);
@@ -69,11 +67,10 @@ export function decodeRequest(bytes: Bytes): KeyValueRequest | undefined {
   }
 }
 
-/** A reply as the bytes that are sent. */
 export const encodeReply = (reply: KeyValueReply): Bytes =>
-  i32(REPLY_TYPES[reply.type]) + (reply.type === 'getFound' ? field(reply.value) : '');
+  i32(REPLY_TYPES[reply.type]) + (reply.type === 'getFound' ? encodeField(reply.value) : '');
 
-/** The reply with these bytes; nothing if they are none. */
+/** Returns `undefined` if the bytes are not a valid reply. */
 export function decodeReply(bytes: Bytes): KeyValueReply | undefined {
   const code = readI32(bytes);
   if (code === REPLY_TYPES.getFound) {
@@ -93,8 +90,8 @@ const EMPTY_REPLIES: readonly KeyValueReply[] = [
   { type: 'invalidRequest' },
 ];
 
-/** A text as a field: its length in bytes, and its bytes. */
-export function field(text: string): Bytes {
+/** Encodes a string as length-prefixed UTF-8. */
+export function encodeField(text: string): Bytes {
   const bytes = ofUtf8(text);
   return i32(bytes.length) + bytes;
 }
@@ -105,7 +102,7 @@ interface Field {
   readonly end: number;
 }
 
-/** The field at `offset`; nothing if its length is missing or wrong. */
+/** Reads the field at `offset`. Returns `undefined` if its length is missing or out of range. */
 export function readField(bytes: Bytes, offset: number): Field | undefined {
   const length = readI32(bytes, offset);
   if (length === undefined || length < 0) return undefined;

@@ -5,20 +5,20 @@ import type { AppState } from './application.ts';
 import { keyValue } from './keyValue.ts';
 
 /**
- * The original's store, offset by offset, on the platform's own buffers and decoder. Throws a
- * RangeError where the original does, which ends its server.
+ * A literal port of IronFleet's store, using Node's buffers and decoder. Throws a RangeError where the original throws
+ * and crashes its server.
  */
-class Original {
+class OriginalStore {
   readonly #decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   readonly #store = new Map<string, string>();
 
   handle(bytes: Bytes): Bytes {
     const request = Buffer.from(bytes, 'latin1');
-    return (this.#answer(request) ?? Buffer.from([0, 0, 0, 7])).toString('latin1');
+    return (this.#execute(request) ?? Buffer.from([0, 0, 0, 7])).toString('latin1');
   }
 
-  /** Nothing where the request is invalid. */
-  #answer(request: Buffer): Buffer | undefined {
+  /** Returns `undefined` for an invalid request. */
+  #execute(request: Buffer): Buffer | undefined {
     if (request.length < 4) return undefined;
     const type = request.readInt32BE(0);
     if (type < 1 || type > 3) return undefined;
@@ -32,10 +32,10 @@ class Original {
     const found = this.#store.get(key);
     if (found === undefined) return Buffer.from([0, 0, 0, 2]);
     const value = Buffer.from(found, 'utf8');
-    const head = Buffer.alloc(8);
-    head.writeInt32BE(1);
-    head.writeInt32BE(value.length, 4);
-    return Buffer.concat([head, value]);
+    const header = Buffer.alloc(8);
+    header.writeInt32BE(1);
+    header.writeInt32BE(value.length, 4);
+    return Buffer.concat([header, value]);
   }
 
   #set(request: Buffer, keySize: number): Buffer | undefined {
@@ -49,12 +49,12 @@ class Original {
   }
 }
 
-/** Texts that are alike, byte order marks, and what is no text at all. */
+/** Similar strings, byte order marks and invalid UTF-8. */
 const TEXT = fc
   .array(fc.constantFrom('61', 'c3a9', 'c3', 'ff', 'efbbbf', 'f09f9880', 'eda080'), {
     maxLength: 2,
   })
-  .map((pieces) => fromHex(pieces.join('')));
+  .map((fragments) => fromHex(fragments.join('')));
 
 const LENGTH_ERROR = fc.oneof(
   { weight: 8, arbitrary: fc.constant(0) },
@@ -69,13 +69,13 @@ const REQUEST: fc.Arbitrary<Bytes> = fc
     fc.array(field, { minLength: 1, maxLength: 2 }),
     LENGTH_ERROR,
   )
-  .map(([type, fields, cut]) => {
-    const whole = i32(type) + (type === 2 ? fields.join('') : fields[0]);
-    return cut < 0 ? whole.slice(0, cut) : whole + '\0'.repeat(cut);
+  .map(([type, fields, lengthError]) => {
+    const encoded = i32(type) + (type === 2 ? fields.join('') : fields[0]);
+    return lengthError < 0 ? encoded.slice(0, lengthError) : encoded + '\0'.repeat(lengthError);
   });
 
-/** How the original answers; nothing where it fails. */
-function answerOf(original: Original, request: Bytes): Bytes | undefined {
+/** Returns the original's reply, or `undefined` if it crashes. */
+function originalReply(original: OriginalStore, request: Bytes): Bytes | undefined {
   try {
     return original.handle(request);
   } catch (error) {
@@ -85,18 +85,18 @@ function answerOf(original: Original, request: Bytes): Bytes | undefined {
 }
 
 describe('the key-value store', () => {
-  test('answers as the original does, and calls invalid what the original fails on', () => {
+  test('replies like the original, and rejects requests that crash the original', () => {
     const seen = new Map<Bytes | undefined, number>();
     fc.assert(
       fc.property(fc.array(REQUEST, { maxLength: 30 }), (requests) => {
-        const original = new Original();
+        const original = new OriginalStore();
         let state: AppState = keyValue.initial;
         for (const request of requests) {
           const handled = keyValue.handle(state, request);
-          const answer = answerOf(original, request);
-          expect(handled.reply).toBe(answer ?? i32(7));
+          const expected = originalReply(original, request);
+          expect(handled.reply).toBe(expected ?? i32(7));
           state = handled.state;
-          const kind = answer?.slice(0, 4);
+          const kind = expected?.slice(0, 4);
           seen.set(kind, (seen.get(kind) ?? 0) + 1);
         }
       }),

@@ -1,45 +1,46 @@
 /**
  * # Time in the store
  *
- * Replicas must decide alike, so none reads its clock to expire a key. The store has a time of its own, in
- * milliseconds, and only a request moves it:
+ * Replicas must stay identical, so none reads its clock to expire a key. The store has a logical time, in milliseconds,
+ * which only a request advances:
  *
  *     tick(from, to, seen)   the time is `to` now, if it was `from`
  *
- * The leader's server makes ticks. It takes the store's time as it finds it, and adds what its monotonic clock says has
- * passed since. So the store's time never runs faster than the clock of some server, and stands still while none leads.
- * A tick may be late, come twice, or be that of a former leader: then `from` is wrong, and it does nothing.
+ * The leader's server generates ticks. It reads the store's time and adds the time since elapsed on its monotonic
+ * clock. So the store's time never runs faster than some server's clock, and stops while there is no leader. A tick may
+ * be late, duplicated, or from a former leader: then `from` does not match, and the tick has no effect.
  *
- * The store's time is always somewhat behind. A time to live that began at the present time could therefore end early.
- * So its *timer* first waits: timers are numbered as they are set, and a tick starts those that its maker had `seen`
- * before it read its clock.
+ * The store's time always lags a little, so a time to live counted from it could end early. A *timer* therefore does
+ * not start immediately. Timers are numbered as they are set, and a tick starts those that the leader had `seen` before
+ * it read its clock.
  *
- * **What holds.** A key is not gone before its time to live has passed since the request that gave it was made. That is so
- * by the leaders' monotonic clocks; by a clock that runs 1 % slower than these, it is 1 % less.
+ * **Guarantee.** A key does not expire until its time to live has elapsed since the request that set it was made. This
+ * is measured by the leaders' monotonic clocks; a clock that runs 1 % slower measures 1 % less.
  */
-import { withEntry } from '../framework/arrivalMap.ts';
-import type { Bytes } from '../framework/bytes.ts';
-import { LONGEST_TTL, type Tick } from './storeMessages.ts';
 
-/** The store's time ends early enough for every deadline to be a natural number. */
-export const LAST_TIME = Number.MAX_SAFE_INTEGER - LONGEST_TTL;
+import type { Bytes } from '../framework/bytes.ts';
+import { withEntry } from '../framework/insertionOrderMap.ts';
+import { MAX_TTL, type Tick } from './storeMessages.ts';
+
+/** Low enough that every deadline is a safe integer. */
+export const MAX_TIME = Number.MAX_SAFE_INTEGER - MAX_TTL;
 
 export type Timer =
   | { readonly type: 'starting'; readonly ttl: number; readonly number: number }
   | { readonly type: 'running'; readonly deadline: number };
 
-export interface Time {
+export interface StoreTime {
   readonly now: number;
-  /** By their keys. */
+  /** Timers by key. */
   readonly timers: ReadonlyMap<Bytes, Timer>;
   /** The number of the timer that was set last. */
   readonly timersSet: number;
 }
 
-export const NO_TIME: Time = { now: 0, timers: new Map(), timersSet: 0 };
+export const NO_TIME: StoreTime = { now: 0, timers: new Map(), timersSet: 0 };
 
-/** A key has a new timer, or none if `ttl` is absent. */
-export function withTimer(time: Time, key: Bytes, ttl: number | undefined): Time {
+/** Sets a new timer for a key, or removes its timer if `ttl` is `undefined`. */
+export function withTimer(time: StoreTime, key: Bytes, ttl: number | undefined): StoreTime {
   if (ttl === undefined) {
     return time.timers.has(key) ? { ...time, timers: withEntry(time.timers, key, ttl) } : time;
   }
@@ -48,15 +49,15 @@ export function withTimer(time: Time, key: Bytes, ttl: number | undefined): Time
   return { now: time.now, timers, timersSet: number };
 }
 
-/** What is left of a key's time to live, if it has one. */
-export function timeLeft({ now, timers }: Time, key: Bytes): number | undefined {
+/** The remaining time to live of a key, if it has one. */
+export function timeLeft({ now, timers }: StoreTime, key: Bytes): number | undefined {
   const timer = timers.get(key);
   return timer?.type === 'running' ? Math.max(0, timer.deadline - now) : timer?.ttl;
 }
 
-/** The time after a tick; nothing if the tick is stale. */
-export function afterTick(time: Time, { from, to, seen }: Tick): Time | undefined {
-  if (from !== time.now || to <= from || to > LAST_TIME || seen > time.timersSet) return undefined;
+/** Applies a tick. Returns `undefined` if the tick is stale. */
+export function afterTick(time: StoreTime, { from, to, seen }: Tick): StoreTime | undefined {
+  if (from !== time.now || to <= from || to > MAX_TIME || seen > time.timersSet) return undefined;
   let { timers } = time;
   for (const [key, timer] of time.timers) {
     if (timer.type === 'running' || timer.number > seen) continue;
@@ -66,9 +67,10 @@ export function afterTick(time: Time, { from, to, seen }: Tick): Time | undefine
 }
 
 /**
- * The keys whose time is over, the earliest first. Clock readings are rounded down, so the deadline itself is too early.
+ * The keys that are due to expire, earliest first. Clock readings are rounded down, so `now` must be strictly past the
+ * deadline.
  */
-export const dueKeys = ({ now, timers }: Time): readonly Bytes[] =>
+export const dueKeys = ({ now, timers }: StoreTime): readonly Bytes[] =>
   [...timers]
     .flatMap(([key, timer]) =>
       timer.type === 'running' && timer.deadline < now ? [{ key, ...timer }] : [],

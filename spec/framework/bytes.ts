@@ -15,9 +15,9 @@ export const isBytes = (value: unknown): value is Bytes =>
   typeof value === 'string' && !/[\u0100-\uffff]/.test(value);
 
 /**
- * A number as eight bytes, the highest first.
+ * Encodes an unsigned 64-bit integer, big-endian.
  *
- * @throws RangeError if it is no integer from 0 to 2⁶⁴−1, or is too large to be exact.
+ * @throws RangeError if `n` is not an integer from 0 to 2⁶⁴−1, or is too large to be exact.
  */
 export function u64(n: number | bigint): Bytes {
   if (typeof n === 'bigint') {
@@ -28,7 +28,7 @@ export function u64(n: number | bigint): Bytes {
   return word(Math.floor(n / 2 ** 32)) + word(n >>> 0);
 }
 
-/** The number in the eight bytes from `offset` on; nothing if there are fewer. */
+/** Reads an unsigned 64-bit integer at `offset`. Returns `undefined` if it is out of bounds. */
 export function readU64(bytes: Bytes, offset = 0): bigint | undefined {
   const high = readI32(bytes, offset);
   const low = readI32(bytes, offset + 4);
@@ -38,16 +38,16 @@ export function readU64(bytes: Bytes, offset = 0): bigint | undefined {
 }
 
 /**
- * A number as four bytes, the highest first, in two's complement.
+ * Encodes a signed 32-bit integer, big-endian, in two's complement.
  *
- * @throws RangeError if it is no integer from −2³¹ to 2³¹−1.
+ * @throws RangeError if `n` is not an integer from −2³¹ to 2³¹−1.
  */
 export function i32(n: number): Bytes {
   if (n !== (n | 0)) throw new RangeError(`${n} is not an integer of 32 bits`);
   return word(n);
 }
 
-/** The number in the four bytes from `offset` on; nothing if there are fewer. */
+/** Reads a signed 32-bit integer at `offset`. Returns `undefined` if it is out of bounds. */
 export const readI32 = (bytes: Bytes, offset = 0): number | undefined =>
   offset < 0 || offset + 4 > bytes.length
     ? undefined
@@ -61,30 +61,30 @@ const word = (n: number): Bytes =>
   String.fromCharCode((n >>> 24) & 0xff, (n >>> 16) & 0xff, (n >>> 8) & 0xff, n & 0xff);
 
 /**
- * The bytes of hexadecimal digits, two for each byte.
+ * Decodes hexadecimal digits, two per byte.
  *
- * @throws SyntaxError if there is anything else.
+ * @throws SyntaxError on any other input.
  */
 export function fromHex(hex: string): Bytes {
   if (!/^(?:[0-9a-f]{2})*$/i.test(hex)) throw new SyntaxError(`not hexadecimal: ${hex}`);
   return hex.replace(/../g, (pair) => String.fromCharCode(Number.parseInt(pair, 16)));
 }
 
-/** The hexadecimal digits of bytes, two for each byte. */
+/** Encodes bytes as hexadecimal digits, two per byte. */
 export const toHex = (bytes: Bytes): string =>
   Array.from(bytes, (byte) => byte.charCodeAt(0).toString(16).padStart(2, '0')).join('');
 
-/** A text as bytes in UTF-8. Half of a surrogate pair becomes U+FFFD. */
+/** Encodes a string as UTF-8. A lone surrogate becomes U+FFFD. */
 export const ofUtf8 = (text: string): Bytes =>
   text.replace(/[\u{80}-\u{10ffff}]/gu, (character) => encode(character.codePointAt(0) as number));
 
 /**
- * The text of bytes in UTF-8. It never fails: each longest piece that could have begun a character, but did not, is
- * read as one U+FFFD, as .NET and browsers do. A byte order mark at the beginning is a character like any other.
+ * Decodes UTF-8. Never fails: each maximal prefix of an incomplete character becomes one U+FFFD, as in .NET and
+ * browsers. A leading byte order mark is preserved.
  */
 export const toUtf8 = (bytes: Bytes): string => bytes.replace(SEQUENCE, decode);
 
-/** The beginnings of characters with more than one byte, by table 3-7 of the Unicode Standard. */
+/** Matches multi-byte characters and their prefixes, following table 3-7 of the Unicode Standard. */
 const SEQUENCE = new RegExp(
   [
     /[\xc2-\xdf][\x80-\xbf]?/,

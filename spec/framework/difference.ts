@@ -1,7 +1,7 @@
 /**
  * # Differences
  *
- * Finds the first place where two values differ, and shows both values there. It is slower than `equal`, so it is
+ * Finds the first path at which two values differ, and prints both values there. It is slower than `equal`, so it is
  * used only after a comparison has failed.
  */
 import { type Bytes, isBytes } from './bytes.ts';
@@ -10,16 +10,16 @@ import { classOf, kindOf } from './kind.ts';
 import type { Log } from './log.ts';
 import type { OrderedMap } from './orderedMap.ts';
 
-/** A place where two values differ, and what each has there; `undefined` if it has nothing. */
+/** A path at which two values differ, and their contents there (`undefined` if absent). */
 export interface Difference {
-  /** Such as `.hosts[2].votes.get(3).ballot`; empty when the values differ as a whole. */
+  /** Such as `.hosts[2].votes.get(3).ballot`; empty if the values differ at the top level. */
   readonly path: string;
   readonly expected: unknown;
   readonly actual: unknown;
 }
 
 /**
- * The first place where two values differ; nothing if and only if they are equal.
+ * Returns the first difference between two values, or `undefined` if and only if they are equal.
  *
  * @throws TypeError where `equal` does.
  */
@@ -29,58 +29,63 @@ export function difference(expected: unknown, actual: unknown, path = ''): Diffe
   if (kind === kindOf(actual)) {
     switch (kind) {
       case 'array':
-        return inSequence(expected as readonly unknown[], actual as readonly unknown[], path);
+        return diffSequences(expected as readonly unknown[], actual as readonly unknown[], path);
       case 'log':
-        return inSequence([...(expected as Log<unknown>)], [...(actual as Log<unknown>)], path);
+        return diffSequences([...(expected as Log<unknown>)], [...(actual as Log<unknown>)], path);
       case 'bytes':
-        return inSequence([...(expected as Uint8Array)], [...(actual as Uint8Array)], path);
+        return diffSequences([...(expected as Uint8Array)], [...(actual as Uint8Array)], path);
       case 'record':
-        return inRecord(expected as PlainRecord, actual as PlainRecord, path);
+        return diffRecords(expected as PlainRecord, actual as PlainRecord, path);
       case 'map':
-        return inMap(expected as AnyMap, actual as AnyMap, path);
+        return diffMaps(expected as AnyMap, actual as AnyMap, path);
       case 'set':
-        return inSet(expected as AnySet, actual as AnySet, path);
+        return diffSets(expected as AnySet, actual as AnySet, path);
       case 'orderedMap':
-        return inOrderedMap(expected as AnyOrderedMap, actual as AnyOrderedMap, path);
+        return diffOrderedMaps(expected as AnyOrderedMap, actual as AnyOrderedMap, path);
     }
   }
   return { path, expected, actual };
 }
 
-/** Values of at most this many characters are shown whole. */
-const SHORT = 90;
+/** Values of at most this many characters are shown in full. */
+const SHORT_LENGTH = 90;
 
-const isShort = (value: unknown): boolean => print(value, SHORT).length <= SHORT;
+const isShort = (value: unknown): boolean => print(value, SHORT_LENGTH).length <= SHORT_LENGTH;
 
 /**
- * Lines that say what was expected of something, and what is there. Long values are shown where they first differ.
- * `bound` is such as `at most`, if the values need not be equal.
+ * Formats the `at`, `expected` and `actual` lines of a mismatch. Long values are shown at their first difference.
+ * `bound` is a qualifier such as `at most`, for values that need not be equal.
  */
-export function tellDifference(what: string, expected: unknown, actual: unknown, bound?: string) {
+export function formatDifference(
+  subject: string,
+  expected: unknown,
+  actual: unknown,
+  bound?: string,
+) {
   const first = bound === undefined ? difference(expected, actual) : undefined;
   const shown = first && !(isShort(expected) && isShort(actual)) ? first : { expected, actual };
-  const [wanted, found] = showBoth(shown.expected, shown.actual);
+  const [expectedText, actualText] = showBoth(shown.expected, shown.actual);
   const path = first?.path ? `${shown === first ? ':' : ', first in'} ${first.path}` : '';
   return [
-    `at        ${what}${path}`,
-    `expected  ${bound ? `${bound} ` : ''}${wanted}`,
-    `actual    ${found}`,
+    `at        ${subject}${path}`,
+    `expected  ${bound ? `${bound} ` : ''}${expectedText}`,
+    `actual    ${actualText}`,
   ];
 }
 
 /** Each field or entry that differs between two values, as `path: before → after`. */
-export function* tellChanges(before: unknown, after: unknown, path: string): Generator<string> {
+export function* formatChanges(before: unknown, after: unknown, path: string): Generator<string> {
   const first = difference(before, after, path);
   if (first === undefined) return;
   const kind = kindOf(before) === kindOf(after) ? kindOf(after) : undefined;
-  const isWhole = isShort([before, after]);
-  if (kind === 'map' || (kind === 'record' && !isWhole)) {
-    const [was, is] = [entriesIn(before), entriesIn(after)];
-    for (const key of new Set([...was.keys(), ...is.keys()])) {
-      const inside = kind === 'map' ? `.get(${show(key)})` : field(String(key));
-      yield* tellChanges(was.get(key), is.get(key), path + inside);
+  const fitsOnLine = isShort([before, after]);
+  if (kind === 'map' || (kind === 'record' && !fitsOnLine)) {
+    const [oldEntries, newEntries] = [entriesIn(before), entriesIn(after)];
+    for (const key of new Set([...oldEntries.keys(), ...newEntries.keys()])) {
+      const accessor = kind === 'map' ? `.get(${show(key)})` : fieldPath(String(key));
+      yield* formatChanges(oldEntries.get(key), newEntries.get(key), path + accessor);
     }
-  } else if (isWhole) yield `${path}: ${showBoth(before, after).join(' → ')}`;
+  } else if (fitsOnLine) yield `${path}: ${showBoth(before, after).join(' → ')}`;
   else yield `${first.path}: ${showBoth(first.expected, first.actual).join(' → ')}`;
 }
 
@@ -92,56 +97,60 @@ type AnyMap = ReadonlyMap<unknown, unknown>;
 type AnySet = ReadonlySet<unknown>;
 type AnyOrderedMap = OrderedMap<unknown>;
 
-function inSequence(
+function diffSequences(
   expected: readonly unknown[],
   actual: readonly unknown[],
   path: string,
 ): Difference | undefined {
   const common = Math.min(expected.length, actual.length);
   for (let index = 0; index < common; index++) {
-    const at = difference(expected[index], actual[index], `${path}[${index}]`);
-    if (at) return at;
+    const diff = difference(expected[index], actual[index], `${path}[${index}]`);
+    if (diff) return diff;
   }
-  // One is longer, so its next item is the place, unless that item looks like nothing itself.
+  // One sequence is longer. Report its next item, or the lengths if that item is `undefined`.
   return (
     difference(expected[common], actual[common], `${path}[${common}]`)
     ?? difference(expected.length, actual.length, `${path}.length`)
   );
 }
 
-function inRecord(
+function diffRecords(
   expected: PlainRecord,
   actual: PlainRecord,
   path: string,
 ): Difference | undefined {
   for (const key of new Set([...Object.keys(expected), ...Object.keys(actual)])) {
-    const of = (record: PlainRecord) => (Object.hasOwn(record, key) ? record[key] : undefined);
-    const at =
-      difference(of(expected), of(actual), `${path}${field(key)}`)
+    const fieldOf = (record: PlainRecord) => (Object.hasOwn(record, key) ? record[key] : undefined);
+    const diff =
+      difference(fieldOf(expected), fieldOf(actual), `${path}${fieldPath(key)}`)
       ?? difference(
         Object.hasOwn(expected, key),
         Object.hasOwn(actual, key),
         `${path}.has(${show(key)})`,
       );
-    if (at) return at;
+    if (diff) return diff;
   }
   return undefined;
 }
 
-function inMap(expected: AnyMap, actual: AnyMap, path: string): Difference | undefined {
+function diffMaps(expected: AnyMap, actual: AnyMap, path: string): Difference | undefined {
   const [missing, added] = unmatchedEntries(expected, actual);
   const entry = missing[0] ?? added[0];
   if (entry === undefined) return undefined;
   const [key] = entry;
-  const there = missing.find(([other]) => equal(key, other));
-  const here = added.find(([other]) => equal(key, other));
+  const expectedEntry = missing.find(([other]) => equal(key, other));
+  const actualEntry = added.find(([other]) => equal(key, other));
   return (
-    difference(there?.[1], here?.[1], `${path}.get(${show(key)})`)
-    ?? difference(there !== undefined, here !== undefined, `${path}.has(${show(key)})`)
+    difference(expectedEntry?.[1], actualEntry?.[1], `${path}.get(${show(key)})`)
+    ?? difference(
+      expectedEntry !== undefined,
+      actualEntry !== undefined,
+      `${path}.has(${show(key)})`,
+    )
   );
 }
 
-function inOrderedMap(
+function diffOrderedMaps(
   expected: AnyOrderedMap,
   actual: AnyOrderedMap,
   path: string,
@@ -155,7 +164,7 @@ function inOrderedMap(
   return undefined;
 }
 
-function inSet(expected: AnySet, actual: AnySet, path: string): Difference | undefined {
+function diffSets(expected: AnySet, actual: AnySet, path: string): Difference | undefined {
   const [missing, added] = unmatchedElements(expected, actual);
   const [rest, inExpected] = missing.length > 0 ? [missing, true] : [added, false];
   return rest.length === 0
@@ -165,7 +174,7 @@ function inSet(expected: AnySet, actual: AnySet, path: string): Difference | und
 
 const IDENTIFIER = /^[\p{ID_Start}$_][\p{ID_Continue}$]*$/u;
 
-const field = (key: string): string => (IDENTIFIER.test(key) ? `.${key}` : `[${show(key)}]`);
+const fieldPath = (key: string): string => (IDENTIFIER.test(key) ? `.${key}` : `[${show(key)}]`);
 
 /**
  * A value as one short line of at most `limit` characters. It accepts anything and never throws. Byte strings that
@@ -176,33 +185,33 @@ export function show(value: unknown, limit = 120): string {
   return text.length > limit ? `${text.slice(0, limit - 1)}…` : text;
 }
 
-/** If two values begin with this number of equal characters or bytes, most of them are left out. */
-const LONG_BEGINNING = 48;
-const KEPT = 8;
+/** A common prefix of at least this length is omitted, except for its last `CONTEXT_LENGTH` characters or bytes. */
+const LONG_PREFIX_LENGTH = 48;
+const CONTEXT_LENGTH = 8;
 
 /**
  * Two different values, each as one short line. Both are shown in the same form and from where they differ, so that
  * the lines show the difference.
  */
 export function showBoth(expected: unknown, actual: unknown): readonly [string, string] {
-  const [a, b] = inOneForm(expected, actual);
+  const [a, b] = toCommonForm(expected, actual);
   if (kindOf(a) !== kindOf(b) || !isSequence(a) || !isSequence(b)) {
-    // The length of bytes looks like the beginning of the bytes themselves.
+    // Label a number, since printed bytes also start with a number: their length.
     const isMixed = isSequence(a) !== isSequence(b);
-    const tell = (value: unknown): string =>
+    const format = (value: unknown): string =>
       isMixed && typeof value === 'number' ? `the number ${value}` : show(value);
-    return [tell(a), tell(b)];
+    return [format(a), format(b)];
   }
-  let same = 0;
-  while (same < a.length && a[same] === b[same]) same++;
-  if (same < LONG_BEGINNING) return [show(a), show(b)];
-  const start = same - KEPT;
+  let prefixLength = 0;
+  while (prefixLength < a.length && a[prefixLength] === b[prefixLength]) prefixLength++;
+  if (prefixLength < LONG_PREFIX_LENGTH) return [show(a), show(b)];
+  const start = prefixLength - CONTEXT_LENGTH;
   const from = `from ${typeof a === 'string' ? 'character' : 'byte'} ${start} on: `;
   return [from + show(a.slice(start)), from + show(b.slice(start))];
 }
 
 /** Turns byte strings into arrays, if one of the two is binary. */
-function inOneForm(...both: readonly [unknown, unknown]): readonly [unknown, unknown] {
+function toCommonForm(...both: readonly [unknown, unknown]): readonly [unknown, unknown] {
   if (!both.some((value) => isSequence(value) && (typeof value !== 'string' || isBinary(value)))) {
     return both;
   }
@@ -213,28 +222,28 @@ function inOneForm(...both: readonly [unknown, unknown]): readonly [unknown, unk
 const isSequence = (value: unknown): value is string | Uint8Array =>
   typeof value === 'string' || value instanceof Uint8Array;
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: they tell bytes from text.
+// biome-ignore lint/suspicious/noControlCharactersInRegex: they distinguish bytes from text.
 const BINARY = /^(?=.*[\0-\x08\x0e-\x1f])[\0-\xff]+$/s;
-/** Of a long string, only the beginning is looked at. */
-const LOOKED_AT = 1_000;
+/** Only this many leading characters are inspected. */
+const SAMPLE_LENGTH = 1_000;
 
-/** Whether a string is a byte string that is no text: it has control characters. */
-export const isBinary = (text: string): boolean => BINARY.test(text.slice(0, LOOKED_AT));
+/** True for a byte string that contains control characters. */
+export const isBinary = (text: string): boolean => BINARY.test(text.slice(0, SAMPLE_LENGTH));
 
 const toArray = (bytes: Bytes): Uint8Array => Uint8Array.from(bytes, (byte) => byte.charCodeAt(0));
 
 /**
- * The value as text, which may be cut off anywhere once it is longer than `room`. Every level of
- * nesting has less room than the one around it, so a value within itself ends there too.
+ * Prints a value, and may stop anywhere after `budget` characters. The budget shrinks with each level of nesting, so
+ * printing terminates for cyclic values too.
  */
-function print(value: unknown, room: number): string {
+function print(value: unknown, budget: number): string {
   switch (kindOf(value)) {
     case undefined:
       return classOf(value);
     case 'undefined':
       return 'nothing';
     case 'string':
-      return printString(value as string, room);
+      return printString(value as string, budget);
     case 'number':
       return Object.is(value, -0) ? '-0' : String(value);
     case 'bigint':
@@ -243,43 +252,43 @@ function print(value: unknown, room: number): string {
     case 'boolean':
       return String(value);
     case 'bytes':
-      return printBytes(value as Uint8Array, room);
+      return printBytes(value as Uint8Array, budget);
     case 'array':
-      return printList('[', value as readonly unknown[], ']', room, print);
+      return printList('[', value as readonly unknown[], ']', budget, print);
     case 'log':
-      return printList('⟨', value as Log<unknown>, '⟩', room, print);
+      return printList('⟨', value as Log<unknown>, '⟩', budget, print);
     case 'set':
-      return printList('Set {', value as AnySet, '}', room, print);
+      return printList('Set {', value as AnySet, '}', budget, print);
     case 'map':
-      return printList('Map {', value as AnyMap, '}', room, printEntry);
+      return printList('Map {', value as AnyMap, '}', budget, printEntry);
     case 'orderedMap':
-      return printList('OrderedMap {', value as AnyOrderedMap, '}', room, printEntry);
+      return printList('OrderedMap {', value as AnyOrderedMap, '}', budget, printEntry);
     case 'record':
       return printList(
         '{',
         Object.entries(value as PlainRecord),
         '}',
-        room,
-        ([key, content], left) => {
+        budget,
+        ([key, content], remaining) => {
           const name = IDENTIFIER.test(key) ? key : JSON.stringify(key);
-          return `${name}: ${print(content, left - name.length)}`;
+          return `${name}: ${print(content, remaining - name.length)}`;
         },
       );
   }
 }
 
-function printString(text: string, room: number): string {
-  const shown = text.slice(0, Math.max(room, 0) + 1);
-  return isBinary(text) ? printBytes(toArray(shown), room, text.length) : JSON.stringify(shown);
+function printString(text: string, budget: number): string {
+  const shown = text.slice(0, Math.max(budget, 0) + 1);
+  return isBinary(text) ? printBytes(toArray(shown), budget, text.length) : JSON.stringify(shown);
 }
 
-function printEntry([key, content]: readonly [unknown, unknown], room: number): string {
-  const name = print(key, room);
-  return `${name} → ${print(content, room - name.length)}`;
+function printEntry([key, content]: readonly [unknown, unknown], budget: number): string {
+  const name = print(key, budget);
+  return `${name} → ${print(content, budget - name.length)}`;
 }
 
-function printBytes(bytes: Uint8Array, room: number, length = bytes.length): string {
-  const shown = bytes.subarray(0, Math.max(room, 0));
+function printBytes(bytes: Uint8Array, budget: number, length = bytes.length): string {
+  const shown = bytes.subarray(0, Math.max(budget, 0));
   return `${length} bytes ${Array.from(shown, (b) => b.toString(16).padStart(2, '0')).join('')}`;
 }
 
@@ -287,15 +296,15 @@ function printList<T>(
   open: string,
   items: Iterable<T>,
   close: string,
-  room: number,
-  printItem: (item: T, room: number) => string,
+  budget: number,
+  printItem: (item: T, budget: number) => string,
 ): string {
   let text = open;
   let separator = '';
   for (const item of items) {
     text += separator;
-    if (text.length > room) return text;
-    text += printItem(item, room - text.length);
+    if (text.length > budget) return text;
+    text += printItem(item, budget - text.length);
     separator = ', ';
   }
   return text + close;

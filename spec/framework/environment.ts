@@ -1,8 +1,8 @@
 /**
  * # The environment
  *
- * What all services share of the outside world: end points, and packets between them. The network may lose, delay,
- * repeat and reorder packets, but it does not forge them: the source of a packet is its sender.
+ * The model of the outside world that all services share: end points, and packets between them. The network may lose,
+ * delay, duplicate and reorder packets, but it does not forge them: the source of a packet is its sender.
  *
  * Follows `Common/Framework/Environment.s.dfy` of IronFleet.
  */
@@ -13,7 +13,7 @@
  */
 export type EndPoint = string;
 
-/** One message on its way from `src` to `dst`. */
+/** A message from `src` to `dst`. */
 export interface Packet<Message> {
   readonly src: EndPoint;
   readonly dst: EndPoint;

@@ -5,11 +5,11 @@
  * a set, does not matter. A key with the value `undefined` is not the same as no key. Zero and minus zero differ;
  * `NaN` equals itself.
  *
- * Every verdict depends on this, so it never guesses. An object of an unknown class may have private fields, so it is
- * not compared but refused with an error.
+ * Every verdict depends on this comparison, so it never guesses. An object of an unknown class may have private fields,
+ * so comparing one throws an error.
  */
-import { ArrivalMap } from './arrivalMap.ts';
-import { kindOf, MAX_DEPTH, notData, tooDeep } from './kind.ts';
+import { InsertionOrderMap } from './insertionOrderMap.ts';
+import { kindOf, MAX_DEPTH, notDataError, tooDeepError } from './kind.ts';
 import type { Log } from './log.ts';
 import type { OrderedMap } from './orderedMap.ts';
 
@@ -22,11 +22,11 @@ export const equal = (a: unknown, b: unknown): boolean => equalWithin(MAX_DEPTH,
 
 function equalWithin(depth: number, a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
-  if (depth === 0) throw tooDeep();
+  if (depth === 0) throw tooDeepError();
   const kind = kindOf(a);
-  if (kind === undefined) throw notData(a);
+  if (kind === undefined) throw notDataError(a);
   const other = kindOf(b);
-  if (other === undefined) throw notData(b);
+  if (other === undefined) throw notDataError(b);
   if (kind !== other) return false;
   switch (kind) {
     case 'array':
@@ -44,7 +44,7 @@ function equalWithin(depth: number, a: unknown, b: unknown): boolean {
     case 'orderedMap':
       return equalOrderedMaps(depth - 1, a as OrderedMap<unknown>, b as OrderedMap<unknown>);
     default:
-      return false; // Primitives are equal only if they are the same.
+      return false; // `Object.is` has already compared primitives.
   }
 }
 
@@ -61,11 +61,11 @@ function equalItems(depth: number, a: readonly unknown[], b: readonly unknown[])
 }
 
 function equalRecords(depth: number, a: PlainRecord, b: PlainRecord): boolean {
-  // These loops are faster than lists of the keys, and records inherit none.
-  let more = 0;
-  for (const _ in a) more++;
-  for (const _ in b) more--;
-  if (more !== 0) return false;
+  // These loops are faster than `Object.keys`, and records have no inherited keys.
+  let extraKeys = 0;
+  for (const _ in a) extraKeys++;
+  for (const _ in b) extraKeys--;
+  if (extraKeys !== 0) return false;
   for (const key in a) {
     if (!Object.hasOwn(b, key) || !equalWithin(depth, a[key], b[key])) return false;
   }
@@ -80,39 +80,39 @@ function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 
 function equalLogs(depth: number, a: Log<unknown>, b: Log<unknown>): boolean {
   if (a.length !== b.length) return false;
-  if (a.isPrefixOf(b)) return true; // At once, where they share their items.
+  if (a.isPrefixOf(b)) return true; // Constant time if the logs share their array.
   for (let index = 0; index < a.length; index++) {
     if (!equalWithin(depth, a.at(index), b.at(index))) return false;
   }
   return true;
 }
 
-// A function that makes another one is slow, so `equalWithin` makes none.
+// Kept separate because creating a closure would slow down `equalWithin`.
 const equalOrderedMaps = (depth: number, a: OrderedMap<unknown>, b: OrderedMap<unknown>): boolean =>
   a.equals(b, (x, y) => equalWithin(depth, x, y));
 
 function equalEntries(depth: number, a: AnyMap, b: AnyMap): boolean {
   if (a.size !== b.size) return false;
-  if (a instanceof ArrivalMap && b instanceof ArrivalMap) {
-    const known = a.equals(b, (x, y) => equalWithin(depth, x, y));
-    if (known !== undefined) return known;
+  if (a instanceof InsertionOrderMap && b instanceof InsertionOrderMap) {
+    const result = a.equals(b, (x, y) => equalWithin(depth, x, y));
+    if (result !== undefined) return result;
   }
-  let parts = false;
+  let hasReferences = false;
   for (const [key, value] of a) {
-    if (hasParts(key)) parts = true;
+    if (isReference(key)) hasReferences = true;
     else if (!b.has(key) || !equalWithin(depth, value, b.get(key))) return false;
   }
-  return !parts || unmatchedEntries(a, b, depth).every((rest) => rest.length === 0);
+  return !hasReferences || unmatchedEntries(a, b, depth).every((rest) => rest.length === 0);
 }
 
 function equalElements(depth: number, a: AnySet, b: AnySet): boolean {
   if (a.size !== b.size) return false;
-  let parts = false;
+  let hasReferences = false;
   for (const element of a) {
-    if (hasParts(element)) parts = true;
+    if (isReference(element)) hasReferences = true;
     else if (!b.has(element)) return false;
   }
-  return !parts || unmatchedElements(a, b, depth).every((rest) => rest.length === 0);
+  return !hasReferences || unmatchedElements(a, b, depth).every((rest) => rest.length === 0);
 }
 
 /** The elements of each of two sets that have no counterpart in the other. */
@@ -147,27 +147,23 @@ export function unmatchedEntries(
   );
 }
 
-/**
- * The items that are left of two lists when equal items are paired. Equality is transitive, so any pairing will do.
- */
+/** Pairs up equal items of two lists, and returns the rest of each. Equality is transitive, so any pairing will do. */
 function unmatched<T>(
   left: readonly T[],
   right: readonly T[],
   same: (a: T, b: T) => boolean,
 ): readonly [T[], T[]] {
   const rest = [...right];
-  const alone = left.filter((item) => {
-    const partner = rest.findIndex((candidate) => same(item, candidate));
-    if (partner >= 0) rest.splice(partner, 1);
-    return partner < 0;
+  const unpaired = left.filter((item) => {
+    const matchIndex = rest.findIndex((candidate) => same(item, candidate));
+    if (matchIndex >= 0) rest.splice(matchIndex, 1);
+    return matchIndex < 0;
   });
-  return [alone, rest];
+  return [unpaired, rest];
 }
 
-/**
- * Whether a value has parts. Maps and sets find such a value only by its identity, and all others by their contents.
- */
-const hasParts = (value: unknown): boolean =>
+/** True for values that maps and sets look up by identity rather than by content. */
+const isReference = (value: unknown): boolean =>
   (typeof value === 'object' && value !== null)
   || typeof value === 'function'
   || typeof value === 'symbol';

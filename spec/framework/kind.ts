@@ -2,14 +2,14 @@
  * # Kinds of values
  *
  * States and messages are plain data: primitives, arrays, records, maps, sets, bytes, logs and ordered maps. The
- * functions that compare, print or hash values know only these kinds and refuse everything else. An object of another
+ * functions that compare, print or hash values support only these kinds and reject all others. An object of another
  * class may have private fields, so different objects could look equal.
  */
-import { ArrivalMap } from './arrivalMap.ts';
+import { InsertionOrderMap } from './insertionOrderMap.ts';
 import { Log } from './log.ts';
 import { OrderedMap } from './orderedMap.ts';
 
-export type Kind =
+export type ValueKind =
   | 'undefined'
   | 'null'
   | 'boolean'
@@ -24,15 +24,15 @@ export type Kind =
   | 'log'
   | 'orderedMap';
 
-/** The kind of a value, or nothing for a function, a symbol, or an object of an unknown class. */
-export function kindOf(value: unknown): Kind | undefined {
+/** Returns the kind of a value, or `undefined` for a function, a symbol, or an object of an unknown class. */
+export function kindOf(value: unknown): ValueKind | undefined {
   if (value === null) return 'null';
   const type = typeof value;
   if (type === 'object') return kindOfObject(value as object);
   return type === 'function' || type === 'symbol' ? undefined : type;
 }
 
-function kindOfObject(value: object): Kind | undefined {
+function kindOfObject(value: object): ValueKind | undefined {
   switch (Object.getPrototypeOf(value)) {
     case Object.prototype:
     case null:
@@ -40,7 +40,7 @@ function kindOfObject(value: object): Kind | undefined {
     case Array.prototype:
       return 'array';
     case Map.prototype:
-    case ArrivalMap.prototype:
+    case InsertionOrderMap.prototype:
       return 'map';
     case Set.prototype:
       return 'set';
@@ -63,9 +63,9 @@ export const classOf = (value: unknown): string =>
 export const MAX_DEPTH = 1000;
 
 /** The error for a value that is not plain data. */
-export const notData = (value: unknown): TypeError =>
-  new TypeError(`${classOf(value)} is not plain data, so nothing can be said about its contents`);
+export const notDataError = (value: unknown): TypeError =>
+  new TypeError(`${classOf(value)} is not plain data, so its contents cannot be inspected`);
 
 /** The error for a value that contains itself. */
-export const tooDeep = (): TypeError =>
-  new TypeError(`a value nested more than ${MAX_DEPTH} deep, perhaps within itself, is not data`);
+export const tooDeepError = (): TypeError =>
+  new TypeError(`a value nested more than ${MAX_DEPTH} deep, possibly cyclic, is not data`);

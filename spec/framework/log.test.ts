@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { Log } from './log.ts';
 
 describe('Log', () => {
-  test('is the list of what was appended, whatever else grows from its beginnings', () => {
+  test('contains the appended items, even when other logs branch from its prefixes', () => {
     fc.assert(
       fc.property(
         fc.array(fc.record({ from: fc.nat(), item: fc.integer({ max: 2 }) }), { maxLength: 30 }),
@@ -32,14 +32,14 @@ describe('Log', () => {
     );
   });
 
-  test('does not keep the array that it is made of', () => {
+  test('copies the array that it is created from', () => {
     const items = [1, 2];
     const log = Log.of(...items);
     items.push(3);
     expect([...log]).toEqual([1, 2]);
   });
 
-  test('is a prefix by identity, unless told what is the same', () => {
+  test('compares prefixes by identity, unless given a comparator', () => {
     const [log, other] = [Log.of([1]), Log.of([1], [2])];
     const same = ([a]: readonly number[], [b]: readonly number[]): boolean => a === b;
     expect(log.isPrefixOf(other)).toBe(false);
@@ -47,7 +47,7 @@ describe('Log', () => {
     expect(Log.of([2]).isPrefixOf(other, same)).toBe(false);
   });
 
-  test('tells zero from minus zero', () => {
+  test('distinguishes zero from minus zero', () => {
     expect(Log.of(0).isPrefixOf(Log.of(-0))).toBe(false);
     expect(Log.of(Number.NaN).isPrefixOf(Log.of(Number.NaN))).toBe(true);
   });

@@ -1,9 +1,9 @@
 /**
  * # Logs
  *
- * An append-only list. To append gives a new log and leaves the old one as it was. Logs that grow from one another
- * share one array, so it takes constant time to append, and to ask whether one of them is a prefix of another. Only a
- * second append to the same log copies the array.
+ * A persistent append-only list: appending returns a new log and leaves the old one unchanged. Logs derived from one
+ * another share one array, so appending and prefix checks between them take constant time. Only a second append to the
+ * same log copies the array.
  */
 export class Log<T> implements Iterable<T> {
   readonly #items: T[];
@@ -23,7 +23,7 @@ export class Log<T> implements Iterable<T> {
     return new Log(all, all.length);
   }
 
-  /** The item at `index`, counting from 0; nothing outside the log. */
+  /** Returns the item at `index`, or `undefined` if it is out of range. */
   at(index: number): T | undefined {
     return index >= 0 && index < this.length ? this.#items[index] : undefined;
   }
@@ -51,16 +51,16 @@ export class Log<T> implements Iterable<T> {
     return true;
   }
 
-  /** The last item that has the property; nothing if none has. */
-  findLast(holds: (item: T) => boolean): T | undefined {
+  /** Returns the last item that satisfies `predicate`, if any. */
+  findLast(predicate: (item: T) => boolean): T | undefined {
     for (let index = this.length - 1; index >= 0; index--) {
       const item = this.#items[index] as T;
-      if (holds(item)) return item;
+      if (predicate(item)) return item;
     }
     return undefined;
   }
 
-  /** The items from `start` on, counting from 0. */
+  /** Iterates over the items from index `start`. */
   *from(start: number): Generator<T, void> {
     for (let index = start; index < this.length; index++) yield this.#items[index] as T;
   }

@@ -1,10 +1,9 @@
 /**
  * # Ordered maps
  *
- * A map whose keys are numbers of 64 bits, in ascending order. A change gives a new map and leaves the old one as it
- * was; the two share all but a path of at most 64 nodes. To compare maps that grow from one another takes time only
- * for the parts that they do not share. A range can be cut out, or another map merged in, without a look at each
- * entry.
+ * A persistent map with 64-bit integer keys, in ascending order. An update returns a new map that shares all but one
+ * path of at most 64 nodes with the old one. Comparing maps derived from one another skips the parts that they share. A
+ * range can be extracted, or another map merged in, without visiting each entry.
  *
  * The inner structure depends only on the entries: see `orderedMapTree.ts`.
  */
@@ -24,9 +23,9 @@ import {
   unlike,
 } from './orderedMapTree.ts';
 
-const END = 1n << 64n;
+const KEY_LIMIT = 1n << 64n;
 
-const isKey = (key: bigint): boolean => key >= 0n && key < END;
+const isKey = (key: bigint): boolean => key >= 0n && key < KEY_LIMIT;
 
 export class OrderedMap<V> implements Iterable<readonly [key: bigint, value: V]> {
   readonly #tree: Tree<V>;
@@ -39,9 +38,7 @@ export class OrderedMap<V> implements Iterable<readonly [key: bigint, value: V]>
     return new OrderedMap<V>(undefined);
   }
 
-  /**
-   * A map with these entries. Of several with the same key the last one counts. Throws like `with`.
-   */
+  /** Creates a map from entries. For duplicate keys the last one wins. Throws like `with`. */
   static of<V>(...entries: readonly (readonly [key: bigint, value: V])[]): OrderedMap<V> {
     return OrderedMap.from(entries);
   }
@@ -58,8 +55,8 @@ export class OrderedMap<V> implements Iterable<readonly [key: bigint, value: V]>
   }
 
   get(key: bigint): V | undefined {
-    const near = leafNear(this.#tree, bitsOf(key));
-    return near !== undefined && near.key === key ? near.value : undefined;
+    const nearest = leafNear(this.#tree, bitsOf(key));
+    return nearest !== undefined && nearest.key === key ? nearest.value : undefined;
   }
 
   has(key: bigint): boolean {
@@ -67,38 +64,38 @@ export class OrderedMap<V> implements Iterable<readonly [key: bigint, value: V]>
   }
 
   /**
-   * The map in which a key has this value; the same map if nothing changes.
+   * Returns a map with `key` set to `value`, or this map if it is unchanged.
    *
-   * @throws RangeError for a key that is not of 64 bits.
+   * @throws RangeError if `key` is not an unsigned 64-bit integer.
    */
   with(key: bigint, value: V): OrderedMap<V> {
-    return this.#become(union(this.#tree, leafOf(key, value)));
+    return this.#withTree(union(this.#tree, leafOf(key, value)));
   }
 
-  /** The map without this key; the same map if nothing changes. */
+  /** Returns a map without `key`, or this map if the key is absent. */
   without(key: bigint): OrderedMap<V> {
     if (this.#tree === undefined || !isKey(key)) return this;
-    return this.#become(remove(this.#tree, bitsOf(key)));
+    return this.#withTree(remove(this.#tree, bitsOf(key)));
   }
 
   /** The entries with `low ≤ key < high`. The bounds may be any numbers. */
   within(low: bigint, high: bigint): OrderedMap<V> {
-    return this.#become(below(from(this.#tree, low), high));
+    return this.#withTree(below(from(this.#tree, low), high));
   }
 
-  /** All other entries. */
+  /** The entries that `within` omits. */
   outside(low: bigint, high: bigint): OrderedMap<V> {
     if (high <= low) return this;
     const rest = union(below(this.#tree, low), from(this.#tree, high));
     return rest?.size === this.#tree?.size ? this : new OrderedMap(rest);
   }
 
-  /** The entries of both maps. If both have a key, the value of the other map counts. */
+  /** The union of both maps. If both have a key, `other` wins. */
   merge(other: OrderedMap<V>): OrderedMap<V> {
-    return this.#become(union(this.#tree, other.#tree));
+    return this.#withTree(union(this.#tree, other.#tree));
   }
 
-  /** The entry at an index, counting from 0; nothing if there is none. */
+  /** Returns the entry at an index in key order, or `undefined` if it is out of range. */
   at(rank: number): readonly [key: bigint, value: V] | undefined {
     const found = leafAt(this.#tree, rank);
     return found && [found.key, found.value];
@@ -107,18 +104,15 @@ export class OrderedMap<V> implements Iterable<readonly [key: bigint, value: V]>
   /** The number of lower keys. */
   rank(key: bigint): number {
     if (key < 0n) return 0;
-    return key < END ? countLower(this.#tree, bitsOf(key)) : this.size;
+    return key < KEY_LIMIT ? countLower(this.#tree, bitsOf(key)) : this.size;
   }
 
-  /** Whether the other has the same entries. */
+  /** True if `other` has the same entries. */
   equals(other: OrderedMap<V>, same: Same<V> = Object.is): boolean {
     return sameTrees(this.#tree, other.#tree, same);
   }
 
-  /**
-   * The keys, in ascending order, that have another value in the other map, or are in only one of
-   * them.
-   */
+  /** Yields, in ascending order, the keys whose values differ or that are in only one of the maps. */
   *differences(other: OrderedMap<V>, same: Same<V> = Object.is): Generator<bigint, void> {
     for (const { key } of unlike(this.#tree, other.#tree, same)) yield key;
   }
@@ -128,22 +122,22 @@ export class OrderedMap<V> implements Iterable<readonly [key: bigint, value: V]>
     for (const { key, value } of leaves(this.#tree)) yield [key, value];
   }
 
-  #become(tree: Tree<V>): OrderedMap<V> {
+  #withTree(tree: Tree<V>): OrderedMap<V> {
     return tree === this.#tree ? this : new OrderedMap(tree);
   }
 }
 
 function leafOf<V>(key: bigint, value: V): Tree<V> {
   if (isKey(key)) return leaf(key, value);
-  throw new RangeError(`a key has 64 bits, and ${key} does not`);
+  throw new RangeError(`the key ${key} does not fit in 64 bits`);
 }
 
 const below = <V>(tree: Tree<V>, bound: bigint): Tree<V> => {
   if (bound < 0n) return undefined;
-  return bound < END ? part(tree, bitsOf(bound), true) : tree;
+  return bound < KEY_LIMIT ? part(tree, bitsOf(bound), true) : tree;
 };
 
 const from = <V>(tree: Tree<V>, bound: bigint): Tree<V> => {
   if (bound < 0n) return tree;
-  return bound < END ? part(tree, bitsOf(bound), false) : undefined;
+  return bound < KEY_LIMIT ? part(tree, bitsOf(bound), false) : undefined;
 };

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { milliseconds, seconds } from '../../../impl/commandLine/quantity.ts';
-import { LONGEST_TTL } from '../../../spec/apps/storeMessages.ts';
+import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import { optionValue, wholeNumber } from './keyValueArguments.ts';
 import type { Expected, Request, Target } from './storeCommand.ts';
 
@@ -114,7 +114,7 @@ const targetOf = (service: string, { timeout, key }: Flags): Target => ({
 
 /** A number alone would be seconds to some people and milliseconds to others. */
 function timeToLive(text: string): number {
-  const ttl = /^\d+$/.test(text) ? undefined : milliseconds(1, LONGEST_TTL).read(text);
+  const ttl = /^\d+$/.test(text) ? undefined : milliseconds(1, MAX_TTL).read(text);
   if (ttl !== undefined) return ttl;
   throw new InvalidArgumentError(
     'It must have a unit, and be from 1ms to 36525d, such as 30s or 1h.',

@@ -5,8 +5,9 @@
  * and if that is a map or a set, each of its entries. States are compared by cells, and made from others
  * in which some cells have other values.
  */
-import { ArrivalMap, differingKeys } from '../../../spec/framework/arrivalMap.ts';
+
 import { equal } from '../../../spec/framework/equal.ts';
+import { differingKeys, InsertionOrderMap } from '../../../spec/framework/insertionOrderMap.ts';
 import { kindOf } from '../../../spec/framework/kind.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 
@@ -66,7 +67,7 @@ function differing(a: unknown, b: unknown, depth: number): Iterable<unknown> | u
 
 /** Keys may be anything: they are only handed on. */
 const isMap = (value: unknown): value is ReadonlyMap<string, unknown> =>
-  value instanceof Map || value instanceof ArrivalMap;
+  value instanceof Map || value instanceof InsertionOrderMap;
 
 const isOrderedMap = (value: unknown): value is OrderedMap<unknown> => value instanceof OrderedMap;
 
@@ -119,7 +120,7 @@ function withParts(value: unknown, parts: readonly (readonly [unknown, unknown])
       if (part === ABSENT) changed.delete(key as string);
       else changed.set(key as string, part);
     }
-    return value instanceof ArrivalMap ? ArrivalMap.from(changed) : changed;
+    return value instanceof InsertionOrderMap ? InsertionOrderMap.from(changed) : changed;
   }
   return { ...Object(value), ...Object.fromEntries(parts as [string, unknown][]) };
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../protocol/framework/action.ts';
-import { ArrivalMap } from '../../../spec/framework/arrivalMap.ts';
 import { equal } from '../../../spec/framework/equal.ts';
+import { InsertionOrderMap } from '../../../spec/framework/insertionOrderMap.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import { clause } from '../../../spec/framework/verdict.ts';
 import { behavioursOf } from '../../search/campaign/behaviour.ts';
@@ -22,13 +22,13 @@ test('a state is made from another one by its cells', () => {
   const before = {
     role: { ballot: { seqno: 1 }, votes: new Map([[1, 'x']]), voters: new Set([1, 2]) },
     table: OrderedMap.of([1n, 'a'], [2n, 'b']),
-    peers: ArrivalMap.from([['c', 1]]),
+    peers: InsertionOrderMap.from([['c', 1]]),
     log: [1, 2],
   };
   const after = {
     role: { ballot: { seqno: 2 }, votes: new Map([[2, 'y']]), voters: new Set([2, 3]) },
     table: OrderedMap.of([2n, 'c'], [3n, 'd']),
-    peers: ArrivalMap.from([
+    peers: InsertionOrderMap.from([
       ['c', 1],
       ['d', 2],
     ]),

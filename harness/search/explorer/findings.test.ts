@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { ArrivalMap } from '../../../spec/framework/arrivalMap.ts';
 import { equal } from '../../../spec/framework/equal.ts';
+import { InsertionOrderMap } from '../../../spec/framework/insertionOrderMap.ts';
 import { Log } from '../../../spec/framework/log.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import { clonable, restored } from './findings.ts';
@@ -13,7 +13,7 @@ test.each([
   ['a record', { at: 1, to: undefined }],
   ['a set', new Set(['a'])],
   ['a map', new Map([[{ at: 1 }, 'x']])],
-  ['an arrival map', ArrivalMap.from([['b', 1]])],
+  ['an arrival map', InsertionOrderMap.from([['b', 1]])],
   ['an ordered map', OrderedMap.of([2n, new Set([1])])],
   ['a log', Log.of({ of: Log.of(1) })],
 ])('%s comes back from another thread as it was', (_, value) => {

@@ -4,14 +4,14 @@
  * A random request is rarely exactly at a limit. So the limit is moved to the request: a binary search on the pure
  * application finds how low it can be before the request is handled differently.
  */
-import type { Application, AppState, Handled } from '../../../spec/apps/application.ts';
+import type { Application, AppState, HandleResult } from '../../../spec/apps/application.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 
 export interface HandledRequest {
   readonly before: AppState;
   readonly request: Bytes;
-  readonly after: Handled;
+  readonly after: HandleResult;
 }
 
 /**

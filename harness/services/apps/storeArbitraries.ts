@@ -5,21 +5,21 @@ import {
   BATCHED_REPLIES,
   CHANGES,
   CONDITIONS,
-  type Kinds,
+  type FieldTypes,
   MANAGEMENT,
-  type MessageOf,
-  type Messages,
+  type MessageTable,
   OPERATION_REPLIES,
   OPERATIONS,
   REPLIES,
   REQUESTS,
   RIGHTS,
+  type TableMessage,
   USER_REQUESTS,
   USERS,
   WATCHED,
 } from '../../../spec/apps/storeMessages.ts';
 
-type FieldArbitraries = { readonly [Kind in keyof Kinds]: fc.Arbitrary<Kinds[Kind]> };
+type FieldArbitraries = { readonly [Kind in keyof FieldTypes]: fc.Arbitrary<FieldTypes[Kind]> };
 
 /** Generates requests and replies from these fields, with lists of at most `maxListLength` elements. */
 export function storeMessages(
@@ -31,7 +31,7 @@ export function storeMessages(
     fc.array(element, { maxLength: maxListLength });
   const arbitraries = { natural: fc.nat(3), ...fields };
   // Order matters: each kind is built from earlier ones.
-  const messageFrom = <Table extends Messages>(table: Table) => oneOf(table, arbitraries);
+  const messageFrom = <Table extends MessageTable>(table: Table) => oneOf(table, arbitraries);
   arbitraries.conditions = list(messageFrom(CONDITIONS));
   arbitraries.operations = list(messageFrom(OPERATIONS));
   arbitraries.entries = list(fc.tuple(fields.key, fields.value));
@@ -52,15 +52,15 @@ export function storeMessages(
   };
 }
 
-function oneOf<Table extends Messages>(
+function oneOf<Table extends MessageTable>(
   table: Table,
   arbitraries: Partial<FieldArbitraries>,
-): fc.Arbitrary<MessageOf<Table>> {
+): fc.Arbitrary<TableMessage<Table>> {
   const messages = Object.entries(table).map(([type, { fields }]) => {
     const contents = Object.entries(fields).map(
       ([name, kind]) => [name, arbitraries[kind]] as const,
     );
     return fc.record({ type: fc.constant(type), ...Object.fromEntries(contents) });
   });
-  return fc.oneof(...messages) as fc.Arbitrary<MessageOf<Table>>;
+  return fc.oneof(...messages) as fc.Arbitrary<TableMessage<Table>>;
 }

@@ -5,7 +5,7 @@
  * context where the request can occur; each condition both true and false; and each read of a restored store.
  */
 import { LONG_BYTES } from '../../../impl/framework/allocate.ts';
-import type { Store } from '../../../spec/apps/store.ts';
+import type { StoreState } from '../../../spec/apps/store.ts';
 import * as tables from '../../../spec/apps/storeMessages.ts';
 import type { HandledRequest } from './limits.ts';
 
@@ -28,7 +28,7 @@ function nameOf(message: Message): string {
 }
 
 /** All results of `nameOf` for one message type. */
-const namesOf = (type: string, { fields }: tables.Messages[string]): readonly string[] =>
+const namesOf = (type: string, { fields }: tables.MessageTable[string]): readonly string[] =>
   Object.keys(fields)
     .filter((field) => fields[field] === 'yesOrNo')
     .reduce<Message[]>(
@@ -73,12 +73,12 @@ const SUCCESS_REPLIES: readonly string[] = ['stored', 'deleted', 'users'];
 
 export function storeBranches(exchange: HandledRequest, isRestored: boolean): readonly string[] {
   const { request: bytes, after } = exchange;
-  const { entries } = exchange.before as Store;
+  const { entries } = exchange.before as StoreState;
   const [request, reply] = [tables.decodeRequest(bytes), tables.decodeReply(after.reply)];
   if (request === undefined || reply === undefined) {
     const { type = 'malformed' } = tables.decodeManagement(bytes) ?? {};
     const { type: result = '' } = tables.decodeManagementReply(after.reply) ?? {};
-    if ((after.state as Store).entries.size < entries.size) return [EXPIRED];
+    if ((after.state as StoreState).entries.size < entries.size) return [EXPIRED];
     return [
       SUCCESS_REPLIES.includes(result) ? executionBranch(type) : replyBranch(type, '', result),
     ];

@@ -5,17 +5,17 @@
  * compared with, a near miss of that value, or any value of its kind. So a new row needs no change here, unless it has
  * a new kind of field.
  */
-import type { Store } from '../../../spec/apps/store.ts';
-import { forgottenOf } from '../../../spec/apps/storeChanges.ts';
+import type { StoreState } from '../../../spec/apps/store.ts';
+import { lastForgottenRevision } from '../../../spec/apps/storeChanges.ts';
 import * as tables from '../../../spec/apps/storeMessages.ts';
-import { LONGEST_TTL } from '../../../spec/apps/storeMessages.ts';
+import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import { timeLeft } from '../../../spec/apps/storeTime.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { Random } from '../../simulation/random.ts';
 import { nearMiss } from './guidedEvents.ts';
 
-type Kind = keyof tables.Kinds;
-type Row = tables.Messages[string];
+type Kind = keyof tables.FieldTypes;
+type Row = tables.MessageTable[string];
 
 /** The values from which one sequence's requests are built. */
 export interface Vocabulary {
@@ -28,7 +28,7 @@ export interface Vocabulary {
 }
 
 /** Field kinds that hold a list of messages. The kinds in `NESTED` hold a single message. */
-const LISTS: Partial<Record<Kind, tables.Messages>> = {
+const LISTS: Partial<Record<Kind, tables.MessageTable>> = {
   conditions: tables.CONDITIONS,
   operations: tables.OPERATIONS,
   watched: tables.WATCHED,
@@ -42,13 +42,16 @@ const ALL_REQUESTS = { ...tables.REQUESTS, ...tables.MANAGEMENT };
 
 const NUMBERS = {
   integer: [1n, -1n, 0n, 10n, 2n ** 53n + 1n, 2n ** 63n - 1n, 2n ** 63n - 1n, -(2n ** 63n)],
-  natural: [0, 1, 1, 2, 2, 3, 5, 300, 2 ** 32 + 1, LONGEST_TTL, LONGEST_TTL + 1],
+  natural: [0, 1, 1, 2, 2, 3, 5, 300, 2 ** 32 + 1, MAX_TTL, MAX_TTL + 1],
   count: [0, 1, 2, 3, 100, 2 ** 31 - 1, -1],
 } as const;
 
 /** The values in the state that a field is compared with, by the field's kind and name. `key` is the message's key. */
 const RELEVANT_VALUES: Readonly<
-  Record<string, (state: Store, key: Bytes) => readonly (Bytes | number | bigint | undefined)[]>
+  Record<
+    string,
+    (state: StoreState, key: Bytes) => readonly (Bytes | number | bigint | undefined)[]
+  >
 > = {
   'value value': ({ entries }, key) => [entries.get(key)],
   'key key': ({ time }) => [...time.timers.keys(), undefined],
@@ -60,7 +63,7 @@ const RELEVANT_VALUES: Readonly<
   'integer amount': ({ entries }, key) => [...overflowAmounts(entries.get(key)), undefined],
   'count version': ({ version }) => [version + 1],
   'natural ttl': ({ time }, key) => [timeLeft(time, key)],
-  'natural since': ({ changes }) => [changes.revision, forgottenOf(changes)],
+  'natural since': ({ changes }) => [changes.revision, lastForgottenRevision(changes)],
   'key backup': ({ bumpedFor }) => [bumpedFor, undefined, undefined],
   'natural revision': ({ changes }) => [changes.revision + 1, undefined],
   'natural from': ({ time }) => [time.now],
@@ -89,12 +92,15 @@ const weightOf = ({ fields }: Row): number =>
   || 1;
 
 /** Returns a function that generates a request for a given state. */
-export function storeRequests(vocabulary: Vocabulary, random: Random): (state: Store) => Bytes {
+export function storeRequests(
+  vocabulary: Vocabulary,
+  random: Random,
+): (state: StoreState) => Bytes {
   const { keys, values, lengths, types } = vocabulary;
   const pools = { ...NUMBERS, key: keys, value: values, yesOrNo: [false, true] };
-  const weighted = new Map<tables.Messages, readonly (readonly [string, Row])[]>();
+  const weighted = new Map<tables.MessageTable, readonly (readonly [string, Row])[]>();
 
-  function randomMessage(table: tables.Messages, state: Store): { readonly type: string } {
+  function randomMessage(table: tables.MessageTable, state: StoreState): { readonly type: string } {
     const rows =
       weighted.get(table)
       ?? Object.entries(table)
@@ -109,7 +115,7 @@ export function storeRequests(vocabulary: Vocabulary, random: Random): (state: S
     return result;
   }
 
-  function randomField(name: string, kind: Kind, key: Bytes, state: Store): unknown {
+  function randomField(name: string, kind: Kind, key: Bytes, state: StoreState): unknown {
     const [list, nested] = [LISTS[kind], NESTED[kind]];
     if (nested) return randomMessage(nested, state);
     if (list) return Array.from({ length: random.pick(lengths) }, () => randomMessage(list, state));
@@ -128,7 +134,7 @@ export function storeRequests(vocabulary: Vocabulary, random: Random): (state: S
   return (state) => {
     const request = randomMessage(ALL_REQUESTS, state);
     return request.type in tables.MANAGEMENT
-      ? tables.encodeManagement(request as tables.Management)
+      ? tables.encodeManagement(request as tables.ManagementRequest)
       : tables.encodeRequest(request as tables.StoreRequest);
   };
 }

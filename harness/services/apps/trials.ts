@@ -11,8 +11,8 @@ import { StoreService, storesWithin } from '../../../impl/apps/store.ts';
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { Application } from '../../../spec/apps/application.ts';
 import { counter, INCREMENT } from '../../../spec/apps/counter.ts';
-import { ENTRY_BYTES, keyValue, keyValueWithin } from '../../../spec/apps/keyValue.ts';
-import { type Store, store, storeWithin } from '../../../spec/apps/store.ts';
+import { ENTRY_BYTES, keyValue, keyValueWithLimits } from '../../../spec/apps/keyValue.ts';
+import { type StoreState, store, storeWithLimits } from '../../../spec/apps/store.ts';
 import { type Bytes, i32, u64 } from '../../../spec/framework/bytes.ts';
 import type { Arbitrary } from '../../search/campaign/arbitrary.ts';
 import { Random } from '../../simulation/random.ts';
@@ -90,7 +90,7 @@ const SMALL = { keys: 3, keyLength: 2, valueLength: 3, reply: 12 };
 /** A key-value store with few keys, short texts, and one entry per snapshot chunk. */
 export const SMALL_KEY_VALUE: ApplicationTrial = {
   service: KeyValueService.within(SMALL, 1),
-  application: keyValueWithin(SMALL),
+  application: keyValueWithLimits(SMALL),
   requests: KEY_VALUE_REQUESTS,
 };
 
@@ -100,7 +100,7 @@ const LIMITS_IN_BYTES = { ...SMALL, keyLength: 6, valueLength: 6, stateBytes: 2 
 /** A key-value store with a small byte budget and one entry per snapshot chunk. */
 export const FULL_KEY_VALUE: ApplicationTrial = {
   service: KeyValueService.within(LIMITS_IN_BYTES, 1),
-  application: keyValueWithin(LIMITS_IN_BYTES),
+  application: keyValueWithLimits(LIMITS_IN_BYTES),
   requests: KEY_VALUE_REQUESTS,
 };
 
@@ -117,7 +117,7 @@ const STORE_REQUESTS = fc.noShrink(fc.integer()).map((seed) => {
     { keys: KEYS, values: VALUES, lengths: [0, 1, 2, 5] },
     new Random(seed),
   );
-  return ofBytes(generate(store.initial as Store));
+  return ofBytes(generate(store.initial as StoreState));
 });
 
 export const STORE: ApplicationTrial = {
@@ -141,7 +141,7 @@ const SMALL_STORE_LIMITS = {
 /** A store with small limits and one entry per snapshot chunk. */
 export const SMALL_STORE: ApplicationTrial = {
   service: storesWithin(SMALL_STORE_LIMITS, 1),
-  application: storeWithin(SMALL_STORE_LIMITS),
+  application: storeWithLimits(SMALL_STORE_LIMITS),
   requests: STORE_REQUESTS,
 };
 
@@ -150,6 +150,6 @@ const STORE_BUDGET = { ...SMALL_STORE_LIMITS, stateBytes: 2 * ENTRY_BYTES + 8 };
 /** A store with a small byte budget. */
 export const FULL_STORE: ApplicationTrial = {
   service: storesWithin(STORE_BUDGET, 1),
-  application: storeWithin(STORE_BUDGET),
+  application: storeWithLimits(STORE_BUDGET),
   requests: STORE_REQUESTS,
 };

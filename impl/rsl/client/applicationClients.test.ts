@@ -4,9 +4,9 @@ import { VirtualTimers } from '../../../harness/simulation/virtualTimers.ts';
 import { FakeReplicas } from '../../../harness/testing/fakeReplicas.ts';
 import type { Application } from '../../../spec/apps/application.ts';
 import { counter } from '../../../spec/apps/counter.ts';
-import { keyValue, keyValueWithin } from '../../../spec/apps/keyValue.ts';
+import { keyValue, keyValueWithLimits } from '../../../spec/apps/keyValue.ts';
 import { encodeReply, encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
-import { store as specifiedStore, storeWithin } from '../../../spec/apps/store.ts';
+import { store as specifiedStore, storeWithLimits } from '../../../spec/apps/store.ts';
 import { RequestRefusedError, UnexpectedReplyError } from '../../client/errors.ts';
 import { RslClient } from './client.ts';
 import { CounterClient } from './counterClient.ts';
@@ -110,7 +110,7 @@ describe('a client of the key-value store', () => {
 
   test('fails where the store refuses', async () => {
     const limits = { keys: 1, keyLength: 3, valueLength: 3, reply: 100 };
-    const { client, done } = clientOf(keyValueWithin(limits));
+    const { client, done } = clientOf(keyValueWithLimits(limits));
     const store = new KvClient(client);
     await done(store.set('a', '1'));
     await expect(done(store.set('b', '1'))).rejects.toThrow('The store is full');
@@ -194,7 +194,7 @@ describe('a client of the store', () => {
 
   test('lists all entries of a range, however many', async () => {
     const limits = { keys: 99, keyBytes: 9, valueBytes: 9, repliesBytes: 99, rangeEntries: 3 };
-    const { store, timers } = begin(storeWithin({ ...limits, rangeBytes: 99 }));
+    const { store, timers } = begin(storeWithLimits({ ...limits, rangeBytes: 99 }));
     const ticking = setInterval(() => timers.pass(10));
     const list = async (listed?: Parameters<StoreClient['list']>[0]) => {
       const found: string[] = [];

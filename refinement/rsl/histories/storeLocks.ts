@@ -10,7 +10,7 @@
  * | `isHeld` | a batch without requests that watches the key since the token |
  * | an attempt to acquire the lock, or a renewal | the batch that the client library sends for it |
  */
-import type { Batched, StoreReply, StoreRequest } from '../../../spec/apps/storeMessages.ts';
+import type { BatchedRequest, StoreReply, StoreRequest } from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import { firstIndex } from '../../framework/firstIndex.ts';
@@ -48,7 +48,7 @@ export function lockCallOf(request: StoreRequest, reply?: StoreReply): LockCall 
 
 /** The library sets the key if it is missing, renews it if it has the client's value, and reads the revision. */
 function claimOf(
-  requests: readonly Batched[],
+  requests: readonly BatchedRequest[],
   replies: readonly StoreReply[] | undefined,
 ): LockCall | undefined {
   const [status, renew, take, ...more] = requests.toReversed();

@@ -7,11 +7,11 @@
 import {
   decodeRequest,
   encodeRequest,
-  isAnswer,
   isFailure,
+  isValidReply,
   OPERATIONS,
-  type Operation,
   type OperationReply,
+  type StoreOperation,
   type StoreReply,
   type StoreRequest,
   type UserRequest,
@@ -38,7 +38,7 @@ export function partsOf(
   if (reply?.type !== 'batched') return requests.map((each) => ({ request: each, reply }));
   if (!reply.holds) return watched.length > 0 && reply.replies.length === 0 ? [] : undefined;
   const parts = requests.map((each, at) => ({ request: each, reply: reply.replies[at] }));
-  const fits = parts.every((part) => part.reply && isAnswer(part.reply, part.request));
+  const fits = parts.every((part) => part.reply && isValidReply(part.reply, part.request));
   if (!fits || reply.replies.length > parts.length) return undefined;
   return [{ request, reply }, ...parts];
 }
@@ -51,7 +51,7 @@ export function keysOf({ request }: Part): readonly Bytes[] {
   return [...conditions, ...operations, ...otherwise].map(({ key }) => key);
 }
 
-type Executed = readonly [operation: Operation, reply: OperationReply | undefined];
+type Executed = readonly [operation: StoreOperation, reply: OperationReply | undefined];
 
 /** The operations that were executed. Without a reply, those that may have been. */
 export function operationsOf({ request, reply }: Part): readonly Executed[] {

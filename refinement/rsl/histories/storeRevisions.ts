@@ -11,8 +11,12 @@
  *
  * The checks are necessary conditions, and need no search. They are strongest if each value is written once.
  */
-import { USUAL_LIMITS } from '../../../spec/apps/store.ts';
-import type { Change, Operation, OperationReply } from '../../../spec/apps/storeMessages.ts';
+import { DEFAULT_LIMITS } from '../../../spec/apps/store.ts';
+import type {
+  OperationReply,
+  StoreChange,
+  StoreOperation,
+} from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { firstIndex } from '../../framework/firstIndex.ts';
 import type { TimedCall, Violation } from '../../framework/linearizability.ts';
@@ -92,7 +96,7 @@ export class Revisions {
       if (write.effect !== anyValue(write.key)) this.#know({ ...write, revision: before + at + 1 });
   }
 
-  #addSpan(span: Span, changes: readonly Change[]): void {
+  #addSpan(span: Span, changes: readonly StoreChange[]): void {
     const { call, prefix, since, until } = span;
     const isInOrder = changes.every(
       ({ key, revision }, at) =>
@@ -287,14 +291,17 @@ function joined(spans: readonly Span[]): readonly Span[] {
 const anyValue = (key: Bytes): Effect => `any ${key}`;
 
 const setTo = (key: Bytes, value: Bytes): Effect =>
-  value.length > USUAL_LIMITS.changedValueBytes
+  value.length > DEFAULT_LIMITS.changedValueBytes
     ? `setLong ${key}`
     : `set ${key.length} ${key}${value}`;
 
-const effectIn = (change: Change): Effect =>
+const effectIn = (change: StoreChange): Effect =>
   change.type === 'set' ? setTo(change.key, change.value) : `${change.type} ${change.key}`;
 
-function effectOf(operation: Operation, reply: OperationReply | undefined): Effect | undefined {
+function effectOf(
+  operation: StoreOperation,
+  reply: OperationReply | undefined,
+): Effect | undefined {
   const { key } = operation;
   switch (operation.type) {
     case 'set':

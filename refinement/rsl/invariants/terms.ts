@@ -17,8 +17,8 @@ import type {
   Vote,
 } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
-import { differingKeys } from '../../../spec/framework/arrivalMap.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
+import { differingKeys } from '../../../spec/framework/insertionOrderMap.ts';
 import { forAll, type Verdict } from '../../../spec/framework/verdict.ts';
 import { type Invariants, quantifiers, SENT, type Statement } from '../../framework/quantifiers.ts';
 import { RESTART, type SystemStep } from '../../framework/systemRefinement.ts';

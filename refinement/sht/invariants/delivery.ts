@@ -10,7 +10,7 @@
  * Follows `Protocol/SHT/RefinementProof/{InvDefs,InvProof}.i.dfy`. S17, S19 and S22 are new. They are about
  * acknowledgements and repeated messages.
  */
-import { differingKeys } from '../../../spec/framework/arrivalMap.ts';
+import { differingKeys } from '../../../spec/framework/insertionOrderMap.ts';
 import { clause, forAll } from '../../../spec/framework/verdict.ts';
 import { bytesOf, lastSent, peerOf } from '../definitions.ts';
 import {

@@ -8,7 +8,7 @@
  * It is kept as two halves of 32 bits, which machines multiply quickly. Both are mixed as in MurmurHash3, with
  * different constants. Elements without an order are hashed one by one and added up.
  */
-import { kindOf, MAX_DEPTH, notData, tooDeep } from '../kind.ts';
+import { kindOf, MAX_DEPTH, notDataError, tooDeepError } from '../kind.ts';
 import type { Log } from '../log.ts';
 import type { OrderedMap } from '../orderedMap.ts';
 import { bitsOf } from '../orderedMapTree.ts';
@@ -59,11 +59,11 @@ export class Hasher {
   }
 
   #add(depth: number, value: unknown): this {
-    if (depth === 0) throw tooDeep();
+    if (depth === 0) throw tooDeepError();
     const kind = kindOf(value);
     switch (kind) {
       case undefined:
-        throw notData(value);
+        throw notDataError(value);
       case 'undefined':
       case 'null':
         return this.word(TAGS[kind]);

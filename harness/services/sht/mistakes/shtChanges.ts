@@ -15,8 +15,8 @@ import {
 } from '../../../../protocol/sht/messages.ts';
 import { objectionTo } from '../../../../protocol/sht/moving.ts';
 import type { Peer } from '../../../../protocol/sht/singleDelivery.ts';
-import { withEntry } from '../../../../spec/framework/arrivalMap.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
+import { withEntry } from '../../../../spec/framework/insertionOrderMap.ts';
 import { allows, asIf, does, leaves } from '../../../simulation/changes.ts';
 import type { ShtChange } from './terms.ts';
 
