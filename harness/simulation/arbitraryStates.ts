@@ -6,7 +6,7 @@
  * sent. So hosts are put into arbitrary states, given arbitrary packets, and take one step, which
  * is checked at B0, B1 and B2.
  */
-import type { Host, Received } from '../../impl/framework/io.ts';
+import type { Host, ReceivedPacket } from '../../impl/framework/io.ts';
 import type { Step } from '../../protocol/framework/action.ts';
 import {
   type HostRefinement,
@@ -23,7 +23,7 @@ export interface Situation<Impl, State, Message = unknown> {
   readonly impl: Impl;
   readonly state: State;
   /** What wakes it; its deadline if there is none. */
-  readonly packet: Received | undefined;
+  readonly packet: ReceivedPacket | undefined;
   readonly clock: number;
   /** Told what the step was, when it has passed, where others are to follow it. */
   readonly passed?: (step: Step<State, Message>) => void;

@@ -9,7 +9,7 @@
  */
 
 import { type DurableHost, NO_STORAGE, type Storage } from '../../impl/framework/durable.ts';
-import type { Host, Received } from '../../impl/framework/io.ts';
+import type { Host, ReceivedPacket } from '../../impl/framework/io.ts';
 import { UnreadableError } from '../../impl/framework/json.ts';
 import { FrameReader } from '../../impl/network/frame.ts';
 import type { ObservedIo, ObservedStep } from '../../refinement/framework/hostStep.ts';
@@ -165,7 +165,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   }
 
   /** Lets a host take a step and checks it; tells whether it received the packet. */
-  observe(host: number, impl: Impl, received: Received | undefined, clock: number): boolean {
+  observe(host: number, impl: Impl, received: ReceivedPacket | undefined, clock: number): boolean {
     const io = this.#io;
     const { steps } = this.monitor.seen;
     const flow = this.flows[host] as SimulatedFlow;

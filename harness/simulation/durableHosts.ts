@@ -7,7 +7,7 @@
  * has recovered must be what the protocol's restart step makes of it (B5).
  */
 import type { DurableHost, Storage } from '../../impl/framework/durable.ts';
-import type { Received } from '../../impl/framework/io.ts';
+import type { ReceivedPacket } from '../../impl/framework/io.ts';
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import { RecoveryViolation } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -29,7 +29,7 @@ import type { Machines, WorldEvent } from './world.ts';
 export interface HostWatch<Impl> {
   create(host: number, storage: Storage): Impl;
   /** Lets a host take a step and checks it; tells whether it received the packet. */
-  observe(host: number, impl: Impl, received: Received | undefined, clock: number): boolean;
+  observe(host: number, impl: Impl, received: ReceivedPacket | undefined, clock: number): boolean;
   /** What the host has sent in its latest step. */
   takeSent(host: number): readonly Envelope[];
   /** Whether the host has sent anything in this step so far. */
@@ -110,7 +110,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
    */
   step(
     host: number,
-    arrived: Received | undefined,
+    arrived: ReceivedPacket | undefined,
     clock: number,
   ): readonly Envelope[] | undefined {
     const machine = this.#at(host);
@@ -196,7 +196,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
   #take(
     host: number,
     machine: Machine<Impl>,
-    received: Received | undefined,
+    received: ReceivedPacket | undefined,
   ): readonly Envelope[] | undefined {
     try {
       const isReceived = this.#watch.observe(host, machine.host, received, this.#clock(host));
@@ -245,14 +245,14 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
   #recover(
     host: number,
     machine: Machine<Impl>,
-    step?: { readonly received: Received | undefined },
+    step?: { readonly received: ReceivedPacket | undefined },
   ): void {
     const before = machine.host;
     const stoppedBy = machine.stopped ?? 'kill';
     const leftover = this.#start(host, () => machine.restart());
     const { kept, savedUpTo } = leftover;
     this.#ending = kept;
-    const end = (received: Received | undefined): void => {
+    const end = (received: ReceivedPacket | undefined): void => {
       while (!this.#watch.observe(host, before, received, this.#clock(host)));
     };
     if (step !== undefined && leftover.hasStep) end(step.received);

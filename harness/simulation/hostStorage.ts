@@ -7,7 +7,7 @@
 import type {
   DurableHost,
   RecordParts,
-  StatePiece,
+  SnapshotChunk,
   Storage,
 } from '../../impl/framework/durable.ts';
 import type { DurableStore } from '../../impl/storage/durableStore.ts';
@@ -25,7 +25,10 @@ export interface Saving {
 }
 
 /** The same pieces. Each is copied to `written` when it is asked for. */
-const copied = (pieces: Iterator<StatePiece>, written: Uint8Array[]): Iterator<StatePiece> => ({
+const copied = (
+  pieces: Iterator<SnapshotChunk>,
+  written: Uint8Array[],
+): Iterator<SnapshotChunk> => ({
   next() {
     const result = pieces.next();
     if (!result.done) written.push(Buffer.concat([result.value].flat()));
@@ -81,7 +84,7 @@ export class HostStorage implements Storage {
     }
   }
 
-  save(pieces: Iterator<StatePiece>, done: () => void = () => {}): void {
+  save(pieces: Iterator<SnapshotChunk>, done: () => void = () => {}): void {
     if (this.hasStopped) return;
     const saving: Saving = { pieces: [] };
     this.saving = saving;

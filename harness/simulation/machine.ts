@@ -8,7 +8,7 @@
  */
 import { z } from 'zod';
 import type { DurableHost, Storage } from '../../impl/framework/durable.ts';
-import type { Received } from '../../impl/framework/io.ts';
+import type { ReceivedPacket } from '../../impl/framework/io.ts';
 import { DurableStore } from '../../impl/storage/durableStore.ts';
 import { type Manifest, readManifest } from '../../impl/storage/manifest.ts';
 import { PeerStores } from '../../impl/storage/peerStores.ts';
@@ -98,14 +98,14 @@ const LONG_RECORD_BYTES = 1_000;
 
 /** A packet that the host has not received yet, and the number of the batch in which its record ends. */
 interface RecordedPacket {
-  readonly packet: Received;
+  readonly packet: ReceivedPacket;
   readonly batch: number;
 }
 
 /** What a stopped host has left undone, of all that its disk kept. */
 export interface Leftover {
   /** Packets whose records were kept, and which it has not received. */
-  readonly packets: readonly Received[];
+  readonly packets: readonly ReceivedPacket[];
   /** Whether the record was kept that it was writing. */
   readonly hasStep: boolean;
   /** The number of the last batch that was written, and of the last that was kept. */
@@ -132,11 +132,11 @@ export class Machine<Impl extends DurableHost> {
   #storage: HostStorage;
   #queue: WriteAhead;
   /** Packets that have arrived while too much waited for the disk. */
-  #arrived: Received[] = [];
+  #arrived: ReceivedPacket[] = [];
   /** Packets whose records have been written, in their order. */
   #recorded: RecordedPacket[] = [];
   /** A packet that the host was too busy to receive. */
-  #left: Received | undefined;
+  #left: ReceivedPacket | undefined;
   /** How many packets the queue has. */
   #queued = 0;
   /** What was recorded of the packet that the host was given last. */
@@ -188,7 +188,7 @@ export class Machine<Impl extends DurableHost> {
   }
 
   /** A packet has come. */
-  arrive(packet: Received): void {
+  arrive(packet: ReceivedPacket): void {
     this.#arrived.push(packet);
     this.#take();
   }
@@ -213,7 +213,7 @@ export class Machine<Impl extends DurableHost> {
   }
 
   /** The next packet that the host may receive. */
-  next(): Received | undefined {
+  next(): ReceivedPacket | undefined {
     const packet = this.#left ?? this.#queue.shift();
     if (packet !== undefined && packet !== this.#left) this.#queued--;
     this.#left = undefined;
@@ -235,7 +235,7 @@ export class Machine<Impl extends DurableHost> {
   }
 
   /** The host was too busy to receive it. */
-  putBack(packet: Received): void {
+  putBack(packet: ReceivedPacket): void {
     this.#left = packet;
     if (this.#given !== undefined) this.#recorded.unshift(this.#given);
   }

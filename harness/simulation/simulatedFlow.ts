@@ -10,7 +10,7 @@
  * And whether a host is connected with others, whether it takes them for dead, and whether it is to stop soon. This
  * follows from its clock alone, so that a behaviour that is replayed, or has fewer steps, has the same answers.
  */
-import type { Flow, Received } from '../../impl/framework/io.ts';
+import type { FlowControl, ReceivedPacket } from '../../impl/framework/io.ts';
 import type { ObservedIo } from '../../refinement/framework/hostStep.ts';
 import { HostViolation, type StepLocation } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -34,11 +34,11 @@ const EARLIER_EVERY = 3;
 const STOP_EVERY = 503;
 const STOP_FOR = 4;
 
-export class SimulatedFlow implements Flow {
+export class SimulatedFlow implements FlowControl {
   /** The clients that are held, each with what the host's clock read when it was. */
   readonly held = new Map<EndPoint, number>();
   /** What is to be delivered once more. */
-  again: Received[] = [];
+  again: ReceivedPacket[] = [];
   /** Those that were held since the last look. */
   #new: EndPoint[] = [];
   /** What the host's clock reads in its latest step. */
@@ -85,7 +85,7 @@ export class SimulatedFlow implements Flow {
     this.held.delete(src);
   }
 
-  deliverAgain(packet: Received): void {
+  deliverAgain(packet: ReceivedPacket): void {
     this.again.push(packet);
   }
 

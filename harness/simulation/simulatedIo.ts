@@ -9,7 +9,13 @@
  * same.
  */
 
-import type { ChunkedMessage, Host, Io, Received, Wake } from '../../impl/framework/io.ts';
+import type {
+  ChunkedMessage,
+  Host,
+  Io,
+  ReceivedPacket,
+  WakeReason,
+} from '../../impl/framework/io.ts';
 import { joinPieces } from '../../impl/framework/pieces.ts';
 import { joinFrames } from '../../impl/network/frame.ts';
 import type { ObservedIo } from '../../refinement/framework/hostStep.ts';
@@ -43,7 +49,7 @@ export class SimulatedIo implements Io {
   /** Called when the host receives its packet. */
   onReceive: () => void = () => {};
   #latest: Uint8Array | undefined;
-  #packet: Received | undefined;
+  #packet: ReceivedPacket | undefined;
   #clock = 0;
   /** The host that takes the step. */
   #host: EndPoint = '';
@@ -51,7 +57,7 @@ export class SimulatedIo implements Io {
   #stepsUntilPiece = STEPS_PER_PIECE;
 
   /** Begins a step. */
-  begin(packet: Received | undefined, clock: number, host: EndPoint): void {
+  begin(packet: ReceivedPacket | undefined, clock: number, host: EndPoint): void {
     this.#host = host;
     this.done = [];
     this.frames = [];
@@ -65,7 +71,7 @@ export class SimulatedIo implements Io {
     return this.#packet !== undefined;
   }
 
-  receive(): Received | undefined {
+  receive(): ReceivedPacket | undefined {
     const packet = this.#packet;
     this.#packet = undefined;
     if (packet === undefined) this.done.push({ type: 'timeout' });
@@ -148,7 +154,7 @@ export function frameOf(bytes: Uint8Array): Uint8Array {
 export function takeStep(
   impl: Host,
   io: SimulatedIo,
-  packet: Received | undefined,
+  packet: ReceivedPacket | undefined,
   place: StepPlace,
 ): string {
   io.begin(packet, place.clock, place.host);
@@ -173,7 +179,7 @@ const placeOf = ({ host, step }: StepPlace, action: string): StepLocation => ({
   action,
 });
 
-function stepOf(impl: Host, io: SimulatedIo, wake: Wake, place: StepPlace): string {
+function stepOf(impl: Host, io: SimulatedIo, wake: WakeReason, place: StepPlace): string {
   try {
     return (place.isToStop ? impl.leave?.(io) : undefined) ?? impl.step(io, wake);
   } catch (error) {

@@ -9,13 +9,13 @@
  * only hear what is true belong into the simulator's world, which checks each of their steps.
  */
 import type { DurableHost } from '../../impl/framework/durable.ts';
-import type { Host, Io, Received, Wake } from '../../impl/framework/io.ts';
+import type { Host, Io, ReceivedPacket, WakeReason } from '../../impl/framework/io.ts';
 import { OrderedIo } from '../../impl/framework/orderedIo.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { MemoryStorage } from './memoryStorage.ts';
 
 /** A packet in flight. */
-export interface Travelling extends Received {
+export interface Travelling extends ReceivedPacket {
   readonly dst: EndPoint;
 }
 
@@ -33,7 +33,7 @@ export class HostsInMemory<Running extends Host> {
   /** Which packets are lost. */
   isLost: (packet: Travelling) => boolean = () => false;
   /** The packets that each host has not received. */
-  readonly inboxes: Received[][] = [];
+  readonly inboxes: ReceivedPacket[][] = [];
   readonly #create: (id: EndPoint) => Running;
   readonly #storageOf: (id: EndPoint) => MemoryStorage | undefined;
 
@@ -81,7 +81,7 @@ export class HostsInMemory<Running extends Host> {
   }
 
   /** One host takes one step, seen by `watch`; returns the action. */
-  step(place = 0, wake?: Wake, watch = (io: Io): Io => io): string {
+  step(place = 0, wake?: WakeReason, watch = (io: Io): Io => io): string {
     const host = this.hosts[place] as Running;
     const inbox = this.inboxes[place] ?? [];
     const network: Io = {

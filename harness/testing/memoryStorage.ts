@@ -6,7 +6,7 @@
 import type {
   DurableHost,
   RecordParts,
-  StatePiece,
+  SnapshotChunk,
   Storage,
 } from '../../impl/framework/durable.ts';
 
@@ -31,7 +31,7 @@ export class MemoryStorage implements Storage {
     this.records.push(Buffer.concat(record));
   }
 
-  save(pieces: Iterator<StatePiece>, done?: () => void): void {
+  save(pieces: Iterator<SnapshotChunk>, done?: () => void): void {
     this.records.length = 0;
     this.saved++;
     this.#finish = () => {

@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path';
 import type { ServiceClass } from '../../impl/apps/service.ts';
-import { FREE_FLOW, type Host } from '../../impl/framework/io.ts';
+import { type Host, NO_FLOW_CONTROL } from '../../impl/framework/io.ts';
 import { LockHost } from '../../impl/lock/host.ts';
 import type { Members } from '../../impl/rsl/membership.ts';
 import { marshal } from '../../impl/rsl/messages.ts';
@@ -126,7 +126,7 @@ export class RecordedReplicas extends RecordedHosts<Replica> {
     // A service file lists the servers by one digit of each.
     const meet = (file: Uint8Array) =>
       new Map([...Buffer.from(file).toString()].map((digit, place) => [place, endPoint(digit)]));
-    const flow = members && { ...FREE_FLOW, meet };
+    const flow = members && { ...NO_FLOW_CONTROL, meet };
     super(directory, {
       serviceType: serviceTypeOf(service),
       parameters,

@@ -6,22 +6,22 @@
  * order, whoever did it.
  */
 import {
-  type Network,
-  type Recorder,
+  type HostNetwork,
   type RunOptions,
   type RunSummary,
   runHost,
+  type StepRecorder,
 } from '../../impl/framework/hostRunner.ts';
-import type { Host, Io, Received, Wake } from '../../impl/framework/io.ts';
+import type { Host, Io, ReceivedPacket, WakeReason } from '../../impl/framework/io.ts';
 
 export class ScriptedHost implements Host {
   deadline = Number.POSITIVE_INFINITY;
   expectsMore = (): boolean => false;
-  onStep: (io: Io, wake: Wake) => void = (io, wake) => {
+  onStep: (io: Io, wake: WakeReason) => void = (io, wake) => {
     if (wake === 'packet') io.receive();
   };
 
-  step(io: Io, wake: Wake): string {
+  step(io: Io, wake: WakeReason): string {
     this.onStep(io, wake);
     return wake;
   }
@@ -35,8 +35,8 @@ export class ScriptedHost implements Host {
   }
 }
 
-export class ListedNetwork implements Network {
-  readonly packets: Received[] = [];
+export class ListedNetwork implements HostNetwork {
+  readonly packets: ReceivedPacket[] = [];
   onWaiting = (): void => {};
   /** Whether a flush brings what was sent straight back. */
   echoes = false;
@@ -57,7 +57,7 @@ export class ListedNetwork implements Network {
     if (wereWaiting === 0) this.onWaiting();
   }
 
-  receive(): Received | undefined {
+  receive(): ReceivedPacket | undefined {
     return this.packets.shift();
   }
 
@@ -79,7 +79,7 @@ export class Stage {
   readonly events: string[] = [];
   readonly host = new ScriptedHost();
   readonly network = new ListedNetwork(this.events);
-  readonly recorder: Recorder = {
+  readonly recorder: StepRecorder = {
     watch: (io) => io,
     endStep: (action) => void this.events.push(action),
     flush: () => void this.events.push('record'),

@@ -6,7 +6,7 @@
  */
 import { once } from 'node:events';
 import { createServer, connect as dial, type Server, type Socket } from 'node:net';
-import type { Received } from '../../impl/framework/io.ts';
+import type { ReceivedPacket } from '../../impl/framework/io.ts';
 import type {
   PrivateIdentity,
   ServerIdentity,
@@ -128,7 +128,7 @@ export function sendText(from: Transport, dst: string, text: string): void {
   from.flush();
 }
 
-export const textOf = (packet: Received): string => Buffer.from(packet.bytes).toString();
+export const textOf = (packet: ReceivedPacket): string => Buffer.from(packet.bytes).toString();
 
 /** Waits until something holds; the test's own time limit is what ends it otherwise. */
 export async function until(holds: () => boolean): Promise<void> {
@@ -139,7 +139,7 @@ export async function until(holds: () => boolean): Promise<void> {
 export const gone = (socket: Socket): Promise<void> => until(() => socket.closed);
 
 /** The next packet, as soon as there is one. */
-export async function nextPacket(transport: Transport): Promise<Received> {
+export async function nextPacket(transport: Transport): Promise<ReceivedPacket> {
   await until(() => transport.waiting > 0);
   const packet = transport.receive();
   if (packet === undefined) throw new Error('a packet was waiting and cannot be received');

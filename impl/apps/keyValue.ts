@@ -12,7 +12,7 @@
 import { isUtf8 } from 'node:buffer';
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { KeyValueLimits } from '../../spec/apps/keyValue.ts';
-import { allocateRoomy } from '../framework/allocate.ts';
+import { allocatePadded } from '../framework/allocate.ts';
 import { Entries, PIECE_BYTES, servicesOf } from './entries.ts';
 import {
   bufferOf,
@@ -148,7 +148,7 @@ export class KeyValueService implements Service {
     const size = GET_FOUND_HEADER + value.length;
     // A value that was no UTF-8 has grown when it was read.
     if (size > this.#limits.reply) return INVALID_REQUEST;
-    const reply = allocateRoomy(size);
+    const reply = allocatePadded(size);
     reply.writeInt32BE(GET_FOUND, 0);
     writeField(value, 'latin1', reply, LENGTH);
     return reply;

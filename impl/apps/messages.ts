@@ -6,7 +6,7 @@
  * and counts is not believed before the bytes are there.
  */
 import { requireBytes } from '../client/caller.ts';
-import { allocateRoomy } from '../framework/allocate.ts';
+import { allocatePadded } from '../framework/allocate.ts';
 import { type ByteString, bufferOf, writeField } from './fields.ts';
 
 /** How what a sender gives is written, and how the receiver reads it. */
@@ -178,7 +178,7 @@ export function oneOf<Table extends Messages>(table: Table): Codec<Sent<Table>, 
 
 /** The value in bytes. Throws what `size` throws. */
 export function encode<Given>({ size, write }: Codec<Given, unknown>, given: Given): Buffer {
-  const bytes = allocateRoomy(size(given));
+  const bytes = allocatePadded(size(given));
   write(given, bytes, 0);
   return bytes;
 }

@@ -1,30 +1,37 @@
 import { expect, test } from 'vitest';
-import { allocateAround, allocateRoomy, keepOnly, LONG_BYTES, put, ROOM } from './allocate.ts';
+import {
+  allocateAround,
+  allocatePadded,
+  copyInto,
+  keepOnly,
+  LONG_BYTES,
+  PADDING_BYTES,
+} from './allocate.ts';
 
-const filled = (length: number): Uint8Array => allocateRoomy(length).fill(7);
+const filled = (length: number): Uint8Array => allocatePadded(length).fill(7);
 
-test('a message is made around long bytes, layer by layer, without copying them', () => {
+test('each layer wraps a long payload without copying it', () => {
   const value = filled(LONG_BYTES);
   const inner = allocateAround(value, 10, 5);
   const outer = allocateAround(inner, 3, 0);
   expect([inner.length, outer.length]).toEqual([LONG_BYTES + 15, LONG_BYTES + 18]);
   expect([inner.buffer, outer.buffer]).toEqual([value.buffer, value.buffer]);
   outer.fill(1, 0, 13).fill(2, -5);
-  put(value, outer, 13);
+  copyInto(value, outer, 13);
   expect(value.every((byte) => byte === 7)).toBe(true);
 });
 
-test('there is room once, for nothing that is in use is written to', () => {
+test('padding is handed out only once, so bytes in use are never overwritten', () => {
   const value = filled(LONG_BYTES);
   const first = allocateAround(value, 10, 0);
   const second = allocateAround(value, 10, 0);
   expect(first.buffer).toBe(value.buffer);
   expect(second.buffer).not.toBe(value.buffer);
-  put(value, second, 10);
+  copyInto(value, second, 10);
   expect(second.at(-1)).toBe(7);
 });
 
-test('a part of a message has room when nothing else of it is needed', () => {
+test('keepOnly frees the rest of a message for use as padding', () => {
   const message = filled(LONG_BYTES + 24);
   const request = message.subarray(24);
   expect(allocateAround(request, 30, 0).buffer).not.toBe(message.buffer);
@@ -32,12 +39,12 @@ test('a part of a message has room when nothing else of it is needed', () => {
   expect(allocateAround(request, 30, 0).buffer).toBe(message.buffer);
 });
 
-test('short bytes, those of others, and those that would need more have no room', () => {
+test('a new buffer is allocated if the payload is short, unpadded, or needs more padding', () => {
   for (const [bytes, before, after] of [
     [filled(100), 1, 0],
     [new Uint8Array(LONG_BYTES), 1, 0],
-    [filled(LONG_BYTES), ROOM + 1, 0],
-    [filled(LONG_BYTES), 0, ROOM + 1],
+    [filled(LONG_BYTES), PADDING_BYTES + 1, 0],
+    [filled(LONG_BYTES), 0, PADDING_BYTES + 1],
   ] as const) {
     const around = allocateAround(bytes, before, after);
     expect(around.buffer).not.toBe(bytes.buffer);

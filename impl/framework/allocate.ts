@@ -1,27 +1,27 @@
 /**
- * # Memory for messages
+ * # Allocating message buffers
  *
- * To make an array of bytes takes longer than to fill a short one. So short ones are cut from
- * larger ones, and nobody writes to what he was given a second time.
+ * Allocating a short byte array costs more than filling it. So short arrays are cut from larger slabs, and each is
+ * written only once.
  *
- * To copy a long one takes long, most of all because the system has to find as much memory. So long
- * bytes that come from outside have some room around them, and a message that carries them is made in
- * place: each layer writes its header before them.
+ * Copying a long array is slow, mainly because the operating system must supply the memory. So long incoming payloads
+ * are allocated with padding on both sides. A message that carries one is built around it without copying: each layer
+ * writes its header into the padding.
  */
 
-/** A short array that is kept keeps no more than this many bytes with it. */
-const SLAB = 64 * 1024;
-/** Longer arrays are made one by one. */
-const SHORT = 16 * 1024;
+/** Also the maximum amount of memory that one short array keeps alive. */
+const SLAB_BYTES = 64 * 1024;
+/** Longer arrays are allocated individually. */
+const MAX_POOLED_BYTES = 16 * 1024;
 
-let slab = new ArrayBuffer(SLAB);
+let slab = new ArrayBuffer(SLAB_BYTES);
 let used = 0;
 
-/** As many zero bytes. */
+/** Returns `length` zeroed bytes. */
 export function allocate(length: number): Uint8Array {
-  if (length > SHORT) return new Uint8Array(length);
-  if (used + length > SLAB) {
-    slab = new ArrayBuffer(SLAB);
+  if (length > MAX_POOLED_BYTES) return new Uint8Array(length);
+  if (used + length > SLAB_BYTES) {
+    slab = new ArrayBuffer(SLAB_BYTES);
     used = 0;
   }
   const bytes = new Uint8Array(slab, used, length);
@@ -29,31 +29,35 @@ export function allocate(length: number): Uint8Array {
   return bytes;
 }
 
-/** From this length on it is worth it not to copy bytes. */
+/** The length from which avoiding a copy pays off. */
 export const LONG_BYTES = 1024 * 1024;
 
-/** How much room there is before long bytes, and after them. */
-export const ROOM = 64 * 1024;
+/** Spare bytes on each side of a long payload. */
+export const PADDING_BYTES = 64 * 1024;
 
-/** Which part of a buffer with room is in use. */
+/** The range of each padded buffer that is in use. */
 const inUse = new WeakMap<ArrayBufferLike, { from: number; to: number }>();
 
-/** As many bytes, to be written, with room around them if they are long. */
-export function allocateRoomy(length: number): Buffer {
+/** Returns `length` uninitialised bytes, with padding if there are at least `LONG_BYTES`. */
+export function allocatePadded(length: number): Buffer {
   if (length < LONG_BYTES) return Buffer.allocUnsafe(length);
-  const bytes = Buffer.from(new ArrayBuffer(ROOM + length + ROOM), ROOM, length);
+  const bytes = Buffer.from(
+    new ArrayBuffer(PADDING_BYTES + length + PADDING_BYTES),
+    PADDING_BYTES,
+    length,
+  );
   keepOnly(bytes, true);
   return bytes;
 }
 
-/** Of what came with these bytes in one message, nothing else is needed any more. */
+/** Marks the rest of a padded buffer as free, so that it can serve as padding for these bytes. */
 export function keepOnly({ buffer, byteOffset, length }: Uint8Array, isNew = false): void {
   if (isNew || inUse.has(buffer)) inUse.set(buffer, { from: byteOffset, to: byteOffset + length });
 }
 
 /**
- * Memory for a message that has these bytes, so many before them and so many after them. If there is
- * room around them that nothing else uses, they are in it already.
+ * Allocates a message for `bytes` with `before` and `after` extra bytes. If enough padding is free, returns a view that
+ * already contains `bytes`.
  */
 export function allocateAround(bytes: Uint8Array, before: number, after: number): Uint8Array {
   const { buffer, byteOffset, length } = bytes;
@@ -66,13 +70,14 @@ export function allocateAround(bytes: Uint8Array, before: number, after: number)
     && from >= 0
     && from + size <= buffer.byteLength;
   if (!isFree) return allocate(size);
-  const whole = new Uint8Array(buffer, from, size);
-  keepOnly(whole);
-  return whole;
+  const message = new Uint8Array(buffer, from, size);
+  keepOnly(message);
+  return message;
 }
 
-/** Copies bytes to a place in a message, unless they are there already. */
-export function put(value: Uint8Array, into: Uint8Array, at: number): void {
-  const isThere = value.buffer === into.buffer && value.byteOffset === into.byteOffset + at;
-  if (!isThere) into.set(value, at);
+/** Copies `value` to `offset` in `target`, unless it already occupies that memory. */
+export function copyInto(value: Uint8Array, target: Uint8Array, offset: number): void {
+  const isSameMemory =
+    value.buffer === target.buffer && value.byteOffset === target.byteOffset + offset;
+  if (!isSameMemory) target.set(value, offset);
 }

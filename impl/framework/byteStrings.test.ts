@@ -2,22 +2,22 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readBytes, writeBytes } from './byteStrings.ts';
 
-test('bytes are the same bytes as a string, there and back, wherever they lie', () => {
+test('bytes round-trip through a string at any offset', () => {
   fc.assert(
-    fc.property(fc.uint8Array({ maxLength: 80 }), fc.nat(9), (drawn, offset) => {
-      const length = offset + drawn.length;
-      const within = new Uint8Array(length + 3).fill(0xaa);
-      within.set(drawn, offset);
-      const text = readBytes(within, offset, length);
-      expect(Array.from(text, (byte) => byte.charCodeAt(0))).toEqual(Array.from(drawn));
+    fc.property(fc.uint8Array({ maxLength: 80 }), fc.nat(9), (sample, offset) => {
+      const length = offset + sample.length;
+      const buffer = new Uint8Array(length + 3).fill(0xaa);
+      buffer.set(sample, offset);
+      const text = readBytes(buffer, offset, length);
+      expect(Array.from(text, (byte) => byte.charCodeAt(0))).toEqual(Array.from(sample));
       const written = new Uint8Array(length + 3).fill(0xaa);
       expect(writeBytes(text, written, offset)).toBe(length);
-      expect(written).toEqual(within);
+      expect(written).toEqual(buffer);
     }),
   );
 });
 
-test('a string outlives the bytes that it came from', () => {
+test('a string is unaffected by later changes to its source bytes', () => {
   for (const length of [4, 4_000]) {
     const bytes = new Uint8Array(length).fill(7);
     const text = readBytes(bytes, 0, length);

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { Fifo } from './fifo.ts';
 
 describe('a queue', () => {
-  test('gives what an array would give, however pushes, shifts and clears interleave', () => {
+  test('behaves like an array for any sequence of push, shift and clear', () => {
     const commands = fc.array(fc.oneof(fc.nat(), fc.constant('shift'), fc.constant('clear')));
     fc.assert(
       fc.property(commands, (script) => {

@@ -1,9 +1,8 @@
 /**
  * # A queue
  *
- * First in, first out, in constant time; `Array.prototype.shift` is not. One array is read while
- * the other is written, and when the first is used up they change places, so neither ever holds
- * more than was waiting at once.
+ * First in, first out, in constant time, unlike `Array.prototype.shift`. Items are read from the front array and pushed
+ * to the back array, which becomes the front when that is exhausted. Neither grows beyond the queue's peak length.
  */
 export class Fifo<T> {
   #front: (T | undefined)[] = [];
@@ -20,13 +19,13 @@ export class Fifo<T> {
 
   shift(): T | undefined {
     if (this.#head === this.#front.length) {
-      if (this.#back.length <= 1) return this.#back.pop(); // The arrays may stay where they are.
+      if (this.#back.length <= 1) return this.#back.pop(); // No need to swap the arrays.
       this.#front = this.#back;
       this.#back = [];
       this.#head = 0;
     }
     const item = this.#front[this.#head];
-    this.#front[this.#head++] = undefined; // What has been taken is not kept alive.
+    this.#front[this.#head++] = undefined; // Let the item be garbage-collected.
     return item;
   }
 

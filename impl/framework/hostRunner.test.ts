@@ -23,7 +23,7 @@ afterEach(() => {
 });
 
 describe('running a host', () => {
-  test('one batch serves all that waits: steps, then the record, then the release', async () => {
+  test('handles all queued packets in one batch: steps, then recording, then sending', async () => {
     host.onStep = (io) => {
       io.receive();
       io.send('b', Uint8Array.of(1));
@@ -41,7 +41,7 @@ describe('running a host', () => {
     });
   });
 
-  test('a turn hands over what waits, and then does all that is due', async () => {
+  test('a turn delivers the queued packets, then takes all due steps', async () => {
     host.deadline = Number.NEGATIVE_INFINITY;
     network.arrive(3);
     let due = 2;
@@ -57,7 +57,7 @@ describe('running a host', () => {
     ]);
   });
 
-  test('neither a flood nor a host that is always busy starves the other', async () => {
+  test('packets and deadlines do not starve each other', async () => {
     host.deadline = Number.NEGATIVE_INFINITY;
     network.arrive(1000);
     host.onStep = (io, wake) => {
@@ -67,12 +67,12 @@ describe('running a host', () => {
     await turns(3);
     const steps = events.filter((event) => event === 'packet' || event === 'deadline');
     const runs = steps.join(' ').match(/(packet ?)+|(deadline ?)+/g) ?? [];
-    const lengths = runs.map((same) => same.trim().split(' ').length);
+    const lengths = runs.map((run) => run.trim().split(' ').length);
     // From then on there are deadlines only.
     expect(lengths.slice(0, 3)).toEqual([512, 512, 488]);
   });
 
-  test('answers leave before what is due is done, unless steps are recorded', async () => {
+  test('without a recorder, replies are flushed before deadline steps', async () => {
     host.deadline = Number.NEGATIVE_INFINITY;
     host.onStep = (io, wake) => {
       if (wake === 'packet') io.receive();
@@ -86,16 +86,16 @@ describe('running a host', () => {
     expect(events).toEqual(['packet', 'early', 'deadline', 'release 0']);
   });
 
-  test('a host that expects more receives it before it does what is due', async () => {
+  test('deadline steps wait while the host expects more packets', async () => {
     host.deadline = Number.NEGATIVE_INFINITY;
     host.onStep = (io, wake) => {
       if (wake === 'packet') io.receive();
       else host.deadline = Number.POSITIVE_INFINITY;
     };
-    let looks = 0;
+    let polls = 0;
     host.expectsMore = () => {
-      if (++looks < 3) network.arrive();
-      return looks < 3;
+      if (++polls < 3) network.arrive();
+      return polls < 3;
     };
     network.arrive();
     void stage.run();
@@ -104,22 +104,22 @@ describe('running a host', () => {
     expect(steps).toEqual(['packet', 'packet', 'packet', 'deadline']);
   });
 
-  test('a packet that a busy host does not receive comes in the next step', async () => {
-    const taken: string[] = [];
-    let kept = false;
+  test('a packet that a busy host does not receive is delivered in the next step', async () => {
+    const actions: string[] = [];
+    let isBusy = false;
     host.onStep = (io) => {
-      taken.push(kept ? 'deal with it' : `receive ${io.receive()?.bytes[0]}`);
-      kept = !kept;
-      host.deadline = kept ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
+      actions.push(isBusy ? 'deal with it' : `receive ${io.receive()?.bytes[0]}`);
+      isBusy = !isBusy;
+      host.deadline = isBusy ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
     };
     network.arrive(2);
     void stage.run();
     await turns();
-    expect(taken).toEqual(['receive 0', 'deal with it', 'receive 1', 'deal with it']);
+    expect(actions).toEqual(['receive 0', 'deal with it', 'receive 1', 'deal with it']);
     expect(events).toEqual(['packet', 'packet', 'packet', 'deadline', 'record', 'release 0']);
   });
 
-  test('what becomes due while a turn is taken is done at once, without a timer', async () => {
+  test('a deadline that passes during a turn is handled without a timer', async () => {
     const timer = vi.spyOn(globalThis, 'setTimeout');
     host.deadline = Number.NEGATIVE_INFINITY;
     host.onStep = () => {
@@ -133,7 +133,7 @@ describe('running a host', () => {
     timer.mockRestore();
   });
 
-  test('a host that is never done does not keep the event loop from others', async () => {
+  test('a host that always has work does not block the event loop', async () => {
     host.deadline = Number.NEGATIVE_INFINITY;
     const done = stage.run();
     await turns(3);
@@ -144,7 +144,7 @@ describe('running a host', () => {
     expect(steps / batches).toBe(512);
   });
 
-  test('what may wait is done one step a turn, after packets', async () => {
+  test('low-priority work takes one step per turn, after packets', async () => {
     host.deadline = Number.NEGATIVE_INFINITY;
     Object.assign(host, { isPatient: true });
     host.onStep = (io, wake) => {
@@ -157,12 +157,12 @@ describe('running a host', () => {
     expect(steps.slice(0, 5)).toEqual(['deadline', 'packet', 'deadline', 'packet', 'deadline']);
   });
 
-  test('what a host sends to itself is served without being woken from outside', async () => {
+  test('packets that a host sends to itself need no external wake-up', async () => {
     network.echoes = true;
-    let left = 3;
+    let remaining = 3;
     host.onStep = (io) => {
       io.receive();
-      if (left-- > 0) io.send('me', Uint8Array.of(1));
+      if (remaining-- > 0) io.send('me', Uint8Array.of(1));
     };
     network.arrive();
     void stage.run();
@@ -170,7 +170,7 @@ describe('running a host', () => {
     expect(stage.count('packet')).toBe(4);
   });
 
-  test('with nothing to do it sets no timer and takes no step', async () => {
+  test('an idle host sets no timer and takes no step', async () => {
     const timer = vi.spyOn(globalThis, 'setTimeout');
     const done = stage.run();
     await turns(3);
@@ -193,7 +193,7 @@ describe('running a host', () => {
     expect(await done).toMatchObject({ steps: 0 });
   });
 
-  test('a host that leaves does what follows from it, and has it recorded and sent', async () => {
+  test('on shutdown, the leave action and its follow-up steps are recorded and flushed', async () => {
     const leave = (io: Io): string => {
       io.send('b', Uint8Array.of(1));
       host.deadline = Number.NEGATIVE_INFINITY;
@@ -210,27 +210,27 @@ describe('running a host', () => {
     expect(await done).toMatchObject({ steps: 2 });
   });
 
-  test('a run that is told to stop before it begins does not begin', async () => {
+  test('a run that is aborted in advance does not start', async () => {
     network.arrive();
     stage.stop();
     expect(await stage.run()).toMatchObject({ steps: 0, wakeUps: 0 });
   });
 });
 
-describe('a run that goes wrong', () => {
-  test('ends with what the host throws; finished steps are recorded, nothing is sent', async () => {
-    const trouble = new Error('out of order');
+describe('a failing run', () => {
+  test('rejects with the error from the host, records completed steps and sends nothing', async () => {
+    const error = new Error('out of order');
     host.onStep = (io) => {
       io.receive();
       io.send('b', Uint8Array.of(1));
-      if (network.waiting === 0) throw trouble;
+      if (network.waiting === 0) throw error;
     };
     network.arrive(2);
-    await expect(stage.run()).rejects.toBe(trouble);
+    await expect(stage.run()).rejects.toBe(error);
     expect(events).toEqual(['packet', 'record']);
   });
 
-  test('ends rather than let a host break the order of IO', async () => {
+  test('stops before the host can violate the IO order', async () => {
     host.onStep = (io) => {
       io.send('b', Uint8Array.of(1));
       io.receive();
@@ -241,13 +241,13 @@ describe('a run that goes wrong', () => {
     expect(events).not.toContain('release 1');
   });
 
-  test('releases nothing that could not be recorded', async () => {
-    const full = new Error('no space');
+  test('sends no packets from steps that could not be recorded', async () => {
+    const diskFull = new Error('no space');
     const flush = () => {
-      throw full;
+      throw diskFull;
     };
     network.arrive();
-    await expect(stage.run({ recorder: { ...stage.recorder, flush } })).rejects.toBe(full);
+    await expect(stage.run({ recorder: { ...stage.recorder, flush } })).rejects.toBe(diskFull);
     expect(events).toEqual(['packet']);
   });
 });

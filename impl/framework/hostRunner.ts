@@ -1,75 +1,72 @@
 /**
  * # Running a host
  *
- * Wakes a host when a packet has come for it or when its deadline has passed, and lets it take
- * steps as long as there is a reason to. The steps of one turn make a batch: first the host is
- * handed the packets that wait, so that it knows all that it can; then it does whatever is due;
- * then all this is recorded, and only then does the network get what was sent. Between turns the
- * event loop gets its own; when there is nothing to do, nothing runs at all.
+ * Wakes a host when a packet arrives or its deadline passes, and steps it while it has work. The steps of one turn form
+ * a batch. First the host receives the queued packets, so that it is up to date. Then it takes the steps that are due.
+ * The batch is recorded, and only then are its packets flushed to the network. The runner yields to the event loop
+ * between turns, and sleeps when idle.
  *
  * Follows the loops in the Main of each service of IronFleet, which spin.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { ChunkedMessage, Host, Io, Received, Wake } from './io.ts';
+import type { ChunkedMessage, Host, Io, ReceivedPacket, WakeReason } from './io.ts';
 import { OrderedIo } from './orderedIo.ts';
 import { sendInPieces } from './pieces.ts';
 
-/** What carries a host's packets. What is sent may wait until it is flushed, and should. */
-export interface Network extends Omit<Io, 'readClock'> {
-  /** How many packets wait to be received. */
+/** Carries a host's packets. Implementations should buffer sent packets until `flush`. */
+export interface HostNetwork extends Omit<Io, 'readClock'> {
+  /** Number of packets queued for the host. */
   readonly waiting: number;
-  /** Called when packets have come and none were waiting. */
+  /** Called when the queue becomes non-empty. */
   onWaiting: () => void;
   flush(): void;
-  /** Flushes in the midst of a turn, so that answers need not wait for what is due. Absent if they do wait. */
+  /** Flushes in mid-turn, so that replies need not wait for deadline steps. If absent, they wait. */
   flushEarly?(): void;
 }
 
-/** What records steps. */
-export interface Recorder {
+export interface StepRecorder {
   watch(io: Io): Io;
   endStep(action: string, state: unknown): void;
-  /** Whether it takes no more steps. */
+  /** True once it records no more steps. */
   readonly hasStopped?: boolean;
   flush(): void;
 }
 
 export interface RunOptions {
-  readonly recorder?: Recorder | undefined;
-  /** Ends the run when it is aborted, between two batches. */
+  readonly recorder?: StepRecorder | undefined;
+  /** Stops the run between two batches. */
   readonly signal: AbortSignal;
   /** Called after each batch. */
   readonly afterBatch?: () => void;
-  readonly watch?: RunWatch | undefined;
-  /** Milliseconds that never go back. */
+  readonly watch?: RunObserver | undefined;
+  /** A monotonic clock, in milliseconds. */
   readonly clock?: () => number;
 }
 
-/** What a run came to. */
 export interface RunSummary {
   readonly steps: number;
   /** How often each action was taken. */
   readonly actions: ReadonlyMap<string, number>;
-  /** What the host counted besides. */
+  /** The host's own counters. */
   readonly counters: Readonly<Record<string, number>>;
   /** How often the host was woken from sleep. */
   readonly wakeUps: number;
 }
 
-/** What follows a run while it goes on. */
-export interface RunWatch {
-  /** `soFar` tells at any time what the run has come to. */
-  begins(soFar: () => RunSummary): void;
-  /** A batch took so long, in milliseconds, from its first step until what it sent was handed over. */
-  batchEnded(time: number): void;
+/** Observes a run in progress. */
+export interface RunObserver {
+  /** Called at the start. `getSummary` returns the current totals at any time. */
+  begins(getSummary: () => RunSummary): void;
+  /** Reports a batch's duration, from its first step until its packets were flushed. */
+  batchEnded(durationMs: number): void;
 }
 
-/** The clock of a running server: whole milliseconds since its process began. */
+/** The clock of a running server: integer milliseconds since the process started. */
 export const monotonicClock = (): number => Math.floor(performance.now());
 
 /**
- * The most packets in a turn, and the most deadlines: whichever there are too many of, the other
- * kind has its turn as well. At a few microseconds each, signals and sockets do not wait long.
+ * Limits on steps per turn, so that packets and deadlines cannot starve each other. A step takes a few microseconds, so
+ * signals and sockets do not wait long.
  */
 const MAX_PACKETS = 512;
 const MAX_DEADLINES = 512;
@@ -77,28 +74,30 @@ const MAX_DEADLINES = 512;
 /** The longest time that a timer can be set to. */
 const MAX_TIMEOUT = 2 ** 31 - 1;
 
-/** Runs a host until it is told to stop. Rejects with whatever the host or the recorder throws. */
-export const runHost = (host: Host, network: Network, options: RunOptions): Promise<RunSummary> =>
-  new HostRunner(host, network, options).run();
+/** Runs a host until the signal is aborted. Rejects if the host or the recorder throws. */
+export const runHost = (
+  host: Host,
+  network: HostNetwork,
+  options: RunOptions,
+): Promise<RunSummary> => new HostRunner(host, network, options).run();
 
-/** How often an action was taken. */
-interface Tally {
+interface ActionCount {
   readonly action: string;
   count: number;
 }
 
 class HostRunner {
   readonly #host: Host;
-  readonly #network: Network;
-  readonly #recorder: Recorder | undefined;
+  readonly #network: HostNetwork;
+  readonly #recorder: StepRecorder | undefined;
   readonly #signal: AbortSignal;
   readonly #afterBatch: () => void;
-  readonly #watch: RunWatch | undefined;
+  readonly #observer: RunObserver | undefined;
   readonly #clock: () => number;
   readonly #io: OrderedIo;
-  readonly #tallies = new Map<string, Tally>();
-  /** That of the latest action: the next is often the same. */
-  #tally: Tally | undefined;
+  readonly #actionCounts = new Map<string, ActionCount>();
+  /** Cached because consecutive steps often take the same action. */
+  #lastActionCount: ActionCount | undefined;
   #wakeUps = 0;
   #awake = false;
   #timer: NodeJS.Timeout | undefined;
@@ -106,21 +105,21 @@ class HostRunner {
   #timerAt = Number.POSITIVE_INFINITY;
   #finish: (error?: unknown) => void = () => {};
 
-  constructor(host: Host, network: Network, options: RunOptions) {
+  constructor(host: Host, network: HostNetwork, options: RunOptions) {
     this.#host = host;
     this.#network = network;
     this.#recorder = options.recorder;
     this.#signal = options.signal;
     this.#afterBatch = options.afterBatch ?? (() => {});
-    this.#watch = options.watch;
+    this.#observer = options.watch;
     this.#clock = options.clock ?? monotonicClock;
-    const world = new World(network, this.#clock);
-    this.#io = new OrderedIo(this.#recorder?.watch(world) ?? world);
+    const io = new NetworkIo(network, this.#clock);
+    this.#io = new OrderedIo(this.#recorder?.watch(io) ?? io);
   }
 
   async run(): Promise<RunSummary> {
-    const stop = () => this.#leave();
-    this.#watch?.begins(() => this.#summary());
+    const stop = () => this.#shutDown();
+    this.#observer?.begins(() => this.#summary());
     try {
       await new Promise<void>((resolve, reject) => {
         this.#finish = (error) => (error === undefined ? resolve() : reject(error));
@@ -130,7 +129,7 @@ class HostRunner {
         else this.#wake();
       });
     } finally {
-      this.#awake = true; // Whatever comes now wakes nobody.
+      this.#awake = true; // Suppresses further wake-ups.
       this.#signal.removeEventListener('abort', stop);
       clearTimeout(this.#timer);
     }
@@ -138,7 +137,7 @@ class HostRunner {
   }
 
   #summary(): RunSummary {
-    const actions = new Map([...this.#tallies].map(([action, { count }]) => [action, count]));
+    const actions = new Map([...this.#actionCounts].map(([action, { count }]) => [action, count]));
     return {
       steps: [...actions.values()].reduce((sum, count) => sum + count, 0),
       actions,
@@ -147,7 +146,7 @@ class HostRunner {
     };
   }
 
-  /** A batch begins when all sockets that have something to read have been read. */
+  /** Schedules a turn for after all readable sockets have been read. */
   #wake(): void {
     if (this.#awake) return;
     this.#awake = true;
@@ -157,31 +156,31 @@ class HostRunner {
 
   readonly #turn = (): void => {
     if (this.#signal.aborted) return;
-    const began = this.#watch === undefined ? 0 : performance.now();
+    const startedAt = this.#observer === undefined ? 0 : performance.now();
     try {
-      this.#handOver();
+      this.#deliverPackets();
       if (this.#recorder === undefined) this.#network.flushEarly?.();
-      const more = this.#host.expectsMore?.() === true || this.#doWhatIsDue();
+      const hasMoreWork = this.#host.expectsMore?.() === true || this.#runDueSteps();
       this.#recorder?.flush();
       this.#network.flush();
       this.#afterBatch();
-      this.#watch?.batchEnded(performance.now() - began);
-      // A flush may have put packets from the host to itself where they wait.
-      if (more || this.#network.waiting > 0) setImmediate(this.#turn);
+      this.#observer?.batchEnded(performance.now() - startedAt);
+      // The flush may have queued packets from the host to itself.
+      if (hasMoreWork || this.#network.waiting > 0) setImmediate(this.#turn);
       else this.#sleep();
     } catch (error) {
       this.#fail(error);
     }
   };
 
-  /** Ends the run, after a last turn if the host has something to do before it stops. */
-  #leave(): void {
+  /** Stops the run, after a final turn if the host has a `leave` action. */
+  #shutDown(): void {
     const host = this.#host;
     const { leave } = host;
     if (leave !== undefined) {
       try {
-        this.#take((io) => leave.call(host, io));
-        this.#doWhatIsDue();
+        this.#takeStep((io) => leave.call(host, io));
+        this.#runDueSteps();
         this.#recorder?.flush();
         this.#network.flush();
       } catch (error) {
@@ -192,99 +191,98 @@ class HostRunner {
     this.#finish();
   }
 
-  /**
-   * Keeps the record of the steps that were completed. What they sent since the last batch is lost.
-   */
+  /** Records the completed steps and fails the run. Packets sent since the last batch are lost. */
   #fail(error: unknown): void {
     try {
       this.#recorder?.flush();
     } catch {
-      // The first error is the one to tell.
+      // Report the original error instead.
     }
     this.#finish(error);
   }
 
-  #handOver(): void {
+  #deliverPackets(): void {
     for (let count = 0; count < MAX_PACKETS && this.#network.waiting > 0; count++) {
       this.#step('packet');
     }
   }
 
-  /** Says whether something may be due still. */
-  #doWhatIsDue(): boolean {
+  /** Returns true if more steps may be due. */
+  #runDueSteps(): boolean {
     let deadline = this.#host.nextDeadline();
     if (deadline === Number.POSITIVE_INFINITY) return false;
-    // One reading serves all: what becomes due meanwhile is due in the next turn.
+    // Read the clock once. Steps that become due meanwhile run in the next turn.
     const now = this.#clock();
     for (let count = 0; deadline <= now; count++) {
       if (count === MAX_DEADLINES) return true;
-      const isPatient = this.#host.isPatient === true;
+      const isLowPriority = this.#host.isPatient === true;
       this.#step('deadline');
-      if (isPatient) return true;
+      if (isLowPriority) return true;
       deadline = this.#host.nextDeadline();
     }
     return false;
   }
 
-  #step(wake: Wake): void {
-    this.#take((io) => this.#host.step(io, wake));
+  #step(wake: WakeReason): void {
+    this.#takeStep((io) => this.#host.step(io, wake));
   }
 
-  #take(step: (io: Io) => string): void {
+  #takeStep(step: (io: Io) => string): void {
     this.#io.beginStep();
     const action = step(this.#io);
     if (this.#recorder && !this.#recorder.hasStopped) {
       this.#recorder.endStep(action, this.#host.snapshot());
     }
-    if (action !== this.#tally?.action) this.#tally = this.#tallyOf(action);
-    this.#tally.count++;
+    if (action !== this.#lastActionCount?.action)
+      this.#lastActionCount = this.#actionCountFor(action);
+    this.#lastActionCount.count++;
   }
 
-  #tallyOf(action: string): Tally {
-    const known = this.#tallies.get(action);
-    if (known) return known;
-    const tally = { action, count: 0 };
-    this.#tallies.set(action, tally);
-    return tally;
+  #actionCountFor(action: string): ActionCount {
+    const existing = this.#actionCounts.get(action);
+    if (existing) return existing;
+    const entry = { action, count: 0 };
+    this.#actionCounts.set(action, entry);
+    return entry;
   }
 
   /**
-   * Sees to it that the host is woken at its deadline. A timer that fires too early for it does no
-   * harm, so one is not replaced by a later one: a busy server would do little else.
+   * Ensures that the host wakes by its deadline. An early wake-up is harmless, so the timer is never postponed: a busy
+   * server would spend its time resetting it.
    */
   #sleep(): void {
     const deadline = this.#host.nextDeadline();
     if (deadline < this.#timerAt) {
       const delay = Math.ceil(deadline - this.#clock());
       if (delay <= 0) {
-        setImmediate(this.#turn); // It has passed since this turn began.
+        setImmediate(this.#turn); // The deadline passed during this turn.
         return;
       }
       clearTimeout(this.#timer);
       this.#timerAt = deadline;
-      this.#timer = setTimeout(this.#ring, Math.min(delay, MAX_TIMEOUT));
+      this.#timer = setTimeout(this.#onTimer, Math.min(delay, MAX_TIMEOUT));
     }
     this.#awake = false;
   }
 
-  readonly #ring = (): void => {
+  readonly #onTimer = (): void => {
     this.#timerAt = Number.POSITIVE_INFINITY;
     this.#timer = undefined;
     this.#wake();
   };
 }
 
-/** The world as the network and the clock make it. */
-class World implements Io {
-  readonly #network: Network;
+/** Combines a network and a clock into an {@link Io}. */
+class NetworkIo implements Io {
+  readonly #network: HostNetwork;
   readonly readClock: () => number;
 
-  constructor(network: Network, clock: () => number) {
+  constructor(network: HostNetwork, clock: () => number) {
     this.#network = network;
     this.readClock = clock;
   }
 
-  receive(): Received | undefined {
+  receive(): ReceivedPacket | undefined {
     return this.#network.receive();
   }
 

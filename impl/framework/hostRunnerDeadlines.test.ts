@@ -31,7 +31,7 @@ async function advance(ms: number): Promise<void> {
 }
 
 describe('deadlines', () => {
-  test('the host steps when its deadline comes, and not before', async () => {
+  test('the host steps at its deadline, and not before', async () => {
     host.deadline = 5000;
     host.onStep = () => {
       host.deadline = Number.POSITIVE_INFINITY;
@@ -45,7 +45,7 @@ describe('deadlines', () => {
     expect(stage.count('deadline')).toBe(1);
   });
 
-  test('a deadline that a packet brings nearer is kept', async () => {
+  test('a deadline that a packet brings forward is met', async () => {
     host.deadline = 5000;
     host.onStep = (io, wake) => {
       if (wake === 'packet') io.receive();
@@ -60,7 +60,7 @@ describe('deadlines', () => {
     expect(events).toContain('deadline');
   });
 
-  test('a deadline that is put off is kept, however early the timer fires', async () => {
+  test('a postponed deadline is met even though the timer fires early', async () => {
     host.deadline = 100;
     host.onStep = (io, wake) => {
       if (wake === 'packet') io.receive();
@@ -75,7 +75,7 @@ describe('deadlines', () => {
     expect(events).toContain('deadline');
   });
 
-  test('a deadline further away than any timer reaches does not fire at once', async () => {
+  test('a deadline beyond the maximum timer delay does not fire immediately', async () => {
     host.deadline = 1e12;
     const done = stage.run();
     await advance(10_000);

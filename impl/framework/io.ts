@@ -1,5 +1,5 @@
 /**
- * # What a host may do to the world, and what a host is
+ * # Hosts and their IO
  *
  * A host does all its input and output through the {@link Io} that it is given. The network
  * transport, the simulator and the recorder are three implementations of it, so the very same host
@@ -7,120 +7,112 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 
-/**
- * A packet as it arrives: who sent it, which the transport vouches for, and its bytes, which nobody
- * does.
- */
-export interface Received {
+/** An incoming packet. The transport authenticates `src`; `bytes` is untrusted. */
+export interface ReceivedPacket {
   readonly src: EndPoint;
   readonly bytes: Uint8Array;
 }
 
 /**
- * A message that is written while it is sent. What it says is fixed when it is begun, however the host
- * changes afterwards.
+ * A message that is serialised incrementally while it is sent. Its content is fixed at creation, even if the host's
+ * state changes later.
  */
 export interface ChunkedMessage {
-  /** All but the header, asked for one after the other; `return` is called if not all are wanted. */
+  /** The chunks of the body, pulled in order. `return` is called if the message is abandoned. */
   readonly pieces: Iterator<Uint8Array>;
   /**
-   * Comes before the pieces and is asked for after them, so it can tell how long they are. Nothing if
-   * the message cannot be sent after all.
+   * Precedes the chunks in the message, but is called after them, so it can include their length. Returns `undefined`
+   * if the message cannot be sent after all.
    */
   header(): Uint8Array | undefined;
 }
 
 /** All input and output of a host. One step uses it in the order receive, then clock, then send. */
 export interface Io {
-  /** The next packet that has arrived, or nothing if none is waiting. Never blocks. */
-  receive(): Received | undefined;
-  /** Milliseconds of a clock that only this host reads; only differences mean anything. */
+  /** Returns the next queued packet, or `undefined` if there is none. Never blocks. */
+  receive(): ReceivedPacket | undefined;
+  /** Reads this host's local clock, in milliseconds. Only differences are meaningful. */
   readClock(): number;
   /**
    * Hands a packet to the network, which may lose it. The caller does not touch `bytes` afterwards.
    */
   send(dst: EndPoint, bytes: Uint8Array): void;
   /**
-   * Sends a message that takes long to write. The network may ask for the pieces after the step, and
-   * loses the message if another is still on its way there. `begin` is called within the step, if at
-   * all. Use the function `sendInPieces`, which also does it where this is missing.
+   * Sends a message that is slow to serialise. The network may pull its chunks after the step, and drops it if another
+   * chunked message to `dst` is in flight. `begin` is called within the step, if at all. Use the function
+   * `sendChunked`, which has a fallback if this method is absent.
    */
   sendInPieces?(dst: EndPoint, begin: () => ChunkedMessage): void;
 }
 
 /**
- * Flow control: a host can stop reading from a client for a time. This takes effect at once and is
- * not part of a step's IO: the client's packets only arrive later, as they may in any network.
+ * Lets a host pause reading from a client. This takes effect immediately and is not part of a step's IO: the client's
+ * packets are only delayed, as they may be in any network.
  */
-export interface Flow {
-  /** No packet of this peer is delivered until it is released. None is lost. */
+export interface FlowControl {
+  /** Pauses delivery of this peer's packets until `release`. None is lost. */
   hold(src: EndPoint): void;
-  /** Packets of this peer are delivered again. */
+  /** Resumes delivery of this peer's packets. */
   release(src: EndPoint): void;
   /**
-   * Why another server of the service is refused now, if it is: it runs with other parameters. No
-   * packet reaches it, and none of it arrives here. Known a moment after the servers are connected,
-   * which they are soon after their start.
+   * Returns the reason if another server is currently rejected for running with different parameters. No packets are
+   * exchanged with it. Known shortly after the servers connect, which they do soon after startup.
    */
   refusal?(server: EndPoint): string | undefined;
   /**
-   * Whether there is a connection with another server, over which a message is likely to arrive. If
-   * there is none, one is tried.
+   * Returns true if another server is connected, so that a message is likely to arrive. Otherwise starts a connection
+   * attempt.
    */
   connect?(server: EndPoint): boolean;
   /**
-   * Whether the process of another server has ended, as far as the network can tell: it was connected, and
-   * is now refused. The host is woken when that is so.
+   * True if another server's process appears to have exited: it was connected, and its address now refuses connections.
+   * The host is woken when this happens.
    */
   isGone?(server: EndPoint): boolean;
-  /** Whether another server takes proposals that say what is chosen; see `impl/rsl/proposer.ts`. */
+  /** True if another server accepts proposals that also announce chosen operations; see `impl/rsl/proposer.ts`. */
   takesChosen?(server: EndPoint): boolean;
   /**
-   * What has been sent to another server may wait a few milliseconds for more, unless something else is sent there
-   * after this call.
+   * Allows packets already sent to a server to be delayed a few milliseconds for batching. A later send to it cancels
+   * the delay.
    */
   letWait?(server: EndPoint): void;
-  /** Delivers a packet once more that the host has received, as any network may. */
-  deliverAgain?(packet: Received): void;
-  /**
-   * Whether another server is sending long messages, of which a part has come a moment ago, or one that
-   * has come is being prepared.
-   */
+  /** Redelivers a packet that the host has received, as any network may. */
+  deliverAgain?(packet: ReceivedPacket): void;
+  /** True if part of a long message from another server arrived recently, or a complete one is being prepared. */
   readonly isReceivingLong?: boolean;
-  /** Loses that message, if there is one: the host needs it no longer. */
+  /** Drops the chunked message, if any, because the host no longer needs it. */
   losePieces?(): void;
   /**
-   * Takes the service file of a configuration that the service has decided on. Its new servers are known
-   * and connected from now on; once it is in force, clients and other servers are told of it. Gives its
-   * servers by their places; nothing if the file is not to be believed. The first configuration has an
-   * empty file. Missing where all servers are known from the start.
+   * Registers the service file of a decided configuration and connects to its new servers. Once it is in force, it is
+   * announced to clients and other servers. Returns its servers by index, or `undefined` if the file cannot be trusted.
+   * The first configuration has an empty file. Absent if the membership is fixed.
    */
   meet?(file: Uint8Array, isInForce: boolean): ReadonlyMap<number, EndPoint> | undefined;
   /**
-   * Tells a client why it is not served, and closes its connections. Clients that would not
-   * understand stay as they are.
+   * Sends a client the reason why it is rejected, and closes its connections. Has no effect on clients that would not
+   * understand the rejection.
    */
   refuse?(client: EndPoint, reason: string): void;
 }
 
-/** No flow control, for tests and simulations without floods. */
-export const FREE_FLOW: Flow = { hold() {}, release() {} };
+/** For tests and simulations without floods. */
+export const NO_FLOW_CONTROL: FlowControl = { hold() {}, release() {} };
 
-/** Why a host is asked to step: a packet is waiting for it, or its deadline has passed. */
-export type Wake = 'packet' | 'deadline';
+/** Why a host is stepped: a packet is queued, or its deadline has passed. */
+export type WakeReason = 'packet' | 'deadline';
 
-/** How a host is doing: a plain object that JSON can carry. What else is in it, its service says. */
+/** A host's status, as a JSON-serialisable object. Each service adds its own fields. */
 export interface HostStatus {
-  /** Where the servers can change: the places of those of which a majority decides. */
+  /** If the membership can change: the indices of the voting servers. */
   readonly members?: { readonly voters: readonly number[] } | undefined;
 }
 
-/** The state of a service as it is now. All pieces are asked for, between steps, or `return` is called. */
+/** A snapshot of a service. The caller pulls all chunks, between steps, or calls `return`. */
 export interface ServiceState {
   readonly pieces: Iterator<Uint8Array>;
-  /** How many operations have led to it. */
+  /** Number of operations applied to this state. */
   readonly operation: number;
-  /** Whether the host leads, and so has executed all that clients were told. */
+  /** True if the host is the leader, and so has executed every operation acknowledged to clients. */
   readonly leads: boolean;
 }
 
@@ -131,51 +123,48 @@ export interface Host {
    * receives it. Only a busy host takes another action; the packet stays queued and wakes the host
    * again.
    */
-  step(io: Io, wake: Wake): string;
+  step(io: Io, wake: WakeReason): string;
   /**
    * Whether the host must take an action before it can receive a packet; one action is enough.
    * Absent if it can always receive.
    */
   readonly isBusy?: boolean;
-  /** Whether what is due takes long and may wait for packets and answers: a turn has one such step. */
+  /** True if the due step is slow and may wait for packets and replies. A turn takes only one such step. */
   readonly isPatient?: boolean;
-  /**
-   * The reading of its clock at which it next wants to be woken if no packet comes: −∞ for at
-   * once, ∞ for never.
-   */
+  /** Returns the local time at which to wake the host if no packet arrives: −∞ for immediately, ∞ for never. */
   nextDeadline(): number;
   /**
-   * Whether more packets are about to come that it had better receive before it does what is due. Asked each time that
-   * it has received all there are, and must not always be so. Absent if it never is.
+   * True if deadline steps should wait for packets that are about to arrive. Called whenever the queue has been
+   * drained, and must eventually return false. Absent means false.
    */
   expectsMore?(): boolean;
   /**
-   * Work on a long message that has arrived: it is done in steps, between all others, before the host
-   * receives the message. It changes nothing that can be seen. Absent if there is none.
+   * Preprocesses a long message incrementally, between steps, before the host receives it. Must have no observable
+   * effect. Absent if the host needs no preprocessing.
    */
-  prepare?(packet: Received): Iterator<unknown> | undefined;
+  prepare?(packet: ReceivedPacket): Iterator<unknown> | undefined;
   /**
-   * The other servers that the host sends the content of a long message of a client, as soon as it has
-   * received it: so they may get it first. Absent if there are never any.
+   * Returns the servers to which the host will forward the content of a long client message on receipt, so that it can
+   * be sent ahead. Absent if the host never forwards.
    */
-  destinations?(packet: Received): readonly EndPoint[];
+  destinations?(packet: ReceivedPacket): readonly EndPoint[];
   /**
-   * Called when the host is about to stop. Takes one protocol action, as `step` does, after which others need not
-   * notice first that the host is gone. Absent if there is no such action.
+   * Called before a graceful stop. Takes one protocol action, like `step`, which saves the other hosts from having to
+   * detect the failure. Absent if there is no such action.
    */
   leave?(io: Io): string;
-  /** What else it counts besides its actions, by name; from the start of the host. */
+  /** Counters other than action counts, by name, since the host started. */
   readonly counters?: Readonly<Record<string, number>>;
-  /** How much it holds now, by name, and how far it is. */
+  /** Gauges of current sizes and progress, by name. */
   readonly amounts?: Readonly<Record<string, number>>;
-  /** The server that leads, if one does. Clients may be relayed to it; see `impl/network/relay.ts`. */
+  /** The current leader, if any. Clients may be relayed to it; see `impl/network/relay.ts`. */
   readonly leader?: EndPoint | undefined;
-  /** Whether a relayed request is of use to the leader only. */
+  /** True if only the leader needs this relayed request. */
   isForLeader?(request: Uint8Array): boolean;
-  /** What a server tells administrators of the service. */
+  /** The status reported to administrators. */
   status?(): HostStatus;
-  /** The whole state of the service, if each host has it. */
+  /** A snapshot of the service. Present only if each host holds the complete state. */
   backup?(): ServiceState;
-  /** What a trace keeps of its state: a plain object that JSON can carry. */
+  /** The state to record in a trace, as a JSON-serialisable object. */
   snapshot(): unknown;
 }

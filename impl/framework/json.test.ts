@@ -4,7 +4,7 @@ import { equal } from '../../spec/framework/equal.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import { fromJson, toJson, UnreadableError } from './json.ts';
 
-/** Plain data of every kind; records with keys that look like those of the writing, too. */
+/** Plain data of every kind, including records whose keys look like type tags. */
 const { plain } = fc.letrec<{ plain: unknown }>((tie) => ({
   plain: fc.oneof(
     { depthSize: 'small' },
@@ -27,12 +27,12 @@ const { plain } = fc.letrec<{ plain: unknown }>((tie) => ({
 }));
 
 describe('plain data', () => {
-  test.prop([plain])('comes back from JSON as it was', (value) => {
-    const back = fromJson(JSON.parse(JSON.stringify(toJson(value))));
-    expect(equal(value, back)).toBe(true);
+  test.prop([plain])('round-trips through JSON', (value) => {
+    const decoded = fromJson(JSON.parse(JSON.stringify(toJson(value))));
+    expect(equal(value, decoded)).toBe(true);
   });
 
-  test('is written as it is, where JSON has it', () => {
+  test('is written unchanged if JSON can represent it', () => {
     const message = { type: '1a', ballot: { seqno: 1, proposer: 0 }, batch: [], none: null };
     expect(toJson(message)).toEqual(message);
   });
@@ -40,9 +40,9 @@ describe('plain data', () => {
   test.each([
     ['a function', () => 0],
     ['a symbol', Symbol('x')],
-    ['an object of a class', new Date(0)],
-    ['a list that contains one', [new Date(0)]],
-  ])('is not %s', (_, value) => {
+    ['a class instance', new Date(0)],
+    ['a list that contains a class instance', [new Date(0)]],
+  ])('does not include %s', (_, value) => {
     expect(() => toJson(value)).toThrow(TypeError);
   });
 
@@ -57,7 +57,7 @@ describe('plain data', () => {
     { $bytes: 'xyz' },
     { $number: '5' },
     { $set: [], $map: [] },
-  ])('is not written as %j', (json) => {
+  ])('cannot be decoded from %j', (json) => {
     expect(() => fromJson(json)).toThrow(UnreadableError);
   });
 });

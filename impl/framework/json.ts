@@ -1,21 +1,21 @@
 /**
  * # Plain data as JSON, and back
  *
- * JSON has no maps, sets, bytes, big integers or absence. Each is written as an object with one
- * key that says what it is; everything else is written as it is, so that a reader can read it.
+ * JSON has no maps, sets, bytes, big integers or `undefined`. Each is encoded as an object with a single key that names
+ * its type. All other values are written unchanged, to stay human-readable.
  */
 import { kindOf, notDataError } from '../../spec/framework/kind.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 
-/** What was to be read back is nothing that was ever written. */
+/** The input is not a valid encoding. */
 export class UnreadableError extends Error {
   override readonly name = 'UnreadableError';
 }
 
-/** What was to be read back is of a kind that this release never writes. */
+/** The input uses a type tag that this release does not know. */
 export class UnknownKindError extends UnreadableError {}
 
-/** Throws a TypeError where a value is, or contains, what is not plain data. */
+/** Encodes a value. Throws a TypeError if any part of it is not plain data. */
 export function toJson(value: unknown): unknown {
   switch (kindOf(value)) {
     case 'undefined':
@@ -25,7 +25,9 @@ export function toJson(value: unknown): unknown {
     case 'string':
       return value;
     case 'number':
-      return Number.isFinite(value) && !Object.is(value, -0) ? value : { $number: numeral(value) };
+      return Number.isFinite(value) && !Object.is(value, -0)
+        ? value
+        : { $number: formatNumber(value) };
     case 'bigint':
       return { $bigint: String(value) };
     case 'bytes':
@@ -46,18 +48,18 @@ export function toJson(value: unknown): unknown {
   }
 }
 
-const numeral = (value: unknown): string => (Object.is(value, -0) ? '-0' : String(value));
+const formatNumber = (value: unknown): string => (Object.is(value, -0) ? '-0' : String(value));
 
-/** A record that looks like one of ours is written as its entries. */
+/** A record whose keys could be mistaken for type tags is encoded as a list of entries. */
 function recordToJson(entries: readonly (readonly [string, unknown])[]): unknown {
-  const written = entries.map(([key, value]) => [key, toJson(value)] as const);
+  const encoded = entries.map(([key, value]) => [key, toJson(value)] as const);
   return entries.some(([key]) => key.startsWith('$') || key === '__proto__')
-    ? { $record: written }
-    : Object.fromEntries(written);
+    ? { $record: encoded }
+    : Object.fromEntries(encoded);
 }
 
-/** The name of the first field of a record that is, or contains, what is not plain data. */
-export const notPlainIn = (record: Readonly<Record<string, unknown>>): string | undefined =>
+/** Returns the name of the first field that is not entirely plain data. */
+export const findNonPlainField = (record: Readonly<Record<string, unknown>>): string | undefined =>
   Object.keys(record).find((name) => {
     try {
       toJson(record[name]);
@@ -67,7 +69,7 @@ export const notPlainIn = (record: Readonly<Record<string, unknown>>): string | 
     }
   });
 
-/** Throws an UnreadableError where something is not what {@link toJson} writes. */
+/** The inverse of {@link toJson}. Throws an UnreadableError on invalid input. */
 export function fromJson(json: unknown): unknown {
   if (Array.isArray(json)) return json.map(fromJson);
   if (typeof json !== 'object' || json === null) {
@@ -81,41 +83,42 @@ export function fromJson(json: unknown): unknown {
   }
   const read = READERS[key];
   if (read === undefined || entries.length > 1)
-    throw new UnknownKindError(`${key} is nothing known`);
+    throw new UnknownKindError(`${key} is not a known type tag`);
   return read(content);
 }
 
-const items = (json: unknown): readonly unknown[] => {
+const readItems = (json: unknown): readonly unknown[] => {
   if (Array.isArray(json)) return json.map(fromJson);
-  throw new UnreadableError('a map, a set and a record are written as a list');
+  throw new UnreadableError('a map, set or record must be encoded as a list');
 };
 
-const pairs = (json: unknown): readonly (readonly [unknown, unknown])[] =>
-  items(json).map((pair) => {
+const readPairs = (json: unknown): readonly (readonly [unknown, unknown])[] =>
+  readItems(json).map((pair) => {
     if (Array.isArray(pair) && pair.length === 2) return [pair[0], pair[1]];
-    throw new UnreadableError('an entry is a pair');
+    throw new UnreadableError('an entry must be a pair');
   });
 
-const text = (json: unknown, pattern: RegExp): string => {
+const readString = (json: unknown, pattern: RegExp): string => {
   if (typeof json === 'string' && pattern.test(json)) return json;
-  throw new UnreadableError(`${JSON.stringify(json)} is not written as it should be`);
+  throw new UnreadableError(`${JSON.stringify(json)} is malformed`);
 };
 
 function orderedMap(entries: readonly (readonly [unknown, unknown])[]): OrderedMap<unknown> {
   const read = entries.map(([key, value]): [bigint, unknown] => {
     if (typeof key === 'bigint' && key >= 0n && key >> 64n === 0n) return [key, value];
-    throw new UnreadableError('a key of an ordered map has 64 bits');
+    throw new UnreadableError('a key of an ordered map must be an unsigned 64-bit integer');
   });
   return OrderedMap.from(read);
 }
 
 const READERS: Readonly<Record<string, (json: unknown) => unknown>> = {
   $undefined: () => undefined,
-  $number: (json) => Number(text(json, /^(?:NaN|-?Infinity|-0)$/)),
-  $bigint: (json) => BigInt(text(json, /^-?\d+$/)),
-  $bytes: (json) => new Uint8Array(Buffer.from(text(json, /^([0-9a-f]{2})*$/), 'hex')),
-  $map: (json) => new Map(pairs(json)),
-  $orderedMap: (json) => orderedMap(pairs(json)),
-  $set: (json) => new Set(items(json)),
-  $record: (json) => Object.fromEntries(pairs(json).map(([key, value]) => [String(key), value])),
+  $number: (json) => Number(readString(json, /^(?:NaN|-?Infinity|-0)$/)),
+  $bigint: (json) => BigInt(readString(json, /^-?\d+$/)),
+  $bytes: (json) => new Uint8Array(Buffer.from(readString(json, /^([0-9a-f]{2})*$/), 'hex')),
+  $map: (json) => new Map(readPairs(json)),
+  $orderedMap: (json) => orderedMap(readPairs(json)),
+  $set: (json) => new Set(readItems(json)),
+  $record: (json) =>
+    Object.fromEntries(readPairs(json).map(([key, value]) => [String(key), value])),
 };

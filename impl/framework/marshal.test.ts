@@ -4,13 +4,13 @@ import {
   array,
   byteArray,
   type Codec,
+  type CodecValue,
   marshal,
   parse,
   taggedUnion,
   tuple,
   u64,
   u64Exact,
-  type ValueOf,
 } from './marshal.ts';
 
 const hex = (text: string): Uint8Array =>
@@ -33,7 +33,7 @@ const message = taggedUnion({
   get: { key: u64Exact },
   nothing: {},
 });
-type Message = ValueOf<typeof message>;
+type Message = CodecValue<typeof message>;
 
 const natural = fc.maxSafeNat();
 const bytes = (maxLength: number) => fc.uint8Array({ maxLength });
@@ -44,22 +44,22 @@ const votes = fc.record({
   ballot: ballots,
   batch: fc.array(requests, { maxLength: 4 }),
 });
-const is = <const T extends string>(type: T): fc.Arbitrary<T> => fc.constant(type);
+const literal = <const T extends string>(type: T): fc.Arbitrary<T> => fc.constant(type);
 const messages: fc.Arbitrary<Message> = fc.oneof(
-  fc.record({ type: is('request'), seqno: natural, request: bytes(100) }),
-  fc.record({ type: is('1a'), ballot: ballots }),
+  fc.record({ type: literal('request'), seqno: natural, request: bytes(100) }),
+  fc.record({ type: literal('1a'), ballot: ballots }),
   fc.record({
-    type: is('1b'),
+    type: literal('1b'),
     ballot: ballots,
     truncationPoint: natural,
     votes: fc.array(votes, { maxLength: 3 }),
   }),
-  fc.record({ type: is('get'), key: fc.bigInt(0n, 2n ** 64n - 1n) }),
-  fc.record({ type: is('nothing') }),
+  fc.record({ type: literal('get'), key: fc.bigInt(0n, 2n ** 64n - 1n) }),
+  fc.record({ type: literal('nothing') }),
 );
 
-/** A codec that counts how often it is asked to read. */
-const counting = (element: Codec<number>) => {
+/** Wraps a codec to count its reads. */
+const withReadCount = (element: Codec<number>) => {
   const spy = {
     ...element,
     reads: 0,
@@ -131,7 +131,7 @@ describe('marshalling writes the grammar byte for byte', () => {
 });
 
 describe('parsing', () => {
-  test('gives back what was marshalled', () => {
+  test('returns the marshalled value', () => {
     fc.assert(
       fc.property(messages, (value) => {
         expect(parse(message, marshal(message, value))).toEqual(value);
@@ -139,7 +139,7 @@ describe('parsing', () => {
     );
   });
 
-  test('gives back lists of the shortest messages, as of any', () => {
+  test('round-trips lists, including lists of minimum-size messages', () => {
     fc.assert(
       fc.property(
         fc.array(fc.oneof(fc.constant<Message>({ type: 'nothing' }), messages)),
@@ -150,39 +150,39 @@ describe('parsing', () => {
     );
   });
 
-  test('finds a message wherever it lies in a larger buffer', () => {
+  test('reads a message at any offset in a larger buffer', () => {
     fc.assert(
       fc.property(messages, bytes(9), bytes(9), (value, before, after) => {
-        const whole = marshal(message, value);
-        const buffer = Buffer.concat([before, whole, after]);
-        const part = buffer.subarray(before.length, before.length + whole.length);
+        const encoded = marshal(message, value);
+        const buffer = Buffer.concat([before, encoded, after]);
+        const part = buffer.subarray(before.length, before.length + encoded.length);
         expect(parse(message, part)).toEqual(value);
       }),
     );
   });
 
-  test('refuses every truncation and every extension', () => {
+  test('rejects every truncation and every extension', () => {
     fc.assert(
-      fc.property(messages, fc.uint8Array({ minLength: 1, maxLength: 20 }), (value, more) => {
-        const whole = marshal(message, value);
-        for (let length = 0; length < whole.length; length++) {
-          expect(parse(message, whole.subarray(0, length))).toBeUndefined();
+      fc.property(messages, fc.uint8Array({ minLength: 1, maxLength: 20 }), (value, extra) => {
+        const encoded = marshal(message, value);
+        for (let length = 0; length < encoded.length; length++) {
+          expect(parse(message, encoded.subarray(0, length))).toBeUndefined();
         }
-        expect(parse(message, Buffer.concat([whole, more]))).toBeUndefined();
+        expect(parse(message, Buffer.concat([encoded, extra]))).toBeUndefined();
       }),
     );
   });
 
-  test('never throws, and takes of mutated bytes only what is written just so', () => {
+  test('never throws, and accepts mutated bytes only if they are a canonical encoding', () => {
     let accepted = 0;
-    let refused = 0;
+    let rejected = 0;
     const mutations = fc.array(fc.tuple(fc.nat(300), fc.nat(255)), { minLength: 1, maxLength: 3 });
     fc.assert(
       fc.property(messages, mutations, (value, changes) => {
         const mutated = marshal(message, value);
-        for (const [at, byte] of changes) mutated[at % mutated.length] = byte;
+        for (const [offset, byte] of changes) mutated[offset % mutated.length] = byte;
         const parsed = parse(message, mutated);
-        if (parsed === undefined) refused++;
+        if (parsed === undefined) rejected++;
         else {
           accepted++;
           expect(marshal(message, parsed)).toEqual(mutated);
@@ -190,46 +190,46 @@ describe('parsing', () => {
       }),
       { numRuns: 1_000 },
     );
-    expect(Math.min(accepted, refused)).toBeGreaterThan(0);
+    expect(Math.min(accepted, rejected)).toBeGreaterThan(0);
   });
 
   test.each([
-    ['a number beyond the safe ones', u64, u64Bytes(2n ** 53n)],
+    ['an unsafe integer', u64, u64Bytes(2n ** 53n)],
     ['the largest number', u64, u64Bytes(2n ** 64n - 1n)],
     ['a case past the last', message, u64Bytes(5)],
-    ['a case number beyond the safe ones', message, u64Bytes(2n ** 63n)],
+    ['a case number that is an unsafe integer', message, u64Bytes(2n ** 63n)],
     ['a length past the end', byteArray(100), u64Bytes(9, 0)],
-    ['a length beyond the safe numbers', byteArray(Infinity), u64Bytes(2n ** 64n - 1n, 0)],
+    ['a length that is an unsafe integer', byteArray(Infinity), u64Bytes(2n ** 64n - 1n, 0)],
     ['more bytes than are allowed', byteArray(7), u64Bytes(8, 0)],
     ['more elements than are allowed', array(u64, 1), u64Bytes(2, 0, 0)],
-    ['one element less than promised', array(u64), u64Bytes(2, 0)],
-    ['one element more than promised', array(u64), u64Bytes(1, 0, 0)],
-    ['more elements of no size than are allowed', array(tuple({}), 3), u64Bytes(4)],
-  ] as [string, Codec<unknown>, Uint8Array][])('refuses %s', (_, codec, input) => {
+    ['one element fewer than declared', array(u64), u64Bytes(2, 0)],
+    ['one element more than declared', array(u64), u64Bytes(1, 0, 0)],
+    ['more zero-size elements than are allowed', array(tuple({}), 3), u64Bytes(4)],
+  ] as [string, Codec<unknown>, Uint8Array][])('rejects %s', (_, codec, input) => {
     expect(parse(codec, input)).toBeUndefined();
   });
 
-  test('takes the largest safe number and full bounds', () => {
+  test('accepts values exactly at the limits', () => {
     expect(parse(u64, u64Bytes(2n ** 53n - 1n))).toBe(Number.MAX_SAFE_INTEGER);
     expect(parse(byteArray(8), u64Bytes(8, 0))).toEqual(new Uint8Array(8));
     expect(parse(array(u64, 2), u64Bytes(2, 0, 1))).toEqual([0, 1]);
     expect(parse(array(tuple({}), 3), u64Bytes(3))).toEqual([{}, {}, {}]);
   });
 
-  test('a count that the bytes cannot hold is refused before any element is read', () => {
+  test('rejects a count that exceeds the input before reading any element', () => {
     fc.assert(
       fc.property(fc.nat(20), fc.bigInt(1n, 2n ** 63n), (present, excess) => {
-        const element = counting(u64);
-        const lie = BigInt(present) + excess;
-        const input = u64Bytes(lie, ...Array.from({ length: present }, (_, n) => n));
+        const element = withReadCount(u64);
+        const claimedCount = BigInt(present) + excess;
+        const input = u64Bytes(claimedCount, ...Array.from({ length: present }, (_, n) => n));
         expect(parse(array(element), input)).toBeUndefined();
         expect(element.reads).toBe(0);
       }),
     );
   });
 
-  test('reading stops at the first element that is none', () => {
-    const element = counting(u64);
+  test('stops at the first invalid element', () => {
+    const element = withReadCount(u64);
     expect(parse(array(element), u64Bytes(3, 0, 2n ** 60n, 0))).toBeUndefined();
     expect(element.reads).toBe(2);
   });
@@ -237,22 +237,22 @@ describe('parsing', () => {
 
 describe('marshalling throws a RangeError', () => {
   test.each([
-    ['at a negative number', u64, -1],
-    ['at a fraction', u64, 1.5],
-    ['at a number that is not exact', u64, 2 ** 53],
-    ['at what is no number', u64, Number.NaN],
-    ['at a negative exact number', u64Exact, -1n],
-    ['at an exact number of 65 bits', u64Exact, 2n ** 64n],
-    ['at too many bytes', byteArray(3), new Uint8Array(4)],
-    ['at too many elements', array(u64, 1), [1, 2]],
-    ['at a bad element', array(u64), [1, -2]],
-    ['at an unknown case', message, { type: 'toString' }],
-    ['at a missing field', message, { type: 'request', seqno: 1.5, request: new Uint8Array() }],
+    ['for a negative number', u64, -1],
+    ['for a fraction', u64, 1.5],
+    ['for an unsafe integer', u64, 2 ** 53],
+    ['for NaN', u64, Number.NaN],
+    ['for a negative bigint', u64Exact, -1n],
+    ['for a 65-bit bigint', u64Exact, 2n ** 64n],
+    ['for too many bytes', byteArray(3), new Uint8Array(4)],
+    ['for too many elements', array(u64, 1), [1, 2]],
+    ['for an invalid element', array(u64), [1, -2]],
+    ['for an unknown case', message, { type: 'toString' }],
+    ['for an invalid field', message, { type: 'request', seqno: 1.5, request: new Uint8Array() }],
   ] as [string, Codec<unknown>, unknown][])('%s', (_, codec, value) => {
     expect(() => marshal(codec, value)).toThrow(RangeError);
   });
 
-  test('nothing bounds the count of elements that may take no bytes, so that is no codec', () => {
+  test('for an unbounded array of zero-size elements', () => {
     expect(() => array(tuple({}))).toThrow(RangeError);
   });
 });

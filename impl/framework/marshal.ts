@@ -1,8 +1,7 @@
 /**
  * # Marshalling
  *
- * How values become bytes and bytes become values. A {@link Codec} does both for values of one
- * kind; codecs of small things make codecs of larger ones.
+ * A {@link Codec} converts values of one type to bytes and back. Codecs compose into codecs for larger structures.
  *
  *     u64          8 bytes, big-endian
  *     byteArray    u64 length, then the bytes
@@ -11,48 +10,47 @@
  *     tuple        the fields one after another
  *     taggedUnion  u64 case number, counted from 0, then the fields of that case
  *
- * Bytes come from strangers. Reading never throws: whatever is not exactly one value, no byte
- * less and no byte more, is `undefined`. No count or length is believed before the bytes that it
- * promises are there. Values come from ourselves: marshalling one that its codec cannot carry
- * throws a RangeError, before anything is written.
+ * Input bytes are untrusted. Parsing never throws: it returns `undefined` unless the input is exactly one value. Counts
+ * and lengths are checked against the remaining input before use. Values are trusted: marshalling one that its codec
+ * cannot represent throws a RangeError before anything is written.
  *
  * Follows Impl/Common/GenericMarshalling.i.dfy of IronFleet; departs from it in that counts are
  * not trusted, and that a u64 too large for a JavaScript number makes a message unparseable
  * unless its codec is {@link u64Exact}.
  */
-import { put } from './allocate.ts';
+import { copyInto } from './allocate.ts';
 
-/** Reads and writes values of one kind; `undefined` is none, it says that reading failed. */
+/** Reads and writes values of one type. `undefined` signals a failed read. */
 export interface Codec<T> {
-  /** No value takes fewer bytes. */
+  /** A lower bound on the encoded size, in bytes. */
   readonly minSize: number;
-  /** How many bytes the value takes. Throws a RangeError if it cannot be written. */
+  /** Returns the encoded size in bytes. Throws a RangeError if the value cannot be encoded. */
   size(value: T): number;
-  /** Writes the value at `at`, where there is room for it, and returns where it ends. */
-  write(value: T, bytes: Uint8Array, at: number): number;
-  /** Takes a value from the front of the input, if there is one. */
-  read(input: Input): T | undefined;
-  /** Whether `undefined` is a value; where reading fails, nothing can be read after it. */
+  /** Writes the value at `offset` and returns the end offset. The caller ensures that it fits. */
+  write(value: T, bytes: Uint8Array, offset: number): number;
+  /** Reads the next value and advances the cursor. Returns `undefined` on invalid input. */
+  read(input: ReadCursor): T | undefined;
+  /** Set if `undefined` is a valid value. A failed read then makes all later reads fail. */
   readonly isOptional?: true;
 }
 
-/** Bytes of which those before `at` have been read. */
-export interface Input {
+/** Input bytes, and the offset `at` of the next unread byte. */
+export interface ReadCursor {
   readonly bytes: Uint8Array;
   at: number;
 }
 
-/** The values of a codec. */
-export type ValueOf<C> = C extends Codec<infer T> ? T : never;
+/** The value type of a codec. */
+export type CodecValue<C> = C extends Codec<infer T> ? T : never;
 
-/** The value that is written in these bytes, all of them; nothing if there is none. */
+/** Decodes `bytes` as exactly one value. Returns `undefined` on invalid input. */
 export function parse<T>(codec: Codec<T>, bytes: Uint8Array): T | undefined {
   const input = { bytes, at: 0 };
   const value = codec.read(input);
   return input.at === bytes.length ? value : undefined;
 }
 
-/** The bytes in which the value is written. Throws a RangeError if the codec cannot carry it. */
+/** Encodes a value. Throws a RangeError if the codec cannot represent it. */
 export function marshal<T>(codec: Codec<T>, value: T): Uint8Array {
   const bytes = new Uint8Array(codec.size(value));
   codec.write(value, bytes, 0);
@@ -66,17 +64,17 @@ export const u64: Codec<number> = {
     if (Number.isSafeInteger(value) && value >= 0) return 8;
     throw new RangeError(`${value} is not a whole number from 0 to ${Number.MAX_SAFE_INTEGER}`);
   },
-  write(value, bytes, at) {
-    const middle = writeHalf(Math.floor(value / 2 ** 32), bytes, at);
-    return writeHalf(value >>> 0, bytes, middle);
+  write(value, bytes, offset) {
+    const middle = writeU32(Math.floor(value / 2 ** 32), bytes, offset);
+    return writeU32(value >>> 0, bytes, middle);
   },
   read(input) {
-    const { bytes, at } = input;
-    if (bytes.length - at < 8) return undefined;
-    const high = readHalf(bytes, at);
+    const { bytes, at: offset } = input;
+    if (bytes.length - offset < 8) return undefined;
+    const high = readU32(bytes, offset);
     if (high > MAX_SAFE_HIGH) return undefined;
-    input.at = at + 8;
-    return high * 2 ** 32 + readHalf(bytes, at + 4);
+    input.at = offset + 8;
+    return high * 2 ** 32 + readU32(bytes, offset + 4);
   },
 };
 
@@ -87,24 +85,23 @@ export const u64Exact: Codec<bigint> = {
     if (value === BigInt.asUintN(64, value)) return 8;
     throw new RangeError(`${value} is not a whole number from 0 to 2^64 - 1`);
   },
-  write(value, bytes, at) {
+  write(value, bytes, offset) {
     scratch.setBigUint64(0, value);
-    return writeHalf(scratch.getUint32(4), bytes, writeHalf(scratch.getUint32(0), bytes, at));
+    return writeU32(scratch.getUint32(4), bytes, writeU32(scratch.getUint32(0), bytes, offset));
   },
   read(input) {
-    const { bytes, at } = input;
-    if (bytes.length - at < 8) return undefined;
-    input.at = at + 8;
-    scratch.setUint32(0, readHalf(bytes, at));
-    scratch.setUint32(4, readHalf(bytes, at + 4));
+    const { bytes, at: offset } = input;
+    if (bytes.length - offset < 8) return undefined;
+    input.at = offset + 8;
+    scratch.setUint32(0, readU32(bytes, offset));
+    scratch.setUint32(4, readU32(bytes, offset + 4));
     return scratch.getBigUint64(0);
   },
 };
 
 /**
- * At most `maxLength` bytes. What is read is a view of the input, not a copy: copying would cost
- * more than all the rest of reading. So nobody changes a message's bytes, and to keep a part is
- * to keep the whole.
+ * At most `maxLength` bytes. Reading returns a view of the input, because copying would cost more than the rest of
+ * parsing. So a message's bytes must never be mutated, and retaining a view retains the entire message.
  */
 export const byteArray = (maxLength: number): Codec<Uint8Array> => ({
   minSize: 8,
@@ -112,24 +109,25 @@ export const byteArray = (maxLength: number): Codec<Uint8Array> => ({
     if (length <= maxLength) return 8 + length;
     throw new RangeError(`${length} bytes are more than ${maxLength}`);
   },
-  write(value, bytes, at) {
-    const start = u64.write(value.length, bytes, at);
-    put(value, bytes, start);
+  write(value, bytes, offset) {
+    const start = u64.write(value.length, bytes, offset);
+    copyInto(value, bytes, start);
     return start + value.length;
   },
   read(input) {
     const length = u64.read(input);
-    const { bytes, at } = input;
-    if (length === undefined || length > maxLength || length > bytes.length - at) return undefined;
-    input.at = at + length;
-    return new Uint8Array(bytes.buffer, bytes.byteOffset + at, length);
+    const { bytes, at: offset } = input;
+    if (length === undefined || length > maxLength || length > bytes.length - offset)
+      return undefined;
+    input.at = offset + length;
+    return new Uint8Array(bytes.buffer, bytes.byteOffset + offset, length);
   },
 });
 
-/** At most `maxCount` elements. Elements that may take no bytes at all need such a bound. */
+/** At most `maxCount` elements. The bound is required if elements can have size zero. */
 export function array<T>(element: Codec<T>, maxCount = Infinity): Codec<readonly T[]> {
   if (element.minSize === 0 && maxCount === Infinity) {
-    throw new RangeError('no bytes bound the count of elements that take none: give a maxCount');
+    throw new RangeError('an array whose elements can have size zero needs a maxCount');
   }
   return {
     minSize: 8,
@@ -138,12 +136,12 @@ export function array<T>(element: Codec<T>, maxCount = Infinity): Codec<readonly
         throw new RangeError(`${elements.length} elements are more than ${maxCount}`);
       }
       let size = 8;
-      for (const each of elements) size += element.size(each);
+      for (const item of elements) size += element.size(item);
       return size;
     },
-    write(elements, bytes, at) {
-      let end = u64.write(elements.length, bytes, at);
-      for (const each of elements) end = element.write(each, bytes, end);
+    write(elements, bytes, offset) {
+      let end = u64.write(elements.length, bytes, offset);
+      for (const item of elements) end = element.write(item, bytes, end);
       return end;
     },
     read(input) {
@@ -152,22 +150,24 @@ export function array<T>(element: Codec<T>, maxCount = Infinity): Codec<readonly
       if (count * element.minSize > input.bytes.length - input.at) return undefined;
       const elements: T[] = [];
       while (elements.length < count) {
-        const each = element.read(input);
-        if (each === undefined) return undefined;
-        elements.push(each);
+        const item = element.read(input);
+        if (item === undefined) return undefined;
+        elements.push(item);
       }
       return elements;
     },
   };
 }
 
-/** A value or none, as a field. */
+/** An optional field. */
 export const optional = <T>({ size, write, read }: Codec<T>): Codec<T | undefined> => ({
   minSize: 8,
   isOptional: true,
   size: (value) => (value === undefined ? 8 : 8 + size(value)),
-  write: (value, bytes, at) =>
-    value === undefined ? u64.write(1, bytes, at) : write(value, bytes, u64.write(0, bytes, at)),
+  write: (value, bytes, offset) =>
+    value === undefined
+      ? u64.write(1, bytes, offset)
+      : write(value, bytes, u64.write(0, bytes, offset)),
   read(input) {
     const absent = u64.read(input);
     const value = absent === 0 ? read(input) : undefined;
@@ -176,10 +176,10 @@ export const optional = <T>({ size, write, read }: Codec<T>): Codec<T | undefine
   },
 });
 
-/** Named codecs, in the order of the bytes. */
+/** Codecs by field name, in wire order. */
 type Fields = Readonly<Record<string, Codec<unknown>>>;
 
-type Tuple<F extends Fields> = { readonly [Name in keyof F]: ValueOf<F[Name]> };
+type Tuple<F extends Fields> = { readonly [Name in keyof F]: CodecValue<F[Name]> };
 
 /** An object with these fields. */
 export function tuple<F extends Fields>(fields: F): Codec<Tuple<F>> {
@@ -187,7 +187,7 @@ export function tuple<F extends Fields>(fields: F): Codec<Tuple<F>> {
   return {
     minSize: record.minSize,
     size: (value) => record.size(value),
-    write: (value, bytes, at) => record.write(value, bytes, at),
+    write: (value, bytes, offset) => record.write(value, bytes, offset),
     read: (input) => record.readInto({}, input) as Tuple<F> | undefined,
   };
 }
@@ -210,9 +210,9 @@ export function taggedUnion<C extends Cases>(cases: C): Codec<Union<C>> {
       if (record === undefined) throw new RangeError(`there is no case ${String(value.type)}`);
       return 8 + record.size(value);
     },
-    write(value, bytes, at) {
+    write(value, bytes, offset) {
       const number = tags.indexOf(value.type);
-      const start = u64.write(number, bytes, at);
+      const start = u64.write(number, bytes, offset);
       return records[number]?.write(value, bytes, start) ?? start;
     },
     read(input) {
@@ -239,14 +239,14 @@ class FieldsCodec {
     return size;
   }
 
-  write(value: Readonly<Record<string, unknown>>, bytes: Uint8Array, at: number): number {
-    let end = at;
+  write(value: Readonly<Record<string, unknown>>, bytes: Uint8Array, offset: number): number {
+    let end = offset;
     for (const { name, codec } of this.#fields) end = codec.write(value[name], bytes, end);
     return end;
   }
 
-  /** Adds the fields to `value` and returns it, or nothing if one of them cannot be read. */
-  readInto(value: Record<string, unknown>, input: Input): object | undefined {
+  /** Reads the fields into `value` and returns it, or `undefined` if a field is invalid. */
+  readInto(value: Record<string, unknown>, input: ReadCursor): object | undefined {
     for (const { name, codec } of this.#fields) {
       const field = codec.read(input);
       if (field === undefined && !codec.isOptional) return undefined;
@@ -256,25 +256,25 @@ class FieldsCodec {
   }
 }
 
-/** Where a `bigint` is taken to pieces: arithmetic with it would make one after another. */
+/** Splits and joins `bigint`s without the allocations that `bigint` arithmetic would cause. */
 const scratch = new DataView(new ArrayBuffer(8));
 
 const MAX_SAFE_HIGH = Math.floor(Number.MAX_SAFE_INTEGER / 2 ** 32);
 
-function readHalf(bytes: Uint8Array, at: number): number {
+function readU32(bytes: Uint8Array, offset: number): number {
   return (
-    (((bytes[at] ?? 0) << 24)
-      | ((bytes[at + 1] ?? 0) << 16)
-      | ((bytes[at + 2] ?? 0) << 8)
-      | (bytes[at + 3] ?? 0))
+    (((bytes[offset] ?? 0) << 24)
+      | ((bytes[offset + 1] ?? 0) << 16)
+      | ((bytes[offset + 2] ?? 0) << 8)
+      | (bytes[offset + 3] ?? 0))
     >>> 0
   );
 }
 
-function writeHalf(half: number, bytes: Uint8Array, at: number): number {
-  bytes[at] = half >>> 24;
-  bytes[at + 1] = half >>> 16;
-  bytes[at + 2] = half >>> 8;
-  bytes[at + 3] = half;
-  return at + 4;
+function writeU32(value: number, bytes: Uint8Array, offset: number): number {
+  bytes[offset] = value >>> 24;
+  bytes[offset + 1] = value >>> 16;
+  bytes[offset + 2] = value >>> 8;
+  bytes[offset + 3] = value;
+  return offset + 4;
 }

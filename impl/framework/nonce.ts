@@ -1,7 +1,5 @@
-/**
- * # A number that nobody has had before
- */
+/** # Nonces */
 import { randomBytes } from 'node:crypto';
 
-/** Of 64 bits. */
+/** Returns a random 64-bit number. */
 export const nonce = (): bigint => randomBytes(8).readBigUInt64BE();

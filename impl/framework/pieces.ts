@@ -12,7 +12,7 @@
  *     mark (7 bytes), kind, the transfer's number (8), the piece's place or how many have come (8)
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { ChunkedMessage, Io, Received } from './io.ts';
+import type { ChunkedMessage, Io, ReceivedPacket } from './io.ts';
 import { nonce } from './nonce.ts';
 
 /** Sends a message in pieces, or as a whole where the world takes no pieces. */
@@ -375,8 +375,8 @@ export class PieceReceiver {
   #arriving: Arriving | undefined;
   #forgetting: NodeJS.Timeout | undefined;
   /** Work to be done before a message is delivered, in steps. */
-  prepare: (packet: Received) => Iterator<unknown> | undefined = () => undefined;
-  deliver: (packet: Received) => void = () => {};
+  prepare: (packet: ReceivedPacket) => Iterator<unknown> | undefined = () => undefined;
+  deliver: (packet: ReceivedPacket) => void = () => {};
 
   constructor(
     longest: number,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { MemoryStorage } from '../../harness/testing/memoryStorage.ts';
 import type { Storage } from './durable.ts';
-import type { Io, Wake } from './io.ts';
+import type { Io, WakeReason } from './io.ts';
 import { HostAdapter, type HostProgram, type RunningHost, type World } from './runningHost.ts';
 
 /** What a host did, in its order. */
@@ -48,7 +48,7 @@ const hostOf = <Running extends RunningHost>(running: Running, storage?: Storage
 const step = (host: HostAdapter<RunningHost>, text?: string, at = clock): string => {
   clock = at;
   done = [];
-  const wake: Wake = text === undefined ? 'deadline' : 'packet';
+  const wake: WakeReason = text === undefined ? 'deadline' : 'packet';
   return host.step(io(text), wake);
 };
 

@@ -1,12 +1,12 @@
 /**
  * # The fields of a host's state that are on disk
  *
- * Compares the state of a host with what is on disk, and writes what has changed. Each record is a {@link Change} of
+ * Compares the state of a host with what is on disk, and writes what has changed. Each record is a {@link Delta} of
  * all fields together, as JSON text; a whole state consists of such records, too.
  */
 import { tooDeepError } from '../../spec/framework/kind.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import { type Change, changed, changeOf, piecesOf } from './change.ts';
+import { applyDelta, chunkedDeltas, computeDelta, type Delta } from './delta.ts';
 import type { Storage } from './durable.ts';
 import { fromJson, toJson, UnknownKindError } from './json.ts';
 
@@ -41,7 +41,7 @@ export class StoredFields {
 
   /** Returns when the fields of this state are on disk. Throws if that fails, or if one cannot be stored. */
   write(state: Fields): void {
-    const inside: [string, Change][] = [];
+    const inside: [string, Delta][] = [];
     for (const name of this.#names) {
       const change = this.#changeOf(name, state[name]);
       if (change !== undefined) inside.push([name, change]);
@@ -58,10 +58,10 @@ export class StoredFields {
     });
   }
 
-  #changeOf(name: string, value: unknown): Change | undefined {
+  #changeOf(name: string, value: unknown): Delta | undefined {
     try {
       if (!Object.hasOwn(this.#fields, name)) return { is: toJson(value) };
-      return changeOf(this.#fields[name], value);
+      return computeDelta(this.#fields[name], value);
     } catch (error) {
       const reason = error instanceof RangeError ? tooDeepError() : (error as Error);
       throw new TypeError(`the durable field \`${name}\` cannot be stored: ${reason.message}`);
@@ -70,10 +70,10 @@ export class StoredFields {
 
   /** Takes over a record from disk. Throws a {@link UsageError} if its kind is unknown, and a RangeError if it does not fit. */
   redo(record: Uint8Array): void {
-    let change: Change | undefined;
+    let change: Delta | undefined;
     try {
-      change = JSON.parse(Buffer.from(record).toString()) as Change;
-      this.#fields = changed(this.#fields, change, this.#isSaving) as Fields;
+      change = JSON.parse(Buffer.from(record).toString()) as Delta;
+      this.#fields = applyDelta(this.#fields, change, this.#isSaving) as Fields;
     } catch (error) {
       const { message } = error as Error;
       if (error instanceof UnknownKindError) {
@@ -90,8 +90,8 @@ export class StoredFields {
 
 function* piecesOfFields(fields: Fields): Generator<Uint8Array> {
   for (const [name, value] of Object.entries(fields)) {
-    for (const change of piecesOf(value)) yield written({ in: [[name, change]] });
+    for (const change of chunkedDeltas(value)) yield written({ in: [[name, change]] });
   }
 }
 
-const written = (change: Change): Uint8Array => Buffer.from(JSON.stringify(change));
+const written = (change: Delta): Uint8Array => Buffer.from(JSON.stringify(change));

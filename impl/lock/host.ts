@@ -14,7 +14,7 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { DurableHost, Storage } from '../framework/durable.ts';
-import type { Io, Wake } from '../framework/io.ts';
+import type { Io, WakeReason } from '../framework/io.ts';
 import { marshal, parse } from './messages.ts';
 import { readRecord, writeRecord } from './record.ts';
 
@@ -84,7 +84,7 @@ export class LockHost implements DurableHost, LockState {
     if (this.held && this.#isAnnounced) announce(STARTS_HOLDING);
   }
 
-  step(io: Io, wake: Wake): string {
+  step(io: Io, wake: WakeReason): string {
     if (wake === 'packet') return this.#receive(io);
     if (this.held) return this.#grant(io);
     if (this.offeredAt !== undefined) return this.#offer(io, this.offeredAt);

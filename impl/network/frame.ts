@@ -9,7 +9,7 @@
  * length that was promised.
  */
 
-import { allocateRoomy } from '../framework/allocate.ts';
+import { allocatePadded } from '../framework/allocate.ts';
 
 const HEADER = 8;
 const NOTHING: Uint8Array = new Uint8Array(0);
@@ -193,7 +193,7 @@ export class FrameReader {
       if (filled > this.#partial.length) {
         const doubled = Math.max(filled, 2 * this.#partial.length);
         const isWhole = doubled >= goal || doubled >= MUCH;
-        const roomier = isWhole ? allocateRoomy(goal) : new Uint8Array(doubled);
+        const roomier = isWhole ? allocatePadded(goal) : new Uint8Array(doubled);
         copy(this.#partial, 0, this.#filled, roomier, 0);
         this.#partial = roomier;
       }

@@ -14,7 +14,7 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { Fifo } from '../framework/fifo.ts';
-import type { Flow, Received } from '../framework/io.ts';
+import type { FlowControl, ReceivedPacket } from '../framework/io.ts';
 import { isLong } from './longMessage.ts';
 import { FRAME_OVERHEAD, type TransportCounters, type TransportLimits } from './transportLimits.ts';
 
@@ -59,7 +59,7 @@ const GAP_MS = 500;
 const SILENT_MS = 5000;
 
 /** A packet that waits, and where it came in. */
-interface Frame extends Received {
+interface Frame extends ReceivedPacket {
   readonly inbox: Inbox;
 }
 
@@ -79,14 +79,14 @@ interface Sender {
   holds: number;
 }
 
-export class Inboxes implements Flow {
+export class Inboxes implements FlowControl {
   /** Called when there is something to receive after there was nothing. */
   onWaiting: () => void = () => {};
   /**
    * Is given each long message of a client. Says whether other servers get it first; calls back when they
    * have it.
    */
-  share: (packet: Received, onShared: () => void) => boolean = () => false;
+  share: (packet: ReceivedPacket, onShared: () => void) => boolean = () => false;
   readonly #limits: TransportLimits;
   readonly #counters: TransportCounters;
   readonly #line = new Fifo<Sender>();
@@ -128,7 +128,7 @@ export class Inboxes implements Flow {
   }
 
   /** The oldest frame of the peer whose turn it is. */
-  receive(): Received | undefined {
+  receive(): ReceivedPacket | undefined {
     for (let sender = this.#whoseTurn(); sender !== undefined; sender = this.#whoseTurn()) {
       const frame = sender.holds > 0 ? undefined : sender.frames.shift();
       if (frame === undefined) {

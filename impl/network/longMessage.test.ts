@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { allocateAround, allocateRoomy, LONG_BYTES } from '../framework/allocate.ts';
+import { allocateAround, allocatePadded, LONG_BYTES } from '../framework/allocate.ts';
 import { decodePiece, encodePiece, type PieceFrame } from '../framework/pieces.ts';
 import { Inboxes } from './inboxes.ts';
 import { LongReceiver, LongSender } from './longMessage.ts';
@@ -52,7 +52,7 @@ class Pair {
 }
 
 const bytesOf = (length: number, seed: number): Uint8Array => {
-  const bytes = allocateRoomy(length);
+  const bytes = allocatePadded(length);
   for (let at = 0; at < length; at++) bytes[at] = at * seed;
   return bytes;
 };

@@ -15,7 +15,7 @@
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { LONG_BYTES, ROOM } from '../framework/allocate.ts';
+import { LONG_BYTES, PADDING_BYTES } from '../framework/allocate.ts';
 import {
   type Channel,
   encodePiece,
@@ -58,8 +58,8 @@ class LongMessage implements Transfer {
     const { buffer, byteOffset, length } = this.known;
     const before = byteOffset - whole.byteOffset;
     const after = whole.byteOffset + whole.length - (byteOffset + length);
-    const isAround = whole.buffer === buffer && before > -EDGE && before <= ROOM;
-    if (this.#whole !== undefined || !isAround || after < 0 || after > ROOM) return false;
+    const isAround = whole.buffer === buffer && before > -EDGE && before <= PADDING_BYTES;
+    if (this.#whole !== undefined || !isAround || after < 0 || after > PADDING_BYTES) return false;
     this.#whole = whole;
     return true;
   }
@@ -235,7 +235,7 @@ export class LongReceiver implements InboxOwner {
       this.#count++;
     }
     this.#forgetting?.refresh();
-    const isMore = this.#buffer !== undefined && this.#at < this.#buffer.byteLength - ROOM;
+    const isMore = this.#buffer !== undefined && this.#at < this.#buffer.byteLength - PADDING_BYTES;
     if (isNew && isMore && this.#at - this.#confirmedAt < CONFIRMED_BYTES) return;
     this.#confirmedAt = this.#at;
     const confirmation = encodePiece('confirm', transfer, this.#count);
@@ -282,24 +282,24 @@ export class LongReceiver implements InboxOwner {
       if (this.#count > 0 || bytes.length !== 8) return false;
       const length = Number(bytes.readBigUInt64BE());
       if (length < EDGE || length > this.#longest) return false;
-      this.#buffer = new ArrayBuffer(ROOM + length + ROOM);
-      this.#at = ROOM + EDGE;
+      this.#buffer = new ArrayBuffer(PADDING_BYTES + length + PADDING_BYTES);
+      this.#at = PADDING_BYTES + EDGE;
       this.#confirmedAt = this.#at;
       return true;
     }
     if (this.#buffer === undefined || this.#inbox === undefined) return false;
-    const end = this.#buffer.byteLength - ROOM;
+    const end = this.#buffer.byteLength - PADDING_BYTES;
     if (kind === 'piece') {
       if (this.#at + bytes.length > end) return false;
       new Uint8Array(this.#buffer, this.#at).set(bytes);
       this.#at += bytes.length;
-      this.#inboxes.put(this.#inbox, [], this.#at - ROOM);
+      this.#inboxes.put(this.#inbox, [], this.#at - PADDING_BYTES);
       return true;
     }
     const before = bytes.length < 8 ? Number.NaN : Number(bytes.readBigUInt64BE());
     const after = bytes.length - 8 - before;
-    const from = ROOM + EDGE - before;
-    if (kind !== 'end' || this.#at !== end || !(from >= 0 && after >= 0 && after <= ROOM))
+    const from = PADDING_BYTES + EDGE - before;
+    if (kind !== 'end' || this.#at !== end || !(from >= 0 && after >= 0 && after <= PADDING_BYTES))
       return false;
     const whole = new Uint8Array(this.#buffer, from, end + after - from);
     if (whole.length > this.#longest) return false;

@@ -8,7 +8,7 @@ import {
   textOf,
   until,
 } from '../../harness/testing/transports.ts';
-import type { Received } from '../framework/io.ts';
+import type { ReceivedPacket } from '../framework/io.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';
 import { encodeHello, isGreeting } from './hello.ts';
@@ -75,7 +75,7 @@ async function connect(server: Transport, wantsRelay = true) {
   return { heard, send, socket };
 }
 
-const shown = (packet: Received): readonly string[] => [packet.src, textOf(packet)];
+const shown = (packet: ReceivedPacket): readonly string[] => [packet.src, textOf(packet)];
 
 describe('a client that is relayed', () => {
   test('is heard by the leader as by the server that it asks, and is answered', async () => {

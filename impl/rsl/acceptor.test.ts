@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { FREE_FLOW } from '../framework/io.ts';
+import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import { Acceptor } from './acceptor.ts';
 import { batchOf } from './batch.ts';
 import { constantsOf } from './constants.ts';
@@ -18,7 +18,7 @@ test('the log has the latest vote for each operation of the window, and nothing 
     fc.property(fc.array(step, { maxLength: 40 }), lengths, (steps, maxLogLength) => {
       const replicas = ['a0', 'b0', 'c0'];
       const constants = constantsOf('a0', replicas, { ...DEFAULT, maxLogLength });
-      const membership = new Membership(constants, { operationsComplete: 0 }, FREE_FLOW);
+      const membership = new Membership(constants, { operationsComplete: 0 }, NO_FLOW_CONTROL);
       const acceptor = new Acceptor(constants, membership);
       let votes = new Map<number, number>();
       let from = 0;

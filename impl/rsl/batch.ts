@@ -6,7 +6,7 @@
  */
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { allocate, allocateAround, LONG_BYTES, put } from '../framework/allocate.ts';
+import { allocate, allocateAround, copyInto, LONG_BYTES } from '../framework/allocate.ts';
 import { endPoint } from '../framework/endPoints.ts';
 import { array, byteArray, type Codec, u64 } from '../framework/marshal.ts';
 
@@ -71,7 +71,7 @@ export const BATCH: Codec<Batch> = {
   minSize: 8,
   size: ({ bytes }) => bytes.length,
   write(batch, bytes, at) {
-    put(batch.bytes, bytes, at);
+    copyInto(batch.bytes, bytes, at);
     return at + batch.bytes.length;
   },
   read(input) {

@@ -7,11 +7,11 @@ import {
   array,
   byteArray,
   type Codec,
-  type Input,
+  type CodecValue,
   marshal,
+  type ReadCursor,
   tuple,
   u64,
-  type ValueOf,
 } from '../framework/marshal.ts';
 
 const PLACES = array(u64);
@@ -30,7 +30,7 @@ const CONFIGURATION = tuple({
   file: byteArray(Number.POSITIVE_INFINITY),
 });
 
-export type Configuration = ValueOf<typeof CONFIGURATION>;
+export type Configuration = CodecValue<typeof CONFIGURATION>;
 
 /** Configurations in messages and on disk. */
 export const CONFIGURATIONS: Codec<readonly Configuration[]> = array(CONFIGURATION);
@@ -56,7 +56,7 @@ export const writeOrder = ({ file, ...lists }: Order): Uint8Array =>
 /** The order in an administrator's request, if it is one. */
 export function readOrder(request: Uint8Array): Order | undefined {
   if (START.some((byte, index) => request[index] !== byte)) return undefined;
-  const input: Input = { bytes: request, at: START.length };
+  const input: ReadCursor = { bytes: request, at: START.length };
   const lists = LISTS.read(input);
   return lists && { ...lists, file: request.subarray(input.at) };
 }

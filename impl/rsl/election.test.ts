@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
-import { FREE_FLOW } from '../framework/io.ts';
+import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import { batchOf } from './batch.ts';
 import { epochTime } from './election.ts';
 import type { Message } from './messages.ts';
@@ -27,7 +27,7 @@ test('a leader that leaves hands over at once', () => {
 });
 
 test('an original never hands over, nor suspects a leader before an epoch ends', () => {
-  const flow = { ...FREE_FLOW, isGone: () => true };
+  const flow = { ...NO_FLOW_CONTROL, isGone: () => true };
   const cluster = new RunningReplicas(3, COMPATIBLE, CounterService, () => ({ flow }));
   cluster.settle();
   const io = { receive: () => undefined, readClock: () => cluster.now, send: () => {} };
@@ -37,7 +37,7 @@ test('an original never hands over, nor suspects a leader before an epoch ends',
 
 test('a leader whose process has ended is replaced at once', () => {
   let gone = '';
-  const flow = { ...FREE_FLOW, isGone: (server: string) => server === gone };
+  const flow = { ...NO_FLOW_CONTROL, isGone: (server: string) => server === gone };
   const cluster = new RunningReplicas(3, DEFAULT, CounterService, () => ({ flow }));
   cluster.settle();
   gone = 'a0';

@@ -8,7 +8,7 @@
  *
  * Follows Impl/RSL/ElectionModel.i.dfy of IronFleet.
  */
-import type { Flow, Io } from '../framework/io.ts';
+import type { FlowControl, Io } from '../framework/io.ts';
 import { FIRST_VIEW, isBelow, isSame } from './ballot.ts';
 import type { Batch, Request } from './batch.ts';
 import { boundedSum, type Constants } from './constants.ts';
@@ -138,7 +138,7 @@ function passOn(r: Electing, io: Io): void {
 
 /** What is seen of a replica in the steps that only save time. */
 interface Hastening extends Electing {
-  readonly flow: Pick<Flow, 'isGone'>;
+  readonly flow: Pick<FlowControl, 'isGone'>;
   nextHeartbeat: number;
 }
 

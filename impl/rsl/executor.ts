@@ -9,7 +9,7 @@
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
-import type { Flow, Io } from '../framework/io.ts';
+import type { FlowControl, Io } from '../framework/io.ts';
 import { marshal, u64 } from '../framework/marshal.ts';
 import { isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import type { Batch } from './batch.ts';
@@ -44,7 +44,7 @@ export interface Executing extends Learning {
   readonly election: Election;
   readonly proposer: Proposer;
   readonly service: ServiceClass;
-  readonly flow: Flow;
+  readonly flow: FlowControl;
   readonly counters: {
     /** Replies of the service that were too long to be sent. */
     repliesTooLong: number;

@@ -9,15 +9,15 @@
  * batch that was executed is the one that the replica voted for last, which is on disk; where it is
  * not, the checkpoint holds the batch.
  */
-import type { StatePiece, Storage } from '../framework/durable.ts';
+import type { SnapshotChunk, Storage } from '../framework/durable.ts';
 import {
   array,
+  type CodecValue,
   marshal,
   parse,
   taggedUnion,
   tuple,
   u64,
-  type ValueOf,
 } from '../framework/marshal.ts';
 import { sized } from '../framework/wholeState.ts';
 import { BATCH, type Batch } from './batch.ts';
@@ -32,7 +32,7 @@ const OWN_RECORD = taggedUnion({
   checkpoint: { operation: u64, ballot: BALLOT, otherBatches: array(EXECUTED) },
 });
 
-export type OwnRecord = ValueOf<typeof OWN_RECORD>;
+export type OwnRecord = CodecValue<typeof OWN_RECORD>;
 
 /** No message begins with this byte. */
 const OWN = Uint8Array.of(0xff);
@@ -105,7 +105,7 @@ export class Journal {
   }
 
   /** Begins to save the whole state, in which no votes are but these. */
-  save(pieces: Iterator<StatePiece>, votes: ReadonlyMap<number, Vote>): void {
+  save(pieces: Iterator<SnapshotChunk>, votes: ReadonlyMap<number, Vote>): void {
     for (const operation of this.voted.keys()) {
       if (!votes.has(operation)) this.voted.delete(operation);
     }

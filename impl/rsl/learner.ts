@@ -6,7 +6,7 @@
  * Follows Impl/RSL/LearnerModel.i.dfy of IronFleet.
  */
 
-import type { Received } from '../framework/io.ts';
+import type { ReceivedPacket } from '../framework/io.ts';
 import { isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import type { Batch } from './batch.ts';
 import type { EarlyVotes } from './earlyVotes.ts';
@@ -74,7 +74,7 @@ export const reachOf = ({ constants }: Knowing): number => 2 * constants.paramet
 /** Counts a vote, if its operation is still to be decided and not too far ahead. */
 export function learn(
   r: Learning,
-  packet: Received,
+  packet: ReceivedPacket,
   from: number,
   msg: Message & { type: '2b' },
 ): string {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
-import { FREE_FLOW } from '../framework/io.ts';
+import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import { marshal, u64 } from '../framework/marshal.ts';
 import { ANSWERS, writeOrder } from './configuration.ts';
 import { constantsOf } from './constants.ts';
@@ -152,7 +152,7 @@ test('new replicas are met by the file of their configuration', () => {
   const progress = { operationsComplete: 0 };
   const files: number[] = [];
   const flow = {
-    ...FREE_FLOW,
+    ...NO_FLOW_CONTROL,
     meet: (file: Uint8Array) => {
       files.push(...file);
       return file[0] === 7 ? new Map([[4, 'e0']]) : undefined;

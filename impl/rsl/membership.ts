@@ -11,7 +11,7 @@
  * those that joined before it, sends nothing, and counts nothing.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Flow } from '../framework/io.ts';
+import type { FlowControl } from '../framework/io.ts';
 import { successorOf } from './ballot.ts';
 import type { Request } from './batch.ts';
 import {
@@ -60,14 +60,14 @@ export class Membership {
   readonly #constants: Constants;
   readonly #progress: Progress;
   readonly #administrators: ReadonlySet<EndPoint>;
-  readonly #flow: Flow;
+  readonly #flow: FlowControl;
   /** The places of the members, of now and soon. */
   #members: ReadonlySet<number> = new Set();
   #inForce: Configuration | undefined;
   /** The operation from which on the next configuration is in force. */
   #nextFrom = Number.POSITIVE_INFINITY;
 
-  constructor(constants: Constants, progress: Progress, flow: Flow, members?: Members) {
+  constructor(constants: Constants, progress: Progress, flow: FlowControl, members?: Members) {
     this.#constants = constants;
     this.#progress = progress;
     this.#flow = flow;

@@ -17,11 +17,11 @@ import {
   array,
   byteArray,
   type Codec,
-  type Input,
+  type CodecValue,
+  type ReadCursor,
   taggedUnion,
   tuple,
   u64,
-  type ValueOf,
 } from '../framework/marshal.ts';
 import { BATCH, type Batch, CLIENT, REQUEST, REQUEST_BYTES, view, write } from './batch.ts';
 import { CONFIGURATIONS, type Configuration } from './configuration.ts';
@@ -31,11 +31,11 @@ const MAX_COMPATIBLE_VOTES = 7;
 
 /** The proposer is the index of the replica that proposes in this ballot. */
 export const BALLOT = tuple({ seqno: u64, proposer: u64 });
-export type Ballot = ValueOf<typeof BALLOT>;
+export type Ballot = CodecValue<typeof BALLOT>;
 
 /** The ballot in which a replica has voted, and for what. */
 const VOTE = tuple({ ballot: BALLOT, batch: BATCH });
-export type Vote = ValueOf<typeof VOTE>;
+export type Vote = CodecValue<typeof VOTE>;
 
 const pair = <A, B>(first: Codec<A>, second: Codec<B>): Codec<readonly [A, B]> => ({
   minSize: first.minSize + second.minSize,
@@ -124,7 +124,7 @@ const MESSAGE = taggedUnion({
   /** What was proposed in this ballot for operations before this one is chosen. */
   chosen: { ballot: BALLOT, operation: u64 },
 });
-type Written = ValueOf<typeof MESSAGE>;
+type Written = CodecValue<typeof MESSAGE>;
 
 /** The state of a replica, for one that has fallen behind. */
 export interface Supply {
@@ -265,7 +265,7 @@ export function parse(
   if (compatible && (bytes[CASE] ?? 0) >= ADDITIONS) return undefined;
   const expected = known && withKnownBatch(bytes, known);
   if (expected !== undefined) return expected;
-  const input: Input = { bytes, at: 0 };
+  const input: ReadCursor = { bytes, at: 0 };
   const msg = MESSAGE.read(input);
   if (msg === undefined || input.at !== bytes.length) return undefined;
   switch (msg.type) {
@@ -299,7 +299,7 @@ const PROPOSAL_OR_VOTE: Readonly<Record<number, '2a' | '2b'>> = {
 
 /** A proposal or a vote with the batch that is known, which is compared and not read. */
 function withKnownBatch(bytes: Uint8Array, known: KnownBatch): Message | undefined {
-  const input: Input = { bytes, at: 0 };
+  const input: ReadCursor = { bytes, at: 0 };
   const type = PROPOSAL_OR_VOTE[u64.read(input) ?? 0];
   if (type === undefined) return undefined;
   const ballot = BALLOT.read(input);
@@ -313,7 +313,7 @@ function withKnownBatch(bytes: Uint8Array, known: KnownBatch): Message | undefin
 }
 
 /** Whether the input's rest is this batch, byte for byte. */
-function isRest({ bytes, at }: Input, batch: Batch): boolean {
+function isRest({ bytes, at }: ReadCursor, batch: Batch): boolean {
   const known = batch.bytes;
   if (bytes.length - at !== known.length) return false;
   if (known.buffer === bytes.buffer && known.byteOffset === bytes.byteOffset + at) return true;

@@ -10,7 +10,7 @@
  * Follows Impl/RSL/ProposerModel.i.dfy of IronFleet.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Flow, Io } from '../framework/io.ts';
+import type { FlowControl, Io } from '../framework/io.ts';
 import { type Accepting, truncateLog, voteFor } from './acceptor.ts';
 import { isBelow, isSame } from './ballot.ts';
 import { type Batch, batchOf, EMPTY_BATCH, type Request } from './batch.ts';
@@ -156,7 +156,7 @@ export class Proposer {
 export interface Proposing extends Accepting, Learning {
   readonly executor: Learning['executor'] & { readonly maxBallotReflected: Ballot };
   readonly proposer: Proposer;
-  readonly flow: Flow;
+  readonly flow: FlowControl;
   readonly election: { readonly view: Ballot; readonly waiting: Waiting };
   readonly observer: {
     /** From now on this replica leads. */

@@ -7,7 +7,7 @@
  *
  * Follows Impl/RSL/ReplicaModel.i.dfy of IronFleet.
  */
-import type { Io, Received } from '../framework/io.ts';
+import type { Io, ReceivedPacket } from '../framework/io.ts';
 import { hear1a, repeatVotes, vote } from './acceptor.ts';
 import { hearPassed, hearRequest } from './clients.ts';
 import { learn, learnAccepted } from './learner.ts';
@@ -74,7 +74,13 @@ const knownBatch = ({ acceptor, proposer, learner }: Receiving, operation: numbe
   ?? proposer.proposed.get(operation)
   ?? learner.tallies.get(operation)?.batch;
 
-function hearReplica(r: Receiving, io: Io, packet: Received, from: number, msg: Message): string {
+function hearReplica(
+  r: Receiving,
+  io: Io,
+  packet: ReceivedPacket,
+  from: number,
+  msg: Message,
+): string {
   const { src } = packet;
   switch (msg.type) {
     case '1a':

@@ -13,12 +13,12 @@ import type { Service, ServiceClass } from '../apps/service.ts';
 import { snapshotOf } from '../apps/snapshots.ts';
 import type { DurableHost, RecordParts, Storage } from '../framework/durable.ts';
 import {
-  type Flow,
-  FREE_FLOW,
+  type FlowControl,
   type Io,
-  type Received,
+  NO_FLOW_CONTROL,
+  type ReceivedPacket,
   type ServiceState,
-  type Wake,
+  type WakeReason,
 } from '../framework/io.ts';
 import { Acceptor, truncate } from './acceptor.ts';
 import { isSame } from './ballot.ts';
@@ -86,7 +86,7 @@ export type Observer = Receiving['observer'];
 
 export interface ReplicaOptions {
   /** Stops reading from clients; without it, all are read from. */
-  readonly flow?: Flow;
+  readonly flow?: FlowControl;
   readonly observer?: Observer;
   /** The longest message that other replicas take, in bytes; there is no limit unless given. */
   readonly longestMessage?: number;
@@ -115,7 +115,7 @@ export class Replica implements DurableHost, ReplicaState {
   readonly service: ServiceClass;
   readonly observer: Observer;
   readonly longestMessage: number;
-  readonly flow: Flow;
+  readonly flow: FlowControl;
   readonly counters = new Counters();
   readonly backPressure: BackPressure;
   nextHeartbeat = 0;
@@ -142,7 +142,7 @@ export class Replica implements DurableHost, ReplicaState {
     service: ServiceClass,
     options: ReplicaOptions = {},
   ) {
-    const { flow = FREE_FLOW, observer = {}, storage, members } = options;
+    const { flow = NO_FLOW_CONTROL, observer = {}, storage, members } = options;
     const constants = constantsOf(me, replicas, parameters);
     if (storage !== undefined && parameters.compatible) {
       throw new RangeError('a replica that does only what the original does cannot be durable');
@@ -168,7 +168,7 @@ export class Replica implements DurableHost, ReplicaState {
     this.journal = storage && new Journal(storage, parameters);
   }
 
-  step(io: Io, wake: Wake): string {
+  step(io: Io, wake: WakeReason): string {
     if (wake === 'packet') return receive(this, io);
     const act = this.#urgent();
     return act === undefined ? this.#actInTime(io) : act(this, io);
@@ -235,16 +235,16 @@ export class Replica implements DurableHost, ReplicaState {
     };
   }
 
-  prepare({ bytes }: Received): Iterator<unknown> | undefined {
+  prepare({ bytes }: ReceivedPacket): Iterator<unknown> | undefined {
     return isSupply(bytes) ? prepareState(this, bytes) : undefined;
   }
 
   /** A leader proposes what clients ask for. */
-  destinations({ bytes }: Received): readonly EndPoint[] {
+  destinations({ bytes }: ReceivedPacket): readonly EndPoint[] {
     return this.proposer.phase === 2 && isRequest(bytes) ? this.membership.others : [];
   }
 
-  recordOf({ src, bytes }: Received): RecordParts | undefined {
+  recordOf({ src, bytes }: ReceivedPacket): RecordParts | undefined {
     if (this.journal === undefined || !isRemembered(this, bytes)) return undefined;
     if (!this.membership.places.has(src)) {
       if (this.membership.mayChange) this.unwritten.add(bytes);
@@ -284,7 +284,7 @@ export class Replica implements DurableHost, ReplicaState {
   }
 
   /** Counts the clients that are held; another replica never is, whatever it asks for. */
-  #towardsClients(flow: Flow): Flow {
+  #towardsClients(flow: FlowControl): FlowControl {
     const { places } = this.membership;
     return {
       hold: (src) => {

@@ -10,7 +10,7 @@
  * nothing is outstanding it does not look again until something is.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Flow, Io } from '../framework/io.ts';
+import type { FlowControl, Io } from '../framework/io.ts';
 import type { Acceptor } from './acceptor.ts';
 import { isSame, NO_BALLOT } from './ballot.ts';
 import { boundedSum, type Constants } from './constants.ts';
@@ -104,7 +104,7 @@ interface Retrying extends Knowing {
   readonly election: Election;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
-  readonly flow: Flow;
+  readonly flow: FlowControl;
 }
 
 /**

@@ -3,7 +3,7 @@ import type { Travelling } from '../../harness/testing/hostsInMemory.ts';
 import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { KeyValueService } from '../apps/keyValue.ts';
-import type { ChunkedMessage, Io, Received } from '../framework/io.ts';
+import type { ChunkedMessage, Io, ReceivedPacket } from '../framework/io.ts';
 import { joinPieces } from '../framework/pieces.ts';
 import { type Message, marshal, parse } from './messages.ts';
 import { COMPATIBLE, DEFAULT } from './parameters.ts';
@@ -123,7 +123,7 @@ test('a replica is level after a state that was long on its way, though others f
     flow: {
       hold() {},
       release() {},
-      deliverAgain: ({ src, bytes }: Received) => cluster.send(src, id, bytes),
+      deliverAgain: ({ src, bytes }: ReceivedPacket) => cluster.send(src, id, bytes),
     },
   });
   const parameters = { ...DEFAULT, maxLogLength: 4 };

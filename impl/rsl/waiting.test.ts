@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { FREE_FLOW } from '../framework/io.ts';
+import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import type { Request } from './batch.ts';
 import { BackPressure, MAX_CLIENT_LOAD, MAX_LOAD, REQUEST_COST, Waiting } from './waiting.ts';
 
@@ -47,7 +47,7 @@ test('requests wait in the order in which they came, each once, until they are s
       fc.array(operation, { maxLength: 60 }),
       fc.integer({ min: 1, max: 9 }),
       (all, max) => {
-        const backPressure = new BackPressure(FREE_FLOW);
+        const backPressure = new BackPressure(NO_FLOW_CONTROL);
         const waiting = new Waiting(max, backPressure);
         const lists = new Lists(max);
         for (const [index, each] of all.entries()) {
@@ -80,7 +80,7 @@ test('requests wait in the order in which they came, each once, until they are s
 });
 
 test('a hundred thousand clients come twice and are done in no time', () => {
-  const waiting = new Waiting(Number.MAX_SAFE_INTEGER, new BackPressure(FREE_FLOW));
+  const waiting = new Waiting(Number.MAX_SAFE_INTEGER, new BackPressure(NO_FLOW_CONTROL));
   const request = new Uint8Array(0);
   const clients = Array.from({ length: 100_000 }, (_, index) => index.toString(16));
   const before = performance.now();

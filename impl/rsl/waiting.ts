@@ -9,7 +9,7 @@
  * Follows the lists and the caches for them of Impl/RSL/ElectionState.i.dfy of IronFleet.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Flow } from '../framework/io.ts';
+import type { FlowControl } from '../framework/io.ts';
 import type { Request } from './batch.ts';
 import type { Requests } from './replicaState.ts';
 
@@ -212,14 +212,14 @@ const isHalfOfOwn = ({ requests, cost }: Load): boolean =>
   2 * requests <= MAX_CLIENT_LOAD.requests && 2 * cost <= MAX_CLIENT_LOAD.cost;
 
 export class BackPressure {
-  readonly #flow: Flow;
+  readonly #flow: FlowControl;
   /** The clients that are not read from, and what they have waiting. */
   readonly #held = new Map<EndPoint, Load>();
   #total = 0;
   /** There was too much waiting, and there is still more than half of that. */
   #crowded = false;
 
-  constructor(flow: Flow) {
+  constructor(flow: FlowControl) {
     this.#flow = flow;
   }
 

@@ -8,17 +8,17 @@
 import type { ServiceClass } from '../apps/service.ts';
 import { restoreFrom, snapshotOf } from '../apps/snapshots.ts';
 import { LONG_BYTES } from '../framework/allocate.ts';
-import type { StatePiece } from '../framework/durable.ts';
+import type { SnapshotChunk } from '../framework/durable.ts';
 import { endPoint } from '../framework/endPoints.ts';
 import {
   array,
   byteArray,
+  type CodecValue,
   marshal,
   parse,
   taggedUnion,
   tuple,
   u64,
-  type ValueOf,
 } from '../framework/marshal.ts';
 import { inGroups, sized } from '../framework/wholeState.ts';
 import type { Acceptor } from './acceptor.ts';
@@ -45,7 +45,7 @@ const PIECE = taggedUnion({
   members: { configurations: CONFIGURATIONS },
 });
 
-type Piece = ValueOf<typeof PIECE>;
+type Piece = CodecValue<typeof PIECE>;
 
 /** What is saved of a replica, and restored. */
 export interface Saving extends Knowing {
@@ -61,7 +61,7 @@ interface Restoring extends Saving {
 }
 
 /** The state as it is now, in pieces that are made when they are asked for. */
-export function wholeStateOf({ executor, acceptor, proposer }: Saving): Iterator<StatePiece> {
+export function wholeStateOf({ executor, acceptor, proposer }: Saving): Iterator<SnapshotChunk> {
   const { operationsComplete, maxBallotReflected, configurations } = executor;
   const { maxBallot: promised, logTruncationPoint } = acceptor;
   const started = proposer.maxBallotSent1a;
@@ -91,7 +91,7 @@ export function wholeStateOf({ executor, acceptor, proposer }: Saving): Iterator
 }
 
 /** A long batch is not copied. */
-function partsOf(piece: Piece): StatePiece {
+function partsOf(piece: Piece): SnapshotChunk {
   if (piece.type !== 'vote' || piece.batch.bytes.length < LONG_BYTES) return marshal(PIECE, piece);
   const { bytes } = piece.batch;
   const start = marshal(PIECE, { ...piece, batch: EMPTY_BATCH });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Host } from '../framework/io.ts';
-import { FREE_FLOW } from '../framework/io.ts';
+import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import { ProfiledHost, Profiler, studentT975 } from './profiler.ts';
 
 describe('the profiler', () => {
@@ -60,7 +60,7 @@ describe('a host that is measured', () => {
       snapshot: () => ({ at: 'rest' }),
     };
     const measured = new ProfiledHost(host, profiler);
-    const io = { receive: () => undefined, readClock: () => 0, send: () => {}, ...FREE_FLOW };
+    const io = { receive: () => undefined, readClock: () => 0, send: () => {}, ...NO_FLOW_CONTROL };
     expect(measured.step(io, 'packet')).toBe('vote');
     expect(measured.step(io, 'packet')).toBe('vote');
     expect(measured.step(io, 'deadline')).toBe('decide');

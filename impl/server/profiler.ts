@@ -8,7 +8,7 @@
  * Follows Profiler.cs of IronFleet and its lines; departs from it in that the names are those of
  * the protocol's actions, and in that the lines are printed at the end, too.
  */
-import type { Host, Io, Wake } from '../framework/io.ts';
+import type { Host, Io, WakeReason } from '../framework/io.ts';
 
 /** How many measurements are left out at the beginning, and after how many it prints. */
 const IGNORED = 10_000;
@@ -80,7 +80,7 @@ export class ProfiledHost implements Host {
     this.#profiler = profiler;
   }
 
-  step(io: Io, wake: Wake): string {
+  step(io: Io, wake: WakeReason): string {
     const began = performance.now();
     const action = this.#host.step(io, wake);
     this.#profiler.record(action, 1_000 * (performance.now() - began));

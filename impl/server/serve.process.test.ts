@@ -3,7 +3,7 @@ import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest
 import { Bench, makeIdentities, until } from '../../harness/testing/transports.ts';
 import { NO_LIMIT } from '../../spec/framework/parameter.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import type { Host, Io, Wake } from '../framework/io.ts';
+import type { Host, Io, WakeReason } from '../framework/io.ts';
 import { fingerprint, type PrivateIdentity } from '../identity/identity.ts';
 import { signService } from '../identity/signService.ts';
 import { type ServerSettings, serve } from './serve.ts';
@@ -45,7 +45,7 @@ class Soliloquist implements Host {
     this.#onPacket = onPacket;
   }
 
-  step(io: Io, wake: Wake): string {
+  step(io: Io, wake: WakeReason): string {
     if (wake === 'packet') this.#onPacket(io);
     else io.send(me.endPoint, Uint8Array.of(1));
     if (wake === 'packet') this.counters.malformed++;

@@ -14,7 +14,7 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { DurableHost, RecordParts, Storage } from '../framework/durable.ts';
-import type { Io, Received, Wake } from '../framework/io.ts';
+import type { Io, ReceivedPacket, WakeReason } from '../framework/io.ts';
 import { type Configuration, Constants } from './configuration.ts';
 import { DelegationMap } from './delegationMap.ts';
 import type { PendingMessage, ShtHostState } from './hostState.ts';
@@ -124,13 +124,13 @@ export class ShtHost implements DurableHost, ShtHostState {
     return this.orders.length > 0 && !this.isBusy;
   }
 
-  step(io: Io, wake: Wake): string {
+  step(io: Io, wake: WakeReason): string {
     const action = this.#runAction(io, wake);
     if (this.storage?.isLong) this.#save(this.storage);
     return action;
   }
 
-  #runAction(io: Io, wake: Wake): string {
+  #runAction(io: Io, wake: WakeReason): string {
     if (this.received !== undefined && this.isBusy) return processPending(this, io, this.received);
     if (wake === 'packet') return receive(this, io);
     const index = this.#nextCommandIndex;
@@ -189,7 +189,7 @@ export class ShtHost implements DurableHost, ShtHostState {
     return this.#peersSnapshot;
   }
 
-  recordOf(packet: Received): RecordParts | undefined {
+  recordOf(packet: ReceivedPacket): RecordParts | undefined {
     return recordOf(this, packet);
   }
 

@@ -10,8 +10,8 @@
  */
 import type { RecordParts } from '../framework/durable.ts';
 import { endPoint } from '../framework/endPoints.ts';
-import type { Io, Received } from '../framework/io.ts';
-import { type Input, marshal, taggedUnion, u64 } from '../framework/marshal.ts';
+import type { Io, ReceivedPacket } from '../framework/io.ts';
+import { marshal, type ReadCursor, taggedUnion, u64 } from '../framework/marshal.ts';
 import { parse, peekSeqnos } from './messages.ts';
 import { delegate, type MovingHost } from './moving.ts';
 import type { ProcessingHost } from './processing.ts';
@@ -30,7 +30,7 @@ type LoggingHost = ReceivingHost & Pick<ProcessingHost, 'links'>;
 /**
  * Returns the record that must be on disk before `packet` is received, or `undefined` if it changes no durable state.
  */
-export function recordOf(h: LoggingHost, packet: Received): RecordParts | undefined {
+export function recordOf(h: LoggingHost, packet: ReceivedPacket): RecordParts | undefined {
   const { src, bytes } = packet;
   const seqnos = peekSeqnos(bytes);
   if (seqnos === undefined) return undefined;
@@ -47,7 +47,10 @@ export function recordOf(h: LoggingHost, packet: Received): RecordParts | undefi
  * Recovery stops at such a packet, so it must not become a record. Packets of clients are written before they are parsed,
  * and recovery ignores a malformed one as the host did.
  */
-const isMalformedFromHost = ({ constants }: ReceivingHost, { src, bytes }: Received): boolean =>
+const isMalformedFromHost = (
+  { constants }: ReceivingHost,
+  { src, bytes }: ReceivedPacket,
+): boolean =>
   constants.hosts.has(src) && parse(bytes, constants.parameters.compatible) === undefined;
 
 /** True if `bytes` is a shard command whose recipient would reject the keys. */
@@ -67,7 +70,7 @@ export const recordOfDelegation = (index: number): RecordParts => [
 
 /** Replays the step of a record. Throws a RangeError if the record is invalid. */
 export function redo(h: ReceivingHost & MovingHost, record: Uint8Array): void {
-  const input: Input = { bytes: record, at: 0 };
+  const input: ReadCursor = { bytes: record, at: 0 };
   const header = HEADER.read(input);
   const unparsable = (): RangeError =>
     new RangeError(`a record of ${record.length} bytes cannot be parsed as a hash table record`);
@@ -89,7 +92,7 @@ export function redo(h: ReceivingHost & MovingHost, record: Uint8Array): void {
 }
 
 /** Replay sends nothing. A lost message is resent later, when the peer retries or the resend timer fires. */
-export const replayIo = (packet: Received | undefined): Io => ({
+export const replayIo = (packet: ReceivedPacket | undefined): Io => ({
   receive: () => packet,
   readClock: () => 0,
   send() {},

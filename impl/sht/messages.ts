@@ -18,13 +18,13 @@ import { endPoint } from '../framework/endPoints.ts';
 import {
   array,
   type Codec,
-  type Input,
+  type CodecValue,
   optional,
+  type ReadCursor,
   taggedUnion,
   tuple,
   u64,
   u64Exact,
-  type ValueOf,
 } from '../framework/marshal.ts';
 import { PackedEntries, type TableEntries } from './packedEntries.ts';
 
@@ -98,7 +98,7 @@ const BOUND: Codec<Bound> = {
 
 /** The keys from `low` up to, but not including, `high`. */
 const RANGE = tuple({ low: BOUND, high: BOUND });
-export type KeyRange = ValueOf<typeof RANGE>;
+export type KeyRange = CodecValue<typeof RANGE>;
 
 /** The end point of a host. Marshalling throws if it is too long. */
 const HOST: Codec<EndPoint> = {
@@ -121,11 +121,11 @@ const DESTINATION: Codec<EndPoint> = {
 
 const SHARD_COMMAND_FIELDS = { range: RANGE, recipient: HOST };
 const SHARD_COMMAND = tuple(SHARD_COMMAND_FIELDS);
-export type ShardCommand = ValueOf<typeof SHARD_COMMAND>;
+export type ShardCommand = CodecValue<typeof SHARD_COMMAND>;
 
 /** The owner of the keys from `low` up to the next range. */
 const OWNED_RANGE = tuple({ low: BOUND, owner: HOST });
-export type OwnedRange = ValueOf<typeof OWNED_RANGE>;
+export type OwnedRange = CodecValue<typeof OWNED_RANGE>;
 
 const ENTRY: Codec<readonly [Key, Value]> = {
   minSize: 16,
@@ -175,7 +175,7 @@ const REQUESTS = {
   set: { key: u64Exact, value: optional(VALUE) },
 };
 const ANY_REQUEST = taggedUnion(REQUESTS);
-export type Request = ValueOf<typeof ANY_REQUEST>;
+export type Request = CodecValue<typeof ANY_REQUEST>;
 
 const MAYBE_VALUE = optional(VALUE);
 
@@ -216,7 +216,7 @@ export const CONTENT = taggedUnion({
   /** A set has succeeded. */
   done: {},
 });
-export type Content = ValueOf<typeof CONTENT>;
+export type Content = CodecValue<typeof CONTENT>;
 export type Status = Extract<Content, { readonly type: 'status' }>;
 
 /** Like {@link CONTENT}, with a fast path for replies, which are the bulk of a host's output. */
@@ -248,7 +248,7 @@ export const MESSAGE = taggedUnion({
   /** A batch of answers, numbered from `seqno`. */
   answer: { seqno: u64, contents: array(ANSWER, MAX_BATCH_REQUESTS) },
 });
-export type Message = ValueOf<typeof MESSAGE>;
+export type Message = CodecValue<typeof MESSAGE>;
 export type SingleMessage = Extract<Message, { readonly type: 'single' }>;
 export type BatchMessage = Extract<Message, { readonly type: 'ask' }>;
 
@@ -277,7 +277,7 @@ export const marshal = (msg: Message): Uint8Array => write(MESSAGE, msg);
 export const marshalContent = (content: Content): Uint8Array => write(CONTENT, content);
 
 function read<T>(codec: Codec<T>, bytes: Uint8Array): T | undefined {
-  const input: Input = { bytes, at: 0 };
+  const input: ReadCursor = { bytes, at: 0 };
   const value = codec.read(input);
   return input.at === bytes.length ? value : undefined;
 }
@@ -306,7 +306,7 @@ export interface PacketSeqnos {
 }
 
 export function peekSeqnos(bytes: Uint8Array): PacketSeqnos | undefined {
-  const input: Input = { bytes, at: 0 };
+  const input: ReadCursor = { bytes, at: 0 };
   const type = u64.read(input);
   const seqno = u64.read(input);
   const thirdWord = u64.read(input) ?? 0;

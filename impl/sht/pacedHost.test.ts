@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { HostsInMemory } from '../../harness/testing/hostsInMemory.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Flow } from '../framework/io.ts';
+import type { FlowControl } from '../framework/io.ts';
 import { LONG_ANSWER_BYTES } from './host.ts';
 import { type Content, type Message, marshal } from './messages.ts';
 import { PacedHost, RESEND_BYTES_PER_MS } from './pacedHost.ts';
@@ -11,7 +11,7 @@ let memory: HostsInMemory<PacedHost>;
 let events: string[];
 
 /** Starts an in-memory host and records its flow control calls in `events`. */
-function start(flow: Partial<Flow> = {}, parameters = {}, hosts = ['a0', 'b0']): void {
+function start(flow: Partial<FlowControl> = {}, parameters = {}, hosts = ['a0', 'b0']): void {
   events = [];
   const recordingFlow = {
     hold: (src: EndPoint) => void events.push(`hold ${src}`),

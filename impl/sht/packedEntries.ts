@@ -6,7 +6,7 @@
  * decoded on access.
  */
 import { readBytes } from '../framework/byteStrings.ts';
-import type { Input } from '../framework/marshal.ts';
+import type { ReadCursor } from '../framework/marshal.ts';
 import type { Key, Value } from './messages.ts';
 
 export interface TableEntries extends Iterable<readonly [Key, Value]> {
@@ -35,7 +35,7 @@ export class PackedEntries implements TableEntries {
   }
 
   /** Reads `length` entries. Returns `undefined` if the input is too short. */
-  static read(input: Input, length: number): PackedEntries | undefined {
+  static read(input: ReadCursor, length: number): PackedEntries | undefined {
     const { bytes } = input;
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const halves = new Uint32Array(2 * length);

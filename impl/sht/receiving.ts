@@ -8,7 +8,7 @@
  * Follows Impl/SHT/SingleDeliveryModel.i.dfy of IronFleet.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Io, Received } from '../framework/io.ts';
+import type { Io, ReceivedPacket } from '../framework/io.ts';
 import { handleBatch, type ServingHost } from './batchedRequests.ts';
 import { forgetClients } from './forgetting.ts';
 import { marshal, parse, type SingleMessage } from './messages.ts';
@@ -53,7 +53,7 @@ export function receive(h: ReceivingHost, io: Io): string {
 function handleSingle(
   h: ReceivingHost,
   io: Io,
-  { src, bytes }: Received,
+  { src, bytes }: ReceivedPacket,
   msg: SingleMessage,
 ): string {
   if (h.received !== undefined) return 'ignore';

@@ -9,12 +9,12 @@ import { endPoint } from '../framework/endPoints.ts';
 import {
   array,
   type Codec,
+  type CodecValue,
   marshal,
   parse,
   taggedUnion,
   tuple,
   u64,
-  type ValueOf,
 } from '../framework/marshal.ts';
 import { inGroups, sized } from '../framework/wholeState.ts';
 import { DelegationMap } from './delegationMap.ts';
@@ -67,7 +67,7 @@ const CHUNK = taggedUnion({
   forgotten: { last: u64 },
 });
 
-type Chunk = ValueOf<typeof CHUNK>;
+type Chunk = CodecValue<typeof CHUNK>;
 
 /** The approximate size of a chunk. */
 const CHUNK_BYTES = 64 * 1024;

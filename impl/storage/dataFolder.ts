@@ -12,7 +12,7 @@ import { join, resolve } from 'node:path';
 import { makeFolder } from '../commandLine/makeFolder.ts';
 import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import type { DurableHost } from '../framework/durable.ts';
-import type { Network } from '../framework/hostRunner.ts';
+import type { HostNetwork } from '../framework/hostRunner.ts';
 import type { Host } from '../framework/io.ts';
 import { DataNote } from './dataNote.ts';
 import { DurableNetwork, type WriteTrace } from './durableNetwork.ts';
@@ -86,10 +86,10 @@ export class DataFolder {
    */
   recover(
     host: Host,
-    network: Network,
+    network: HostNetwork,
     print: (line: string) => void,
     trace?: WriteTrace,
-  ): Network {
+  ): HostNetwork {
     if (!isDurable(host)) throw new TypeError('A server with data needs a durable host');
     const began = performance.now();
     let told = began;

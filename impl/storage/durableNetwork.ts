@@ -6,8 +6,8 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { DurableHost } from '../framework/durable.ts';
-import type { Network } from '../framework/hostRunner.ts';
-import type { ChunkedMessage, Received } from '../framework/io.ts';
+import type { HostNetwork } from '../framework/hostRunner.ts';
+import type { ChunkedMessage, ReceivedPacket } from '../framework/io.ts';
 import { sendInPieces } from '../framework/pieces.ts';
 import type { DurableStore } from './durableStore.ts';
 import { WriteAhead } from './writeAhead.ts';
@@ -24,11 +24,11 @@ const LONGEST_PAUSE = 100;
 
 /** What records the steps of the host. */
 export interface WriteTrace {
-  noteWrite(batch: number, packets: readonly Received[]): void;
+  noteWrite(batch: number, packets: readonly ReceivedPacket[]): void;
 }
 
-export class DurableNetwork implements Network {
-  readonly #network: Network;
+export class DurableNetwork implements HostNetwork {
+  readonly #network: HostNetwork;
   readonly #store: DurableStore;
   readonly #queue: WriteAhead;
   #failure: Error | undefined;
@@ -38,7 +38,7 @@ export class DurableNetwork implements Network {
   onWaiting: () => void = () => {};
 
   /** `trace` is told which packets' records are about to be written, and as which batch. */
-  constructor(network: Network, host: DurableHost, store: DurableStore, trace?: WriteTrace) {
+  constructor(network: HostNetwork, host: DurableHost, store: DurableStore, trace?: WriteTrace) {
     this.#network = network;
     this.#store = store;
     this.#queue = new WriteAhead(host, store);
@@ -67,7 +67,7 @@ export class DurableNetwork implements Network {
     return this.#queue.ready;
   }
 
-  receive(): Received | undefined {
+  receive(): ReceivedPacket | undefined {
     return this.#queue.shift();
   }
 

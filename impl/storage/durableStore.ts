@@ -9,7 +9,7 @@
  */
 
 import { crc32 } from 'node:zlib';
-import type { DurableHost, RecordParts, StatePiece, Storage } from '../framework/durable.ts';
+import type { DurableHost, RecordParts, SnapshotChunk, Storage } from '../framework/durable.ts';
 import { type Disk, type DiskFile, type Steps, take, takeNow } from './disk.ts';
 import { entryInParts } from './entries.ts';
 import { firstLineOf, LogWriter, NEW_LOG } from './log.ts';
@@ -251,7 +251,7 @@ export class DurableStore implements Storage {
     );
   }
 
-  save(pieces: Iterator<StatePiece>, done: () => void = () => {}): void {
+  save(pieces: Iterator<SnapshotChunk>, done: () => void = () => {}): void {
     if (!this.isQuiet)
       throw new Error('A whole state can be saved only while the storage is quiet');
     this.#attempt(() => {
@@ -408,7 +408,7 @@ export class StateWriter {
   readonly #disk: Disk;
   readonly #name: string;
   readonly #start: number;
-  readonly #pieces: Iterator<StatePiece>;
+  readonly #pieces: Iterator<SnapshotChunk>;
   readonly #file: DiskFile;
   readonly #after: number;
   /** How many entries have been made, and what is still to be written of the latest. */
@@ -422,7 +422,12 @@ export class StateWriter {
   isComplete = false;
   bytes = 0;
 
-  constructor(disk: Disk, id: string, { number, after }: SavedState, pieces: Iterator<StatePiece>) {
+  constructor(
+    disk: Disk,
+    id: string,
+    { number, after }: SavedState,
+    pieces: Iterator<SnapshotChunk>,
+  ) {
     this.#disk = disk;
     this.#after = after;
     this.#name = stateFile(number);

@@ -25,8 +25,8 @@ import { hostname, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import type { Network } from '../framework/hostRunner.ts';
-import type { ChunkedMessage, Received } from '../framework/io.ts';
+import type { HostNetwork } from '../framework/hostRunner.ts';
+import type { ChunkedMessage, ReceivedPacket } from '../framework/io.ts';
 import { sendInPieces } from '../framework/pieces.ts';
 import {
   expires,
@@ -276,11 +276,11 @@ function systemId(): string {
 }
 
 /** Sends nothing once another process may have taken the folder: that one speaks for the host then. */
-export class LockedNetwork implements Network {
-  readonly #network: Network;
+export class LockedNetwork implements HostNetwork {
+  readonly #network: HostNetwork;
   readonly #lock: Pick<FolderLock, 'require'>;
 
-  constructor(network: Network, lock: Pick<FolderLock, 'require'>) {
+  constructor(network: HostNetwork, lock: Pick<FolderLock, 'require'>) {
     this.#network = network;
     this.#lock = lock;
   }
@@ -293,7 +293,7 @@ export class LockedNetwork implements Network {
     this.#network.onWaiting = callback;
   }
 
-  receive(): Received | undefined {
+  receive(): ReceivedPacket | undefined {
     return this.#network.receive();
   }
 

@@ -7,7 +7,7 @@ import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest
 import { Ledger } from '../../harness/testing/ledger.ts';
 import { makeIdentities } from '../../harness/testing/transports.ts';
 import type { Storage } from '../framework/durable.ts';
-import type { Io, Wake } from '../framework/io.ts';
+import type { Io, WakeReason } from '../framework/io.ts';
 import { fingerprint, type PrivateIdentity } from '../identity/identity.ts';
 import { serve } from '../server/serve.ts';
 
@@ -29,7 +29,10 @@ class Diarist extends Ledger {
     this.#received = received;
   }
 
-  override step(io: Io = { receive: () => undefined, readClock: () => 0, send() {} }, wake?: Wake) {
+  override step(
+    io: Io = { receive: () => undefined, readClock: () => 0, send() {} },
+    wake?: WakeReason,
+  ) {
     const packet = wake === 'packet' ? io.receive() : undefined;
     this.#isWaiting = packet === undefined;
     if (packet !== undefined) {

@@ -13,7 +13,7 @@
  */
 import type { DurableHost, RecordParts } from '../framework/durable.ts';
 import { Fifo } from '../framework/fifo.ts';
-import type { Received } from '../framework/io.ts';
+import type { ReceivedPacket } from '../framework/io.ts';
 import type { DurableStore } from './durableStore.ts';
 import { cutPart, lengthOf } from './longRecords.ts';
 
@@ -29,7 +29,7 @@ const LONG_BYTES = 16 * 1024 * 1024;
 const PARTS = 4;
 
 interface Held {
-  readonly packet: Received;
+  readonly packet: ReceivedPacket;
   readonly record: RecordParts;
 }
 
@@ -37,7 +37,7 @@ export class WriteAhead {
   readonly #host: Pick<DurableHost, 'recordOf'>;
   readonly #store: DurableStore;
   /** Packets that leave no record. */
-  readonly #others = new Fifo<Received>();
+  readonly #others = new Fifo<ReceivedPacket>();
   /** Packets whose records wait to be written. */
   #held: Held[] = [];
   #heldBytes = 0;
@@ -48,9 +48,9 @@ export class WriteAhead {
   /** Whether the host has received all packets of the latest batch. */
   #isReceived = true;
   /** Packets whose records are on disk, in their order. */
-  readonly #written = new Fifo<Received>();
+  readonly #written = new Fifo<ReceivedPacket>();
   /** Told which packets' records are about to be written. */
-  onWrite: (packets: readonly Received[]) => void = () => {};
+  onWrite: (packets: readonly ReceivedPacket[]) => void = () => {};
   /** Called when packets are ready after a flush. */
   onReady: () => void = () => {};
 
@@ -71,7 +71,7 @@ export class WriteAhead {
   }
 
   /** A packet that has arrived. */
-  push(packet: Received): void {
+  push(packet: ReceivedPacket): void {
     const record = this.#host.recordOf(packet);
     if (record === undefined) {
       this.#others.push(packet);
@@ -83,7 +83,7 @@ export class WriteAhead {
   }
 
   /** The next packet for the host. */
-  shift(): Received | undefined {
+  shift(): ReceivedPacket | undefined {
     if (this.#written.length === 0) return this.#others.shift();
     const packet = this.#written.shift();
     if (this.#written.length === 0) this.#endBatch();

@@ -20,7 +20,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { oneLine } from '../commandLine/rateLimitedLog.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { Storage } from '../framework/durable.ts';
-import type { Io, Received } from '../framework/io.ts';
+import type { Io, ReceivedPacket } from '../framework/io.ts';
 import type { DurableStore } from '../storage/durableStore.ts';
 import { PayloadWriter } from './payloads.ts';
 import { requireJson, StateDeltaWriter } from './stateDeltaWriter.ts';
@@ -258,7 +258,7 @@ export class TraceWriter {
    * Records that a durable host is about to make disk write number `write`, with the effects of `packets` or, if there
    * are none, of the current step. Also writes all earlier steps to the file.
    */
-  noteWrite(write: number, packets: readonly Received[] = []): void {
+  noteWrite(write: number, packets: readonly ReceivedPacket[] = []): void {
     const length = packets.reduce(
       (sum, { bytes }) => sum + 2 * bytes.length + LINE_OVERHEAD_BYTES,
       0,

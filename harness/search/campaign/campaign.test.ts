@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Io, Wake } from '../../../impl/framework/io.ts';
+import type { Io, WakeReason } from '../../../impl/framework/io.ts';
 import { LockHost } from '../../../impl/lock/host.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { serviceNamed } from '../../released/builtIn.ts';
@@ -32,7 +32,7 @@ const lockWith = (change: (service: LockSimulation, config: LockConfig) => LockS
 
 /** Skips its successor once it has held the lock a few times. */
 class SkippingHost extends LockHost {
-  override step(io: Io, wake: Wake): string {
+  override step(io: Io, wake: WakeReason): string {
     const redirected = { ...io, send: (_dst: string, bytes: Uint8Array) => io.send('a', bytes) };
     const redirectedIo: Io = {
       receive: () => io.receive(),

@@ -1,7 +1,7 @@
 /** # The simulated lock, at the protocol and implementation levels */
 import { z } from 'zod';
 import type { Storage } from '../../../impl/framework/durable.ts';
-import type { Flow } from '../../../impl/framework/io.ts';
+import type { FlowControl } from '../../../impl/framework/io.ts';
 import { LockHost } from '../../../impl/lock/host.ts';
 import { marshal } from '../../../impl/lock/messages.ts';
 import {
@@ -56,7 +56,7 @@ export function lockProtocol(
   const ring = namesOf(hosts);
   const refinement = lockRefinement(ring, { maxEpoch, retryPeriod, compatible, durable });
   const options = { maxEpoch, retryPeriod, compatible, hold };
-  const createHost = (me: EndPoint, _?: Flow, storage?: Storage): LockHost =>
+  const createHost = (me: EndPoint, _?: FlowControl, storage?: Storage): LockHost =>
     new LockHost(me, ring, options, undefined, storage);
   // Otherwise a lost transfer, or the last epoch, stops the lock from circulating.
   const isLive = !compatible && maxEpoch === Number.MAX_SAFE_INTEGER;

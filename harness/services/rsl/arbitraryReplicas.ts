@@ -10,7 +10,7 @@
  * invariants.
  */
 
-import { FREE_FLOW, type Received } from '../../../impl/framework/io.ts';
+import { NO_FLOW_CONTROL, type ReceivedPacket } from '../../../impl/framework/io.ts';
 import type * as batch from '../../../impl/rsl/batch.ts';
 import { batchOf } from '../../../impl/rsl/batch.ts';
 import type * as impl from '../../../impl/rsl/messages.ts';
@@ -55,7 +55,7 @@ const SWITCH_HOST_RATE = 0.1;
 const CLOCKS = [0, 1, 2, 4, 20] as const;
 
 /** All peers accept proposals that also announce which operations are chosen. */
-const CURRENT_RELEASE_FLOW = { ...FREE_FLOW, takesChosen: () => true };
+const CURRENT_RELEASE_FLOW = { ...NO_FLOW_CONTROL, takesChosen: () => true };
 
 interface SmallSystem {
   readonly config: SmallConfig;
@@ -202,7 +202,7 @@ class Continuation {
   }
 
   /** Returns `undefined` for a synthetic packet that cannot be encoded. */
-  #encode({ src, msg }: Packet<Message>): Received | undefined {
+  #encode({ src, msg }: Packet<Message>): ReceivedPacket | undefined {
     try {
       return { src, bytes: this.#start.wire.write(msg) };
     } catch {

@@ -4,7 +4,7 @@ import { KeyValueService } from '../../../impl/apps/keyValue.ts';
 import type { ServiceClass } from '../../../impl/apps/service.ts';
 import { StoreService } from '../../../impl/apps/store.ts';
 import type { Storage } from '../../../impl/framework/durable.ts';
-import { FREE_FLOW } from '../../../impl/framework/io.ts';
+import { NO_FLOW_CONTROL } from '../../../impl/framework/io.ts';
 import { NO_BUDGET } from '../../../impl/rsl/parameters.ts';
 import { Replica } from '../../../impl/rsl/replica.ts';
 import { isSupply } from '../../../impl/rsl/stateTransfer.ts';
@@ -113,7 +113,7 @@ function simulated(
   const scenery = runs
     ? { clients: [clientInBytes(1), clientInBytes(2), ...STRANGERS_IN_BYTES], inBytes: true }
     : {};
-  const createReplica = (me: EndPoint, flow = FREE_FLOW, storage?: Storage): Replica => {
+  const createReplica = (me: EndPoint, flow = NO_FLOW_CONTROL, storage?: Storage): Replica => {
     // A checked class keeps its first refusal, so there is one for each replica.
     const checked = checkedService(service, application);
     return new Replica(me, replicas, parameters, checked, { flow, storage, members });

@@ -7,7 +7,7 @@
  * no gaps. But keys may be in a table that are another host's, orders may be for keys that are not
  * here, and anything may be waiting.
  */
-import { FREE_FLOW } from '../../../impl/framework/io.ts';
+import { NO_FLOW_CONTROL } from '../../../impl/framework/io.ts';
 import { DelegationMap } from '../../../impl/sht/delegationMap.ts';
 import type { HostLinks } from '../../../impl/sht/host.ts';
 import type * as impl from '../../../impl/sht/messages.ts';
@@ -214,7 +214,7 @@ function singleIn(scenery: Scenery, seqno: number, dst: EndPoint, random: Random
 export function hostIn(state: Host, configuration: Configuration, links?: HostLinks): PacedHost {
   const { me, parameters } = state.constants;
   const h = new PacedHost(me, configuration, parameters, {
-    ...FREE_FLOW,
+    ...NO_FLOW_CONTROL,
     refusal: (host) => (links?.isRefused(host) ? 'it runs with other options' : undefined),
     connect: (host) => links?.isConnected(host) ?? true,
   });

@@ -1,6 +1,6 @@
 /** # The hash table, as the harness simulates it: hosts of the protocol, and hosts that run. */
 import type { Storage } from '../../../impl/framework/durable.ts';
-import { type Flow, FREE_FLOW } from '../../../impl/framework/io.ts';
+import { type FlowControl, NO_FLOW_CONTROL } from '../../../impl/framework/io.ts';
 import { marshal } from '../../../impl/sht/messages.ts';
 import { PacedHost } from '../../../impl/sht/pacedHost.ts';
 import { serve } from '../../../protocol/sht/asking.ts';
@@ -100,9 +100,13 @@ function simulated(
   // come to both. In the protocol any host may refuse any other.
   const [first, last] = [names.hosts[0], names.hosts.at(-1)];
   const refuses = config.lastHost !== undefined && names.hosts.length > 2 && !parameters.compatible;
-  const createHost = (me: EndPoint, flow: Flow = FREE_FLOW, storage?: Storage): PacedHost => {
+  const createHost = (
+    me: EndPoint,
+    flow: FlowControl = NO_FLOW_CONTROL,
+    storage?: Storage,
+  ): PacedHost => {
     const own = parametersOf(configuration, parameters, me);
-    const limited: Flow = {
+    const limited: FlowControl = {
       hold: (src) => flow.hold(src),
       release: (src) => flow.release(src),
       connect: (host) => flow.connect?.(host) ?? true,

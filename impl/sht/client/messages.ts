@@ -9,7 +9,7 @@
  *     reply   u64 2, u64 key, optional value
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { type Input, u64, u64Exact } from '../../framework/marshal.ts';
+import { type ReadCursor, u64, u64Exact } from '../../framework/marshal.ts';
 import {
   type Bound,
   CONTENT,
@@ -148,7 +148,7 @@ export function readMessage(bytes: Uint8Array): HostMessage | undefined {
 }
 
 /** One unparsable answer invalidates the batch, because the start of the next one is unknown. */
-function readAnswers(input: Input): AnswerBatch | undefined {
+function readAnswers(input: ReadCursor): AnswerBatch | undefined {
   const seqno = u64.read(input);
   const count = u64.read(input);
   if (seqno === undefined || !count || count > MAX_BATCH_REQUESTS) return undefined;
@@ -171,7 +171,7 @@ export function readAnswer(content: Uint8Array): ShtAnswer | undefined {
 
 const DONE: ShtAnswer = { type: 'done' };
 
-function readNext(input: Input, copier: ReplyCopier): ShtAnswer | undefined {
+function readNext(input: ReadCursor, copier: ReplyCopier): ShtAnswer | undefined {
   const { bytes, at: offset } = input;
   const kind = u64.read(input);
   if (kind === KIND.done) return DONE;
