@@ -9,7 +9,7 @@ export {
   type RslConfig as RslShape,
   replicasOf,
 } from '../services/rsl/configuration.ts';
-export { forgedMessage as lie, type Scenery } from '../services/rsl/forgedMessages.ts';
+export { forgedMessage as lie, type RslForgeryContext } from '../services/rsl/forgedMessages.ts';
 export {
   executesOnce,
   impossible,

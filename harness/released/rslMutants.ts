@@ -3,7 +3,7 @@ import type { Step } from '../../protocol/framework/action.ts';
 import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
-import { MISTAKES } from '../services/rsl/mistakes.ts';
+import { MUTATIONS } from '../services/rsl/mistakes.ts';
 import { type Change, changes, restarts } from '../simulation/changes.ts';
 
 export interface RslMutant {
@@ -45,6 +45,6 @@ export const saying =
     return { state, sends: sends.map((packet) => ({ ...packet, msg: change(packet.msg, r) })) };
   };
 
-export const RSL_MUTANTS: readonly RslMutant[] = MISTAKES.filter(
+export const RSL_MUTANTS: readonly RslMutant[] = MUTATIONS.filter(
   ({ refusedBy }) => refusedBy === undefined,
 ).map(({ name, change }) => ({ name, of: 'all', change }));

@@ -49,7 +49,7 @@ export async function importSystem(path: string): Promise<System> {
   if (found !== undefined) return found;
   const service = services.get(file);
   if (service !== undefined) {
-    const { ownService } = await import('../services/rsl/ownService.ts');
+    const { userService: ownService } = await import('../services/rsl/userService.ts');
     return ownService(service, exported.application, exported.request);
   }
   throw new UsageError(

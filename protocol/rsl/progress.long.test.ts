@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { votesGoToAll, votesGoToLeader } from '../../harness/services/rsl/manners.ts';
 import { FairService } from '../../harness/services/rsl/testing/fairService.ts';
+import { votesGoToAll, votesGoToLeader } from '../../harness/services/rsl/voteRouting.ts';
 import { showBallot } from './ballot.ts';
 import { DEFAULT, type Parameters } from './configuration.ts';
 import type { Message } from './messages.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { votesGoToAll } from '../../harness/services/rsl/manners.ts';
 import { FairService } from '../../harness/services/rsl/testing/fairService.ts';
+import { votesGoToAll } from '../../harness/services/rsl/voteRouting.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { showBallot } from './ballot.ts';
 import { DEFAULT, type Parameters } from './configuration.ts';

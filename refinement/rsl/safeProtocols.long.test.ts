@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { rslProtocol } from '../../harness/services/rsl/hosts.ts';
-import { SAFE } from '../../harness/services/rsl/mistakes.ts';
+import { SAFE_VARIANTS } from '../../harness/services/rsl/mistakes.ts';
 import { SERVICES } from '../../harness/services/rsl/testing/services.ts';
 import { simulate } from '../../harness/testing/simulate.ts';
 
-test.each(SAFE)('the monitor allows a protocol that %s', (_, change) => {
+test.each(SAFE_VARIANTS)('the monitor allows a protocol that %s', (_, change) => {
   for (const config of SERVICES) {
     for (const seed of [1, 2]) {
       const { refinement, ...service } = rslProtocol(config);

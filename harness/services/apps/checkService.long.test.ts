@@ -52,12 +52,12 @@ function withBugs<S extends { serialize(): Uint8Array; handleRequest(r: Uint8Arr
   bugs: {
     readonly request?: (request: Uint8Array, service: S) => Uint8Array;
     readonly reply?: (reply: Uint8Array, request: Uint8Array, service: S) => Uint8Array;
-    readonly atRest?: (state: Uint8Array) => Uint8Array;
+    readonly serialized?: (state: Uint8Array) => Uint8Array;
     readonly restore?: (state: Uint8Array) => Uint8Array;
   },
 ): ServiceClass {
   const { request: alterRequest = (r) => r, reply: alterReply = (r) => r } = bugs;
-  const { atRest: serialized = (s) => s, restore = (s) => s } = bugs;
+  const { serialized = (s) => s, restore = (s) => s } = bugs;
   const wrap = (service: S) => ({
     handleRequest: (request: Uint8Array) =>
       alterReply(service.handleRequest(alterRequest(request, service)), request, service),
@@ -123,7 +123,9 @@ describe('checkService', () => {
     ],
     [
       'serialises entries in the wrong order',
-      withBugs(KeyValueService, { atRest: (state) => join([...splitEntries(state)].reverse()) }),
+      withBugs(KeyValueService, {
+        serialized: (state) => join([...splitEntries(state)].reverse()),
+      }),
       /the state is|the deserialized state is/,
     ],
     [

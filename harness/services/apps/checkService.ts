@@ -121,7 +121,7 @@ export function runEvents<S extends Service>(
   const reads: Uint8Array[] = [];
   const readChunk = (index: number) => {
     const snapshot = snapshots[index];
-    if (snapshot === undefined || snapshot.readPiece()) return;
+    if (snapshot === undefined || snapshot.readChunk()) return;
     snapshots.splice(index, 1);
     serviceClass.restore(snapshot.chunks).serialize();
   };
@@ -155,7 +155,7 @@ function copyOf<S extends Service>(
   if (method === 'deserialize') return serviceClass.deserialize(service.serialize());
   if (method !== 'restore') return finish(serviceClass.deserializeInSteps(service.serialize()));
   const snapshot = new Snapshot(service.snapshot());
-  while (snapshot.readPiece());
+  while (snapshot.readChunk());
   return serviceClass.restore(snapshot.chunks);
 }
 
@@ -169,7 +169,7 @@ class Snapshot {
   }
 
   /** Returns false if there are no more chunks. */
-  readPiece(): boolean {
+  readChunk(): boolean {
     const { done, value } = this.#iterator.next();
     if (!done) this.chunks.push(value);
     return !done;

@@ -15,7 +15,7 @@ export interface RequestGuide {
   readonly application: Application;
   /** The number of events before the last restore. */
   readonly length: number;
-  readonly first?: readonly Bytes[];
+  readonly initialRequests?: readonly Bytes[];
   /** Reads whose replies expose the entire state. They are submitted after each restore. */
   readonly overview?: readonly Bytes[];
   /** A candidate for the next request. */
@@ -32,7 +32,7 @@ export const RESTORE_METHODS = ['deserializeInSteps', 'deserialize', 'restore'] 
 
 /** Returns the events, each request with the application's result, and the hit count of each branch. */
 export function guidedEvents(guide: RequestGuide, random: Random) {
-  const { application, length, first: initialRequests = [], overview = [] } = guide;
+  const { application, length, initialRequests = [], overview = [] } = guide;
   const events: ServiceEvent[] = [];
   const exchanges: HandledRequest[] = [];
   const branchCounts = new Map<string, number>();

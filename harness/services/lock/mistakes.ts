@@ -273,8 +273,8 @@ export const MUTATIONS: readonly Mutation<Host, Message>[] = [
 
 /** Protocols that differ from ours and are safe. */
 export const SAFE_VARIANTS: readonly (readonly [name: string, change: LockChange])[] = [
-  ['does as ours', (protocol) => protocol],
-  ['never says locked', silent('accept')],
+  ['is unchanged', (protocol) => protocol],
+  ['never sends locked', silent('accept')],
   // This is safe because a host's transfer names an epoch that its destination held at some time.
   [
     'answers every transfer of a host, whatever its epoch',

@@ -1,8 +1,8 @@
 /**
- * # The clauses of the replicas' guards that never refuse anything
+ * # Guard clauses that are exempt from coverage
  *
- * A campaign counts how often each clause refuses an action: for all that the campaign knows, one that
- * never does may as well not be there. These cannot, which a test compares with what happens.
+ * A campaign counts how often each clause disables an action, because a clause that is never false is untested. The
+ * clauses listed here cannot be false in a campaign. A test checks this list against real runs.
  */
 import {
   clausesOfGuards,
@@ -14,11 +14,11 @@ import type { RslConfig } from './configuration.ts';
 
 export const CLAUSES = clausesOfGuards(new URL('../../../protocol/rsl/', import.meta.url));
 
-/** Whether members never change: then some actions do not exist, and some clauses always hold. */
-const areFixed = ({ founders }: RslConfig): boolean => founders === undefined;
+/** With fixed members, some actions do not exist and some clauses always hold. */
+const hasFixedMembers = ({ founders }: RslConfig): boolean => founders === undefined;
 
-/** The actions for reads, and their clauses that refuse something although there are no reads. */
-const READS: Readonly<Record<string, readonly string[]>> = {
+/** The actions for reads, each with the clauses that can be false even if there are no reads. */
+const READ_ACTIONS: Readonly<Record<string, readonly string[]>> = {
   receiveRead: ['the client asks for no place in the log', 'the request changes nothing'],
   startRound: ['reads wait for a round'],
   confirm: ['the sender is a replica'],
@@ -27,113 +27,114 @@ const READS: Readonly<Record<string, readonly string[]>> = {
   giveUpReads: ['reads wait'],
 };
 
-/** Whether no request only reads. */
-export const isNeverRead = ({ application }: RslConfig): boolean => application === 'counter';
+/** True if the application has no read-only requests. */
+export const hasNoReads = ({ application }: RslConfig): boolean => application === 'counter';
 
 export const EXEMPT: readonly Exemption<RslConfig>[] = [
-  ...Object.entries(READS).flatMap(([action, always]) =>
+  ...Object.entries(READ_ACTIONS).flatMap(([action, stillFailing]) =>
     (CLAUSES[action] ?? [])
-      .filter((clause) => !always.includes(clause))
+      .filter((clause) => !stillFailing.includes(clause))
       .map((clause) => ({
         clause,
         action,
         because: 'every request changes the application',
-        where: isNeverRead,
+        where: hasNoReads,
       })),
   ),
   {
     clause: 'there is a next round',
-    because: 'other numbers come to the greatest integer first',
+    because: 'other counters reach maxInteger first',
   },
   {
     clause: 'it confirms the ballot of the round',
-    because: 'rounds have other numbers, too, until a replica has started again and leads as long',
+    because: 'the round numbers differ too, unless a restarted replica leads for as many rounds',
   },
   {
     clause: 'a quorum has promised',
     action: 'answerReads',
-    because: 'members seldom change while a round is under way',
+    because: 'members seldom change during a round',
   },
   {
     clause: 'the message is of the type that the action takes',
-    because: 'no action is asked about messages of other types',
+    because: 'guards are not evaluated for messages of other types',
   },
   {
     clause: 'this replica knows the members',
-    because: 'all do from the start',
-    where: areFixed,
+    because: 'all replicas know them from the start',
+    where: hasFixedMembers,
   },
   {
     clause: 'the state says who the members are, if these may change',
-    because: 'it always does then',
+    because: 'every state includes the members in that case',
   },
   {
     clause: 'the request is not too long',
-    because: 'only one of more than 128 MiB is, and nobody here has the time for that',
+    because: 'only requests over 128 MiB are too long, and these are too slow to simulate',
   },
   {
     clause: 'the request is not yet executed, or may be executed again',
-    because: 'they are executed again',
+    because: 'compatible mode executes duplicates again',
     where: ({ parameters }) => parameters.compatible,
   },
   {
     clause: 'its operation number is within the limit',
-    because: 'replicas propose in their window only, which ends at the greatest integer',
+    because: 'replicas propose only within their window, which ends at maxInteger',
   },
   {
     clause: 'its operation is not too far ahead',
-    because: 'the original counts them all, and where a quorum is everyone nobody is left behind',
+    because: 'the original counts all votes, and no replica lags if a quorum needs them all',
     where: ({ parameters, replicas }) => parameters.compatible || replicas <= 2,
   },
   {
     clause: 'the mode is compatible',
-    because: 'it is',
+    because: 'this configuration is compatible',
     where: ({ parameters }) => parameters.compatible,
   },
   {
     clause: 'the leader starts after the operations executed here',
-    because: 'no replica asks all others for their state',
+    because: 'no replica broadcasts state requests',
     where: ({ parameters }) => !parameters.compatible,
   },
   {
     clause: 'there is a next view',
-    because: 'nobody comes to the greatest integer',
+    because: 'no view reaches maxInteger',
     where: ({ parameters }) => parameters.maxInteger === Number.MAX_SAFE_INTEGER,
   },
   {
     clause: 'the state includes the reply cache, or the mode is compatible',
-    because: 'replicas always bring them then',
+    because: 'replicas always send the reply cache outside compatible mode',
   },
   {
     clause: 'its view is the current view',
-    because: 'a replica that changes its view proposes no longer',
+    because: 'a replica stops proposing when its view changes',
   },
   ...['proposeVoted', 'proposeBatch', 'fillGap', 'startBatchTimer', 'answerReads'].map(
     (action) => ({
       clause: 'a quorum has promised',
       action,
-      because: 'a replica proposes only after that',
-      where: areFixed,
+      because: 'a replica proposes only after a quorum has promised',
+      where: hasFixedMembers,
     }),
   ),
   {
     clause: 'every promise covers the operation',
-    because: 'a proposer begins where the log of the furthest promise begins',
+    because: 'a proposer starts at the highest truncation point of its promises',
   },
   {
     clause: 'which replies are dropped is a choice only in compatible mode',
-    because: 'elsewhere nothing is offered to be forgotten',
+    because: 'other modes offer no such choice',
   },
   {
     clause: 'the reply cache is within its limit',
-    because: 'only what keeps few enough is offered',
+    because: 'only choices within the limit are offered',
   },
   {
     clause: 'a retry period has passed',
     action: 'askForState',
-    because: 'before that there is nobody to choose, and so no guard is asked',
+    because: 'until then there is no replica to choose, so the guard is not evaluated',
   },
 ];
 
-/** The clauses that may refuse something in a configuration. */
-export const clausesFor = (shape: RslConfig): Clauses => clausesThatRefuse(CLAUSES, EXEMPT, shape);
+/** The clauses that can disable an action in this configuration. */
+export const clausesFor = (config: RslConfig): Clauses =>
+  clausesThatRefuse(CLAUSES, EXEMPT, config);

@@ -5,7 +5,7 @@ import { librarySettings } from '../../search/campaign/clientLibrary.ts';
 import { namesOf } from '../../simulation/names.ts';
 import { APPLICATIONS } from './requests.ts';
 
-/** More replicas than there are letters to name them would be no service of this harness. */
+/** Replicas are named by single letters. */
 export const MAX_REPLICAS = 26;
 export const MAX_CLIENTS = 100;
 
@@ -18,12 +18,12 @@ export const rslConfig = z.strictObject({
   /** The budget of the application's state, in bytes, if it has one. */
   stateBytes: z.int().min(1).optional(),
   parameters: rslParameters.extend({ durable: z.boolean() }),
-  /** How many replicas the service begins with, where members may change; the others may join. */
+  /** If set, membership can change: this many replicas are initial members, and the rest may join. */
   founders: z.int().min(1).max(MAX_REPLICAS).optional(),
   clients: z.int().min(1).max(MAX_CLIENTS),
 });
 
-/** Replicas that run may have clients that use the client library; otherwise they are simulated. */
+/** At the implementation level, clients may use the real client library instead of being simulated. */
 export const rslHostConfig = rslConfig.extend({ clientLibrary: librarySettings.optional() });
 
 export type RslConfig = Readonly<z.infer<typeof rslHostConfig>>;

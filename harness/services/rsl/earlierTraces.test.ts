@@ -9,41 +9,43 @@ import { counter } from '../../../spec/apps/counter.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { REPLICAS, replica, request } from '../../testing/rslReplicas.ts';
 import { NOW, sentFrom } from '../../testing/singleSteps.ts';
-import { ofAnyRelease } from './trace.ts';
+import { allowEarlierReleases } from './trace.ts';
 
 const replicated = { service: CounterService, application: counter };
-const { protocol, choiceOf } = ofAnyRelease(summaryRefinement(replicated, REPLICAS, DEFAULT));
+const { protocol, choiceOf } = allowEarlierReleases(
+  summaryRefinement(replicated, REPLICAS, DEFAULT),
+);
 
 const [OLD, NEW] = [request('x', 1), request('y', 1)];
 const before = replica({ election: { receivedEarlier: [OLD], receivedThisEpoch: [NEW] } });
-const passed = (dst: string, asked = OLD): Packet<Message> => ({
+const forwarded = (dst: string, forwardedRequest = OLD): Packet<Message> => ({
   src: 'b',
   dst,
-  msg: { type: 'passedRequest', request: asked },
+  msg: { type: 'passedRequest', request: forwardedRequest },
 });
 
 test.each([
-  ['to nobody, as the first release does', []],
-  ['to the leader', [passed('a'), passed('a', NEW)]],
-  ['to the others, too', [passed('a'), passed('a', NEW), passed('c')]],
-])('in a trace a replica passes requests on %s', (_, sends) => {
+  ['to no replica, as the first release does', []],
+  ['to the leader', [forwarded('a'), forwarded('a', NEW)]],
+  ['to the others, too', [forwarded('a'), forwarded('a', NEW), forwarded('c')]],
+])('in a trace, a replica may forward requests %s', (_, sends) => {
   const action = protocol.actions.find(({ name }) => name === suspect.name);
   if (action?.takes !== 'nothing') throw new Error('no such action');
   const choice = choiceOf?.({ action: action.name, before, sends, impl: {} as never });
   expect(action.step(before, { now: 2_000, choice }).sends).toEqual(sends);
 });
 
-test('in a trace a replica may ignore a request that is passed on, and nothing else', () => {
+test('in a trace, a replica may ignore a forwarded request, but not a 1a', () => {
   const action = protocol.actions.find(({ name }) => name === ignore.name);
   if (action?.takes !== 'packet') throw new Error('no such action');
-  const hears = (msg: Message) =>
+  const ignoreGuard = (msg: Message) =>
     action.guard(before, { packet: sentFrom('a', msg), now: NOW, choice: undefined });
-  expect(hears({ type: 'passedRequest', request: OLD })).toBeUndefined();
-  expect(hears({ type: '1a', ballot: { seqno: 9, proposer: 0 } })).toBeDefined();
+  expect(ignoreGuard({ type: 'passedRequest', request: OLD })).toBeUndefined();
+  expect(ignoreGuard({ type: '1a', ballot: { seqno: 9, proposer: 0 } })).toBeDefined();
 });
 
-test('in a trace an acceptor may not know a newcomer yet, but knows the founders', () => {
-  const { actions } = ofAnyRelease(summaryRefinement(replicated, REPLICAS, DEFAULT), [
+test('in a trace, an acceptor may ignore a new member, but not a founder', () => {
+  const { actions } = allowEarlierReleases(summaryRefinement(replicated, REPLICAS, DEFAULT), [
     'c',
   ]).protocol;
   const { guard } = actions.find(({ name }) => name === ignore.name);

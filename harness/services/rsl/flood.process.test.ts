@@ -12,15 +12,15 @@ import { TestService } from '../../testing/testService.ts';
 
 const directory = folderOfEachTest();
 let replicas: readonly ServerProcess[];
-/** What is to be closed in the end. */
-let opened: { close(): unknown }[];
+/** Closed after each test. */
+let closeables: { close(): unknown }[];
 
 beforeEach(() => {
-  opened = [];
+  closeables = [];
 });
 
 afterEach(() => {
-  for (const each of opened) each.close();
+  for (const each of closeables) each.close();
 });
 
 async function start(
@@ -35,13 +35,13 @@ async function start(
 
 async function connect(service: ServiceIdentity): Promise<RslClient> {
   const client = await RslClient.connect(service);
-  opened.push(client);
+  closeables.push(client);
   return client;
 }
 
 async function _original(service: ServiceIdentity): Promise<OriginalClient> {
   const client = await OriginalClient.connect(service);
-  opened.push(client);
+  closeables.push(client);
   return client;
 }
 
@@ -50,72 +50,72 @@ const bytes = (hex: string): Buffer => Buffer.from(hex.replaceAll(' ', ''), 'hex
 const SET = bytes('00000002 00000001 68 00000001 69');
 const INCREMENT = bytes('0000000000000000');
 
-/** The memory that replicas have, all together, in MiB. */
+/** The total resident memory of the replicas, in MiB. */
 const residentMiB = (): number =>
   replicas.reduce((sum, { pid }) => {
     const kilobytes = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
     return sum + Number(kilobytes) / 1024;
   }, 0);
 
-const summed = (name: string, stdout: string): number =>
+const summaryCount = (name: string, stdout: string): number =>
   Number(new RegExp(`^Summary: .*\\b${name} (\\d+)`, 'm').exec(stdout)?.[1] ?? 0);
 
-async function count(client: RslClient): Promise<number> {
+async function increment(client: RslClient): Promise<number> {
   return Number(Buffer.from(await client.submit(INCREMENT)).readBigUInt64BE());
 }
 
 const MODES = [
-  ['as they are', []],
-  ['doing only what the original does', ['compatible=true']],
+  ['in default mode', []],
+  ['in compatible mode', ['compatible=true']],
 ] as const;
 
 describe.each(MODES)('replicas over TLS, %s', (_, options) => {
-  test('serve everyone in turn while one floods, who waits for himself', async () => {
+  test('serve clients fairly and apply back-pressure to one that floods', async () => {
     const service = await start('IronRSLKV', true, options);
     const honest = await connect(service.identity);
     await honest.submit(SET);
     const flooder = new Flooder(service.serviceFile, { value: 1000 });
-    // It is warm, and so are the replicas.
-    const { calls: answered } = await flooder.until(({ calls }) => calls >= 5_000);
+    // Warm up the flooder and the replicas.
+    const { calls: answeredBefore } = await flooder.until(({ calls }) => calls >= 5_000);
     const before = residentMiB();
-    let most = before;
+    let peak = before;
     const CALLS = 100;
     for (let call = 0; call < CALLS; call++) {
       await honest.submit(SET);
-      most = Math.max(most, residentMiB());
+      peak = Math.max(peak, residentMiB());
     }
-    const { taken = 0, calls: atLast = 0 } = flooder.progress ?? {};
-    // Whoever asks waits for what the flooder may have waiting, and not for all that it has sent.
-    expect((atLast - answered) / CALLS).toBeLessThan(1_500);
-    // What it has sent and nobody has served waits in buffers of the system, which are bounded.
-    expect(taken - atLast).toBeLessThan(20_000);
-    expect(most - before).toBeLessThan(250);
+    const { taken = 0, calls: answeredAfter = 0 } = flooder.progress ?? {};
+    // The honest client waits only behind the flooder's queued requests, not behind all that it has sent.
+    expect((answeredAfter - answeredBefore) / CALLS).toBeLessThan(1_500);
+    // The flooder's unserved requests wait in the operating system's buffers, which are bounded.
+    expect(taken - answeredAfter).toBeLessThan(20_000);
+    expect(peak - before).toBeLessThan(250);
     await flooder.stop();
-    const ended = await Promise.all(replicas.map((replica) => replica.stop()));
-    expect(ended.map(({ code, stderr }) => [code, stderr])).toEqual(replicas.map(() => [0, '']));
-    expect(ended.some(({ stdout }) => summed('clientsHeld', stdout) > 0)).toBe(true);
+    const exits = await Promise.all(replicas.map((replica) => replica.stop()));
+    expect(exits.map(({ code, stderr }) => [code, stderr])).toEqual(replicas.map(() => [0, '']));
+    expect(exits.some(({ stdout }) => summaryCount('clientsHeld', stdout) > 0)).toBe(true);
   });
 });
 
-/** Listens in front of a server, and keeps a copy of what goes to it. */
+/** A TCP proxy that captures the bytes sent to a server. */
 class Tap {
-  readonly copied: Buffer[] = [];
+  readonly captured: Buffer[] = [];
   readonly #server: Server;
 
   private constructor(port: number) {
     this.#server = createServer((socket) => {
-      const onward = dial({ host: '127.0.0.1', port });
-      socket.on('data', (chunk) => this.copied.push(chunk));
-      socket.pipe(onward).pipe(socket);
-      for (const end of [socket, onward]) end.on('error', () => {});
+      const upstream = dial({ host: '127.0.0.1', port });
+      socket.on('data', (chunk) => this.captured.push(chunk));
+      socket.pipe(upstream).pipe(socket);
+      for (const end of [socket, upstream]) end.on('error', () => {});
     });
   }
 
-  static async before(port: number): Promise<Tap> {
+  static async inFrontOf(port: number): Promise<Tap> {
     const tap = new Tap(port);
     tap.#server.listen(0, '127.0.0.1');
     await once(tap.#server, 'listening');
-    opened.push(tap);
+    closeables.push(tap);
     return tap;
   }
 
@@ -133,26 +133,26 @@ describe.each([
   ['over TLS', true],
   ['without TLS', false],
 ])('replicas of a counter %s', (_, useSsl) => {
-  test('count nothing again because a stranger repeats what a client sent', async () => {
+  test('do not execute requests again when a stranger replays them', async () => {
     const { identity } = await start('IronRSLCounter', useSsl, []);
     const [server] = identity.servers;
-    const tap = await Tap.before(server?.port ?? 0);
+    const tap = await Tap.inFrontOf(server?.port ?? 0);
     const tapped = identity.servers.map((each, index) =>
       index === 0 ? { ...each, port: tap.port } : each,
     );
     const client = await connect({ ...identity, servers: tapped });
-    for (let call = 1; call <= 20; call++) expect(await count(client)).toBe(call);
-    const copy = Buffer.concat(tap.copied);
+    for (let call = 1; call <= 20; call++) expect(await increment(client)).toBe(call);
+    const copy = Buffer.concat(tap.captured);
     expect(copy.length).toBeGreaterThan(20 * 40);
-    for (let time = 0; time < 3; time++) {
+    for (let attempt = 0; attempt < 3; attempt++) {
       const socket = dial({ host: '127.0.0.1', port: server?.port ?? 0 });
       socket.on('error', () => {});
       socket.resume().write(copy);
-      // Without TLS it is the client, as far as anybody can tell, and is answered once more.
+      // Without TLS the stranger is indistinguishable from the client, and receives a reply again.
       await Promise.race([once(socket, 'close'), once(socket, 'data')]);
       socket.destroy();
     }
-    expect(await count(client)).toBe(21);
-    expect(await count(await connect(identity))).toBe(22);
+    expect(await increment(client)).toBe(21);
+    expect(await increment(await connect(identity))).toBe(22);
   });
 });

@@ -1,8 +1,8 @@
 /**
  * # Forged messages to replicas
  *
- * Messages of every type, as replicas send them but with contents that are not true. Numbers
- * are drawn from few, so that they often meet those that are in use.
+ * Generates messages of every type with false contents. Numbers come from small ranges, so that they often match those
+ * in use.
  */
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Batch, Message, Vote } from '../../../protocol/rsl/messages.ts';
@@ -10,37 +10,37 @@ import type { Application } from '../../../spec/apps/application.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Random } from '../../simulation/random.ts';
 
-/** The hosts that messages name, and what is replicated. */
-export interface Scenery {
+/** The participants and the application that forged messages refer to. */
+export interface RslForgeryContext {
   readonly replicas: readonly EndPoint[];
   readonly application: Application;
-  /** The clients in whose names requests are forged. */
+  /** The clients to impersonate. */
   readonly clients?: readonly EndPoint[];
-  /** Whether all messages can be encoded: no other numbers, and no malformed messages. */
+  /** If true, generates only messages that can be encoded: no unsafe integers, and no `invalid` messages. */
   readonly inBytes?: boolean;
 }
 
 const MAX_SEQNO = 5;
 const MAX_OPERATION = 8;
 
-/** How often a number is one that no replica ever sends. */
-const ABSURD = 0.1;
+/** The probability of a number that no replica ever sends. */
+const OUT_OF_RANGE_RATE = 0.1;
 const LARGEST = Number.MAX_SAFE_INTEGER;
 const HUGE = [LARGEST, 2 ** 53, 2 ** 64, Number.MAX_VALUE] as const;
 
-const TYPES = 17;
+const MESSAGE_TYPE_COUNT = 17;
 
-export function forgedMessage(scenery: Scenery, random: Random): Message {
-  const { replicas, application, inBytes = false } = scenery;
-  const { clients = ['client1', 'client2', 'mallory'] } = scenery;
-  const ballot = ballotOf(random, replicas.length, inBytes);
+export function forgedMessage(context: RslForgeryContext, random: Random): Message {
+  const { replicas, application, inBytes = false } = context;
+  const { clients = ['client1', 'client2', 'mallory'] } = context;
+  const ballot = randomBallot(random, replicas.length, inBytes);
   const huge = inBytes ? LARGEST : random.pick(HUGE);
-  const operation = random.happens(ABSURD) ? huge : random.below(MAX_OPERATION);
+  const operation = random.happens(OUT_OF_RANGE_RATE) ? huge : random.below(MAX_OPERATION);
   const seqno = random.below(MAX_SEQNO);
-  const batch = batchOf(random, clients);
+  const batch = randomBatch(random, clients);
   const checkpoint = operation;
   const logTruncationPoint = operation;
-  switch (random.below(inBytes ? TYPES - 1 : TYPES)) {
+  switch (random.below(inBytes ? MESSAGE_TYPE_COUNT - 1 : MESSAGE_TYPE_COUNT)) {
     case 0:
       return {
         type: 'request',
@@ -53,7 +53,12 @@ export function forgedMessage(scenery: Scenery, random: Random): Message {
     case 2:
       return { type: '1a', ballot };
     case 3:
-      return { type: '1b', ballot, logTruncationPoint, votes: votesOf(random, ballot, clients) };
+      return {
+        type: '1b',
+        ballot,
+        logTruncationPoint,
+        votes: randomVotes(random, ballot, clients),
+      };
     case 4:
       return {
         type: '2a',
@@ -94,22 +99,24 @@ export function forgedMessage(scenery: Scenery, random: Random): Message {
   }
 }
 
-/** Now and then of a proposer who is no replica, or far beyond all others. */
-const ballotOf = (random: Random, replicas: number, inBytes: boolean): Ballot => ({
-  seqno: random.happens(ABSURD) ? random.pick(inBytes ? [LARGEST] : HUGE) : random.below(4),
-  proposer: random.happens(ABSURD)
+/** Occasionally names a proposer that does not exist, or a huge sequence number. */
+const randomBallot = (random: Random, replicas: number, inBytes: boolean): Ballot => ({
+  seqno: random.happens(OUT_OF_RANGE_RATE)
+    ? random.pick(inBytes ? [LARGEST] : HUGE)
+    : random.below(4),
+  proposer: random.happens(OUT_OF_RANGE_RATE)
     ? random.pick(inBytes ? [replicas, LARGEST] : [replicas, -1, 0.5, 2 ** 53])
     : random.below(replicas),
 });
 
-const batchOf = (random: Random, clients: readonly EndPoint[]): Batch =>
+const randomBatch = (random: Random, clients: readonly EndPoint[]): Batch =>
   Array.from({ length: random.below(3) }, () => ({
     client: random.pick(clients),
     seqno: random.below(MAX_SEQNO),
     request: '\x00'.repeat(8),
   }));
 
-const votesOf = (
+const randomVotes = (
   random: Random,
   ballot: Ballot,
   clients: readonly EndPoint[],
@@ -117,6 +124,6 @@ const votesOf = (
   new Map(
     Array.from({ length: random.below(3) }, () => [
       random.below(MAX_OPERATION),
-      { ballot, batch: batchOf(random, clients) },
+      { ballot, batch: randomBatch(random, clients) },
     ]),
   );

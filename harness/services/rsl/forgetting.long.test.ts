@@ -4,45 +4,45 @@ import { Ghost } from '../../../refinement/rsl/ghost.ts';
 import { runBatch } from '../../search/campaign/batch.ts';
 import { campaignAt } from '../../system/system.ts';
 import { withChange } from '../../testing/mutants/testDrivers.ts';
-import { MISTAKES } from './mistakes.ts';
+import { MUTATIONS } from './mistakes.ts';
 import { system } from './system.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** From now on monitors forget what they can after each step. Gives how much that was. */
-function forgetAlways(): () => number {
-  let forgotten = 0;
+/** Makes monitors prune their ghost state after each step. Returns a count of the steps with a pruned history. */
+function pruneAfterEachStep(): () => number {
+  let prunedSteps = 0;
   const { observe } = SystemMonitor.prototype;
-  vi.spyOn(SystemMonitor.prototype, 'observe').mockImplementation(function (act) {
-    observe.call(this, act);
+  vi.spyOn(SystemMonitor.prototype, 'observe').mockImplementation(function (step) {
+    observe.call(this, step);
     this.forget();
     const { ghost } = this;
-    if (ghost instanceof Ghost && ghost.history.foldBefore(0) === undefined) forgotten++;
+    if (ghost instanceof Ghost && ghost.history.foldBefore(0) === undefined) prunedSteps++;
   });
-  return () => forgotten;
+  return () => prunedSteps;
 }
 
-describe('a monitor that forgets what no replica can refer to', () => {
+describe('a monitor that prunes ghost state that no replica can refer to', () => {
   test.each([
     ['protocol', 20],
     ['impl', 10],
-  ] as const)('refuses nothing that is allowed, at level %s', (level, runs) => {
-    const forgotten = forgetAlways();
+  ] as const)('reports no false violation at level %s', (level, runs) => {
+    const prunedSteps = pruneAfterEachStep();
     const { failure } = runBatch(campaignAt(system, level), { options: {}, seed: 1, runs });
     expect(failure?.refusal.message).toBe(undefined);
-    expect(forgotten()).toBeGreaterThan(100);
+    expect(prunedSteps()).toBeGreaterThan(100);
   });
 
   test.each([
     'promises and does not raise its promise',
     'proposes when one fewer than a quorum has promised',
     'truncateLog lacks the clause "a quorum has executed operations that the log still has"',
-  ])('refuses a mistake: %s', (name) => {
-    forgetAlways();
-    const mistake = MISTAKES.find((each) => each.name === name);
-    const changed = withChange(campaignAt(system, 'protocol'), mistake?.change);
-    const { failure } = runBatch(changed, { options: {}, seed: 1, runs: 200 });
-    const found = failure?.refusal.clause ?? '';
-    expect(mistake?.clauses.some((clause) => found.startsWith(clause))).toBe(true);
+  ])('still kills the mutant: %s', (name) => {
+    pruneAfterEachStep();
+    const mutation = MUTATIONS.find((each) => each.name === name);
+    const mutant = withChange(campaignAt(system, 'protocol'), mutation?.change);
+    const { failure } = runBatch(mutant, { options: {}, seed: 1, runs: 200 });
+    const violated = failure?.refusal.clause ?? '';
+    expect(mutation?.clauses.some((clause) => violated.startsWith(clause))).toBe(true);
   });
 });

@@ -7,7 +7,7 @@ import { CLI } from '../../testing/serverProcess.ts';
 import { folderOfEachTest } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-/** With so small a heap, a store takes 16 MiB; without a budget, it ended the servers at 60 MB. */
+/** With this heap the store's budget is 16 MiB. Without a budget, the servers crash at 60 MB of data. */
 const SMALL_HEAP = '--max-old-space-size=64';
 /** Large enough for the requests that arrive after the warning. */
 const LARGER_HEAP = '--max-old-space-size=144';
@@ -37,7 +37,7 @@ test('a server without a budget warns before its heap is full', async () => {
   expect((await server.stop()).code).toBe(0);
 });
 
-test('a store that is full says so, and goes on; a late replica takes it over', {
+test('a full store rejects writes, keeps serving, and is transferred to a late replica', {
   timeout: 120_000,
 }, async () => {
   const program = [SMALL_HEAP, CLI, 'rsl-kv-server'];
@@ -63,19 +63,19 @@ test('a store that is full says so, and goes on; a late replica takes it over', 
   await late.printed('[[READY]]');
   await first[0]?.stop();
   expect(await store.get('another')).toBe(VALUE);
-  // A client that reaches only the late one is answered when that has taken over the state.
+  // A client that reaches only the late replica is answered once the state transfer is done.
   const onlyLate = join(directory, 'late.txt');
-  let place = 0;
+  let serverNumber = 0;
   const text = readFileSync(service.serviceFile, 'utf8');
   writeFileSync(
     onlyLate,
-    text.replaceAll(/"Port":\d+/g, (port) => (++place < 3 ? '"Port":1' : port)),
+    text.replaceAll(/"Port":\d+/g, (port) => (++serverNumber < 3 ? '"Port":1' : port)),
   );
   const client = await KvClient.connect(onlyLate, { timeout: 60_000 });
   expect(await client.get('another')).toBe(VALUE);
   client.close();
   await expect(store.set('key 1', VALUE)).rejects.toThrow('The store is full');
-  const ended = await Promise.all([...first, late].map((replica) => replica.stop()));
-  expect(ended.map(({ code }) => code)).toEqual([0, 0, 0]);
+  const exits = await Promise.all([...first, late].map((replica) => replica.stop()));
+  expect(exits.map(({ code }) => code)).toEqual([0, 0, 0]);
   expect(late.stdout).toMatch(/\badoptState [1-9]/);
 });

@@ -18,9 +18,9 @@ import { isSettled } from '../../../protocol/rsl/replyCache.ts';
 import type { Ghost } from '../../../refinement/rsl/ghost.ts';
 import { encodeReply } from '../../../spec/apps/keyValueMessages.ts';
 import type { GoalPredicates, GoalStep, StepGoals } from '../../search/campaign/goals.ts';
-import { isNeverRead } from './clauses.ts';
+import { hasNoReads } from './clauses.ts';
 import type { RslConfig } from './configuration.ts';
-import { ASKED, isEachFull, isEachShort } from './requests.ts';
+import { neverExceedsBatchBytes, oneRequestFillsBatch, WORKLOADS } from './requests.ts';
 
 type Step = GoalStep<Replica, Message>;
 
@@ -29,32 +29,32 @@ const STORE_IS_FULL = encodeReply({ type: 'setFailure' });
 /** A budget that no behaviour uses up, in bytes. */
 const NEVER_FULL = 1024 * 1024;
 
-/** A campaign reaches this many ballots without a special reason. */
-const USUAL_BALLOTS = 3;
+/** Ordinary behaviours reach this many ballots. */
+const TYPICAL_BALLOTS = 3;
 
 const always = (): boolean => true;
 
 type RslGoals = StepGoals<Replica, Message, Ghost>;
 
 /** The goals that a configuration can meet. */
-export const goalsOf = (shape: RslConfig): RslGoals => ({
-  ...ofReplies(shape),
-  ...ofLeaders(shape),
-  ...(!(shape.parameters.compatible || isNeverRead(shape)) && READS),
-  ...(shape.founders !== undefined && ofMembers(shape.founders)),
+export const goalsOf = (config: RslConfig): RslGoals => ({
+  ...replyGoals(config),
+  ...leaderGoals(config),
+  ...(!(config.parameters.compatible || hasNoReads(config)) && READ_GOALS),
+  ...(config.founders !== undefined && membershipGoals(config.founders)),
 });
 
-function ofReplies({ parameters, clients, application, stateBytes }: RslConfig): RslGoals {
+function replyGoals({ parameters, clients, application, stateBytes }: RslConfig): RslGoals {
   const { compatible, maxBatchSize, maxCachedReplies, maxCachedBytes } = parameters;
-  const { shortest, longest } = ASKED[application].replies;
-  const remembered = Math.min(clients, maxCachedReplies);
-  const allFit = remembered * longest <= maxCachedBytes;
+  const { shortest, longest } = WORKLOADS[application].replies;
+  const cachedClients = Math.min(clients, maxCachedReplies);
+  const allFit = cachedClients * longest <= maxCachedBytes;
   return {
     'several requests were executed as one operation': maxBatchSize > 1 && {
       execute: ({ before }) => batchOf(before).length > 1,
     },
-    'a request that comes again was not executed again': !compatible && { execute: hasRepeated },
-    'a request that comes again was executed again': compatible && { execute: hasRepeated },
+    'a request that comes again was not executed again': !compatible && { execute: hasDuplicate },
+    'a request that comes again was executed again': compatible && { execute: hasDuplicate },
     'a reply was forgotten to make room': maxCachedReplies < clients && {
       execute: ({ before, step: { state } }) =>
         before.executor.replyCache.size === maxCachedReplies
@@ -64,7 +64,7 @@ function ofReplies({ parameters, clients, application, stateBytes }: RslConfig):
     },
     'only the length of a reply was kept to make room': !(
       allFit
-      || remembered === 1
+      || cachedClients === 1
       || maxCachedBytes < shortest
     ) && {
       execute: ({ before, step: { state } }) =>
@@ -85,7 +85,7 @@ function ofReplies({ parameters, clients, application, stateBytes }: RslConfig):
   };
 }
 
-function ofLeaders({ parameters, replicas, application }: RslConfig): RslGoals {
+function leaderGoals({ parameters, replicas, application }: RslConfig): RslGoals {
   const { compatible, durable, maxBatchSize, maxLogLength } = parameters;
   const restarted = new Set<number>();
   let operations = 0;
@@ -105,7 +105,7 @@ function ofLeaders({ parameters, replicas, application }: RslConfig): RslGoals {
     'a ballot beyond the third came to its second phase': {
       startPhase2: ({ before: { constants, proposer } }) => {
         const { seqno, proposer: leader } = proposer.maxBallotSent1a;
-        return (seqno - 1) * constants.replicas.length + leader >= USUAL_BALLOTS;
+        return (seqno - 1) * constants.replicas.length + leader >= TYPICAL_BALLOTS;
       },
     },
     'a replica that had started again came to lead': durable && {
@@ -116,7 +116,7 @@ function ofLeaders({ parameters, replicas, application }: RslConfig): RslGoals {
       startPhase2: ({ before: { constants } }) => restarted.has(constants.index),
     },
     'a batch was cut because it would have had too many bytes': !(
-      isEachFull(parameters) || isEachShort(parameters, application)
+      oneRequestFillsBatch(parameters) || neverExceedsBatchBytes(parameters, application)
     ) && {
       proposeBatch: ({ before: { proposer }, step: { state } }) => {
         const left = state.proposer.requestQueue.length;
@@ -124,22 +124,22 @@ function ofLeaders({ parameters, replicas, application }: RslConfig): RslGoals {
       },
     },
     'a request was proposed at once because nothing was under way': !(
-      compatible || isEachFull(parameters)
+      compatible || oneRequestFillsBatch(parameters)
     ) && {
-      proposeBatch: (step) => isAtOnce(step) && step.before.proposer.proposed.size === 0,
+      proposeBatch: (step) => isEagerProposal(step) && step.before.proposer.proposed.size === 0,
     },
     'another operation was in flight at once because as many requests waited': !(
       compatible
-      || isEachFull(parameters)
+      || oneRequestFillsBatch(parameters)
       || parameters.maxLogLength === 1
     ) && {
-      proposeBatch: (step) => isAtOnce(step) && step.before.proposer.proposed.size > 0,
+      proposeBatch: (step) => isEagerProposal(step) && step.before.proposer.proposed.size > 0,
     },
     'a request was queued while its client had another in flight': !compatible && {
       receiveRequest: ({ step: { state } }) =>
         state.proposer.requestQueue.some(({ client }) => isInFlight(state, client)),
     },
-    ...(!compatible && replicas > 1 && ofChosen()),
+    ...(!compatible && replicas > 1 && leaderVoteGoals()),
     'a heartbeat was sent before its time because there was news': !compatible && {
       sendHeartbeat: ({ before, now = Number.POSITIVE_INFINITY }) => now < before.nextHeartbeat,
     },
@@ -162,17 +162,17 @@ function ofLeaders({ parameters, replicas, application }: RslConfig): RslGoals {
   };
 }
 
-/** What happens where some votes go to the leader only. */
-function ofChosen(): RslGoals {
+/** Goals for votes that are sent only to the leader. */
+function leaderVoteGoals(): RslGoals {
   const counted = new Set<string>();
-  const untold = new Set<Operation>();
+  const unannounced = new Set<Operation>();
   let latest: Accept2a | undefined;
   const propose: GoalPredicates<Replica, Message, Ghost> = {
-    proposeVoted: isOtherManner,
-    proposeBatch: isOtherManner,
-    fillGap: isOtherManner,
+    proposeVoted: changesVoteRouting,
+    proposeBatch: changesVoteRouting,
+    fillGap: changesVoteRouting,
   };
-  function isOtherManner({ step }: Step): boolean {
+  function changesVoteRouting({ step }: Step): boolean {
     const before = latest;
     latest = step.sends.map(({ msg }) => msg).find((msg) => msg.type === '2a');
     if (before === undefined || latest === undefined || !isSame(before.ballot, latest.ballot)) {
@@ -180,12 +180,15 @@ function ofChosen(): RslGoals {
     }
     return (before.chosen === undefined) !== (latest.chosen === undefined);
   }
-  const noteTold = ({ step: { state } }: Step): boolean => {
-    for (const one of untold) if (one < state.learner.chosen.before) untold.delete(one);
+  const recordAnnounced = ({ step: { state } }: Step): boolean => {
+    for (const operation of unannounced)
+      if (operation < state.learner.chosen.before) unannounced.delete(operation);
     return false;
   };
   return {
-    'a replica decided by what the leader had said': { decide: ({ before }) => isTold(before) },
+    'a replica decided by what the leader had said': {
+      decide: ({ before }) => isDecidedByAnnouncement(before),
+    },
     'votes to all and to the leader together made a quorum': {
       learnAccepted: ({ packet }) => {
         if (packet !== undefined) counted.add(instanceOf(packet.msg));
@@ -200,20 +203,20 @@ function ofChosen(): RslGoals {
     'a leader changed where votes go': propose,
     'an operation that was chosen, which no leader had said, was proposed again': {
       learnAccepted: ({ packet }) => {
-        if (packet?.msg.type === 'accepted') untold.add(packet.msg.operation);
+        if (packet?.msg.type === 'accepted') unannounced.add(packet.msg.operation);
         return false;
       },
-      vote: noteTold,
-      hearChosen: noteTold,
+      vote: recordAnnounced,
+      hearChosen: recordAnnounced,
       proposeVoted: ({ before: { proposer } }, ghost) =>
-        untold.has(proposer.nextOperation)
+        unannounced.has(proposer.nextOperation)
         && ghost.operation(proposer.nextOperation).chosen !== undefined,
     },
   };
 }
 
 /** Whether a replica knows that the next operation is chosen, though it has counted no votes for it. */
-const isTold = ({
+const isDecidedByAnnouncement = ({
   learner: { tallies, chosen },
   executor: { operationsComplete: next },
 }: Replica) => next < chosen.before && !tallies.has(next);
@@ -225,8 +228,8 @@ const instanceOf = (msg: Message): string =>
 const votersOf = ({ learner }: Replica, msg: Message): number =>
   (msg.type === '2b' && learner.tallies.get(msg.operation)?.voters.size) || 0;
 
-/** Only replicas that run have records. */
-export const ofRecords = ({ parameters, replicas }: RslConfig): RslGoals => ({
+/** Goals for the implementation level only, because protocol replicas have no disk. */
+export const durabilityGoals = ({ parameters, replicas }: RslConfig): RslGoals => ({
   'a replica ignored a state that was beyond its checkpoint': parameters.durable
     && replicas > 1 && {
       ignore: ({ before: { executor, constants }, packet }) =>
@@ -236,7 +239,7 @@ export const ofRecords = ({ parameters, replicas }: RslConfig): RslGoals => ({
     },
 });
 
-const READS: RslGoals = {
+const READ_GOALS: RslGoals = {
   'one round served several reads': {
     answerReads: ({ before }) => (before.reads.round?.reads.length ?? 0) > 1,
   },
@@ -249,18 +252,20 @@ const READS: RslGoals = {
   },
 };
 
-const ofMembers = (founders: number): RslGoals => ({
-  'a replica joined': { execute: isChange((before, after) => after.next > before.next) },
+const membershipGoals = (founders: number): RslGoals => ({
+  'a replica joined': { execute: changesMembers((before, after) => after.next > before.next) },
   'a replica was removed': {
-    execute: isChange((before, after) => without(membersOf(before), membersOf(after)).length > 0),
+    execute: changesMembers(
+      (before, after) => without(membersOf(before), membersOf(after)).length > 0,
+    ),
   },
   'a replica was replaced': {
-    execute: isChange(
+    execute: changesMembers(
       ({ voters: before }, { voters: after }) =>
         without(before, after).length > 0 && without(after, before).length > 0,
     ),
   },
-  'members changed twice': { execute: ({ step }) => changesOf(step.state) > 1 },
+  'members changed twice': { execute: ({ step }) => membershipChanges(step.state) > 1 },
   'a replica that joined caught up': {
     adoptState: ({ before: { executor } }) => executor.configurations?.length === 0,
   },
@@ -272,21 +277,23 @@ const ofMembers = (founders: number): RslGoals => ({
   },
   'a leader asked new members for their promises': { leadAnew: always },
   'a leader filled the log up to a change': {
-    fillGap: ({ before }) => !isBeforeVoted(before),
+    fillGap: ({ before }) => !hasLaterVote(before),
   },
   'an order to take a removed replica back was refused': {
-    execute: isRefused(
-      (last, order) =>
-        order.after === last.number
-        && membersOf(order).some((place) => place < last.next && !membersOf(last).includes(place)),
+    execute: rejectsCommand(
+      (last, command) =>
+        command.after === last.number
+        && membersOf(command).some(
+          (index) => index < last.next && !membersOf(last).includes(index),
+        ),
     ),
   },
   'an order came again after it was obeyed': {
-    execute: isRefused(isOrderFor),
+    execute: rejectsCommand(isCommandFor),
   },
   'two administrators ordered different members at once': {
-    execute: isRefused(
-      (last, order) => order.after === last.number - 1 && !isOrderFor(last, order),
+    execute: rejectsCommand(
+      (last, command) => command.after === last.number - 1 && !isCommandFor(last, command),
     ),
   },
 });
@@ -295,35 +302,35 @@ type Members = Pick<Configuration, 'voters' | 'learners'>;
 
 const membersOf = ({ voters, learners }: Members): readonly number[] => [...voters, ...learners];
 
-const without = (some: readonly number[], others: readonly number[]): readonly number[] =>
-  some.filter((place) => !others.includes(place));
+const without = (indexes: readonly number[], excluded: readonly number[]): readonly number[] =>
+  indexes.filter((index) => !excluded.includes(index));
 
-/** Whether a step changes the members in this way. */
-const isChange =
-  (is: (before: Configuration, after: Configuration) => boolean) =>
+/** True if a step makes a membership change that satisfies the predicate. */
+const changesMembers =
+  (predicate: (before: Configuration, after: Configuration) => boolean) =>
   ({ before, step: { state } }: Step): boolean => {
     const [last, next] = [before, state].map(({ executor }) => executor.configurations?.at(-1));
-    return last !== undefined && next !== undefined && last !== next && is(last, next);
+    return last !== undefined && next !== undefined && last !== next && predicate(last, next);
   };
 
-/** Whether a step executes such an order, and the members stay as they are. */
-const isRefused =
-  (is: (last: Configuration, order: Order) => boolean) =>
+/** True if a step executes a command that satisfies the predicate, and the membership does not change. */
+const rejectsCommand =
+  (predicate: (last: Configuration, command: Order) => boolean) =>
   ({ before, step: { state } }: Step): boolean => {
     const last = before.executor.configurations?.at(-1);
     if (last === undefined || last !== state.executor.configurations?.at(-1)) return false;
     return batchOf(before).some((request) => {
-      const order = orderIn(before.constants, request);
-      return order !== undefined && is(last, order);
+      const command = orderIn(before.constants, request);
+      return command !== undefined && predicate(last, command);
     });
   };
 
-const isOrderFor = ({ number, voters, learners }: Configuration, order: Order): boolean =>
-  order.after === number - 1 && equals([voters, learners], [order.voters, order.learners]);
+const isCommandFor = ({ number, voters, learners }: Configuration, command: Order): boolean =>
+  command.after === number - 1 && equals([voters, learners], [command.voters, command.learners]);
 
 const batchOf = ({ executor }: Replica) => executor.decided?.batch ?? [];
 
-const hasRepeated = ({ before }: Step): boolean =>
+const hasDuplicate = ({ before }: Step): boolean =>
   batchOf(before).some(({ client, seqno }) => isSettled(before.executor.replyCache, client, seqno));
 
 function isWindowFull({ step: { state } }: Step): boolean {
@@ -336,20 +343,25 @@ function isWindowFull({ step: { state } }: Step): boolean {
 export const isInFlight = ({ proposer }: Replica, client: string): boolean =>
   [...proposer.proposed.values()].some((batch) => batch.some((each) => each.client === client));
 
-/** Whether a promise tells of a vote for an operation after the next. */
-export const isBeforeVoted = ({ proposer: { received1bs, nextOperation } }: Replica): boolean =>
+/** True if a promise reports a vote for an operation after the next one. */
+export const hasLaterVote = ({ proposer: { received1bs, nextOperation } }: Replica): boolean =>
   [...received1bs.values()].some(({ votes }) => [...votes.keys()].some((op) => op > nextOperation));
 
-/** Whether requests are proposed for no other reason than that not more are in flight. */
-function isAtOnce({ before, now = Number.POSITIVE_INFINITY, step: { state } }: Step): boolean {
+/** True if a batch is proposed early, only because few requests are in flight. */
+function isEagerProposal({
+  before,
+  now = Number.POSITIVE_INFINITY,
+  step: { state },
+}: Step): boolean {
   const { proposer, constants } = before;
   const { maxBatchSize, maxBatchBytes } = constants.parameters;
   const { requestQueue, batchDeadline } = proposer;
   const isFull = requestQueue.length >= maxBatchSize || bytesOf(requestQueue) >= maxBatchBytes;
-  const isOld = batchDeadline !== undefined && now >= batchDeadline;
-  const isRest = state.proposer.requestQueue.length > 0;
-  return !(isFull || isOld || isRest || isBeforeVoted(before));
+  const isDue = batchDeadline !== undefined && now >= batchDeadline;
+  const hasRemainder = state.proposer.requestQueue.length > 0;
+  return !(isFull || isDue || hasRemainder || hasLaterVote(before));
 }
 
 /** How many times the members have changed, as far as a replica knows. */
-const changesOf = ({ executor }: Replica): number => executor.configurations?.at(-1)?.number ?? 0;
+const membershipChanges = ({ executor }: Replica): number =>
+  executor.configurations?.at(-1)?.number ?? 0;

@@ -21,7 +21,7 @@ import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { HistoryRecorder } from '../../simulation/historyRecorder.ts';
 import type { ReportedCalls } from '../../simulation/reportedCalls.ts';
-import { type ApplicationName, ASKED } from './requests.ts';
+import { type ApplicationName, WORKLOADS } from './requests.ts';
 
 interface RecordedCall {
   readonly client: EndPoint;
@@ -62,7 +62,7 @@ export class RslHistoryRecorder extends HistoryRecorder {
     super(reported);
     this.#application = application;
     this.#ignored = new Set([...this.reported.programs, ...administrators]);
-    this.#read = wireOf(ASKED[application].application, false).read;
+    this.#read = wireOf(WORKLOADS[application].application, false).read;
   }
 
   asked({ src, msg: bytes }: Packet<Uint8Array>): void {

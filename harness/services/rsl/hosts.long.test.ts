@@ -15,15 +15,15 @@ import { rslHostCampaign } from './campaign.ts';
 import type { RslConfig } from './configuration.ts';
 import { rslHosts } from './hosts.ts';
 
-const NOTHING: Schedule = { events: [] };
+const EMPTY_SCHEDULE: Schedule = { events: [] };
 
-const shapesOf = (options: CampaignOptions<RslSettings>, seed: number, runs: number) =>
+const sampleTestCases = (options: CampaignOptions<RslSettings>, seed: number, runs: number) =>
   fc.sample(rslHostCampaign.shapes(options), { seed, numRuns: runs });
 
-const run = ({ config, plan }: TestCase<RslConfig>, keep = {}): BehaviourOutcome =>
-  rslHostCampaign.behaviours(config).run(plan, keep);
+const run = ({ config, plan }: TestCase<RslConfig>, runOptions = {}): BehaviourOutcome =>
+  rslHostCampaign.behaviours(config).run(plan, runOptions);
 
-describe('running replicas, simulated', () => {
+describe('simulated implementation replicas', () => {
   testSimulation(rslHostCampaign, {
     runs: 4,
     steps: 200,
@@ -31,61 +31,62 @@ describe('running replicas, simulated', () => {
     isPromised: ({ parameters }) => parameters.maxInteger === Number.MAX_SAFE_INTEGER,
   });
 
-  test('are spoken to by clients and strangers under names of bytes, never under their own', () => {
-    const others = [
-      ...Array.from({ length: 6 }, (_, at) => clientInBytes(at + 1)),
+  test('receive packets from all clients and strangers, which never use the name of a replica', () => {
+    const externalNames = [
+      ...Array.from({ length: 6 }, (_, index) => clientInBytes(index + 1)),
       ...STRANGERS_IN_BYTES,
     ];
-    const spoke = new Set<string>();
-    for (const { config, plan } of shapesOf(
+    const senders = new Set<string>();
+    for (const { config, plan } of sampleTestCases(
       { steps: 300, settings: { clients: 6, members: false } },
       3,
       5,
     )) {
       const faults = { ...plan.faults, stranger: 0.3 };
-      const { schedule = NOTHING, story } = run(
+      const { schedule = EMPTY_SCHEDULE, story: steps } = run(
         // With the client library, clients take steps of their own.
         { config: { ...config, clientLibrary: undefined }, plan: { ...plan, faults } },
         { schedule: true, story: true },
       );
-      for (const event of schedule.events) if ('from' in event) spoke.add(event.from);
+      for (const event of schedule.events) if ('from' in event) senders.add(event.from);
       const hosts = hostsInBytes(config.replicas);
-      for (const { host, action } of story) expect(action === '' ? others : hosts).toContain(host);
+      for (const { host, action } of steps)
+        expect(action === '' ? externalNames : hosts).toContain(host);
     }
-    expect(spoke).toEqual(new Set(others));
+    expect(senders).toEqual(new Set(externalNames));
   });
 });
 
-test('a wrong replica is refused for the same after its behaviour was cut down to what matters', () => {
+test('a buggy replica causes the same violation after shrinking', () => {
   const options = { hosts: 3, compatible: false, settings: { application: 'counter' } };
-  const wrong = firstRefused(rslHostCampaign, options, (config) => {
+  const failure = firstRefused(rslHostCampaign, options, (config) => {
     const service = rslHosts(config);
     const createHost = (me: string) => {
       const replica = service.createHost(me);
       const count = replica.learner.count.bind(replica.learner);
-      // It takes every vote for one of the first replica.
+      // The bug: every vote is attributed to the first replica.
       replica.learner.count = (_, msg) => count(0, msg);
       return replica;
     };
     return behavioursOf({ ...service, arbitraryStates: () => undefined, createHost });
   });
-  expect(wrong.refusal.boundary).toBe('B1');
-  expectShrinks(wrong, 25);
+  expect(failure.refusal.boundary).toBe('B1');
+  expectShrinks(failure, 25);
 });
 
-describe('running replicas in any state', () => {
+describe('implementation replicas in arbitrary states', () => {
   const replicated = { service: CounterService, application: counter };
 
-  test('do what the protocol does there, by nearly every action', () => {
-    const taken = new Map<string, number>();
+  test('refine the protocol, and cover nearly every action', () => {
+    const actionCounts = new Map<string, number>();
     let steps = 0;
     for (let seed = 0; seed < 25; seed++) {
       const states = arbitraryReplicas(replicated, new Random(seed));
       steps += checkArbitraryStates(states, (_, action) => {
-        taken.set(action, (taken.get(action) ?? 0) + 1);
+        actionCounts.set(action, (actionCounts.get(action) ?? 0) + 1);
       });
     }
     expect(steps).toBeGreaterThan(25 * 40);
-    expect(taken.size).toBeGreaterThan(22);
+    expect(actionCounts.size).toBeGreaterThan(22);
   });
 });

@@ -1,4 +1,4 @@
-/** # The replicated service, as the harness simulates it: replicas of the protocol, and ones that run. */
+/** # The simulated replicated service, at the protocol and implementation levels */
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { KeyValueService } from '../../../impl/apps/keyValue.ts';
 import type { ServiceClass } from '../../../impl/apps/service.ts';
@@ -43,14 +43,14 @@ import { checkApplication } from '../apps/guidedTrials.ts';
 import { administratorsOf } from './administrator.ts';
 import { arbitraryReplicas } from './arbitraryReplicas.ts';
 import { rslCallers } from './callers.ts';
-import { clausesFor, isNeverRead } from './clauses.ts';
+import { clausesFor, hasNoReads } from './clauses.ts';
 import { type RslConfig, replicasOf } from './configuration.ts';
 import { forgedMessage } from './forgedMessages.ts';
-import { goalsOf, ofRecords } from './goals.ts';
+import { durabilityGoals, goalsOf } from './goals.ts';
 import { RslHistoryRecorder } from './historyRecorder.ts';
 import { leaderRules } from './leaderRules.ts';
-import { expectReply, RUNNING } from './liveness.ts';
-import { type ApplicationName, ASKED, clientsOf, isEachFull } from './requests.ts';
+import { expectReply, IMPL_TIMING } from './liveness.ts';
+import { type ApplicationName, clientsOf, oneRequestFillsBatch, WORKLOADS } from './requests.ts';
 
 const RECEIVERS = Object.fromEntries(
   Object.entries(RECEIVED_BY).map(([type, actions]) => [
@@ -62,13 +62,15 @@ const RECEIVERS = Object.fromEntries(
 );
 const ONLY_IGNORED = [ignore.name];
 
-/** One in this many behaviours begins with steps from arbitrary states, which are slow to draw. */
-const ANY_STATES_EVERY = 12;
+/** One in this many behaviours starts with steps from arbitrary states, which are slow to generate. */
+const ARBITRARY_STATES_EVERY = 12;
 
-/** Of this many forged messages, one is at the limits and one is a host's with another number. */
+/**
+ * Out of this many forged messages, one is at the format's limits and one is a host's message with an altered number.
+ */
 const FORGED_EVERY = 3;
 
-/** What runs in arbitrary states. */
+/** The application used for arbitrary states. */
 const COUNTER: Replicated = { service: CounterService, application: counter };
 
 const ADMINISTRATORS: Readonly<Record<'impl' | 'protocol', readonly EndPoint[]>> = {
@@ -78,14 +80,14 @@ const ADMINISTRATORS: Readonly<Record<'impl' | 'protocol', readonly EndPoint[]>>
 
 const SERVICES: Readonly<Record<ApplicationName, ServiceClass>> = {
   counter: CounterService,
-  // A state in pieces has one for each key.
+  // One snapshot chunk per key.
   kv: KeyValueService.within(undefined, 1),
   store: StoreService,
 };
 
 /**
- * Whether no request is ever executed twice, as all clients are remembered. Otherwise it may take
- * effect again long after it was answered, and no single machine does that.
+ * True if the reply cache holds all clients, so that no request is executed twice. Otherwise a request may take effect
+ * again long after its reply, which is not linearizable.
  */
 export function executesOnce({ parameters, clients, founders }: RslConfig): boolean {
   const others =
@@ -93,28 +95,28 @@ export function executesOnce({ parameters, clients, founders }: RslConfig): bool
   return !parameters.compatible && parameters.maxCachedReplies >= clients + others;
 }
 
-/** The replicated service at both levels, which differ in names, and in how fast replicas are. */
-function simulated(
+/** The two levels differ in the names of participants and in the timing of replicas. */
+function simulatedSystem(
   config: RslConfig,
   level: Level,
 ): SimulatedSystem<Replica, ProtocolReplica, Message, Ghost, State> {
   const { application: name, parameters, stateBytes = NO_BUDGET, clientLibrary, founders } = config;
-  const runs = level === 'impl';
+  const isImpl = level === 'impl';
   const replicated = limitedTo(stateBytes, {
     service: SERVICES[name],
-    application: ASKED[name].application,
+    application: WORKLOADS[name].application,
   });
   const { service, application } = replicated;
-  const replicas = runs ? hostsInBytes(config.replicas) : replicasOf(config.replicas);
-  const clientNamed = runs ? clientInBytes : (place: number) => `client${place}`;
+  const replicas = isImpl ? hostsInBytes(config.replicas) : replicasOf(config.replicas);
+  const clientName = isImpl ? clientInBytes : (index: number) => `client${index}`;
   const administrators = ADMINISTRATORS[level === 'protocol' ? level : 'impl'];
   const members = founders === undefined ? undefined : { founders, administrators };
-  const isPromised = parameters.maxInteger === Number.MAX_SAFE_INTEGER;
-  const scenery = runs
+  const checksLiveness = parameters.maxInteger === Number.MAX_SAFE_INTEGER;
+  const forgeryContext = isImpl
     ? { clients: [clientInBytes(1), clientInBytes(2), ...STRANGERS_IN_BYTES], inBytes: true }
     : {};
   const createReplica = (me: EndPoint, flow = NO_FLOW_CONTROL, storage?: Storage): Replica => {
-    // A checked class keeps its first refusal, so there is one for each replica.
+    // A checked class remembers its first violation, so each replica gets its own.
     const checked = checkedService(service, application);
     return new Replica(me, replicas, parameters, checked, { flow, storage, members });
   };
@@ -129,36 +131,36 @@ function simulated(
     isWholeState: isSupply,
     stepRules: leaderRules,
     arbitraryStates: (random) =>
-      random.below(ANY_STATES_EVERY) === 0 ? arbitraryReplicas(COUNTER, random) : undefined,
+      random.below(ARBITRARY_STATES_EVERY) === 0 ? arbitraryReplicas(COUNTER, random) : undefined,
     checkApplication: (random) => checkApplication(name, random),
     requestsOf: (hosts) =>
       hosts.reduce((sum, { service }) => sum + (service as CheckedClass).requests, 0),
     clients: (random) => [
-      ...(clientLibrary ? [] : clientsOf(config, clientNamed, replicas, random)),
+      ...(clientLibrary ? [] : clientsOf(config, clientName, replicas, random)),
       ...(founders === undefined
         ? []
         : administratorsOf(administrators, replicas, founders, random)),
     ],
     ...(clientLibrary && { callers: () => rslCallers(config, clientLibrary, replicas) }),
-    ...(runs && { strangers: STRANGERS_IN_BYTES }),
-    // Replicas that are like the original do not read all of what others write.
+    ...(isImpl && { strangers: STRANGERS_IN_BYTES }),
+    // The compatible wire format cannot represent every message.
     encode: wireOf(application, false).write,
-    lie: (random) => forgedMessage({ replicas, application, ...scenery }, random),
+    lie: (random) => forgedMessage({ replicas, application, ...forgeryContext }, random),
     atLimits: { every: FORGED_EVERY, grammar: wireOf(application, false).grammar },
-    watch: () => watchGoals({ ...goalsOf(config), ...(runs && ofRecords(config)) }),
+    watch: () => watchGoals({ ...goalsOf(config), ...(isImpl && durabilityGoals(config)) }),
     boundaries: [
       'B6',
       ...(executesOnce(config) ? (['B7'] as const) : []),
-      ...(isPromised ? (['liveness'] as const) : []),
+      ...(checksLiveness ? (['liveness'] as const) : []),
     ],
     ...(executesOnce(config) && {
       historyRecorder: (reported) =>
         new RslHistoryRecorder(name, reported, members?.administrators),
     }),
-    // Where counters come to their end, the theorem promises nothing.
-    ...(isPromised && {
+    // The liveness theorem does not apply if counters can reach `maxInteger`.
+    ...(checksLiveness && {
       expect: (states: readonly ProtocolReplica[]) =>
-        expectReply(name, clientNamed(1), states, runs ? RUNNING : {}),
+        expectReply(name, clientName(1), states, isImpl ? IMPL_TIMING : {}),
     }),
     never: impossible(config),
     clauses: clausesFor(config),
@@ -166,14 +168,14 @@ function simulated(
   };
 }
 
-/** Replicas of the protocol. */
-export const rslProtocol = (config: RslConfig) => simulated(config, 'protocol');
+/** The service at the protocol level. */
+export const rslProtocol = (config: RslConfig) => simulatedSystem(config, 'protocol');
 
-/** Replicas that run; durable ones on machines that lose power. */
-export const rslHosts = (config: RslConfig) => runningHosts(simulated(config, 'impl'));
+/** The service at the implementation level. Durable replicas run on machines that can lose power. */
+export const rslHosts = (config: RslConfig) => runningHosts(simulatedSystem(config, 'impl'));
 
-/** The actions that need a request that only reads. */
-const READS = [
+/** The actions that require a read-only request. */
+const READ_ACTIONS = [
   receiveRead(counter),
   startRound,
   confirm,
@@ -182,10 +184,10 @@ const READS = [
   giveUpReads,
 ];
 
-/** The actions that need votes that go to the leader only. */
-const TOLD = [learnAccepted, hearChosen, tellChosen].map(({ name }) => name);
+/** The actions that require votes sent only to the leader. */
+const LEADER_VOTE_ACTIONS = [learnAccepted, hearChosen, tellChosen].map(({ name }) => name);
 
-/** What this configuration cannot have. */
+/** The actions and faults that cannot occur in this configuration. */
 export function impossible(config: RslConfig): readonly string[] {
   const { replicas, parameters } = config;
   const { compatible, maxLogLength } = parameters;
@@ -194,26 +196,26 @@ export function impossible(config: RslConfig): readonly string[] {
     ...(replicas === 1
       ? [
           ...LINK_FAULTS,
-          ...TOLD,
+          ...LEADER_VOTE_ACTIONS,
           supplyState.name,
           adoptState.name,
           askForState.name,
           receivePassed.name,
         ]
       : []),
-    // Only the original asks all others. And a quorum of two is both, so no leader begins where the
-    // other has not come yet.
+    // Only the original broadcasts state requests. With two replicas a quorum needs both, so a leader never starts
+    // ahead of the other.
     ...(replicas <= 2 || !compatible ? [requestState.name] : []),
-    // In a window of one there is no operation before another.
+    // A window of one operation has no gaps.
     ...(maxLogLength === 1 ? [fillGap.name] : []),
-    ...(isEachFull(parameters) ? [startBatchTimer.name] : []),
-    ...(isNeverRead(config) ? READS.map(({ name }) => name) : []),
-    // Only a request of more than 128 MiB is refused there, which would take too long.
+    ...(oneRequestFillsBatch(parameters) ? [startBatchTimer.name] : []),
+    ...(hasNoReads(config) ? READ_ACTIONS.map(({ name }) => name) : []),
+    // In compatible mode only requests over 128 MiB are rejected, and these are too slow to simulate.
     ...(compatible ? [disabledKey(receiveRequest.name)] : []),
   ];
 }
 
-/** The earliest of a replica's timers that is still to come. */
+/** The replica's earliest deadline after `clock`. */
 function nextDeadline(r: ProtocolReplica, clock: number): number {
   const { compatible } = r.constants.parameters;
   let next = Number.POSITIVE_INFINITY;

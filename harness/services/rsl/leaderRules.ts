@@ -1,29 +1,30 @@
 /**
- * # What running leaders promise beyond the protocol
+ * # Rules that the implementation's leaders follow in addition to the protocol
  *
- * The protocol is safe without these rules, so it allows steps that break them. Clients lose replies or time.
+ * The protocol is safe without these rules, so it allows steps that break them. Such steps cost clients replies or
+ * time.
  */
 import { handOver } from '../../../protocol/rsl/election.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
 import { clause, type Verdict } from '../../../spec/framework/verdict.ts';
-import { isBeforeVoted, isInFlight } from './goals.ts';
+import { hasLaterVote, isInFlight } from './goals.ts';
 
 export const HANDS_OVER = 'a leader that is told to stop hands over';
 export const ONE_IN_FLIGHT = 'a leader has one operation of a client in flight at a time';
 
 export function leaderRules(
   { action, before, step }: SystemStep<Replica, Message>,
-  isToStop: boolean,
+  isStopping: boolean,
 ): Verdict {
-  if (isToStop && !before.constants.parameters.compatible) {
+  if (isStopping && !before.constants.parameters.compatible) {
     const mayHandOver = handOver.guard(before, { now: 0, choice: undefined }) === undefined;
     return clause(HANDS_OVER, action === handOver.name || !mayHandOver);
   }
   // If the first operation were lost with its leader, the second would settle requests that were never executed.
-  // Only a gap before a voted operation is filled at once.
-  if (action !== 'proposeBatch' || isBeforeVoted(before)) return undefined;
+  // Only a gap before a voted operation is filled immediately.
+  if (action !== 'proposeBatch' || hasLaterVote(before)) return undefined;
   const { requestQueue } = before.proposer;
   const batch = requestQueue.slice(
     0,

@@ -21,7 +21,7 @@ const healed = (live: readonly number[], clocks: readonly number[] = [0, 0, 0, 0
   reaction: 3,
 });
 
-/** Replicas that wait for each other for so long. */
+/** Sets the epoch length of all replicas. */
 const withEpoch = (states: readonly Replica[], epochLength: number): readonly Replica[] =>
   states.map((r) => ({ ...r, election: { ...r.election, epochLength } }));
 
@@ -32,12 +32,12 @@ describe('the bound for a reply', () => {
   const states = statesOf(3);
   const bound = replyBound(states, healed([0, 1, 2]));
 
-  test('is finite, and no less than it takes without any trouble', () => {
+  test('is finite, and longer than a fault-free request', () => {
     expect(bound).toBeGreaterThan(5 * 10);
     expect(bound).toBeLessThan(600_000);
   });
 
-  test('grows by as much as the latest timer of a live replica is ahead of its clock', () => {
+  test('grows by the time left on the latest timer of a live replica', () => {
     const [first, ...others] = states as [Replica, ...Replica[]];
     const later = [{ ...first, retry: { ...first.retry, time: 5_000 } }, ...others];
     expect(replyBound(later, healed([0, 1, 2]))).toBe(bound + 5_000);
@@ -47,7 +47,7 @@ describe('the bound for a reply', () => {
     expect(replyBound(later, healed([1, 2]))).toBe(without);
   });
 
-  test('grows with epochs that were doubled, with the dead, and with ballots ahead', () => {
+  test('grows with doubled epochs, dead replicas and higher ballots', () => {
     const [first, ...others] = states as [Replica, ...Replica[]];
     const { acceptor } = first;
     const promised = { ...first, acceptor: { ...acceptor, maxBallot: { seqno: 2, proposer: 1 } } };
@@ -60,7 +60,7 @@ describe('the bound for a reply', () => {
     }
   });
 
-  test('grows with the requests that wait already, and with their bytes', () => {
+  test('grows with the number and size of pending requests', () => {
     const parameters = { ...DEFAULT, maxLogLength: 7, maxBatchSize: 10, maxBatchBytes: 1_000 };
     const boundWith = (count: number, length: number): number => {
       const [first, ...others] = statesOf(3, parameters) as [Replica, ...Replica[]];
@@ -77,29 +77,29 @@ describe('the bound for a reply', () => {
     expect(boundWith(60, 0)).toBe(idle);
     expect(boundWith(80, 0)).toBeGreaterThan(idle);
     expect(boundWith(60, 90)).toBeGreaterThan(idle);
-    // One by one, and no worse.
+    // The worst case is one request per batch.
     expect(boundWith(60, 9_000)).toBe(boundWith(60, 1_100));
     expect(boundWith(60, 9_000)).toBeGreaterThan(boundWith(60, 90));
   });
 });
 
-describe('what is expected', () => {
-  test.each([1, 2, 3, 4, 5])('of %i replicas: that a quorum lives', (count) => {
+describe('expectReply', () => {
+  test.each([1, 2, 3, 4, 5])('requires a live quorum of %i replicas', (count) => {
     const { silent } = expectReply('counter', 'client1', statesOf(count));
     expect(count - silent).toBe(Math.floor(count / 2) + 1);
   });
 
-  /** What is expected of replicas, one thing after the other. */
-  const expected = (states: readonly Replica[], live: readonly number[]) => {
-    const all = [expectReply('counter', 'client1', states).begin(healed(live))];
-    for (let next = all[0]?.after; next !== undefined; next = all.at(-1)?.after) {
-      all.push(next(healed(live)));
+  /** Returns the successive stages of the liveness check. */
+  const expectations = (states: readonly Replica[], live: readonly number[]) => {
+    const stages = [expectReply('counter', 'client1', states).begin(healed(live))];
+    for (let next = stages[0]?.after; next !== undefined; next = stages.at(-1)?.after) {
+      stages.push(next(healed(live)));
     }
-    return all;
+    return stages;
   };
 
-  test('is first a reply to a client that reaches one replica, where requests are passed on', () => {
-    const [first] = expected(statesOf(3), [0, 2]);
+  test('first expects a reply through a single replica, if requests are forwarded', () => {
+    const [first] = expectations(statesOf(3), [0, 2]);
     expect(first?.client?.act(0).map(({ dst }) => dst)).toEqual(['c']);
     expect(first?.waitsFor()).toEqual(replies('c'));
     const reply = { type: 'reply', seqno: 1_000_000, reply: '' } as const;
@@ -107,11 +107,11 @@ describe('what is expected', () => {
     expect(first?.waitsFor()).toEqual([]);
   });
 
-  test('is a reply of every live replica, where they try again; of any, where they do not', () => {
+  test('expects a reply from every live replica, or from any in compatible mode', () => {
     const reply = { type: 'reply', seqno: 1_000_000, reply: '' } as const;
     for (const parameters of [DEFAULT, COMPATIBLE]) {
-      const all = expected(statesOf(3, parameters), [0, 2]);
-      const expectation = all[parameters.compatible ? 0 : 1] as (typeof all)[number];
+      const stages = expectations(statesOf(3, parameters), [0, 2]);
+      const expectation = stages[parameters.compatible ? 0 : 1] as (typeof stages)[number];
       expect(expectation.client?.act(0).map(({ dst }) => dst)).toEqual(['a', 'c']);
       expect(expectation.waitsFor().length).toBeGreaterThan(0);
       expectation.client?.hear({ src: 'c', dst: 'client1', msg: { ...reply, seqno: 1 } }, 1);
@@ -123,56 +123,61 @@ describe('what is expected', () => {
     }
   });
 
-  /** What is expected after the last reply of replicas, all of which live, and how things are. */
-  const quiet = (states: readonly Replica[], live = [0, 1, 2]) => expected(states, live)[2];
+  /** The stage that follows the last reply. */
+  const quiescence = (states: readonly Replica[], live = [0, 1, 2]) =>
+    expectations(states, live)[2];
 
-  test('is then that nothing waits anywhere, where they try again', () => {
+  test('then expects that no request is pending, except in compatible mode', () => {
     const waiting = { receivedThisEpoch: [{ client: 'x', seqno: 1, request: '' }] };
-    const waitsAt = (places: readonly number[]) =>
-      quiet(
-        statesOf(3).map((r, place) =>
-          places.includes(place) ? { ...r, election: { ...r.election, ...waiting } } : r,
+    const pendingAt = (indexes: readonly number[]) =>
+      quiescence(
+        statesOf(3).map((r, index) =>
+          indexes.includes(index) ? { ...r, election: { ...r.election, ...waiting } } : r,
         ),
       )?.waitsFor();
-    expect([[], [1], [0, 2], [0, 1, 2]].map(waitsAt)).toEqual([
+    expect([[], [1], [0, 2], [0, 1, 2]].map(pendingAt)).toEqual([
       [],
       ['b'],
       ['a', 'c'],
       ['a', 'b', 'c'],
     ]);
-    expect(quiet(statesOf(3, COMPATIBLE))).toBeUndefined();
+    expect(quiescence(statesOf(3, COMPATIBLE))).toBeUndefined();
   });
 
-  test('is then that all who live are in the latest view', () => {
+  test('then expects all live replicas to be in the latest view', () => {
     const [first, ...others] = statesOf(3) as [Replica, ...Replica[]];
     const later = { ...first, election: { ...first.election, view: { seqno: 1, proposer: 1 } } };
-    expect(quiet([later, ...others])?.waitsFor()).toEqual(['b', 'c']);
-    // Whoever has stopped need not follow, and nobody need follow it.
-    expect(quiet([later, ...others], [1, 2])?.waitsFor()).toEqual([]);
+    expect(quiescence([later, ...others])?.waitsFor()).toEqual(['b', 'c']);
+    // The view of a stopped replica does not count.
+    expect(quiescence([later, ...others], [1, 2])?.waitsFor()).toEqual([]);
   });
 
-  test('is promised in a time that is finite, and long enough for each to lead in turn', () => {
+  test('allows a finite time for quiescence, enough for each replica to lead', () => {
     const states = statesOf(3);
-    const { bound = 0 } = quiet(states) ?? {};
+    const { bound = 0 } = quiescence(states) ?? {};
     expect(bound).toBeGreaterThan(replyBound(states, healed([0, 1, 2])));
     expect(bound).toBeLessThan(600_000);
   });
 });
 
-test('nothing is expected where too many replicas are silent, as in a behaviour cut down to fewer', () => {
-  const { usual, behaviours } = rslProtocolCampaign;
-  const promiseWith = (silent: readonly number[]) =>
-    behaviours(usual).replay({ events: [], thenFair: { seed: 1, clocks: [0], silent } }).promise;
-  expect(promiseWith([])).toBe('kept');
-  expect(promiseWith([0])).toBe('undecided');
+test('liveness is undecided if too many replicas are silent, as can happen after shrinking', () => {
+  const { usual: defaultConfig, behaviours } = rslProtocolCampaign;
+  const livenessWith = (silent: readonly number[]) =>
+    behaviours(defaultConfig).replay({ events: [], thenFair: { seed: 1, clocks: [0], silent } })
+      .promise;
+  expect(livenessWith([])).toBe('kept');
+  expect(livenessWith([0])).toBe('undecided');
 });
 
-describe('where members may change', () => {
+describe('with membership changes', () => {
   const replicas = replicasOf(5);
   const protocol = rsl(counter, replicas, DEFAULT, { founders: 3, administrators: ['admin'] });
 
-  /** All replicas have executed an operation, and know that these are the members now. */
-  const led = (voters: readonly number[], learners: readonly number[] = []): readonly Replica[] =>
+  /** Returns replicas that have executed one operation and know this configuration. */
+  const withMembers = (
+    voters: readonly number[],
+    learners: readonly number[] = [],
+  ): readonly Replica[] =>
     replicas.map(protocol.init).map((r) => {
       const changed = { number: 1, from: 1, voters, learners, next: 5, file: '' };
       return {
@@ -186,25 +191,25 @@ describe('where members may change', () => {
     [0, [3, 4]],
     [2, [0, 1, 2, 3, 4]],
   ])('%i replicas may be silent if the voters are %j', (silent, voters) => {
-    expect(expectReply('counter', 'client1', led(voters)).silent).toBe(silent);
+    expect(expectReply('counter', 'client1', withMembers(voters)).silent).toBe(silent);
   });
 
-  test('a member has a request answered, unless it is removed or the others are too few', () => {
-    const states = [...led([0, 1, 2], [3])];
+  test('a member must answer, unless it is removed or no quorum is alive', () => {
+    const states = [...withMembers([0, 1, 2], [3])];
     const { waitsFor } = expectReply('counter', 'client1', states).begin(healed([0, 2, 3, 4]));
     expect(waitsFor()).toEqual(replies('d'));
-    states.splice(0, 5, ...led([0, 1, 2]));
+    states.splice(0, 5, ...withMembers([0, 1, 2]));
     expect(waitsFor()).toEqual([]);
-    states.splice(0, 5, ...led([0, 2, 3]));
+    states.splice(0, 5, ...withMembers([0, 2, 3]));
     expect(waitsFor()).toEqual(replies('d'));
-    states.splice(0, 5, ...led([1, 3]));
+    states.splice(0, 5, ...withMembers([1, 3]));
     expect(waitsFor()).toEqual([]);
   });
 
-  test('a replica is not to catch up if it knows only silent ones', () => {
+  test('a replica need not catch up if all members that it knows are silent', () => {
     const behind = protocol.init('b');
     const waitingWith = (live: readonly number[]) =>
-      expectReply('counter', 'client1', led([3, 4, 1]).with(1, behind))
+      expectReply('counter', 'client1', withMembers([3, 4, 1]).with(1, behind))
         .begin(healed(live))
         .after?.(healed(live))
         .waitsFor();
@@ -212,9 +217,9 @@ describe('where members may change', () => {
     expect(waitingWith([0, 1, 3, 4])).toEqual(replies('b', 'd', 'e'));
   });
 
-  test('no replica can go on if the next members are silent', () => {
+  test('no progress is expected if the next configuration has no live quorum', () => {
     const next = { number: 2, from: 9, voters: [1, 3], learners: [], next: 5, file: '' };
-    const states = led([0, 1, 2]).map((r) => {
+    const states = withMembers([0, 1, 2]).map((r) => {
       const configurations = [...(r.executor.configurations ?? []), next];
       return { ...r, executor: { ...r.executor, configurations } };
     });

@@ -11,28 +11,32 @@ import { withDirectory } from '../../testing/traces.ts';
 const [CLIENT, ADMINISTRATOR] = [endPoint('1'), endPoint('9')];
 const MEMBERS = { founders: 3, administrators: [ADMINISTRATOR] };
 
-test('the traces of all servers are legal together where one was replaced', () => {
+test('the traces of all servers pass the check after a member is replaced', () => {
   withDirectory((directory) => {
     const parameters = { ...DEFAULT, maxLogLength: 8 };
     const replicas = new RecordedReplicas(directory, CounterService, parameters, MEMBERS);
     let seqno = 0;
-    const serve = (server: string): void => {
-      for (let asked = 0; asked < 10; asked++) {
+    const sendRequests = (server: string): void => {
+      for (let count = 0; count < 10; count++) {
         replicas.ask(CLIENT, ++seqno, ofBytes(INCREMENT), endPoint(server));
         replicas.pass(40);
       }
     };
-    const order = (after: number, voters: readonly number[], learners: readonly number[]): void => {
+    const changeMembers = (
+      after: number,
+      voters: readonly number[],
+      learners: readonly number[],
+    ): void => {
       const request = writeOrder({ after, voters, learners, file: Buffer.from('abcd') });
       replicas.ask(ADMINISTRATOR, after + 1, request);
       replicas.pass(1_500);
     };
-    serve('a');
+    sendRequests('a');
     replicas.join(endPoint('d'));
-    order(0, [0, 1, 2], [3]);
-    serve('a');
-    order(1, [1, 2, 3], []);
-    serve('b');
+    changeMembers(0, [0, 1, 2], [3]);
+    sendRequests('a');
+    changeMembers(1, [1, 2, 3], []);
+    sendRequests('b');
     replicas.close();
 
     const { refusal, traces, actions, specSteps } = checkTraces(replicas.paths);
@@ -40,7 +44,7 @@ test('the traces of all servers are legal together where one was replaced', () =
     expect(traces.map(({ host }) => host)).toEqual(['server1', 'server2', 'server3', 'server4']);
     expect(actions['adoptState']).toBeGreaterThan(0);
     expect(specSteps).toBe(30);
-    // Without that of the new server, its place is unknown.
+    // Without the new server's trace, its index is unknown.
     expect(checkTraces(replicas.paths.slice(0, 3)).refusal).toBeDefined();
   });
 });

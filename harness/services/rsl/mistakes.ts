@@ -1,11 +1,10 @@
 /**
- * # Mistakes of the replicated service
+ * # Mutations of the RSL protocol
  *
- * Each breaks one rule of the protocol. Why the rules are needed is said by the invariants that refuse
- * the mistakes, in `refinement/rsl/invariants/`.
+ * Each breaks one rule of the protocol. The invariants that they violate, in `refinement/rsl/invariants/`, explain why
+ * the rules are needed.
  */
 import { never } from '../../simulation/changes.ts';
-import { votesGoToAll, votesGoToLeader } from './manners.ts';
 import { acceptor, learner } from './mistakes/acceptor.ts';
 import { chosen } from './mistakes/chosen.ts';
 import { lacking } from './mistakes/clauses.ts';
@@ -16,18 +15,19 @@ import { proposer } from './mistakes/proposer.ts';
 import { reads } from './mistakes/reads.ts';
 import type { RslChange, RslMistake } from './mistakes/terms.ts';
 import { transfer } from './mistakes/transfer.ts';
+import { votesGoToAll, votesGoToLeader } from './voteRouting.ts';
 
 /** Protocols that differ from ours and are safe. */
-export const SAFE: readonly (readonly [name: string, change: RslChange])[] = [
-  ['does as ours', (protocol) => protocol],
+export const SAFE_VARIANTS: readonly (readonly [name: string, change: RslChange])[] = [
+  ['is unchanged', (protocol) => protocol],
   ['never repeats a promise', never('repeatPromise')],
   ['never forgets a vote', never('truncateLog')],
   ['has all votes sent to all', votesGoToAll],
   ['has votes sent to the leader wherever it may', votesGoToLeader],
-  ['says what is chosen only when it proposes', never('tellChosen')],
+  ['announces chosen operations only in proposals', never('tellChosen')],
 ];
 
-export const MISTAKES: readonly RslMistake[] = [
+export const MUTATIONS: readonly RslMistake[] = [
   ...lacking,
   ...acceptor,
   ...proposer,

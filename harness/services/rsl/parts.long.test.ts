@@ -8,23 +8,23 @@ import { rslProtocolCampaign } from './campaign.ts';
 import { type RslConfig, replicasOf } from './configuration.ts';
 import { forgedMessage } from './forgedMessages.ts';
 import { rslProtocol } from './hosts.ts';
-import { APPLICATIONS, conversationWith, NOTHING_MEANT } from './requests.ts';
+import { APPLICATIONS, clientProtocolFor, MALFORMED_REQUESTS } from './requests.ts';
 
-const SHAPE: RslConfig = { replicas: 3, application: 'counter', clients: 2, parameters: DEFAULT };
+const CONFIG: RslConfig = { replicas: 3, application: 'counter', clients: 2, parameters: DEFAULT };
 
 describe('forged messages', () => {
-  const scenery = { replicas: replicasOf(3), application: counter };
+  const context = { replicas: replicasOf(3), application: counter };
 
-  test('say things of every type', () => {
+  test('cover every message type', () => {
     const random = new Random(1);
-    const types = Array.from({ length: 600 }, () => forgedMessage(scenery, random).type);
+    const types = Array.from({ length: 600 }, () => forgedMessage(context, random).type);
     expect(new Set(types).size).toBe(17);
   });
 
-  test('speak of proposers who are no replicas, and of ballots beyond all others', () => {
+  test('include unknown proposers and huge ballots', () => {
     const random = new Random(3);
-    const told = Array.from({ length: 600 }, () => forgedMessage(scenery, random));
-    const votes = told.filter((msg) => msg.type === '2b' || msg.type === 'accepted');
+    const messages = Array.from({ length: 600 }, () => forgedMessage(context, random));
+    const votes = messages.filter((msg) => msg.type === '2b' || msg.type === 'accepted');
     const ballots = votes.map(({ ballot }) => ballot);
     const operations = votes.map(({ operation }) => operation);
     expect(ballots.some(({ proposer }) => ![0, 1, 2].includes(proposer))).toBe(true);
@@ -33,9 +33,9 @@ describe('forged messages', () => {
     expect(operations.some((operation) => operation >= Number.MAX_SAFE_INTEGER)).toBe(true);
   });
 
-  test('are ignored by every replica, unless they ask for something as a client may', () => {
+  test('are ignored by every replica, except for client requests', () => {
     const random = new Random(2);
-    const world = new ProtocolWorld(rslProtocol(SHAPE));
+    const world = new ProtocolWorld(rslProtocol(CONFIG));
     const seen = new Set<string>();
     for (let count = 0; count < 300; count++) {
       const { msg } = world.lie(random, []);
@@ -48,27 +48,24 @@ describe('forged messages', () => {
   });
 });
 
-test.each(APPLICATIONS)(
-  'clients of %s ask for what it understands, and now and then not',
-  (name) => {
-    const random = new Random(3);
-    const { ask, answered } = conversationWith(name);
-    const asked = Array.from({ length: 300 }, (_, seqno) => ask(seqno, random));
-    const requests = asked.map((msg) => (msg.type === 'request' ? msg.request : ''));
-    const counts = new Map<string, number>();
-    for (const request of requests) counts.set(request, (counts.get(request) ?? 0) + 1);
-    expect(counts.size).toBeGreaterThan(name === 'kv' ? 8 : 1);
-    const nonsense = requests.filter((request) => NOTHING_MEANT.includes(request)).length;
-    expect(nonsense).toBeGreaterThan(0);
-    expect(nonsense).toBeLessThan(30);
-    expect(answered({ type: 'reply', seqno: 7, reply: '' })).toBe(7);
-    expect(answered({ type: 'request', seqno: 7, request: '' })).toBeUndefined();
-  },
-);
+test.each(APPLICATIONS)('clients of %s send valid requests, and a few malformed ones', (name) => {
+  const random = new Random(3);
+  const { ask: nextRequest, answered } = clientProtocolFor(name);
+  const messages = Array.from({ length: 300 }, (_, seqno) => nextRequest(seqno, random));
+  const requests = messages.map((msg) => (msg.type === 'request' ? msg.request : ''));
+  const counts = new Map<string, number>();
+  for (const request of requests) counts.set(request, (counts.get(request) ?? 0) + 1);
+  expect(counts.size).toBeGreaterThan(name === 'kv' ? 8 : 1);
+  const malformed = requests.filter((request) => MALFORMED_REQUESTS.includes(request)).length;
+  expect(malformed).toBeGreaterThan(0);
+  expect(malformed).toBeLessThan(30);
+  expect(answered({ type: 'reply', seqno: 7, reply: '' })).toBe(7);
+  expect(answered({ type: 'request', seqno: 7, request: '' })).toBeUndefined();
+});
 
-describe('what a campaign wants to see', () => {
-  test('comes about, all of it', () => {
-    const missing = new Set(Object.keys(rslProtocol(SHAPE).watch().sometimes()));
+describe('the coverage goals', () => {
+  test('are all reached', () => {
+    const missing = new Set(Object.keys(rslProtocol(CONFIG).watch().sometimes()));
     missing.add('a request that comes again was executed again');
     missing.add('a reply was forgotten to make room');
     missing.add('only the length of a reply was kept to make room');
@@ -105,8 +102,11 @@ describe('what a campaign wants to see', () => {
     ['a request was proposed at once because nothing was under way', { maxBatchBytes: 1 }],
     ['a heartbeat was sent before its time because there was news', COMPATIBLE],
     ['a leader queued a request that was passed on', COMPATIBLE],
-  ])('is not missed where it cannot be: %s', (goal, parameters) => {
-    const shape = { ...SHAPE, parameters: { ...SHAPE.parameters, maxLogLength: 7, ...parameters } };
-    expect(Object.keys(rslProtocol(shape).watch().sometimes())).not.toContain(goal);
+  ])('omit a goal that the configuration cannot reach: %s', (goal, parameters) => {
+    const config = {
+      ...CONFIG,
+      parameters: { ...CONFIG.parameters, maxLogLength: 7, ...parameters },
+    };
+    expect(Object.keys(rslProtocol(config).watch().sometimes())).not.toContain(goal);
   });
 });

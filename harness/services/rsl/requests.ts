@@ -1,4 +1,4 @@
-/** # The clients of a replicated service, and what they ask */
+/** # Simulated clients of a replicated service, and their requests */
 import type { Parameters } from '../../../protocol/rsl/configuration.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Application } from '../../../spec/apps/application.ts';
@@ -16,27 +16,26 @@ import type { RslConfig } from './configuration.ts';
 export const APPLICATIONS = ['counter', 'kv', 'store'] as const;
 export type ApplicationName = (typeof APPLICATIONS)[number];
 
-interface Asked {
+interface ApplicationWorkload {
   readonly application: Application;
-  /** Something that it may be asked; few different things, so that they often meet. */
+  /** Generates a request from a small set, so that requests often conflict. */
   readonly request: (random: Random) => Bytes;
-  /** How many bytes the longest of these has. */
+  /** The length of the longest request, in bytes. */
   readonly longest: number;
-  /** How many bytes its replies have. */
+  /** The range of reply lengths, in bytes. */
   readonly replies: { readonly shortest: number; readonly longest: number };
 }
 
-/** How often a client asks something that means nothing. */
-const NONSENSE = 0.02;
+const MALFORMED_RATE = 0.02;
 
-const CUT_SHORT = encodeRequest({ type: 'set', key: 'x', value: '0' });
+const SAMPLE_SET = encodeRequest({ type: 'set', key: 'x', value: '0' });
 
-/** Nothing at all, requests that end within a length, one with a byte too many, and no UTF-8. */
-export const NOTHING_MEANT: readonly Bytes[] = [
+/** Garbage, requests truncated within a length field, one with a trailing byte, and one with invalid UTF-8. */
+export const MALFORMED_REQUESTS: readonly Bytes[] = [
   '\x00\xff',
-  CUT_SHORT.slice(0, 4),
-  CUT_SHORT.slice(0, 6),
-  CUT_SHORT.slice(0, -3),
+  SAMPLE_SET.slice(0, 4),
+  SAMPLE_SET.slice(0, 6),
+  SAMPLE_SET.slice(0, -3),
   `${encodeRequest({ type: 'get', key: 'x' })}y`,
   encodeRequest({ type: 'get', key: 'x' }).replace('x', '\xff'),
 ];
@@ -46,38 +45,36 @@ export const KEYS = ['x', 'y', ''] as const;
 const VALUES = ['0', '1', '2', ''] as const;
 
 /**
- * Budgets with which a key-value store is often full: the third key has no room, or all keys have,
- * but not all with a value that is not empty.
+ * Budgets that often fill a key-value store: either the third key does not fit, or all keys fit but not all with
+ * non-empty values.
  */
 export const SMALL_BUDGETS = [2, 3].map((keys) => keys * (ENTRY_BYTES + 1) + 1);
 
-/** How many bytes a request has at least. */
-const SHORTEST = Math.min(...NOTHING_MEANT.map(({ length }) => length));
+const MIN_REQUEST_BYTES = Math.min(...MALFORMED_REQUESTS.map(({ length }) => length));
 
-/** Whether every request is a full batch of its own. */
-export const isEachFull = ({ maxBatchSize, maxBatchBytes }: Parameters): boolean =>
-  maxBatchSize === 1 || maxBatchBytes <= SHORTEST;
+export const oneRequestFillsBatch = ({ maxBatchSize, maxBatchBytes }: Parameters): boolean =>
+  maxBatchSize === 1 || maxBatchBytes <= MIN_REQUEST_BYTES;
 
-/** Whether as many requests as a batch may have never have too many bytes. */
-export const isEachShort = (
+/** True if even `maxBatchSize` of the longest requests fit into `maxBatchBytes`. */
+export const neverExceedsBatchBytes = (
   { maxBatchSize, maxBatchBytes }: Parameters,
   application: ApplicationName,
-): boolean => maxBatchSize * ASKED[application].longest <= maxBatchBytes;
+): boolean => maxBatchSize * WORKLOADS[application].longest <= maxBatchBytes;
 
-/** If a key has this value, it is deleted, and another one gets the value or counts on. */
-function transaction(key: string, other: string, value: string, counts: boolean): Bytes {
+/** If `key` has this value, deletes it and either sets or increments `other`. */
+function transaction(key: string, other: string, value: string, increments: boolean): Bytes {
   return storeMessages.encodeRequest({
     type: 'transaction',
     conditions: [{ type: 'is', key, value }],
     operations: [
       { type: 'delete', key },
-      counts ? { type: 'add', key: other, amount: 1n } : { type: 'set', key: other, value },
+      increments ? { type: 'add', key: other, amount: 1n } : { type: 'set', key: other, value },
     ],
     otherwise: [{ type: 'get', key: other }],
   });
 }
 
-/** All entries of a store. */
+/** A request for all entries of a store. */
 export const LIST = storeMessages.encodeRequest({
   type: 'range',
   from: '',
@@ -87,7 +84,7 @@ export const LIST = storeMessages.encodeRequest({
 });
 
 /** A get, a set or a delete, which both stores have. */
-function operation(random: Random): Bytes {
+function randomOperation(random: Random): Bytes {
   const key = random.pick(KEYS);
   const value = random.pick(VALUES);
   switch (random.below(4)) {
@@ -112,9 +109,9 @@ const USER: storeMessages.User = {
 };
 const ADD_USER = storeMessages.encodeManagement({ type: 'addUser', user: USER });
 
-/** A request of version 2. Hosts have no server around them, so clients make the upgrade and the ticks. */
-function laterRequest(random: Random): Bytes {
-  const [key, value, few] = [random.pick(KEYS), random.pick(VALUES), random.below(3)];
+/** Simulated hosts run without a server, so clients also send the upgrade and the ticks. */
+function randomVersion2Request(random: Random): Bytes {
+  const [key, value, revision] = [random.pick(KEYS), random.pick(VALUES), random.below(3)];
   const set = { type: 'set', key, value } as const;
   const operations = [set, { type: 'expire', key, ttl: 1 }] as const;
   const never = { type: 'transaction', conditions: [{ type: 'is', key, value: '-' }] } as const;
@@ -123,11 +120,11 @@ function laterRequest(random: Random): Bytes {
   const requests: readonly storeMessages.StoreRequest[] = [
     ...[expiring, expiring, expiring],
     { type: 'ttl', key },
-    { type: 'changes', prefix: key, since: few },
-    { type: 'batch', watched: [{ type: 'unchanged', key, since: few }], requests: [set] },
+    { type: 'changes', prefix: key, since: revision },
+    { type: 'batch', watched: [{ type: 'unchanged', key, since: revision }], requests: [set] },
     { type: 'batch', watched: [], requests: [set, { type: 'status' }] },
   ];
-  // It is stale until a timer is set, and the first one that counts starts that timer.
+  // A tick is stale until a timer is set. The first valid tick starts that timer.
   const from = random.pick([0, 0, 2]);
   const tick = { type: 'tick', from, to: from + 2, seen: 1 } as const;
   if (random.happens(0.4)) return random.happens(0.6) ? UPGRADE : ADD_USER;
@@ -138,7 +135,7 @@ function laterRequest(random: Random): Bytes {
     : storeMessages.encodeRequest(random.pick(requests));
 }
 
-export const ASKED: Readonly<Record<ApplicationName, Asked>> = {
+export const WORKLOADS: Readonly<Record<ApplicationName, ApplicationWorkload>> = {
   counter: {
     application: counter,
     request: () => INCREMENT,
@@ -147,17 +144,17 @@ export const ASKED: Readonly<Record<ApplicationName, Asked>> = {
   },
   kv: {
     application: keyValue,
-    longest: CUT_SHORT.length,
+    longest: SAMPLE_SET.length,
     replies: { shortest: 4, longest: 9 },
-    request: operation,
+    request: randomOperation,
   },
   store: {
     application: store,
     longest: transaction('x', 'y', '0', true).length,
-    // A list of all keys, if none has counted far. Only a list of many changes is longer.
+    // The longest is a list of all keys with small values. Only a list of many changes exceeds it.
     replies: { shortest: 4, longest: 50 },
     request: (random) => {
-      if (random.happens(0.5)) return laterRequest(random);
+      if (random.happens(0.5)) return randomVersion2Request(random);
       switch (random.below(5)) {
         case 0:
           return LIST;
@@ -167,23 +164,27 @@ export const ASKED: Readonly<Record<ApplicationName, Asked>> = {
           return transaction(key, other, random.pick(VALUES), random.happens(0.5));
         }
         default:
-          return operation(random);
+          return randomOperation(random);
       }
     },
   },
 };
 
-/** The longest request that any application is asked, in bytes. */
-export const LONGEST = Math.max(...Object.values(ASKED).map(({ longest }) => longest));
+/** The longest request of any workload. */
+export const MAX_REQUEST_BYTES = Math.max(
+  ...Object.values(WORKLOADS).map(({ longest }) => longest),
+);
 
 /**
- * What clients say. With `reads`, every second request that changes nothing is sent as a read, and now and then another one
- * by mistake.
+ * How clients build requests and match replies. With `reads`, every second read-only request is flagged as a read, and
+ * occasionally a write is wrongly flagged too.
  */
-export const conversationWith = (name: ApplicationName, reads = false): Conversation<Message> => ({
+export const clientProtocolFor = (name: ApplicationName, reads = false): Conversation<Message> => ({
   ask: (seqno, random) => {
-    const { application, request: draw } = ASKED[name];
-    const request = random.happens(NONSENSE) ? random.pick(NOTHING_MEANT) : draw(random);
+    const { application, request: generate } = WORKLOADS[name];
+    const request = random.happens(MALFORMED_RATE)
+      ? random.pick(MALFORMED_REQUESTS)
+      : generate(random);
     const isRead = application.reads?.(request) ? seqno % 2 === 0 : seqno % 16 === 0;
     return { type: 'request', seqno, request, ...(reads && isRead && { isRead }) };
   },
@@ -191,34 +192,34 @@ export const conversationWith = (name: ApplicationName, reads = false): Conversa
 });
 
 /** Probability that clients know only a quorum. */
-const SECRETIVE = 0.4;
-/** How often all ask at the same moments, and how many milliseconds lie between those. */
-const IN_STEP = 0.5;
-const BEATS = [20, 60, 150] as const;
+const QUORUM_ONLY_RATE = 0.4;
+/** The probability that all clients send simultaneously, and the possible intervals in milliseconds. */
+const LOCKSTEP_RATE = 0.5;
+const LOCKSTEP_PERIODS = [20, 60, 150] as const;
 
 /**
- * The clients of a configuration; `nameOf` names the one at a place, counting from 1. Where they know only a quorum,
- * another replica learns of requests from others, and has nothing to propose when it comes to lead.
- * Where they act at the same moments, much is under way at once, and then nothing.
+ * Creates the clients of a configuration. `nameOf` counts from 1. If clients know only a quorum, the other replicas
+ * learn of requests indirectly, and have nothing to propose when they become leader. Clients in lockstep produce bursts
+ * of load with idle periods between them.
  */
 export function clientsOf(
   { application, parameters, clients }: RslConfig,
-  nameOf: (place: number) => EndPoint,
+  nameOf: (index: number) => EndPoint,
   replicas: readonly EndPoint[],
   random: Random,
 ): readonly RequestClient<Message>[] {
-  const conversation = conversationWith(application, !parameters.compatible);
-  const known = knownOf(replicas, random);
-  const beat = random.happens(IN_STEP) ? random.pick(BEATS) : 1;
+  const clientProtocol = clientProtocolFor(application, !parameters.compatible);
+  const known = pickKnownReplicas(replicas, random);
+  const period = random.happens(LOCKSTEP_RATE) ? random.pick(LOCKSTEP_PERIODS) : 1;
   return Array.from(
     { length: clients },
-    (_, place) => new RequestClient(nameOf(place + 1), known, conversation, random, beat),
+    (_, index) => new RequestClient(nameOf(index + 1), known, clientProtocol, random, period),
   );
 }
 
-/** The replicas that clients know: all, or as many as can suspect the leader. */
-function knownOf(replicas: readonly EndPoint[], random: Random): readonly EndPoint[] {
-  if (!random.happens(SECRETIVE)) return replicas;
+/** Returns all replicas, or a random quorum, which is just enough to suspect the leader. */
+function pickKnownReplicas(replicas: readonly EndPoint[], random: Random): readonly EndPoint[] {
+  if (!random.happens(QUORUM_ONLY_RATE)) return replicas;
   const known = [...replicas];
   const quorum = Math.floor(replicas.length / 2) + 1;
   while (known.length > quorum) known.splice(random.below(known.length), 1);

@@ -15,70 +15,75 @@ import type { Change } from '../../simulation/changes.ts';
 import { expectShrinks, firstRefused, testSimulation } from '../../testing/simulationSuite.ts';
 import { rslProtocolCampaign } from './campaign.ts';
 import type { RslConfig } from './configuration.ts';
-import { MISTAKES } from './mistakes.ts';
+import { MUTATIONS } from './mistakes.ts';
 
 const RSL = anyService(rslProtocolCampaign);
-const NOTHING: Schedule = { events: [] };
+const EMPTY_SCHEDULE: Schedule = { events: [] };
 
-const isPromised = ({ parameters }: RslConfig): boolean =>
+const checksLiveness = ({ parameters }: RslConfig): boolean =>
   parameters.maxInteger === Number.MAX_SAFE_INTEGER;
 
-const changed = (config: RslConfig, change: Change<Replica, Message>) =>
+const mutatedBehaviours = (config: RslConfig, change: Change<Replica, Message>) =>
   RSL.behaviours(config).changed?.(change as never);
 
-/** Campaigns on a replicated service with another protocol. */
+/** The RSL campaign with a mutated protocol. */
 const rslWith = (change: Change<Replica, Message>): AnyCampaignService =>
   anyService({
     ...rslProtocolCampaign,
-    behaviours: (config) => changed(config, change) as Behaviours,
+    behaviours: (config) => mutatedBehaviours(config, change) as Behaviours,
   });
 
-const shapesOf = (
+const sampleTestCases = (
   options: Parameters<typeof rslProtocolCampaign.shapes>[0],
   seed: number,
   runs: number,
 ) => fc.sample(rslProtocolCampaign.shapes(options), { seed, numRuns: runs });
 
-const run = ({ config, plan }: TestCase<RslConfig>, keep = {}): BehaviourOutcome =>
-  RSL.behaviours(config).run(plan, keep);
+const run = ({ config, plan }: TestCase<RslConfig>, runOptions = {}): BehaviourOutcome =>
+  RSL.behaviours(config).run(plan, runOptions);
 
-const never = (events: readonly ScheduledEvent[], kind: string): boolean =>
+const hasNoEvent = (events: readonly ScheduledEvent[], kind: string): boolean =>
   !events.some((event) => kind in event);
 
-describe('the protocol of a replicated service, simulated', () => {
-  testSimulation(rslProtocolCampaign, { runs: 6, steps: 300, promised: 10, isPromised });
+describe('the simulated RSL protocol', () => {
+  testSimulation(rslProtocolCampaign, {
+    runs: 6,
+    steps: 300,
+    promised: 10,
+    isPromised: checksLiveness,
+  });
 
-  test('lets clients speak in events that can be left out', () => {
-    const [shape] = shapesOf({ steps: 300, hosts: 3 }, 3, 1);
-    if (shape === undefined) throw new Error('no shape');
-    const { schedule = NOTHING } = run(shape, { schedule: true });
-    const said = schedule.events.filter((event) => 'from' in event);
-    expect(said.some((event) => event.from.startsWith('client'))).toBe(true);
-    const silent = schedule.events.filter((event) => !('from' in event));
-    const { seen, refusal } = RSL.behaviours(shape.config).replay({ events: silent });
+  test('records client requests as events that can be removed from a schedule', () => {
+    const [testCase] = sampleTestCases({ steps: 300, hosts: 3 }, 3, 1);
+    if (testCase === undefined) throw new Error('no test case');
+    const { schedule = EMPTY_SCHEDULE } = run(testCase, { schedule: true });
+    const clientEvents = schedule.events.filter((event) => 'from' in event);
+    expect(clientEvents.some((event) => event.from.startsWith('client'))).toBe(true);
+    const hostEvents = schedule.events.filter((event) => !('from' in event));
+    const { seen, refusal } = RSL.behaviours(testCase.config).replay({ events: hostEvents });
     expect(refusal).toBeUndefined();
     expect(seen.actions).toMatchObject({ receiveRequest: 0, execute: 0 });
   });
 
-  test('stops replicas and starts them again where they are durable, and nowhere else', () => {
+  test('restarts replicas only if they are durable', () => {
     const faults = { restart: 0.5 };
     const restarts = [true, false].map((durable) => {
-      const [shape] = shapesOf({ settings: { durable }, steps: 300 }, 5, 1);
-      if (shape === undefined) throw new Error('no shape');
-      const plan = { ...shape.plan, steps: 300, faults: { ...shape.plan.faults, ...faults } };
-      const found = run({ ...shape, plan }, { schedule: true, story: true });
-      expect(found.refusal).toBeUndefined();
-      expect(found.story.some(({ action }) => action === 'restart')).toBe(durable);
-      expect(never(found.schedule?.events ?? [], 'restart')).toBe(!durable);
-      return found.faults['a host was started again'];
+      const [testCase] = sampleTestCases({ settings: { durable }, steps: 300 }, 5, 1);
+      if (testCase === undefined) throw new Error('no test case');
+      const plan = { ...testCase.plan, steps: 300, faults: { ...testCase.plan.faults, ...faults } };
+      const outcome = run({ ...testCase, plan }, { schedule: true, story: true });
+      expect(outcome.refusal).toBeUndefined();
+      expect(outcome.story.some(({ action }) => action === 'restart')).toBe(durable);
+      expect(hasNoEvent(outcome.schedule?.events ?? [], 'restart')).toBe(!durable);
+      return outcome.faults['a host was started again'];
     });
     expect(restarts[0]).toBeGreaterThan(3);
     expect(restarts[1]).toBe(0);
   });
 });
 
-describe('a wrong protocol of a replicated service', () => {
-  test('that is busy for ever at one instant is not live', () => {
+describe('a mutated RSL protocol', () => {
+  test('violates liveness if it loops without time passing', () => {
     const busy = rslWith((protocol) => ({
       ...protocol,
       actions: protocol.actions.map((action) =>
@@ -92,7 +97,7 @@ describe('a wrong protocol of a replicated service', () => {
     expect(failure?.refusal.message).toContain('a host always has something to do');
   });
 
-  test('that never executes anything is not live, which takes no chaos to see', () => {
+  test('violates liveness even without faults if it never executes', () => {
     const idle = rslWith((protocol) => ({
       ...protocol,
       actions: protocol.actions.filter(({ name }) => name !== 'execute'),
@@ -104,27 +109,27 @@ describe('a wrong protocol of a replicated service', () => {
     });
     expect(failure?.refusal.boundary).toBe('liveness');
     expect(failure?.schedule?.events).toEqual([]);
-    const again = idle.behaviours(failure?.config).replay(failure?.schedule ?? NOTHING);
-    expect(again.refusal?.message).toBe(failure?.refusal.message);
+    const replayed = idle.behaviours(failure?.config).replay(failure?.schedule ?? EMPTY_SCHEDULE);
+    expect(replayed.refusal?.message).toBe(failure?.refusal.message);
   });
 
-  const mistakes = [
+  const names = [
     'says that it has voted for nothing',
     'restart: an acceptor forgets its promise',
     'keeps no votes',
   ];
 
-  test.each(mutationsNamed(MISTAKES, mistakes))(
-    'that $name is refused, and cut down to what breaks the same law',
+  test.each(mutationsNamed(MUTATIONS, names))(
+    'is killed, and shrinks to a violation of the same invariant: $name',
     ({ change }) => {
       const options = { hosts: 3, settings: { durable: true } };
-      const wrong = firstRefused(
+      const failure = firstRefused(
         rslProtocolCampaign,
         options,
-        (config) => changed(config, change),
+        (config) => mutatedBehaviours(config, change),
         5,
       );
-      expectShrinks(wrong, 70);
+      expectShrinks(failure, 70);
     },
   );
 });

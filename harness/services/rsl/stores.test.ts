@@ -7,15 +7,15 @@ import { replicaStores } from './stores.ts';
 const HOSTS = ['a', 'b', 'c'];
 const { compare, describe: contentsOf } = replicaStores(CounterService);
 
-/** Replicas of which each has been through this before it was stopped. */
-const problemsOf = (...lives: readonly ((replica: Replica) => void)[]): readonly string[] =>
+/** Compares the stores of replicas, each prepared by one of the functions. */
+const problemsOf = (...setups: readonly ((replica: Replica) => void)[]): readonly string[] =>
   compare(
-    lives.map((live, index) => ({
+    setups.map((setUp, index) => ({
       name: `server${index + 1}`,
       endPoint: HOSTS[index] ?? '',
       hosts: HOSTS,
       parameters: { window: DEFAULT.maxLogLength },
-      recover: (host) => live(host as Replica),
+      recover: (host) => setUp(host as Replica),
     })),
   );
 
@@ -26,42 +26,42 @@ const vote = (ballot: number, value: number) => (replica: Replica) =>
   } as never);
 
 const execute = (count: number, operations: number) => (replica: Replica) => {
-  for (let time = 0; time < count; time++) replica.executor.app.handleRequest(new Uint8Array(8));
+  for (let done = 0; done < count; done++) replica.executor.app.handleRequest(new Uint8Array(8));
   replica.executor.operationsComplete = operations;
 };
 
-describe('the data of replicas', () => {
-  test('is sound where values were chosen once, and equal operations led to equal states', () => {
+describe('replicaStores', () => {
+  test('accepts consistent votes and states', () => {
     expect(problemsOf(vote(1, 5), vote(1, 5), vote(2, 5))).toEqual([]);
     expect(problemsOf(vote(1, 5), vote(2, 6), vote(2, 6))).toEqual([]);
     expect(problemsOf(execute(3, 3), execute(3, 3), execute(2, 2))).toEqual([]);
   });
 
-  test('is refused where a ballot has two values', () => {
+  test('reports a ballot with two values', () => {
     expect(problemsOf(vote(1, 5), vote(1, 6))).toEqual([
       'server1 and server2 voted for different values of operation 7 in ballot 1.0',
     ]);
   });
 
-  test('is refused where a later ballot has another value than the one that was chosen', () => {
+  test('reports a later ballot that contradicts a chosen value', () => {
     expect(problemsOf(vote(1, 5), vote(1, 5), vote(2, 6))).toEqual([
       'a value was chosen for operation 7, and server3 has another',
     ]);
   });
 
-  test('is refused where equal operations led to different states', () => {
+  test('reports different states after the same operations', () => {
     expect(problemsOf(execute(3, 3), execute(2, 2), execute(4, 3))).toEqual([
       'server1 and server3 differ in their state after operation 3',
     ]);
   });
 
-  test('tells how far a replica is, and what it has promised', () => {
+  test('describes the progress and the promise of a replica', () => {
     const store = { name: 'server1', endPoint: 'a', hosts: HOSTS, parameters: { window: 256 } };
-    const live = (host: unknown): void => {
+    const setUp = (host: unknown): void => {
       execute(3, 3)(host as Replica);
       vote(2, 5)(host as Replica);
     };
-    expect(contentsOf({ ...store, recover: live })).toEqual({
+    expect(contentsOf({ ...store, recover: setUp })).toEqual({
       'operations executed': 3,
       'clients remembered': 0,
       'votes since': 1,

@@ -1,4 +1,4 @@
-/** # The replicated service, as the harness knows it. */
+/** # Registers the replicated service with the harness */
 import { anyService } from '../../search/campaign/services.ts';
 import type { System } from '../../system/system.ts';
 import { rslHostCampaign, rslProtocolCampaign } from './campaign.ts';

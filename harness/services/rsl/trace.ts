@@ -1,8 +1,7 @@
 /**
- * # What servers of a replicated service record
+ * # The trace format of RSL servers
  *
- * Of replicas of the counter and the key-value stores, and of any other service whose class and
- * application are given.
+ * Covers the counter, the key-value stores, and any other service with a known class and application.
  */
 import { z } from 'zod';
 import { CounterService } from '../../../impl/apps/counter.ts';
@@ -69,8 +68,8 @@ const state = z
     configurations: z.array(count).readonly().optional(),
   })
   .transform(
-    ({ batchDeadline, checkpoint, configurations, ...others }): ReplicaSummary => ({
-      ...others,
+    ({ batchDeadline, checkpoint, configurations, ...rest }): ReplicaSummary => ({
+      ...rest,
       ...(configurations !== undefined && { configurations }),
       ...(batchDeadline !== undefined && { batchDeadline }),
       ...(checkpoint !== undefined && { checkpoint }),
@@ -81,21 +80,25 @@ const state = z
 export const replicaTrace = (replicated: Replicated): TracedService =>
   tracedService(
     { state, parameters: rslServiceParameters },
-    (replicas, { maxStateBytes, ...given }: ServiceParameters, members) => {
+    (replicas, { maxStateBytes, ...parameters }: ServiceParameters, members) => {
       const limited = limitedTo(maxStateBytes, replicated);
       const newcomers = replicas.slice(members?.founders ?? replicas.length);
-      const refinement = ofAnyRelease(
-        summaryRefinement(limited, replicas, given, members),
+      const refinement = allowEarlierReleases(
+        summaryRefinement(limited, replicas, parameters, members),
         newcomers,
       );
-      return members === undefined ? refinement : amongAll(replicas.length, refinement);
+      return members === undefined
+        ? refinement
+        : withPaddedCheckpoints(replicas.length, refinement);
     },
     'name',
     ({ executed }) => `${executed.length} executed`,
   );
 
-/** Where servers do not know yet how many others will join, and so record fewer checkpoints. */
-const amongAll = <Refined extends Pick<ReturnType<typeof summaryRefinement>, 'compare'>>(
+/** Pads the recorded checkpoints with zeros, because a server records none for replicas that have yet to join. */
+const withPaddedCheckpoints = <
+  Refined extends Pick<ReturnType<typeof summaryRefinement>, 'compare'>,
+>(
   count: number,
   refinement: Refined,
 ): Refined => ({
@@ -103,12 +106,12 @@ const amongAll = <Refined extends Pick<ReturnType<typeof summaryRefinement>, 'co
   compare: (summary, r) => {
     const { checkpoints } = summary;
     if (checkpoints.length >= count) return refinement.compare(summary, r);
-    const all = Array.from({ length: count }, (_, place) => checkpoints[place] ?? 0);
-    return refinement.compare({ ...summary, checkpoints: all }, r);
+    const padded = Array.from({ length: count }, (_, index) => checkpoints[index] ?? 0);
+    return refinement.compare({ ...summary, checkpoints: padded }, r);
   },
 });
 
-/** By the types of the services. */
+/** The trace checkers, by service type. */
 export const REPLICA_TRACES: Readonly<Record<string, TracedService>> = {
   [serviceTypeOf(CounterService)]: replicaTrace({
     service: CounterService,
@@ -126,33 +129,35 @@ export const REPLICA_TRACES: Readonly<Record<string, TracedService>> = {
 
 type Refinement = ReturnType<typeof summaryRefinement>;
 
-/** The replica that requests are passed on to. */
-interface PassedTo {
+/** The replicas to which requests are forwarded. */
+interface ForwardingChoice {
   readonly to: readonly EndPoint[];
 }
 
 const END_OF_EPOCH: ReadonlySet<string> = new Set([startEpoch.name, suspect.name]);
 
 /**
- * The same refinement, for replicas of any release. At the end of an epoch earlier ones pass requests
- * that wait on to the leader only, or to no replica, and they may ignore one that is passed on to them.
- * The network may lose such a message, so that does no harm. So in a trace a replica chooses to which
- * others it passes requests on, and whether it takes them.
+ * Relaxes the refinement to accept replicas of any release. At the end of an epoch, earlier releases forward pending
+ * requests only to the leader, or not at all, and they may ignore a forwarded request. This is harmless, because the
+ * network may lose such a message too. So in a trace, a replica may choose where it forwards requests, and whether it
+ * accepts them.
  *
- * Acceptors of the protocol know all replicas from the start. A server learns of `newcomers` from its log, so one that
- * lags ignores their `1a` and `2a`, which is as harmless.
+ * The protocol's acceptors know all replicas from the start. A server learns of `newcomers` from its log, so a lagging
+ * server ignores their `1a` and `2a`. That is equally harmless.
  */
-export const ofAnyRelease = (
+export const allowEarlierReleases = (
   refinement: Refinement,
   newcomers: readonly EndPoint[] = [],
 ): Refinement => ({
   ...refinement,
   protocol: withChoices(refinement.protocol, newcomers),
   choiceOf: (step) =>
-    END_OF_EPOCH.has(step.action) ? passedTo(step) : refinement.choiceOf?.(step),
+    END_OF_EPOCH.has(step.action) ? forwardingChoiceOf(step) : refinement.choiceOf?.(step),
 });
 
-const passedTo = ({ sends }: Pick<OpenStep<unknown, Replica, Message>, 'sends'>): PassedTo => ({
+const forwardingChoiceOf = ({
+  sends,
+}: Pick<OpenStep<unknown, Replica, Message>, 'sends'>): ForwardingChoice => ({
   to: [...new Set(sends.map(({ dst }) => dst))],
 });
 
@@ -163,7 +168,9 @@ const withChoices = (
   ...protocol,
   actions: protocol.actions.map((action) => {
     if (action === ignore) return mayIgnore(newcomers);
-    return action.takes === 'nothing' && END_OF_EPOCH.has(action.name) ? choosing(action) : action;
+    return action.takes === 'nothing' && END_OF_EPOCH.has(action.name)
+      ? withForwardingChoice(action)
+      : action;
   }),
 });
 
@@ -182,11 +189,13 @@ const mayIgnore = (newcomers: readonly EndPoint[]): typeof ignore => ({
   },
 });
 
-const choosing = (action: LocalAction<Replica, Message>): LocalAction<Replica, Message> => ({
+const withForwardingChoice = (
+  action: LocalAction<Replica, Message>,
+): LocalAction<Replica, Message> => ({
   ...action,
-  choices: () => [{ to: [] } satisfies PassedTo],
+  choices: () => [{ to: [] } satisfies ForwardingChoice],
   step: (r, input) => {
-    const { to } = input.choice as PassedTo;
+    const { to } = input.choice as ForwardingChoice;
     return { state: action.step(r, input).state, sends: passOn(r, to) };
   },
 });

@@ -19,7 +19,7 @@ import {
 import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
 import { variantOf } from '../../../search/explorer/variant.ts';
 import { withMistakes } from '../../../search/explorer/withMistakes.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import { objectionsTo, replicasOf, type Size, showSize } from './instance.ts';
 import {
   type RslModel,
@@ -188,7 +188,7 @@ const right: SystemExploration = {
   },
 };
 
-export const exploration = withMistakes(right, MISTAKES, instancesFor);
+export const exploration = withMistakes(right, MUTATIONS, instancesFor);
 
 export interface RslInstanceOptions {
   readonly symmetry?: boolean;

@@ -22,7 +22,7 @@ import type { PossibleStep } from '../../../search/explorer/hostSteps.ts';
 import { SystemModel } from '../../../search/explorer/systemModel.ts';
 import type { SystemState } from '../../../search/explorer/systemState.ts';
 import type { Transition } from '../../../search/explorer/transition.ts';
-import { votesGoToAll, votesGoToLeader } from '../manners.ts';
+import { votesGoToAll, votesGoToLeader } from '../voteRouting.ts';
 import {
   isWithin,
   lastBallotOf,

@@ -7,7 +7,7 @@ import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { withoutInvariants } from '../../../search/explorer/variant.ts';
 import type { Change } from '../../../simulation/changes.ts';
 import { begins, lowestOf, proposes, votesToldTo } from '../mistakes/proposer.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import { SHOWN } from './exploration.ts';
 import type { Size } from './instance.ts';
 import { type RslRefinement, refinementOf, rslModel } from './model.ts';
@@ -44,7 +44,7 @@ const inProtocol =
 describe.each(SHOWN)(
   'in the part "%s" a mistake is refused by the invariants',
   (part, size_, names) => {
-    test.each(mutationsNamed(MISTAKES, names))('$name', ({ change }) => {
+    test.each(mutationsNamed(MUTATIONS, names))('$name', ({ change }) => {
       const found = hunt(part, size_, inProtocol(change));
       expect(found.path).toBeDefined();
       expect(found.story.length).toBeLessThanOrEqual(20);
@@ -79,7 +79,7 @@ describe('a protocol with a mistake decides twice, as the specification alone ca
     'keeps no votes',
   ];
 
-  test.each(mutationsNamed(MISTAKES, names))('if it $name', ({ change }) => {
+  test.each(mutationsNamed(MUTATIONS, names))('if it $name', ({ change }) => {
     const found = hunt('agreement', size(3, 1, 2), (right) =>
       withoutInvariants(inProtocol(change)(right)),
     );

@@ -5,7 +5,7 @@ import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { mutationsNamed } from '../../../search/campaign/mutation.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import type { Symmetry } from '../../../search/explorer/symmetry.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import type { RslBeginning } from './initialStates.ts';
 import type { Size } from './instance.ts';
 import {
@@ -117,7 +117,7 @@ describe('replicas that are alike', () => {
     'counts a vote for each replica',
   ];
 
-  test.each(mutationsNamed(MISTAKES, names))(
+  test.each(mutationsNamed(MUTATIONS, names))(
     'a protocol that $name is refused as early with them as without',
     ({ change }) => {
       const part = named('agreement');

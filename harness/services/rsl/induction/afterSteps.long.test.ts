@@ -11,7 +11,7 @@ import type { View } from '../../../search/induction/laws.ts';
 import { newPackets } from '../../../search/induction/systemState.ts';
 import { walk } from '../../../search/induction/walk.ts';
 import { Random } from '../../../simulation/random.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import type { RslRefinement } from './model.ts';
 import { rslModel, SMALL_CONFIGS, type SmallConfig } from './model.ts';
 
@@ -53,7 +53,7 @@ function firstOf<T>(items: Iterable<T>, check: (item: T) => Verdict): Verdict {
 
 test('what a step breaks is found where it is looked for after a step, and nothing else is', () => {
   const seen = { sound: 0, broken: 0 };
-  const mistakes = MISTAKES.filter(({ name }) =>
+  const mistakes = MUTATIONS.filter(({ name }) =>
     /^(promises|votes|keeps|proposes|adopts|counts|restart:|executes) /.test(name),
   );
   // States are drawn with the right protocol: it takes long to learn what those of another can be.

@@ -11,7 +11,7 @@ import { search } from '../../../search/induction/search.ts';
 import { shrink } from '../../../search/induction/shrink.ts';
 import { supportingInvariants } from '../../../search/induction/supportingInvariants.ts';
 import { breaksInvariant } from '../../../testing/drawnStates.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import { CHANGING, type RslModel, rslModel, SMALL_CONFIGS } from './model.ts';
 
 const MODELS = SMALL_CONFIGS.map((config) => rslModel(config));
@@ -136,7 +136,7 @@ const SHOWN_SOON = [
 describe('from a state that is drawn, a wrong service breaks an invariant: it', () => {
   const isBroken = breaksInvariant(MODELS, 400);
 
-  test.each(mutationsNamed(MISTAKES, SHOWN_SOON))('$name', ({ change }) => {
+  test.each(mutationsNamed(MUTATIONS, SHOWN_SOON))('$name', ({ change }) => {
     expect(isBroken(change)).toBe(true);
   });
 });

@@ -4,7 +4,7 @@ import type { Operation } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
 import { asIf, hears, never, sends } from '../../../simulation/changes.ts';
-import { PROPOSE, votesAlwaysGoToLeader } from '../manners.ts';
+import { PROPOSE, votesAlwaysGoToLeader } from '../voteRouting.ts';
 import { RESTLESS_MEMBERS } from './membership.ts';
 import { by, type RslChange, STUCK, within, withParameters, wrong } from './terms.ts';
 

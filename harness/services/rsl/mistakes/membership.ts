@@ -8,7 +8,7 @@ import type { Configuration } from '../../../../protocol/rsl/membership.ts';
 import { havePromised } from '../../../../protocol/rsl/proposer.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { allows, asIf, both, keeps, lacks, leaves, never } from '../../../simulation/changes.ts';
-import { PROPOSE } from '../manners.ts';
+import { PROPOSE } from '../voteRouting.ts';
 import { by, type RslChange, wrong } from './terms.ts';
 
 const JOINING = { compatible: false, settings: { members: true } };

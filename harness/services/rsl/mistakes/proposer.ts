@@ -16,8 +16,8 @@ import {
   sends,
   takenAsIf,
 } from '../../../simulation/changes.ts';
-import { isBeforeVoted } from '../goals.ts';
-import { PROPOSE } from '../manners.ts';
+import { hasLaterVote } from '../goals.ts';
+import { PROPOSE } from '../voteRouting.ts';
 import {
   by,
   RESTLESS,
@@ -180,7 +180,7 @@ const proposing = [
     {
       'never fills a gap': both(
         never('fillGap'),
-        allows('proposeBatch', (r, _, rightly) => rightly && !isBeforeVoted(r)),
+        allows('proposeBatch', (r, _, rightly) => rightly && !hasLaterVote(r)),
       ),
     },
   ),

@@ -6,7 +6,7 @@
  */
 import { followed } from '../../../testing/mutants/bothLevels.ts';
 import { patch, type ServiceMutant } from '../../../testing/mutants/mutant.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import { ELECTION, PROPOSER as RUNNING } from './impl/terms.ts';
 
 const MEMBERSHIP = 'protocol/rsl/membership.ts';
@@ -145,7 +145,7 @@ const ONLY_THE_LEADER = [
 ];
 
 /** Mistakes of the protocol that running replicas follow. */
-export const bothLevels = followed(MISTAKES, {
+export const bothLevels = followed(MUTATIONS, {
   'a new leader begins where it has executed': begins('r.executor.operationsComplete'),
   'a new leader that is behind begins where it has executed': begins(
     'Math.min(logTruncationPoint, r.executor.operationsComplete)',

@@ -7,9 +7,9 @@ import { application } from '../../../spec/apps/application.ts';
 import { checkTracesOf } from '../../evidence/trace/checkTraces.ts';
 import { endPoint, RecordedReplicas } from '../../testing/recordedHosts.ts';
 import { withDirectory } from '../../testing/traces.ts';
-import { ownService } from './ownService.ts';
+import { userService } from './userService.ts';
 
-/** Gives back everything it was ever sent. */
+/** Replies with all requests so far, concatenated. */
 class Diary implements Service {
   static readonly serviceName = 'Diary';
   #text = '';
@@ -42,7 +42,7 @@ const forgetful = application<string>({
   deserialize: (bytes) => bytes,
 });
 
-test('traces are held against the class itself, or the application that it is meant to be', () => {
+test('traces are checked against the given application, or else the class itself', () => {
   withDirectory((directory) => {
     const replicas = new RecordedReplicas(directory, Diary, DEFAULT);
     for (let seqno = 1; seqno <= 5; seqno++) {
@@ -50,21 +50,26 @@ test('traces are held against the class itself, or the application that it is me
       replicas.pass(40);
     }
     replicas.close();
-    const check = (system = ownService(Diary)) =>
+    const check = (system = userService(Diary)) =>
       checkTracesOf(system.traces ?? {}, replicas.paths);
     expect(check()).toMatchObject({ refusal: undefined, specSteps: 5 });
-    expect(check(ownService(Diary, forgetful)).refusal).toBeDefined();
+    expect(check(userService(Diary, forgetful)).refusal).toBeDefined();
   });
 });
 
-/** What two clients were answered who wrote at the same time, and then a third. */
-const outcome = (...replies: readonly string[]): string => {
-  const model = ownService(Diary).histories?.['Diary']?.();
+/** Checks a history of two concurrent calls followed by a third, with these replies. */
+const verdictFor = (...replies: readonly string[]): string => {
+  const model = userService(Diary).histories?.['Diary']?.();
   if (model === undefined) throw new Error('no histories');
   const history = new History(model);
-  for (const [at, reply] of replies.entries()) {
-    const invoked = at < 2 ? 0 : 20;
-    const call = { client: `${at}`, invoked, completed: invoked + 10, request: 'abc'[at] ?? '' };
+  for (const [index, reply] of replies.entries()) {
+    const invoked = index < 2 ? 0 : 20;
+    const call = {
+      client: `${index}`,
+      invoked,
+      completed: invoked + 10,
+      request: 'abc'[index] ?? '',
+    };
     history.add({ ...call, reply });
   }
   return history.check({}).verdict;
@@ -76,5 +81,5 @@ test.each([
   ['refused', ['a', 'b', 'abc']],
   ['refused', ['a', 'ab', 'bac']],
 ])('a history of its clients is %s: %j', (verdict, replies) => {
-  expect(outcome(...replies)).toBe(verdict);
+  expect(verdictFor(...replies)).toBe(verdict);
 });

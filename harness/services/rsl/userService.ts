@@ -1,10 +1,9 @@
 /**
- * # A replicated service of a user's own, as the harness knows it
+ * # Registers a user's replicated service with the harness
  *
- * What `defineServer` is given: its servers' traces can be checked, and histories of its clients.
- * The class is held against the application that it is meant to be. Where its module exports none,
- * the class is that application itself, run on its state at rest: replicas must still do what one
- * machine would.
+ * Enables trace and history checking for a service class passed to `defineServer`. The class is checked against the
+ * application that specifies it. If its module exports no application, the class serves as its own specification, run
+ * on its serialised state. The replicas must then still behave like a single machine.
  */
 import type { ServiceClass } from '../../../impl/apps/service.ts';
 import { RslClient } from '../../../impl/rsl/client/client.ts';
@@ -21,51 +20,51 @@ import type { AskedByClients, System } from '../../system/system.ts';
 import { replicaStores } from './stores.ts';
 import { replicaTrace } from './trace.ts';
 
-export function ownService(
+export function userService(
   service: ServiceClass,
-  meant = asApplication(service),
+  spec = asApplication(service),
   request?: AskedByClients,
 ): System {
   const name = service.serviceName;
   const serviceType = serviceTypeOf(service);
-  const histories = (): CallModel => callsOf(meant);
+  const histories = (): CallModel => callModelOf(spec);
   return {
     name,
     about: 'a replicated service',
     campaigns: [],
-    clients: request && clientsThat(request),
-    traces: { [serviceType]: replicaTrace({ service, application: meant }) },
+    clients: request && clientsFor(request),
+    traces: { [serviceType]: replicaTrace({ service, application: spec }) },
     histories: { [name]: histories, [serviceType]: histories },
     stores: { [serviceType]: replicaStores(service) },
   };
 }
 
-const clientsThat = (request: AskedByClients): ServedClients => ({
+const clientsFor = (request: AskedByClients): ServedClients => ({
   count: 4,
   request: (id, random) => request({ id, choose: (options) => random.pick(options) }),
   async connect(service) {
     const client = await RslClient.connect(service, { timeout: Number.POSITIVE_INFINITY });
-    return { ask: (asked) => client.submit(asked), close: () => client.close() };
+    return { ask: (bytes) => client.submit(bytes), close: () => client.close() };
   },
 });
 
-const inMessage = (bytes: Bytes): AnyMessage => ({ type: 'bytes', bytes });
+const toMessage = (bytes: Bytes): AnyMessage => ({ type: 'bytes', bytes });
 
-const callsOf = (meant: Application): CallModel =>
+const callModelOf = (spec: Application): CallModel =>
   machineCalls(
-    meant.name,
+    spec.name,
     {
       machine: {
-        initial: meant.initial,
+        initial: spec.initial,
         handle(before, request) {
-          const { state, reply } = meant.handle(before, String(request['bytes']));
-          return { state, reply: inMessage(reply) };
+          const { state, reply } = spec.handle(before, String(request['bytes']));
+          return { state, reply: toMessage(reply) };
         },
       },
       answers: () => true,
     },
-    inMessage,
-    (message, meaning) => message && decoded(meant, meaning, String(message['bytes'])),
+    toMessage,
+    (message, kind) => message && decoded(spec, kind, String(message['bytes'])),
   );
 
 const asApplication = (service: ServiceClass): Application =>
@@ -73,9 +72,9 @@ const asApplication = (service: ServiceClass): Application =>
     name: service.serviceName,
     initial: toBytes(service.initialize().serialize()),
     handle(state, request) {
-      const running = service.deserialize(ofBytes(state));
-      const reply = toBytes(running.handleRequest(ofBytes(request)));
-      return { state: toBytes(running.serialize()), reply };
+      const instance = service.deserialize(ofBytes(state));
+      const reply = toBytes(instance.handleRequest(ofBytes(request)));
+      return { state: toBytes(instance.serialize()), reply };
     },
     serialize: (state) => state,
     deserialize(bytes) {

@@ -1,0 +1,40 @@
+/** # Protocol variants that fix where votes are sent: to all replicas, or only to the leader */
+import type { LocalAction } from '../../../protocol/framework/action.ts';
+import type { Message } from '../../../protocol/rsl/messages.ts';
+import type { Manner } from '../../../protocol/rsl/proposal.ts';
+import type { Replica } from '../../../protocol/rsl/replica.ts';
+import { both, never } from '../../simulation/changes.ts';
+import type { RslChange } from './mistakes/terms.ts';
+
+/** The actions that request votes. */
+export const PROPOSE = 'proposeVoted proposeBatch fillGap';
+
+type Choices = NonNullable<LocalAction<Replica, Message, Manner>['choices']>;
+
+/** Changes the routings that a leader can choose from when it proposes. */
+const withRoutingChoices =
+  (change: (routings: readonly Manner[]) => readonly Manner[]): RslChange =>
+  (protocol) => ({
+    ...protocol,
+    actions: protocol.actions.map((action) => {
+      if (!PROPOSE.split(' ').includes(action.name)) return action;
+      const { choices, ...proposal } = action as LocalAction<Replica, Message, Manner>;
+      const changed: Choices = (r, now) => change([...(choices?.(r, now) ?? [])]);
+      return { ...proposal, choices: changed } as typeof action;
+    }),
+  });
+
+/** Leaders choose this destination whenever the protocol allows it. */
+const preferVotesTo = (votesTo: Manner['votesTo']): RslChange =>
+  withRoutingChoices((routings) => {
+    const preferred = routings.filter((routing) => routing.votesTo === votesTo);
+    return preferred.length > 0 ? preferred : routings;
+  });
+
+/** Every replica counts the votes, so the leader need not announce chosen operations. */
+export const votesGoToAll: RslChange = both(preferVotesTo('all'), never('tellChosen'));
+
+export const votesGoToLeader: RslChange = preferVotesTo('leader');
+
+/** Sends votes only to the leader, even where the protocol forbids it. */
+export const votesAlwaysGoToLeader: RslChange = withRoutingChoices(() => [{ votesTo: 'leader' }]);
