@@ -35,7 +35,11 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
   if (written === undefined) return replayModel(path, content, options);
   const system = options.system ?? systemOf(path, written);
   const service = campaignOf(await loadSystem(system), written);
-  const { failure, isRepeated, note } = reproduceInCurrentWorld(service, written, options.full);
+  const {
+    failure,
+    isReproduced: isRepeated,
+    note,
+  } = reproduceInCurrentWorld(service, written, options.full);
   const why = options.report !== undefined || options.export !== undefined;
   const { text, refusal, story, record } = explainFailure(service, failure, options.full, why);
   if (!isRepeated && refusal === undefined) {

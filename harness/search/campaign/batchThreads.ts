@@ -134,7 +134,7 @@ export class BatchThreads implements BatchRunner {
     let interruptedAt: number | undefined;
     const timer = setInterval(() => {
       // Starting a thread and loading the system may be slow, but is not a hang.
-      const isLoading = counts.looks === 0;
+      const isLoading = counts.polls === 0;
       if (interrupt?.aborted) {
         interruptedAt ??= performance.now();
         if (performance.now() - interruptedAt > (isLoading ? batchAtEnd : INTERRUPT_MS))

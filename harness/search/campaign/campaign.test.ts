@@ -347,7 +347,7 @@ describe('the step table of a counterexample', () => {
       },
       { story: true },
     );
-    expect(legend('a eve mallory say', roles)).toBe(
+    expect(legend('a eve mallory sends', roles)).toBe(
       'a (server); mallory (stranger that forges messages); eve (client)',
     );
   });

@@ -50,7 +50,7 @@ describe('a corpus', () => {
     const reopened = open();
     expect(bySeed(reopened)).toEqual(TEST_CASES);
     expect(reopened.failures.map((each) => each.failure)).toEqual([failure]);
-    expect(reopened.remarks).toEqual([]);
+    expect(reopened.warnings).toEqual([]);
     reopened.save(TEST_CASES.slice(1));
     expect(bySeed(open())).toEqual(TEST_CASES.slice(1));
   });
@@ -107,7 +107,7 @@ describe('a corpus', () => {
     for (const [file, content] of Object.entries(others))
       writeFileSync(join(folder, file), content);
     const corpus = open();
-    const warnings = corpus.remarks.join('\n');
+    const warnings = corpus.warnings.join('\n');
     for (const part of [
       'cut.behaviour.json is not used: it is not JSON',
       'odd.behaviour.json is not used: it has no configuration of lock',
@@ -130,7 +130,7 @@ describe('a corpus', () => {
       path,
       readFileSync(path, 'utf8').replace(/"release":"[^"]*"/, '"release":"0.0.1"'),
     );
-    const { behaviours, remarks: warnings } = open();
+    const { behaviours, warnings } = open();
     expect(behaviours).toHaveLength(1);
     expect(warnings.join()).toContain(
       'behaviours that ironfleet 0.0.1 found may run differently now: 1',

@@ -31,12 +31,12 @@ export class LiveCounts implements Heartbeat {
   }
 
   /** How often the batch has polled its signals. If this stops increasing, the batch has hung. */
-  get looks(): number {
+  get polls(): number {
     return Atomics.load(this.shared, POLLS);
   }
 
   get beats(): number {
-    return this.looks;
+    return this.polls;
   }
 
   get thread(): number {

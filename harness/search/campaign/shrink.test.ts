@@ -45,7 +45,7 @@ function fakeService(
     return { ...emptyOutcome(), refusal: check(clocksOf(replayed)), schedule: replayed };
   };
   const behaviours: Behaviours = { never: [], run: () => outcome(scheduleOf([])), replay: outcome };
-  return { behaviours, asked: () => events };
+  return { behaviours, eventsReplayed: () => events };
 }
 
 const LOCK = { retryPeriod: 50, compatible: false, hold: 0, maxEpoch: 99 };
@@ -134,7 +134,7 @@ describe('shrinking', () => {
 
   test('terminates even if nearly every event is needed', () => {
     const needed = (clock: number): boolean => clock % 100 !== 50;
-    const { behaviours, asked: eventsReplayed } = fakeService((clocks) =>
+    const { behaviours, eventsReplayed } = fakeService((clocks) =>
       clocks.filter(needed).length === 891 ? VIOLATION : undefined,
     );
     const { schedule } = shrink(behaviours, scheduleOf(upTo(900)), VIOLATION);

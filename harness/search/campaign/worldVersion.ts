@@ -16,7 +16,7 @@ const [MAX_SEEDS, MAX_SECONDS] = [100, 30];
 export interface Reproduction {
   /** The failure to replay: the original, or a copy with a seed that reproduces the violation in this version. */
   readonly failure: CampaignFailure;
-  readonly isRepeated: boolean;
+  readonly isReproduced: boolean;
   /** An explanation for the user, if the file's seed does not reproduce the violation. */
   readonly note?: string;
 }
@@ -34,11 +34,11 @@ export function reproduceInCurrentWorld(
   failure: CampaignFailure,
   full = false,
 ): Reproduction {
-  if (!hasOtherWorldVersion(service, failure)) return { failure, isRepeated: true };
+  if (!hasOtherWorldVersion(service, failure)) return { failure, isReproduced: true };
   const targetKey = violationKey(failure.refusal);
   const { refusal, differs } = rerun(service, failure, { full });
   const violation = differs ?? refusal;
-  if (violation && violationKey(violation) === targetKey) return { failure, isRepeated: true };
+  if (violation && violationKey(violation) === targetKey) return { failure, isReproduced: true };
   const origin =
     'This file was written by another version of the simulated world, in which its seed led to another order of events.';
   const { config: shrunk, foundIn = shrunk } = failure;
@@ -53,7 +53,7 @@ export function reproduceInCurrentWorld(
     if (outcome.refusal === undefined || violationKey(outcome.refusal) !== targetKey) continue;
     return {
       failure: { ...failure, config, foundIn: config, plan, world: service.programs?.world },
-      isRepeated: true,
+      isReproduced: true,
       note: `${origin}\nIts scenario leads to the same violation with the seed ${plan.seed}, which is shown here.`,
     };
   }
@@ -63,5 +63,5 @@ export function reproduceInCurrentWorld(
     `It did not occur with that seed${seedsTried > 0 ? ` or with ${plural(seedsTried, 'other seed')}` : ''}, but the bug may still be there.`,
     'Run a new campaign of the system to look for it, or replay the file with the version of ironfleet that wrote it.',
   ].join('\n');
-  return { failure, isRepeated: false, note };
+  return { failure, isReproduced: false, note };
 }
