@@ -27,9 +27,9 @@ const EXCEPTIONS = [
   'system/module.ts',
   'system/registry.ts',
   // They take one name that belongs further down.
-  'simulation/changes.ts',
-  'simulation/endless.ts',
-  'simulation/protocolMoves.ts',
+  'simulation/protocolChanges.ts',
+  'simulation/stepTimeout.ts',
+  'simulation/actionScheduler.ts',
   'simulation/world.ts',
 ];
 

@@ -6,8 +6,8 @@ import { rslProtocol } from '../harness/services/rsl/hosts.ts';
 import { anyHosts } from '../harness/services/sht/anyHost.ts';
 import { shtHostCampaign } from '../harness/services/sht/campaign.ts';
 import { shtProtocol } from '../harness/services/sht/hosts.ts';
-import { Alterations } from '../harness/simulation/alterations.ts';
 import { Random } from '../harness/simulation/random.ts';
+import { ValueMutator } from '../harness/simulation/valueMutator.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { CounterService } from '../impl/apps/counter.ts';
 import { counter } from '../spec/apps/counter.ts';
@@ -49,7 +49,7 @@ const fieldsOf = (state) =>
 
 test.each(HOSTS)('a running %s is told from one in any other state', (_, draw, all, same) => {
   const random = new Random(1);
-  const alterations = new Alterations();
+  const alterations = new ValueMutator();
   for (const [seed, protocol] of all.slice(0, BEHAVIOURS).entries()) {
     simulate(protocol, seed, 400, { act: ({ step: { state } }) => alterations.learn(state) });
   }

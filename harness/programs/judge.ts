@@ -3,7 +3,7 @@ import { RuntimeViolation, type StepLocation } from '../../refinement/framework/
 import { show } from '../../spec/framework/difference.ts';
 import type { BehaviourOutcome } from '../search/campaign/behaviour.ts';
 import type { AddCount } from '../search/campaign/gaps.ts';
-import type { Testimony } from '../simulation/historyRecorder.ts';
+import type { HistoryCheckStats } from '../simulation/historyRecorder.ts';
 import type { Moment } from './description.ts';
 import { type Calls, type Encoded, explanations, historyOf, type Made } from './history.ts';
 import type { Output, SavedFiles, Step } from './world/messages.ts';
@@ -104,7 +104,7 @@ export abstract class Judge {
   }
 
   /** Checks what clients saw. */
-  protected checkHistory(seen: Calls): Testimony {
+  protected checkHistory(seen: Calls): HistoryCheckStats {
     const timeOf = (step = 0): number => this.steps[step]?.time ?? 0;
     const history = historyOf(seen, timeOf);
     const outcome = history.check({ showTime: (time) => `${time.toFixed(1)} ms` });

@@ -8,7 +8,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
-import { Stopped } from '../simulation/endless.ts';
+import { Stopped } from '../simulation/stepTimeout.ts';
 import { entryOf, THREAD_OPTIONS } from './hosting/entry.ts';
 import { type Failure, ORDERS, type Report, sharedMemory } from './hosting/protocol.ts';
 import type { RelayData, RelayMessage } from './hosting/relay.ts';

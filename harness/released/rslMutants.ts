@@ -4,12 +4,12 @@ import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
 import { MUTATIONS } from '../services/rsl/mistakes.ts';
-import { type Change, changes, restarts } from '../simulation/changes.ts';
+import { changes, type ProtocolChange, restarts } from '../simulation/protocolChanges.ts';
 
 export interface RslMutant {
   readonly name: string;
   readonly of: 'all' | 'durable' | 'ours';
-  readonly change: Change<Replica, Message>;
+  readonly change: ProtocolChange<Replica, Message>;
 }
 
 type RslStep = Step<Replica, Message>;

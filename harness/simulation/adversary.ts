@@ -1,102 +1,102 @@
 /**
  * # The adversary
  *
- * Gets a turn now and then, in which each kind of fault may happen once. What it cannot do to the
- * world or to the network itself, it has the simulator do.
+ * Injects faults. It gets a turn at regular intervals, in which each kind of fault may occur once. Faults that it
+ * cannot apply directly to the world or the network are delegated to the simulator.
  */
 import type { FaultCounts, FaultPlan } from './faults.ts';
 import type { MachineFault } from './machine.ts';
-import type { Network } from './network.ts';
+import type { FaultyNetwork } from './network.ts';
 import type { Random } from './random.ts';
-import type { SimPacket, World } from './world.ts';
+import type { SimPacket, SimWorld } from './world.ts';
 
-/** What the simulator does for the adversary. */
-export interface Powers<P> {
-  /** A host does nothing until this time. */
+/** The operations that the simulator provides to the adversary. */
+export interface FaultInjector<P> {
+  /** Pauses a host until the given time. */
   pause(host: number, until: number): void;
-  /**
-   * A host stops without warning, and starts again at this time. If it has a machine, this fault or one at
-   * random stops it.
-   */
+  /** Crashes a host and restarts it at time `at`. If the host has a machine, the cause is `fault` or a random one. */
   restart(host: number, at: number, fault?: MachineFault): void;
-  setClock(host: number, by: number): void;
-  /** Someone has sent this. */
-  carry(parcel: P): void;
+  setClock(host: number, deltaMs: number): void;
+  /** Schedules the delivery of a stranger's packet. */
+  carry(packet: P): void;
 }
 
-/** How long hosts stop, links are cut, and by how much clocks are set, at most: milliseconds. */
-const PAUSE = 2_000;
-const CUTS = [20, 100, 3_000] as const;
-/** What share of packets a cut lets through. */
-const LEAKS = [0, 0, 0.4] as const;
-const JUMP = 10_000;
+/** Upper bounds for pauses, link cuts and clock jumps. */
+const MAX_PAUSE_MS = 2_000;
+const MAX_CUT_MS = [20, 100, 3_000] as const;
+/** The share of packets that a cut link still delivers. */
+const LEAK_RATES = [0, 0, 0.4] as const;
+const MAX_JUMP_MS = 10_000;
 
-export class Adversary<Said, P extends SimPacket<Said>> {
-  readonly #world: World<Said, P>;
+export class Adversary<Payload, P extends SimPacket<Payload>> {
+  readonly #world: SimWorld<Payload, P>;
   readonly #plan: FaultPlan;
   readonly #random: Random;
-  readonly #network: Network<P>;
+  readonly #network: FaultyNetwork<P>;
   readonly #faults: FaultCounts;
-  readonly #powers: Powers<P>;
+  readonly #injector: FaultInjector<P>;
 
   constructor(
-    world: World<Said, P>,
+    world: SimWorld<Payload, P>,
     plan: FaultPlan,
     random: Random,
-    network: Network<P>,
+    network: FaultyNetwork<P>,
     faults: FaultCounts,
-    powers: Powers<P>,
+    injector: FaultInjector<P>,
   ) {
     this.#world = world;
     this.#plan = plan;
     this.#random = random;
     this.#network = network;
     this.#faults = faults;
-    this.#powers = powers;
+    this.#injector = injector;
   }
 
-  turn(now: number): void {
+  takeTurn(now: number): void {
     const { partition, pause, jump, stranger, restart } = this.#plan;
     const random = this.#random;
     const count = this.#world.names.length;
-    this.#network.links.mendExpired(now);
+    this.#network.links.restoreExpired(now);
     if (random.happens(partition)) this.#cut(random.below(count), random.below(count), now);
     if (random.happens(pause)) {
       this.#faults['a host paused']++;
-      this.#powers.pause(random.below(count), now + random.below(PAUSE));
+      this.#injector.pause(random.below(count), now + random.below(MAX_PAUSE_MS));
     }
     if (random.happens(jump)) {
       const host = random.below(count);
-      const most = Math.min(JUMP, this.#plan.jumpBy ?? JUMP);
-      const by = random.below(2 * most) - most;
-      this.#faults[by >= 0 ? 'a clock was set forward' : 'a clock was set back']++;
-      this.#powers.setClock(host, by);
+      const maxJump = Math.min(MAX_JUMP_MS, this.#plan.jumpBy ?? MAX_JUMP_MS);
+      const deltaMs = random.below(2 * maxJump) - maxJump;
+      this.#faults[deltaMs >= 0 ? 'a clock was set forward' : 'a clock was set back']++;
+      this.#injector.setClock(host, deltaMs);
     }
-    if (random.happens(stranger)) this.#haveStrangerSpeak(random.below(count));
+    if (random.happens(stranger)) this.#sendFromStranger(random.below(count));
     if (this.#world.restart !== undefined && random.happens(restart)) {
-      const soon = random.happens(0.5);
-      const [host, at] = [random.below(count), now + (soon ? 0 : random.below(PAUSE))];
-      if (this.#world.mayRestart(host)) this.#powers.restart(host, at);
+      const isImmediate = random.happens(0.5);
+      const [host, at] = [
+        random.below(count),
+        now + (isImmediate ? 0 : random.below(MAX_PAUSE_MS)),
+      ];
+      if (this.#world.mayRestart(host)) this.#injector.restart(host, at);
     }
   }
 
   /**
-   * A host has sent something. If it stops now, others know of it what it may have forgotten. It comes back at
-   * once, while they still rely on that.
+   * May crash a host right after it has sent a packet, when others may know state that it has not persisted. It
+   * restarts immediately, while they still rely on that state.
    */
-  hasSent(host: number, now: number): void {
+  afterSend(host: number, now: number): void {
     const { restartAfterSending = 0 } = this.#plan;
     const random = this.#random;
     if (!this.#world.mayRestart(host) || !random.happens(restartAfterSending)) return;
-    // A machine that has written nothing forgets nothing.
+    // A machine that has written nothing has nothing to lose.
     if (this.#world.machines?.hasWritten(host) === false) return;
     this.#faults['a host stopped right after it had sent']++;
-    this.#powers.restart(host, now, { kind: 'power', after: 0, seed: random.below(2 ** 31) });
+    this.#injector.restart(host, now, { kind: 'power', after: 0, seed: random.below(2 ** 31) });
   }
 
   #cut(from: number, to: number, now: number): void {
-    const until = now + this.#random.below(this.#random.pick(CUTS));
-    const leak = this.#random.pick(LEAKS);
+    const until = now + this.#random.below(this.#random.pick(MAX_CUT_MS));
+    const leak = this.#random.pick(LEAK_RATES);
     if (from === to) {
       this.#faults['a host was cut off']++;
       this.#network.links.cutOff(from, until, leak);
@@ -108,18 +108,18 @@ export class Adversary<Said, P extends SimPacket<Said>> {
     }
   }
 
-  #haveStrangerSpeak(host: number): void {
+  #sendFromStranger(host: number): void {
     const random = this.#random;
-    const { heard } = this.#network;
+    const { captured } = this.#network;
     const src = random.pick(this.#world.strangers);
     const dst = this.#world.names[host] as string;
-    if (heard.length > 0 && random.happens(0.5)) {
+    if (captured.length > 0 && random.happens(0.5)) {
       this.#faults['a stranger repeated a host']++;
-      this.#powers.carry(this.#world.repeat(src, dst, random.pick(heard)));
+      this.#injector.carry(this.#world.repeat(src, dst, random.pick(captured)));
     } else {
-      const { msg, fault } = this.#world.lie(random, heard);
+      const { msg, fault } = this.#world.lie(random, captured);
       this.#faults[fault]++;
-      this.#powers.carry(this.#world.send(src, dst, msg));
+      this.#injector.carry(this.#world.send(src, dst, msg));
     }
   }
 }

@@ -7,8 +7,8 @@ import { checkArbitraryStates } from './arbitraryStates.ts';
 const RING = ['a', 'b'];
 const PARAMETERS = { maxEpoch: 100, retryPeriod: 10, compatible: false };
 
-/** A host that grants and counts a wrong epoch. */
-class Miscounting extends LockHost {
+/** A host that corrupts its epoch after each step. */
+class WrongEpochHost extends LockHost {
   step(io, wake) {
     const action = super.step(io, wake);
     this.epoch = 99;
@@ -16,8 +16,8 @@ class Miscounting extends LockHost {
   }
 }
 
-test('a refused step from an arbitrary state tells what it must change, then the rest', () => {
-  const impl = new Miscounting('a', RING, { ...PARAMETERS, hold: 0 });
+test('a violation from an arbitrary state shows the required change, then the rest of the state', () => {
+  const impl = new WrongEpochHost('a', RING, { ...PARAMETERS, hold: 0 });
   Object.assign(impl, { held: true, epoch: 5 });
   const state = {
     constants: { me: 'a', ring: RING, parameters: PARAMETERS },
@@ -26,16 +26,16 @@ test('a refused step from an arbitrary state tells what it must change, then the
     offeredAt: undefined,
   };
   const refinement = lockRefinement(RING, PARAMETERS);
-  const situation = { host: 0, impl, state, packet: undefined, clock: 30 };
-  const found = refusalOf(() => checkArbitraryStates({ refinement, situations: [situation] }));
-  expect(found.place.step).toBe(0);
-  expect(found.message.split('\n').slice(-7)).toEqual([
+  const setup = { host: 0, impl, state, packet: undefined, clock: 30 };
+  const violation = refusalOf(() => checkArbitraryStates({ refinement, situations: [setup] }));
+  expect(violation.place.step).toBe(0);
+  expect(violation.message.split('\n').slice(-7)).toEqual([
     '    actual    99',
     '    woken by  its deadline, at 30 by its clock',
     '    the step must change',
     '      .held  true → false',
     '      .offeredAt  nothing → 30',
-    '    the rest of the state, unless as at the start',
+    '    other fields that differ from the initial state',
     '      .epoch  5',
   ]);
 });

@@ -1,12 +1,12 @@
 /**
  * # A program that uses a service through its client library
  *
- * The client library is the one that users have. Its connections and its time are simulated, and so is
- * the program that calls it: it makes requests with different time limits, aborts some, and may close the
- * client while requests are in flight. Each call and its result are recorded (B7).
+ * The client library is the real one. Its connections and its time are simulated, and so is the program that calls it:
+ * it makes requests with different timeouts, aborts some, and may close the client while requests are in flight. Each
+ * call and its result are recorded (B7).
  *
- * Like a host, a caller takes a step when a message or a deadline wakes it. Random choices of a step are
- * a {@link Move}, so that schedules can repeat them.
+ * Like a host, a caller takes a step when a message or a deadline wakes it. The random choices of a step are recorded
+ * as an {@link ActionChoice}, so that schedules can replay them.
  */
 
 import type { ClientNetwork, NetworkListener } from '../../impl/client/network.ts';
@@ -14,217 +14,220 @@ import type { Timers } from '../../impl/framework/timers.ts';
 import type { Settlement } from '../../impl/rsl/client/call.ts';
 import type { SubmitOptions } from '../../impl/rsl/client/client.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { type Asking, ConnectionRules } from './connectionRules.ts';
-import { Connections, type GreetingOf } from './connections.ts';
+import { ConnectionRules, type RequestSummary } from './connectionRules.ts';
+import { type HelloOf, SimulatedConnections } from './connections.ts';
 import type { Random } from './random.ts';
 import type { ReportedCalls } from './reportedCalls.ts';
 import { VirtualTimers } from './virtualTimers.ts';
-import type { Move } from './world.ts';
+import type { ActionChoice } from './world.ts';
 
-/** What a client of any client library can do. */
+/** The interface that all client libraries share. */
 export interface LibraryClient {
   request(request: Uint8Array, settlement: Settlement, options: SubmitOptions): void;
   close(): void;
   readonly counters: { readonly resent: number };
 }
 
-/** A program, and the service that it uses. */
-export interface Program<Client extends LibraryClient> {
-  /** Makes a client of the client library. */
+/** The service-specific parts of a caller. */
+export interface CallerProgram<Client extends LibraryClient> {
+  /** Creates a client of the library under test. */
   connect(network: (listener: NetworkListener) => ClientNetwork, timers: Timers): Client;
-  /** The next request; `count` requests came before. */
+  /** Generates the next request. `count` is the number of earlier requests. */
   request(random: Random, count: number): Uint8Array;
-  /** Whether a request changes nothing, if the client library wants to know. */
+  /** Returns true if a request is read-only. Only for libraries that use this. */
   reads?(request: Uint8Array): boolean;
-  /** What hosts tell the client about themselves, if the client library wants to know. */
-  readonly greetingOf?: GreetingOf;
-  /** Reads a message that the client library has sent. */
-  askingIn(message: Uint8Array): Asking;
-  /** Whether any host may be sent any request. */
+  /** Supplies the hosts' hello messages. Only for libraries that use them. */
+  readonly greetingOf?: HelloOf;
+  /** Extracts the request numbers and required capability from a message that the library has sent. */
+  askingIn(message: Uint8Array): RequestSummary;
+  /** True if any request may be sent to any host. */
   readonly asksAnyHost: boolean;
-  /** The last request, once the network works and all others have ended. */
+  /** The final request, sent once the network has healed and all other requests have completed. */
   readonly last: Uint8Array;
 }
 
-/** The longest pause between two steps, and time limits of requests, in milliseconds. */
-const PACES = [10, 40, 200] as const;
-const TIMEOUTS = [60, 400, 4_000, Number.POSITIVE_INFINITY] as const;
-/** The pause once the network works. */
-const FAIR_PACE = 100;
-/** How many requests are in flight, at most. */
-const AT_ONCE = [1, 1, 3, 8] as const;
-/** How often a connection breaks, for each step. */
-const BREAKS = [0, 0.03, 0.2] as const;
-/** How often all connections break at once, as when the client's machine loses its network. */
-const BREAKS_ALL = 0.3;
-/** How often a host refuses the client that connects. */
-const REFUSES = [0, 0, 0.05, 0.9] as const;
-const REOPENS = 0.5;
-const ABORTS = 0.03;
-const CLOSES = 0.003;
+/** Candidates for the longest pause between two steps, and for request timeouts. */
+const MAX_PAUSES_MS = [10, 40, 200] as const;
+const TIMEOUTS_MS = [60, 400, 4_000, Number.POSITIVE_INFINITY] as const;
+/** The pause between steps once the network has healed. */
+const HEALED_PAUSE_MS = 100;
+const IN_FLIGHT_LIMITS = [1, 1, 3, 8] as const;
+/** Candidates for the probability, per step, that a connection breaks. */
+const DISCONNECT_RATES = [0, 0.03, 0.2] as const;
+/** The share of disconnects that affect all connections, as when the client's machine loses its network. */
+const DISCONNECT_ALL_RATE = 0.3;
+/** Candidates for the probability that a host rejects a connecting client. */
+const REJECT_RATES = [0, 0, 0.05, 0.9] as const;
+const RECONNECT_RATE = 0.5;
+const ABORT_RATE = 0.03;
+const CLOSE_RATE = 0.003;
 
 const FULL = 'the server is full';
 
-interface Habits {
-  readonly pace: number;
-  readonly atOnce: number;
-  readonly breaks: number;
-  readonly refuses: number;
+interface Profile {
+  readonly maxPauseMs: number;
+  readonly maxInFlight: number;
+  readonly disconnectRate: number;
+  readonly rejectRate: number;
 }
 
-export class Caller<Client extends LibraryClient = LibraryClient> {
+export class SimulatedCaller<Client extends LibraryClient = LibraryClient> {
   readonly name: EndPoint;
-  readonly connections: Connections;
+  readonly connections: SimulatedConnections;
   readonly client: Client;
   /** Whether a request was sent again over a new connection. */
   hasResent = false;
-  /** Whether requests have waited without any connection until one was made. */
+  /** True if requests have had to wait because no connection was open. */
   hasWaited = false;
   readonly rules: ConnectionRules;
-  readonly #program: Program<Client>;
+  readonly #program: CallerProgram<Client>;
   readonly #calls: ReportedCalls;
   readonly #timers = new VirtualTimers();
-  /** Aborts the calls that have not ended, the oldest first. */
-  readonly #open = new Set<AbortController>();
+  /** The abort controllers of pending calls, oldest first. */
+  readonly #pending = new Set<AbortController>();
   readonly #hosts: readonly EndPoint[];
-  #habits: Habits | undefined;
-  /** What its clock read in its latest step. */
+  #profile: Profile | undefined;
+  /** The clock reading in the latest step. */
   #clock = Number.POSITIVE_INFINITY;
-  #actsAt = 0;
-  #count = 0;
+  #nextMoveAt = 0;
+  #requestCount = 0;
   #isClosed = false;
-  /** Whether it has made its last request. */
-  #isLast = false;
+  #hasSentLast = false;
 
-  /** `founders` is how many of the hosts the service began with, if not all. */
+  /** `initialMemberCount` is the number of hosts that the service started with; by default all. */
   constructor(
     name: EndPoint,
     hosts: readonly EndPoint[],
-    program: Program<Client>,
+    program: CallerProgram<Client>,
     calls: ReportedCalls,
-    founders?: number,
+    initialMemberCount?: number,
   ) {
     this.name = name;
     this.#hosts = hosts;
     this.#program = program;
     this.#calls = calls;
-    this.connections = new Connections(hosts, founders, program.greetingOf);
+    this.connections = new SimulatedConnections(hosts, initialMemberCount, program.greetingOf);
     this.rules = new ConnectionRules(this.connections, program.askingIn);
     this.client = program.connect(this.connections.network, this.#timers);
   }
 
-  /** Whether all its requests have ended, the last one among them. */
-  get hasEnded(): boolean {
-    return this.#isClosed || (this.#isLast && this.#open.size === 0);
+  /** True if the client is closed, or all its requests have completed, including the final one. */
+  get isDone(): boolean {
+    return this.#isClosed || (this.#hasSentLast && this.#pending.size === 0);
   }
 
-  /** When it wants to act next, if its clock reads `clock` now. */
+  /** Returns the clock reading at which it next needs to step, given the current one. */
   deadline(clock: number): number {
-    if (this.#isNew(clock)) return clock;
-    return clock + Math.max(Math.min(this.#timers.next, this.#actsAt) - this.#timeAt(clock), 0);
+    if (this.#needsNewBaseline(clock)) return clock;
+    return clock + Math.max(Math.min(this.#timers.next, this.#nextMoveAt) - this.#timeAt(clock), 0);
   }
 
-  /** Whether the client library has something to do, if its clock reads `clock` now. */
+  /** Returns true if the client library has work to do at this clock reading. */
   isDue(clock: number): boolean {
     return (
-      this.#isNew(clock) || this.#timers.next <= this.#timeAt(clock) || this.connections.areDrained
+      this.#needsNewBaseline(clock)
+      || this.#timers.next <= this.#timeAt(clock)
+      || this.connections.hasDrained
     );
   }
 
-  /** Lets as much time pass as its clock shows; none if the clock was set back. */
-  pass(clock: number): void {
+  /** Advances the timers to this clock reading. No time passes if the clock was set back. */
+  advanceTo(clock: number): void {
     this.#timers.pass(this.#timeAt(clock) - this.#timers.now());
     this.#clock = clock;
     this.connections.drain();
   }
 
-  /** The client library does what it has put off until the end of a step. */
+  /** Runs the callbacks that the client library deferred to the end of the step. */
   endStep(): void {
     this.#timers.pass(0);
   }
 
-  /** Programs measure time with clocks that are never set back. */
+  /** Converts a clock reading to the monotonic time that programs use. */
   #timeAt(clock: number): number {
-    return this.#timers.now() + (this.#isNew(clock) ? 0 : clock - this.#clock);
+    return this.#timers.now() + (this.#needsNewBaseline(clock) ? 0 : clock - this.#clock);
   }
 
   /**
-   * Whether time is to be counted from this reading on: the first, or one of a clock that was set back. That takes a
-   * step, because a schedule has only the readings of steps.
+   * True for the first reading, and after the clock was set back. Setting a new baseline needs a step, because a
+   * schedule records only the readings of steps.
    */
-  #isNew(clock: number): boolean {
+  #needsNewBaseline(clock: number): boolean {
     return clock < this.#clock;
   }
 
-  /**
-   * What it does now, or which fault its connections have, if there is anything. Without `chance` the
-   * network works.
-   */
-  choose(clock: number, chance: Random | undefined): Move | undefined {
+  /** Chooses the next action or connection fault, if any. `random` is undefined once the network has healed. */
+  choose(clock: number, random: Random | undefined): ActionChoice | undefined {
     const now = this.#timeAt(clock);
-    if (now < this.#actsAt && chance !== undefined) return undefined;
-    if (chance === undefined) {
-      this.#actsAt = now + FAIR_PACE;
-      return this.#chooseFairly();
+    if (now < this.#nextMoveAt && random !== undefined) return undefined;
+    if (random === undefined) {
+      this.#nextMoveAt = now + HEALED_PAUSE_MS;
+      return this.#chooseAfterHeal();
     }
-    this.#habits ??= {
-      pace: chance.pick(PACES),
-      atOnce: chance.pick(AT_ONCE),
-      breaks: chance.pick(BREAKS),
-      refuses: chance.pick(REFUSES),
+    this.#profile ??= {
+      maxPauseMs: random.pick(MAX_PAUSES_MS),
+      maxInFlight: random.pick(IN_FLIGHT_LIMITS),
+      disconnectRate: random.pick(DISCONNECT_RATES),
+      rejectRate: random.pick(REJECT_RATES),
     };
-    this.#actsAt = now + 1 + chance.below(this.#habits.pace);
-    return this.#chooseAtRandom(this.#habits, chance);
+    this.#nextMoveAt = now + 1 + random.below(this.#profile.maxPauseMs);
+    return this.#chooseAtRandom(this.#profile, random);
   }
 
-  #chooseAtRandom({ atOnce, breaks, refuses }: Habits, chance: Random): Move | undefined {
+  #chooseAtRandom(
+    { maxInFlight, disconnectRate, rejectRate }: Profile,
+    random: Random,
+  ): ActionChoice | undefined {
     if (this.#isClosed) return undefined;
     const { open, broken, stuck } = this.connections;
     if (stuck !== undefined) return this.#connect(stuck);
-    if (broken.length > 0 && chance.happens(REOPENS)) {
-      const host = chance.pick(broken);
-      return chance.happens(refuses)
+    if (broken.length > 0 && random.happens(RECONNECT_RATE)) {
+      const host = random.pick(broken);
+      return random.happens(rejectRate)
         ? { action: 'is refused', choice: this.#hosts[host] }
         : this.#connect(host);
     }
-    if (open.length > 0 && chance.happens(breaks)) {
-      if (chance.happens(BREAKS_ALL)) return { action: 'loses all connections' };
-      return { action: 'loses the connection', choice: this.#hosts[chance.pick(open)] };
+    if (open.length > 0 && random.happens(disconnectRate)) {
+      if (random.happens(DISCONNECT_ALL_RATE)) return { action: 'loses all connections' };
+      return { action: 'loses the connection', choice: this.#hosts[random.pick(open)] };
     }
-    if (this.#open.size > 0 && chance.happens(ABORTS)) {
-      return { action: 'aborts', choice: chance.below(this.#open.size) };
+    if (this.#pending.size > 0 && random.happens(ABORT_RATE)) {
+      return { action: 'aborts', choice: random.below(this.#pending.size) };
     }
-    if (chance.happens(CLOSES)) return { action: 'closes' };
-    if (this.#open.size >= atOnce) return undefined;
-    const request = this.#program.request(chance, this.#count);
-    return { action: 'calls', choice: { request, timeout: chance.pick(TIMEOUTS) } };
+    if (random.happens(CLOSE_RATE)) return { action: 'closes' };
+    if (this.#pending.size >= maxInFlight) return undefined;
+    const request = this.#program.request(random, this.#requestCount);
+    return { action: 'calls', choice: { request, timeout: random.pick(TIMEOUTS_MS) } };
   }
 
-  /** It connects to all hosts, waits for what it has asked, and makes its last request. */
-  #chooseFairly(): Move | undefined {
+  /** Connects to all hosts, waits for pending requests, and then makes the final request. */
+  #chooseAfterHeal(): ActionChoice | undefined {
     if (this.#isClosed) return undefined;
     const host = this.connections.stuck ?? this.connections.broken[0];
     if (host !== undefined) {
-      this.#actsAt = 0;
+      this.#nextMoveAt = 0;
       return this.#connect(host);
     }
-    if (this.#open.size > 0 || this.#isLast) return undefined;
-    this.#isLast = true;
+    if (this.#pending.size > 0 || this.#hasSentLast) return undefined;
+    this.#hasSentLast = true;
     const request = this.#program.last;
     return { action: 'calls', choice: { request, timeout: Number.POSITIVE_INFINITY } };
   }
 
-  readonly #connect = (host: number): Move => ({ action: 'connects', choice: this.#hosts[host] });
+  readonly #connect = (host: number): ActionChoice => ({
+    action: 'connects',
+    choice: this.#hosts[host],
+  });
 
-  /** Carries out a move; says whether that was possible. */
-  act({ action, choice }: Move): boolean {
+  /** Executes a move. Returns false if it is not possible. */
+  act({ action, choice }: ActionChoice): boolean {
     const host = this.#hosts.indexOf(String(choice));
     switch (action) {
       case 'calls':
         return isCall(choice) && this.#call(choice.request, choice.timeout);
       case 'aborts': {
         // The oldest, unless another is chosen.
-        const call = [...this.#open][typeof choice === 'number' ? choice : 0];
+        const call = [...this.#pending][typeof choice === 'number' ? choice : 0];
         call?.abort();
         return call !== undefined;
       }
@@ -236,7 +239,7 @@ export class Caller<Client extends LibraryClient = LibraryClient> {
         const { resent } = this.client.counters;
         if (host >= 0) {
           this.connections.disconnect(host);
-          if (this.#waitsFor(host)) [this.rules.awaited, this.hasWaited] = [host, true];
+          if (this.#waitsFor(host)) [this.rules.expectedHost, this.hasWaited] = [host, true];
           this.connections.connect(host);
         }
         this.hasResent ||= this.client.counters.resent > resent;
@@ -251,32 +254,32 @@ export class Caller<Client extends LibraryClient = LibraryClient> {
         return open.length > 0;
       }
       case 'is refused':
-        if (host >= 0) this.connections.greet(host, { refusal: FULL });
+        if (host >= 0) this.connections.deliverHello(host, { refusal: FULL });
         return host >= 0;
       default:
         return false;
     }
   }
 
-  /** Whether requests wait that this host may be sent, and no other can. */
+  /** True if requests are waiting with no connection open, and this host may receive them. */
   #waitsFor(host: number): boolean {
     const { connections } = this;
-    const isCutOff = this.#open.size > 0 && connections.open.length === 0;
+    const isCutOff = this.#pending.size > 0 && connections.open.length === 0;
     return isCutOff && this.#program.asksAnyHost && connections.isMember(host);
   }
 
   #call(request: Uint8Array, timeout: number): boolean {
     const controller = new AbortController();
-    const call = this.#calls.made(this.name, request);
-    this.#count++;
-    this.#open.add(controller);
+    const call = this.#calls.recordCall(this.name, request);
+    this.#requestCount++;
+    this.#pending.add(controller);
     const settlement: Settlement = {
       resolve: (reply) => {
-        this.#open.delete(controller);
+        this.#pending.delete(controller);
         call.replied(reply);
       },
       reject: (error) => {
-        this.#open.delete(controller);
+        this.#pending.delete(controller);
         call.failed(error);
       },
     };

@@ -1,32 +1,32 @@
 /**
- * # Hosts, and callers that use them through the client library
+ * # A cluster with callers that use the client library
  *
- * The simulator treats callers as it treats hosts: messages and deadlines wake them, they pause, their
- * clocks drift, links to them are cut, and schedules record their steps.
+ * The simulator treats callers like hosts: messages and deadlines wake them, they pause, their clocks drift, links to
+ * them are cut, and schedules record their steps.
  *
- * A client library needs connections, which deliver all messages in order. The simulated network loses,
- * repeats and reorders parcels. So when a parcel arrives, all earlier messages of its connection arrive
- * with it, in order; and lost parcels are sent again, as TCP does.
+ * A client library needs connections, which deliver all messages in order, but the simulated network loses, duplicates
+ * and reorders packets. So when a packet arrives, all earlier messages of its connection are delivered with it, in
+ * order. Lost packets are retransmitted, as in TCP.
  *
- * Each step is checked for what a client library promises: see {@link ReportedCalls} and `connectionRules.ts`.
+ * Each step is checked against the guarantees of a client library: see {@link ReportedCalls} and `connectionRules.ts`.
  */
 import type { Host } from '../../impl/framework/io.ts';
 import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
 import { HistoryViolation } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Caller } from './caller.ts';
+import type { SimulatedCaller } from './caller.ts';
 import type { Callers } from './callers.ts';
-import { Cluster, type Envelope } from './cluster.ts';
-import type { Members } from './connections.ts';
+import { Cluster, type FramedPacket } from './cluster.ts';
+import type { AnnouncedMembers } from './connections.ts';
 import type { Random } from './random.ts';
 import type { ReportedCalls } from './reportedCalls.ts';
 import type { SimulatedService } from './service.ts';
-import type { Move } from './world.ts';
+import type { ActionChoice } from './world.ts';
 
 const ONLY_MEMBERS = 'a client library sends requests only to members, as far as it was told';
 
-/** How often a caller's step sends lost parcels of its connections again. */
-const RESENDS = 0.1;
+/** The probability that a caller's step retransmits the lost packets of its connections. */
+const RETRANSMIT_RATE = 0.1;
 
 export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends Cluster<
   Impl,
@@ -35,15 +35,14 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
   Ghost,
   Spec
 > {
-  readonly #callers: readonly Caller[];
+  readonly #callers: readonly SimulatedCaller[];
   readonly #reported: ReportedCalls;
   readonly #effects: Callers<State, Spec>['effects'];
   readonly #membersBy: Callers<State, Spec>['membersBy'];
-  /** Whether the network works. */
   #isHealed = false;
   /** The specification's state after the latest step, and how many requests had taken effect. */
   #spec: Spec;
-  #tookEffect = 0;
+  #effectCount = 0;
 
   constructor(
     service: SimulatedService<Impl, State, Message, Ghost, Spec>,
@@ -64,155 +63,156 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
   }
 
   override step(
-    place: number,
-    parcel: Envelope | undefined,
+    index: number,
+    packet: FramedPacket | undefined,
     clock: number,
-    chance: Random | undefined,
-  ): readonly Envelope[] | undefined {
-    const caller = this.#callerAt(place);
-    if (caller === undefined) return this.#stepHost(place, parcel, clock);
-    this.#isHealed = chance === undefined;
-    if (parcel !== undefined) return this.#stepCaller(caller, place, parcel, clock, undefined);
-    const resends = chance === undefined || chance.happens(RESENDS);
-    const late = resends ? this.#lateFor(caller) : undefined;
-    const move = late === undefined ? caller.choose(clock, chance) : undefined;
-    const acts =
-      late !== undefined
+    random: Random | undefined,
+  ): readonly FramedPacket[] | undefined {
+    const caller = this.#callerAt(index);
+    if (caller === undefined) return this.#stepHost(index, packet, clock);
+    this.#isHealed = random === undefined;
+    if (packet !== undefined) return this.#stepCaller(caller, index, packet, clock, undefined);
+    const retransmits = random === undefined || random.happens(RETRANSMIT_RATE);
+    const undelivered = retransmits ? this.#undeliveredTo(caller) : undefined;
+    const move = undelivered === undefined ? caller.choose(clock, random) : undefined;
+    const hasWork =
+      undelivered !== undefined
       || move !== undefined
       || caller.isDue(clock)
-      || this.#newsFor(caller) !== undefined;
-    this.left = false;
-    const sent = acts ? this.#stepCaller(caller, place, late, clock, move) : undefined;
-    return resends ? [...(sent ?? []), ...this.#unconfirmed(caller)] : sent;
+      || this.#membershipUpdateFor(caller) !== undefined;
+    this.needsRedelivery = false;
+    const sent = hasWork ? this.#stepCaller(caller, index, undelivered, clock, move) : undefined;
+    return retransmits ? [...(sent ?? []), ...this.#retransmissionsFrom(caller)] : sent;
   }
 
   override again(
-    place: number,
-    parcel: Envelope | undefined,
+    index: number,
+    packet: FramedPacket | undefined,
     clock: number,
-    move: Move | undefined,
-  ): readonly Envelope[] | undefined {
-    const caller = this.#callerAt(place);
+    move: ActionChoice | undefined,
+  ): readonly FramedPacket[] | undefined {
+    const caller = this.#callerAt(index);
     return caller === undefined
-      ? this.#stepHost(place, parcel, clock)
-      : this.#stepCaller(caller, place, parcel, clock, move);
+      ? this.#stepHost(index, packet, clock)
+      : this.#stepCaller(caller, index, packet, clock, move);
   }
 
-  override deadline(place: number, clock: number): number {
-    return this.#callerAt(place)?.deadline(clock) ?? super.deadline(place);
+  override deadline(index: number, clock: number): number {
+    return this.#callerAt(index)?.deadline(clock) ?? super.deadline(index);
   }
 
-  /** A step of a host has passed, in which requests may have taken effect. */
-  protected override passed(act: SystemStep<State, Message>): void {
+  /** Records the requests that took effect in a host's step, once the step has passed its checks. */
+  protected override passed(step: SystemStep<State, Message>): void {
     const { spec } = this.monitor;
     if (spec !== this.#spec) {
       this.#spec = spec;
-      for (const effect of this.#effects(spec, this.#tookEffect)) {
-        this.#tookEffect++;
-        this.#reported.tookEffect(effect);
+      for (const effect of this.#effects(spec, this.#effectCount)) {
+        this.#effectCount++;
+        this.#reported.recordEffect(effect);
       }
-      this.#checkCalls(act.host);
+      this.#checkCalls(step.host);
     }
-    super.passed(act);
+    super.passed(step);
   }
 
-  /** Throws if the client library has broken a promise about calls. */
-  #checkCalls(place: number): void {
-    const { broken } = this.#reported;
-    if (broken !== undefined)
-      throw this.#refusal(place, broken.law, `a request of ${broken.client}`);
+  /** Throws if the client library has violated a guarantee about calls. */
+  #checkCalls(index: number): void {
+    const { violation } = this.#reported;
+    if (violation !== undefined)
+      throw this.#violation(index, violation.law, `a request of ${violation.client}`);
   }
 
-  /** B7 refuses the latest step. */
-  #refusal(place: number, law: string, about: string): HistoryViolation {
-    const host = this.names[place] as EndPoint;
-    const at = { host, step: this.seen.steps, action: this.lastAction, about };
-    return new HistoryViolation(at, { failed: law }, []);
+  /** Builds a B7 violation for the latest step. */
+  #violation(index: number, clause: string, about: string): HistoryViolation {
+    const host = this.names[index] as EndPoint;
+    const location = { host, step: this.seen.steps, action: this.lastAction, about };
+    return new HistoryViolation(location, { failed: clause }, []);
   }
 
-  #callerAt(place: number): Caller | undefined {
-    return this.#callers[place - this.hosts.length];
+  #callerAt(index: number): SimulatedCaller | undefined {
+    return this.#callers[index - this.hosts.length];
   }
 
-  #callerNamed(name: EndPoint | undefined): Caller | undefined {
+  #callerNamed(name: EndPoint | undefined): SimulatedCaller | undefined {
     return this.#callers.find((caller) => caller.name === name);
   }
 
-  /** A host takes a step. From a caller it receives the oldest message of their connection. */
+  /** Runs a step of a host. If the packet is from a caller, the host receives the oldest message of that connection. */
   #stepHost(
-    place: number,
-    parcel: Envelope | undefined,
+    index: number,
+    packet: FramedPacket | undefined,
     clock: number,
-  ): readonly Envelope[] | undefined {
-    const connections = this.#callerNamed(parcel?.src)?.connections;
-    const inFlight = connections?.toHost(place);
-    const message = inFlight === undefined ? parcel : firstUpTo(parcel, inFlight);
-    this.left = false;
-    if (parcel !== undefined && message === undefined) return undefined;
-    const sent = this.deliver(place, message, clock);
-    if (parcel !== undefined && inFlight !== undefined && !this.left) {
-      connections?.arrivedAtHost(place);
-      this.left = firstUpTo(parcel, inFlight) !== undefined && !this.isHeld(place, parcel.src);
+  ): readonly FramedPacket[] | undefined {
+    const connections = this.#callerNamed(packet?.src)?.connections;
+    const inFlight = connections?.toHost(index);
+    const message = inFlight === undefined ? packet : firstUpTo(packet, inFlight);
+    this.needsRedelivery = false;
+    if (packet !== undefined && message === undefined) return undefined;
+    const sent = this.deliver(index, message, clock);
+    if (packet !== undefined && inFlight !== undefined && !this.needsRedelivery) {
+      connections?.dequeueAtHost(index);
+      this.needsRedelivery =
+        firstUpTo(packet, inFlight) !== undefined && !this.isHeld(index, packet.src);
     }
     for (const each of sent ?? []) {
-      this.#callerNamed(each.dst)?.connections.carryToClient(place, each);
+      this.#callerNamed(each.dst)?.connections.enqueueToClient(index, each);
     }
     return sent;
   }
 
   #stepCaller(
-    caller: Caller,
-    place: number,
-    parcel: Envelope | undefined,
+    caller: SimulatedCaller,
+    index: number,
+    packet: FramedPacket | undefined,
     clock: number,
-    move: Move | undefined,
-  ): readonly Envelope[] | undefined {
+    move: ActionChoice | undefined,
+  ): readonly FramedPacket[] | undefined {
     const { connections } = caller;
-    const host = parcel === undefined ? -1 : this.names.indexOf(parcel.src);
+    const host = packet === undefined ? -1 : this.names.indexOf(packet.src);
     const inFlight = this.hosts[host] === undefined ? [] : connections.toClient(host);
-    const message = firstUpTo(parcel, inFlight);
-    this.left = false;
-    if (parcel !== undefined && message === undefined) return undefined;
-    this.listener?.event({ type: 'step', host: place, parcel: message, clock, move });
+    const message = firstUpTo(packet, inFlight);
+    this.needsRedelivery = false;
+    if (packet !== undefined && message === undefined) return undefined;
+    this.listener?.event({ type: 'step', host: index, parcel: message, clock, move });
     this.lastAction = message === undefined ? (move?.action ?? 'timer fires') : 'receives';
     try {
-      const news = this.#newsFor(caller);
-      if (news !== undefined) connections.changeMembers(news);
-      caller.pass(clock);
-      if (message !== undefined) connections.arriveAtClient(host);
+      const update = this.#membershipUpdateFor(caller);
+      if (update !== undefined) connections.changeMembers(update);
+      caller.advanceTo(clock);
+      if (message !== undefined) connections.deliverToClient(host);
       else if (move !== undefined) caller.act(move);
       caller.endStep();
     } catch (error) {
-      throw this.#refusal(place, 'a client library throws no exception of its own', `${error}`);
+      throw this.#violation(index, 'a client library throws no exception of its own', `${error}`);
     }
-    this.left = firstUpTo(parcel, inFlight) !== undefined;
-    return this.#sendAll(caller, place, message, clock, move);
+    this.needsRedelivery = firstUpTo(packet, inFlight) !== undefined;
+    return this.#sendAll(caller, index, message, clock, move);
   }
 
   /**
-   * The newest members that a connected host tells the caller, if they are news. Once the network works,
-   * hosts tell one another.
+   * Returns the newest membership known to a connected host, if it is newer than the caller's. After healing, hosts
+   * inform one another, so all of them count.
    */
-  #newsFor({ connections }: Caller): Members | undefined {
+  #membershipUpdateFor({ connections }: SimulatedCaller): AnnouncedMembers | undefined {
     const membersBy = this.#membersBy;
     if (membersBy === undefined) return undefined;
     const { states } = this.monitor;
     const { open } = connections;
-    const telling = this.#isHealed && open.length > 0 ? [...states.keys()] : open;
-    return telling
+    const sources = this.#isHealed && open.length > 0 ? [...states.keys()] : open;
+    return sources
       .flatMap((host) => membersBy(states[host] as State) ?? [])
       .filter((members) => connections.isOlderThan(members))
       .sort((a, b) => b.number - a.number)[0];
   }
 
-  /** Sends the messages of a caller's step, and tells the listener of the step. */
+  /** Reports a caller's step to the listener, checks it, and sends its messages. */
   #sendAll(
-    caller: Caller,
-    place: number,
-    packet: Envelope | undefined,
+    caller: SimulatedCaller,
+    index: number,
+    packet: FramedPacket | undefined,
     now: number,
-    move: Move | undefined,
-  ): readonly Envelope[] {
+    move: ActionChoice | undefined,
+  ): readonly FramedPacket[] {
     const { connections, name: src } = caller;
     const sent = connections.takeSent();
     const sends = sent.map(({ host, message: msg }) => ({
@@ -222,54 +222,55 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
     }));
     const { lastAction: action } = this;
     this.listener?.told({
-      host: place,
+      host: index,
       action,
       packet,
       now,
       choice: move?.choice,
       step: { sends },
     });
-    this.#checkCalls(place);
-    const former = sent.find(({ isToMember }) => !isToMember);
-    if (former !== undefined)
-      throw this.#refusal(place, ONLY_MEMBERS, `${this.names[former.host]}`);
-    const broken = caller.rules.check(sent);
-    if (broken !== undefined) throw this.#refusal(place, broken.rule, `${this.names[broken.host]}`);
-    // These packets follow from the step, so they are no events of their own.
+    this.#checkCalls(index);
+    const toNonMember = sent.find(({ isToMember }) => !isToMember);
+    if (toNonMember !== undefined)
+      throw this.#violation(index, ONLY_MEMBERS, `${this.names[toNonMember.host]}`);
+    const violation = caller.rules.check(sent);
+    if (violation !== undefined)
+      throw this.#violation(index, violation.rule, `${this.names[violation.host]}`);
+    // The step determines these packets, so they are not recorded as separate events.
     const { listener } = this;
     this.listener = undefined;
-    const parcels = sends.map(({ dst, msg }) => this.send(src, dst, msg));
+    const packets = sends.map(({ dst, msg }) => this.send(src, dst, msg));
     this.listener = listener;
-    for (const [at, { host }] of sent.entries()) {
-      connections.carryToHost(host, parcels[at] as Envelope);
+    for (const [i, { host }] of sent.entries()) {
+      connections.enqueueToHost(host, packets[i] as FramedPacket);
     }
     this.listener?.passed();
-    this.listener?.sent?.(parcels);
-    return parcels;
+    this.listener?.sent?.(packets);
+    return packets;
   }
 
-  /** A message to a caller that has not arrived, if there is one. */
-  #lateFor({ connections }: Caller): Envelope | undefined {
+  /** Returns a message that is still in flight to the caller, if any. */
+  #undeliveredTo({ connections }: SimulatedCaller): FramedPacket | undefined {
     for (const host of this.hosts.keys()) {
-      const late = connections.toClient(host).at(0);
-      if (late !== undefined) return late;
+      const undelivered = connections.toClient(host).at(0);
+      if (undelivered !== undefined) return undelivered;
     }
     return undefined;
   }
 
-  /** Of the messages to each host that have not arrived, the last: the others arrive with it. */
-  #unconfirmed({ connections }: Caller): readonly Envelope[] {
+  /** Returns the last undelivered message to each host. Delivering it also delivers the earlier ones. */
+  #retransmissionsFrom({ connections }: SimulatedCaller): readonly FramedPacket[] {
     return [...this.hosts.keys()].flatMap((host) => connections.toHost(host).slice(-1));
   }
 }
 
-/** The oldest message in flight, unless it was sent after this one. */
+/** Returns the oldest message in flight, unless it was sent after `packet`. */
 const firstUpTo = (
-  parcel: Envelope | undefined,
-  inFlight: readonly Envelope[],
-): Envelope | undefined => {
+  packet: FramedPacket | undefined,
+  inFlight: readonly FramedPacket[],
+): FramedPacket | undefined => {
   const [oldest] = inFlight;
-  return parcel !== undefined && oldest !== undefined && oldest.index <= parcel.index
+  return packet !== undefined && oldest !== undefined && oldest.index <= packet.index
     ? oldest
     : undefined;
 };

@@ -8,9 +8,9 @@ import { shtHostCampaign } from '../services/sht/campaign.ts';
 
 /** Behaviours in which programs use the client library. */
 function behavioursOf<
-  Shape extends { clientLibrary?: LibrarySettings | undefined },
+  Config extends { clientLibrary?: LibrarySettings | undefined },
   Settings extends object,
->(campaign: CampaignService<Shape, Settings>) {
+>(campaign: CampaignService<Config, Settings>) {
   return fc
     .sample(campaign.shapes({ hosts: 3, steps: 100 }), { seed: 1, numRuns: 100 })
     .filter(({ config }) => config.clientLibrary !== undefined)
@@ -21,11 +21,11 @@ function behavioursOf<
 describe.each([
   ['replicas', behavioursOf(rslHostCampaign)],
   ['the hash table', behavioursOf(shtHostCampaign)],
-])('programs that use %s through the client library', (_, found) => {
-  test('are in some behaviours, and do the same for the same plan', () => {
-    expect(found).toHaveLength(2);
+])('programs that use %s through the client library', (_, cases) => {
+  test('appear in some behaviours, and are deterministic', () => {
+    expect(cases).toHaveLength(2);
     let calls = 0;
-    for (const { behaviours, plan } of found) {
+    for (const { behaviours, plan } of cases) {
       const [one, other] = [0, 1].map(() => behaviours.run(plan, { digest: true }));
       expect(one?.refusal).toBeUndefined();
       expect(one?.promise).not.toBe('undecided');
@@ -35,29 +35,29 @@ describe.each([
     expect(calls).toBeGreaterThan(10);
   });
 
-  test('do the same again from a schedule, on paper, too', () => {
-    for (const { behaviours, plan: drawn } of found) {
+  test('replay identically from a schedule, also after a JSON round trip', () => {
+    for (const { behaviours, plan: generated } of cases) {
       // Clocks are also set back between two steps of a program.
-      const plan = { ...drawn, faults: { ...drawn.faults, jump: 0.3 } };
-      const { schedule, story } = behaviours.run(plan, { schedule: true, story: true });
-      const paper: Schedule = JSON.parse(JSON.stringify(schedule));
-      const again = behaviours.replay(paper, { schedule: true, story: true });
-      expect(again.refusal).toBeUndefined();
-      expect(again.story).toEqual(story);
-      expect(again.schedule).toEqual(schedule);
+      const plan = { ...generated, faults: { ...generated.faults, jump: 0.3 } };
+      const { schedule, story: steps } = behaviours.run(plan, { schedule: true, story: true });
+      const parsed: Schedule = JSON.parse(JSON.stringify(schedule));
+      const replayed = behaviours.replay(parsed, { schedule: true, story: true });
+      expect(replayed.refusal).toBeUndefined();
+      expect(replayed.story).toEqual(steps);
+      expect(replayed.schedule).toEqual(schedule);
     }
   });
 
-  test('pass over what makes no sense in a schedule', () => {
+  test('skip impossible events in a schedule', () => {
     const events = [
       { step: '01', clock: 0, action: 'calls', choice: { request: 'text', timeout: 1 } },
       { step: '01', clock: 0, action: 'calls' },
-      { step: '01', clock: 0, action: 'connects', choice: 'nobody' },
+      { step: '01', clock: 0, action: 'connects', choice: 'unknown' },
       { step: '01', clock: 0, action: 'aborts' },
       { step: '01', clock: 0, action: 'dances' },
       { step: '01', clock: 0, receives: { src: 'a0', back: 0 } },
     ];
-    const replayed = found[0]?.behaviours.replay({ events });
+    const replayed = cases[0]?.behaviours.replay({ events });
     expect(replayed?.refusal).toBeUndefined();
     expect(replayed?.testimony?.calls).toBe(0);
   });

@@ -1,55 +1,61 @@
 /**
  * # The callers of a behaviour
  *
- * All programs that use the service through its client library, the record of their calls, and what
- * they are promised: once the network works, each request ends in time, with a reply or an error.
+ * The programs that use the service through its client library, the record of their calls, and their liveness property:
+ * once the network has healed, each request completes in time, with a reply or an error.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Caller } from './caller.ts';
-import type { Members } from './connections.ts';
-import type { Expect, Expectation, Healed } from './expectation.ts';
-import type { Effect, ReportedCalls } from './reportedCalls.ts';
+import type { SimulatedCaller } from './caller.ts';
+import type { AnnouncedMembers } from './connections.ts';
+import type { HealedConditions, LivenessCheck, LivenessProperty } from './liveness.ts';
+import type { ExecutedRequest, ReportedCalls } from './reportedCalls.ts';
 
 export interface Callers<State, Spec = unknown> {
-  readonly all: readonly Caller[];
+  readonly all: readonly SimulatedCaller[];
   readonly reported: ReportedCalls;
-  /** The requests that have taken effect by this state of the specification, but for the first `from`. */
-  effects(spec: Spec, from: number): Iterable<Effect>;
-  /** The members that a host in this state tells clients; absent where they are fixed. */
-  membersBy?(state: State): Members | undefined;
-  /** What is promised once the network works, given the promise without callers and the hosts' states. */
-  expect(promised: Expect<Uint8Array>, states: readonly State[]): Expect<Uint8Array>;
+  /** Returns the requests that have taken effect in this state of the specification, skipping the first `from`. */
+  effects(spec: Spec, from: number): Iterable<ExecutedRequest>;
+  /** Returns the membership that a host in this state announces to clients. Absent if membership is fixed. */
+  membersBy?(state: State): AnnouncedMembers | undefined;
+  /** Derives the liveness property with callers from the one without them. */
+  expect(
+    base: LivenessProperty<Uint8Array>,
+    states: readonly State[],
+  ): LivenessProperty<Uint8Array>;
   /** Which coverage goals have been met so far. */
   sometimes(): Readonly<Record<string, boolean>>;
 }
 
-/** How long a request may take. */
-interface Promised {
+/** The assumptions and time bound for completing a request. */
+interface RequestBounds {
   readonly hosts: readonly EndPoint[];
   /** How many hosts may stay silent. */
   readonly silent: number;
-  /** How long a request may take, in milliseconds; `healed` tells of hosts only. */
-  boundOf(healed: Healed): number;
+  /** The time limit for one request, in milliseconds. `healed` describes only the hosts, not the callers. */
+  boundOf(healed: HealedConditions): number;
 }
 
-/** All requests of the callers end: those in flight, and then a last one of each caller. */
-export function expectEnds(callers: readonly Caller[], promised: Promised): Expect<never> {
-  const { hosts, silent, boundOf } = promised;
-  const begin = ({ live, clocks, ...healed }: Healed): Expectation<never> => {
-    const waiting = callers.filter((_, place) => live.includes(hosts.length + place));
-    const liveHosts = live.filter((place) => place < hosts.length);
+/** The liveness property that all requests complete: those in flight, and then a final one from each caller. */
+export function expectRequestsComplete(
+  callers: readonly SimulatedCaller[],
+  bounds: RequestBounds,
+): LivenessProperty<never> {
+  const { hosts, silent, boundOf } = bounds;
+  const begin = ({ live, clocks, ...healed }: HealedConditions): LivenessCheck<never> => {
+    const waiting = callers.filter((_, index) => live.includes(hosts.length + index));
+    const liveHosts = live.filter((index) => index < hosts.length);
     return {
       law: 'once the network delivers, every request that a client library was given ends in time',
-      // One request comes after the other.
+      // The final request starts only after the pending ones complete.
       bound: 2 * boundOf({ ...healed, live: liveHosts, clocks: clocks.slice(0, hosts.length) }),
       observe: () => {},
-      waitsFor: () => waiting.filter(({ hasEnded }) => !hasEnded).map(({ name }) => name),
+      waitsFor: () => waiting.filter(({ isDone }) => !isDone).map(({ name }) => name),
     };
   };
   return { silent, begin };
 }
 
-/** Errors that each client library has, with the fates that they tell. */
+/** The errors common to all client libraries, each with the fate it reports for the request. */
 const ERRORS = [
   'RequestTimeoutError, never sent',
   'RequestTimeoutError, unknown',
@@ -60,9 +66,9 @@ const ERRORS = [
   'ClientRefusedError, never sent',
 ];
 
-/** Coverage goals for any client library; `errors` are those of this one only. */
-export const seenOf = (
-  callers: readonly Caller[],
+/** The coverage goals of a client library. `errors` lists the errors specific to it. */
+export const callerGoals = (
+  callers: readonly SimulatedCaller[],
   reported: ReportedCalls,
   errors: readonly string[],
 ): Readonly<Record<string, boolean>> => ({

@@ -1,17 +1,17 @@
 /**
- * # Clients
+ * # Simulated clients
  *
- * Neither hosts nor strangers: they use the service. Clients send to hosts and hear from them over
- * the same network, but keep their own time, and their steps are not checked.
+ * Clients use the service; they are neither hosts nor strangers. They exchange packets with hosts over the same
+ * network, but keep their own time, and their steps are not checked.
  */
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 
-export interface Client<Said> {
+export interface SimulatedClient<Payload> {
   readonly name: EndPoint;
-  /** When it wants to act next. Whatever it does may change that. */
+  /** The time at which `act` should next be called. Either method may change it. */
   readonly wakeAt: number;
-  /** What it sends now that this time has come. */
-  act(now: number): readonly Packet<Said>[];
-  /** A host has sent it something. */
-  hear(packet: Packet<Said>, now: number): void;
+  /** Called at `wakeAt`. Returns the packets to send. */
+  act(now: number): readonly Packet<Payload>[];
+  /** Called with each packet that arrives from a host. */
+  hear(packet: Packet<Payload>, now: number): void;
 }

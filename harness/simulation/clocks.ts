@@ -1,81 +1,80 @@
 /**
- * # Clocks that lie
+ * # Inaccurate clocks
  *
- * Each host has a clock that started off by some skew, runs too fast or too slow, and may be set
- * forward or back at any time.
+ * Each host's clock starts with some skew, runs too fast or too slow, and may jump forward or back at any time.
  */
 import type { FaultPlan } from './faults.ts';
 import type { Random } from './random.ts';
 
-/** How wrong clocks can be in a schedule, if the specification speaks of time. */
-export interface Bounds {
+/** Limits on clock error in a schedule, for specifications that refer to time. */
+export interface ClockBounds {
   readonly drift: number;
   readonly skew: number;
   readonly jump: number;
 }
 
-/** What a clock can have read at some time. */
-interface Reading {
+/** The range of readings that a clock can have at a given time. */
+interface ReadingRange {
   readonly time: number;
-  readonly least: number;
-  readonly most: number;
+  readonly min: number;
+  readonly max: number;
 }
 
 /**
- * What one host's clock can read in a schedule. After events were left out, no clock may fit the readings that
- * are written there: without the restart that set it to 0, a clock does not go back.
+ * Tracks the possible readings of one host's clock during replay. Removing events can make the recorded readings
+ * impossible: without the restart that reset it to 0, a clock cannot go backwards.
  */
-export class Readings {
-  readonly #bounds: Bounds;
-  /** The latest since the host started, and the first. */
-  #known: readonly [Reading, Reading?];
+export class ClockConstraints {
+  readonly #bounds: ClockBounds;
+  /** The latest and the first reading since the host started. */
+  #anchors: readonly [ReadingRange, ReadingRange?];
 
-  constructor(bounds: Bounds) {
+  constructor(bounds: ClockBounds) {
     this.#bounds = bounds;
-    this.#known = [{ time: 0, least: 0, most: bounds.skew }];
+    this.#anchors = [{ time: 0, min: 0, max: bounds.skew }];
   }
 
-  /** The host stops. When it starts again, at any later time, its clock reads 0. */
+  /** Records a crash. The host restarts at any later time, with its clock at 0. */
   restart(time: number): void {
-    this.#known = [{ time, least: Number.NEGATIVE_INFINITY, most: 0 }];
+    this.#anchors = [{ time, min: Number.NEGATIVE_INFINITY, max: 0 }];
   }
 
-  /** What the clock can read at a time: the wanted reading or, if it cannot be that, the nearest. */
-  at(wanted: number, time: number): number {
-    const [latest, first = latest] = this.#known;
-    const [one, other] = [this.#rangeAt(time, latest), this.#rangeAt(time, first)];
-    const least = Math.ceil(Math.max(one.least, other.least));
-    const most = Math.floor(Math.min(one.most, other.most));
-    return Math.min(Math.max(wanted, least), most);
+  /** Returns the possible reading at `time` that is closest to `wanted`. */
+  nearestReading(wanted: number, time: number): number {
+    const [latest, first = latest] = this.#anchors;
+    const [fromLatest, fromFirst] = [this.#rangeAt(time, latest), this.#rangeAt(time, first)];
+    const min = Math.ceil(Math.max(fromLatest.min, fromFirst.min));
+    const max = Math.floor(Math.min(fromLatest.max, fromFirst.max));
+    return Math.min(Math.max(wanted, min), max);
   }
 
-  /** The host has read its clock. */
+  /** Records a reading, which constrains later ones. */
   read(clock: number, time: number): void {
-    const reading = { time, least: clock, most: clock };
-    this.#known = [reading, this.#known[1] ?? reading];
+    const reading = { time, min: clock, max: clock };
+    this.#anchors = [reading, this.#anchors[1] ?? reading];
   }
 
-  #rangeAt(time: number, { time: then, least, most }: Reading): Reading {
+  #rangeAt(time: number, { time: then, min, max }: ReadingRange): ReadingRange {
     const { drift, jump } = this.#bounds;
-    const passed = Math.max(0, time - then);
-    const jumps = jump === 0 ? 0 : jump * (1 + passed / TURN);
-    const rounding = Math.min(ROUNDING, passed);
+    const elapsed = Math.max(0, time - then);
+    const jumps = jump === 0 ? 0 : jump * (1 + elapsed / TURN_MS);
+    const rounding = Math.min(ROUNDING_MS, elapsed);
     return {
       time,
-      least: Math.max(0, least + (1 - drift) * passed - rounding) - jumps,
-      most: most + (1 + drift) * passed + rounding + jumps,
+      min: Math.max(0, min + (1 - drift) * elapsed - rounding) - jumps,
+      max: max + (1 + drift) * elapsed + rounding + jumps,
     };
   }
 }
 
-/** Both are whole milliseconds. */
-const ROUNDING = 2;
+/** Tolerance for rounding: both the time and the reading are whole milliseconds. */
+const ROUNDING_MS = 2;
 
-/** How often the adversary gets a turn, in milliseconds. It may set one clock in each. */
-export const TURN = 20;
+/** The interval between the adversary's turns. It may set one clock per turn. */
+export const TURN_MS = 20;
 
 export class Clocks {
-  /** What each clock reads at time 0, and how fast it runs. */
+  /** Each clock's reading at time 0, and its rate. */
   readonly #offset: number[];
   readonly #rate: readonly number[];
 
@@ -84,7 +83,7 @@ export class Clocks {
     this.#rate = rate;
   }
 
-  /** The clocks of `count` hosts that are off by what the plan allows. */
+  /** Creates `count` clocks with random skew and drift within the plan's limits. */
   static astray(count: number, { skew, drift }: FaultPlan, random: Random): Clocks {
     const hosts = Array.from({ length: count });
     return new Clocks(
@@ -93,7 +92,7 @@ export class Clocks {
     );
   }
 
-  /** Clocks that run as they should and now read what is given. */
+  /** Creates clocks without drift that start at the given readings. */
   static reading(readings: readonly number[]): Clocks {
     return new Clocks(
       readings,
@@ -101,25 +100,25 @@ export class Clocks {
     );
   }
 
-  /** What a host's clock reads at a time, in whole milliseconds. */
+  /** Returns a host's clock reading at `time`, in whole milliseconds. */
   read(host: number, time: number): number {
     return Math.floor(time * (this.#rate[host] as number)) + (this.#offset[host] as number);
   }
 
-  /** When a host's clock will read `reading`, as things stand, not before `now`. */
-  whenReads(host: number, reading: number, now: number): number {
+  /** Returns the time at which a host's clock reaches `reading` if it does not jump, but not earlier than `now`. */
+  timeOfReading(host: number, reading: number, now: number): number {
     const time = Math.ceil(
       (reading - (this.#offset[host] as number)) / (this.#rate[host] as number),
     );
     return Math.max(time, now);
   }
 
-  /** The clock of a server reads 0 when its process begins. */
-  startAgain(host: number, time: number): void {
+  /** Resets a clock to 0 at `time`, as when a server's process starts. */
+  restart(host: number, time: number): void {
     this.#offset[host] = -Math.floor(time * (this.#rate[host] as number));
   }
 
-  jump(host: number, by: number): void {
-    this.#offset[host] = (this.#offset[host] as number) + by;
+  jump(host: number, deltaMs: number): void {
+    this.#offset[host] = (this.#offset[host] as number) + deltaMs;
   }
 }

@@ -1,11 +1,11 @@
 /**
- * # A cluster under watch
+ * # A monitored cluster
  *
- * The implementation hosts of one service, each with a simulated `Io`, and the monitor that checks
- * every step they take. Which step it is, the hosts decide: they are woken, and act.
+ * The implementation hosts of one service, each with a simulated `Io`, and the monitor that checks every step they
+ * take. The simulator only wakes a host; the host chooses its action.
  *
- * Every packet goes through the real framing: what a host sends becomes a frame, and what is
- * delivered is what the frame reader makes of it.
+ * Every packet goes through the real framing code: it is framed when it is sent, and parsed by a frame reader when it
+ * is delivered.
  */
 
 import { type DurableHost, NO_STORAGE, type Storage } from '../../impl/framework/durable.ts';
@@ -19,41 +19,43 @@ import { type Boundary, HostViolation } from '../../refinement/framework/violati
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { checkArbitraryStates } from './arbitraryStates.ts';
 import type { Callers } from './callers.ts';
-import { DurableHosts, type HostWatch, type Recovery } from './durableHosts.ts';
-import type { Expect } from './expectation.ts';
-import type { HistoryRecorder, Testimony } from './historyRecorder.ts';
+import { type DurableHostMonitor, DurableHosts, type RecoveryReport } from './durableHosts.ts';
+import type { HistoryCheckStats, HistoryRecorder } from './historyRecorder.ts';
 import type { RecoveryCheck } from './hostStorage.ts';
+import type { LivenessProperty } from './liveness.ts';
 import type { Random } from './random.ts';
 import type { SimulatedService } from './service.ts';
-import { SimulatedFlow, thenReleases } from './simulatedFlow.ts';
-import { frameOf, SimulatedIo, type StepPlace, takeStep } from './simulatedIo.ts';
-import { HUGE, malformedBytes, STRANGERS } from './strangers.ts';
+import { SimulatedFlow, withReleaseCheck } from './simulatedFlow.ts';
+import { frameOf, SimulatedIo, type StepContext, takeStep } from './simulatedIo.ts';
+import { HUGE_BYTES, malformedBytes, STRANGERS } from './strangers.ts';
 import {
+  type ActionChoice,
   type ForgedMessage,
   type Machines,
-  type Move,
   type SimPacket,
+  SimWorld,
   type StepReport,
-  World,
 } from './world.ts';
 
 /** The longest payload that the simulated network carries, in bytes. */
 const MAX_PAYLOAD = 1 << 20;
-/** Of so many packets on a link, one comes in two chunks. */
-const IN_PIECES = 8;
-/** How often a stranger who can lie does, and does not just send malformed bytes. */
-const LIES = 0.5;
+/** One in this many packets on a link arrives in two chunks. */
+const SPLIT_EVERY = 8;
+/**
+ * The probability that a stranger forges a message instead of sending malformed bytes, if the service supports forging.
+ */
+const FORGE_RATE = 0.5;
 const EMPTY = new Uint8Array(0);
 
-/** Bytes in the simulated network. */
-export interface Envelope extends SimPacket<Uint8Array> {
+/** A packet of bytes in the simulated network. */
+export interface FramedPacket extends SimPacket<Uint8Array> {
   /** The bytes as they travel on a stream. */
   readonly frame: Uint8Array;
 }
 
 export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
-  extends World<Uint8Array, Envelope>
-  implements HostWatch<Impl & DurableHost>
+  extends SimWorld<Uint8Array, FramedPacket>
+  implements DurableHostMonitor<Impl & DurableHost>
 {
   readonly level = 'impl';
   readonly monitor: Monitor<Impl, State, Message, Ghost, Spec>;
@@ -61,18 +63,17 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   readonly strangers: readonly EndPoint[];
   readonly boundaries: readonly Boundary[];
   readonly hosts: Impl[];
-  /** Of each host, which clients it does not read from now. */
+  /** Each host's flow control, which tracks the clients it has paused. */
   readonly flows: SimulatedFlow[];
-  readonly restart: World<Uint8Array, Envelope>['restart'];
+  readonly restart: SimWorld<Uint8Array, FramedPacket>['restart'];
   override readonly machines: Machines | undefined;
   readonly #service: SimulatedService<Impl, State, Message, Ghost, Spec>;
   /** Programs that use the hosts. */
   readonly #callers: Callers<State> | undefined;
   readonly #recorder: HistoryRecorder | undefined;
-  /** Whole states that were sent to durable hosts and have not arrived, the oldest first. */
-  readonly #lateStates = new Set<Envelope>();
+  /** Snapshots that were sent to durable hosts and have not arrived, oldest first. */
+  readonly #pendingSnapshots = new Set<FramedPacket>();
   readonly #io = new SimulatedIo();
-  /** Whether the network works. */
   #isHealed = false;
   #applicationGoals: Readonly<Record<string, boolean>> | undefined;
   readonly #readers: readonly FrameReader[];
@@ -100,109 +101,117 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     const durable = service.createDurable && new DurableHosts<Impl & DurableHost>(this.names, this);
     this.#durable = durable;
     this.machines = durable;
-    this.#io.onReceive = () => durable?.hasReceived();
+    this.#io.onReceive = () => durable?.markReceived();
     this.hosts = this.names.map(
       (name, host) => durable?.hostAt(host) ?? service.createHost(name, this.flows[host]),
     );
-    // The adversary does not know which participants are hosts. The others forget nothing.
+    // The adversary may also pick a caller. Only hosts can crash.
     const { length } = this.hosts;
-    this.restart = durable && ((host, fault) => host < length && durable.befall(host, fault));
+    this.restart = durable && ((host, fault) => host < length && durable.injectFault(host, fault));
     this.#readers = this.names.map(() => new FrameReader(MAX_PAYLOAD));
     this.hosts.forEach((host, index) => {
       this.monitor.observeStart(index, host);
     });
   }
 
-  override get testimony(): Testimony | undefined {
-    return this.#recorder?.testimony ?? super.testimony;
+  override get testimony(): HistoryCheckStats | undefined {
+    return this.#recorder?.stats ?? super.testimony;
   }
 
   /**
-   * When a whole state arrives at a durable host, the oldest one that has not arrived follows at once. By chance alone,
-   * one flush would hardly ever have two.
+   * When a snapshot arrives at a durable host, the oldest pending one is delivered right after it. With random delivery
+   * alone, one flush would hardly ever contain two.
    */
   step(
     host: number,
-    parcel: Envelope | undefined,
+    packet: FramedPacket | undefined,
     clock: number,
-    _chance?: Random,
-  ): readonly Envelope[] | undefined {
-    const isState = parcel !== undefined && this.#lateStates.has(parcel);
-    const sent = this.deliver(host, parcel, clock);
-    if (!isState || this.machines?.gone.has(host)) return sent;
-    const late = [...this.#lateStates].find(({ dst }) => dst === parcel.dst);
-    const more = late && this.deliver(host, late, clock);
-    return more === undefined ? sent : [...(sent ?? []), ...more];
+    _random?: Random,
+  ): readonly FramedPacket[] | undefined {
+    const isSnapshot = packet !== undefined && this.#pendingSnapshots.has(packet);
+    const sent = this.deliver(host, packet, clock);
+    if (!isSnapshot || this.machines?.gone.has(host)) return sent;
+    const pending = [...this.#pendingSnapshots].find(({ dst }) => dst === packet.dst);
+    const moreSent = pending && this.deliver(host, pending, clock);
+    return moreSent === undefined ? sent : [...(sent ?? []), ...moreSent];
   }
 
   protected deliver(
     host: number,
-    parcel: Envelope | undefined,
+    packet: FramedPacket | undefined,
     clock: number,
-  ): readonly Envelope[] | undefined {
-    if (parcel !== undefined && this.#lateStates.size > 0) this.#lateStates.delete(parcel);
-    this.listener?.event({ type: 'step', host, parcel, clock, move: undefined });
-    if (parcel !== undefined) this.inFlight?.arrived(parcel);
-    const arrived = parcel && { src: parcel.src, bytes: this.#unframe(host, parcel) };
+  ): readonly FramedPacket[] | undefined {
+    if (packet !== undefined && this.#pendingSnapshots.size > 0)
+      this.#pendingSnapshots.delete(packet);
+    this.listener?.event({ type: 'step', host, parcel: packet, clock, move: undefined });
+    if (packet !== undefined) this.inFlight?.arrived(packet);
+    const arrived = packet && { src: packet.src, bytes: this.#unframe(host, packet) };
     const preparing = arrived && this.hosts[host]?.prepare?.(arrived);
     while (preparing?.next().done === false);
     if (this.#durable !== undefined) {
-      this.left = false;
+      this.needsRedelivery = false;
       return this.#durable.step(host, arrived, clock);
     }
-    this.left = !this.observe(host, this.hosts[host] as Impl, arrived, clock);
+    this.needsRedelivery = !this.observe(host, this.hosts[host] as Impl, arrived, clock);
     return this.takeSent(host);
   }
 
   again(
     host: number,
-    parcel: Envelope | undefined,
+    packet: FramedPacket | undefined,
     clock: number,
-    _move?: Move,
-  ): readonly Envelope[] | undefined {
-    if (parcel && this.inFlight?.mayArrive(parcel) === false) return undefined;
-    return this.deliver(host, parcel, clock);
+    _move?: ActionChoice,
+  ): readonly FramedPacket[] | undefined {
+    if (packet && this.inFlight?.mayArrive(packet) === false) return undefined;
+    return this.deliver(host, packet, clock);
   }
 
-  /** Lets a host take a step and checks it; tells whether it received the packet. */
+  /** Runs and checks one step of a host. Returns false if the packet is still queued. */
   observe(host: number, impl: Impl, received: ReceivedPacket | undefined, clock: number): boolean {
     const io = this.#io;
     const { steps } = this.monitor.seen;
     const flow = this.flows[host] as SimulatedFlow;
     flow.begin(clock, this.#isHealed);
-    const isToStop = flow.isToStop && received === undefined && !impl.isBusy;
-    const place = { host: this.names[host] as EndPoint, step: steps, clock, isToStop };
-    const action = takeStep(impl, io, received, place);
+    const isStopping = flow.isStopping && received === undefined && !impl.isBusy;
+    const context = {
+      host: this.names[host] as EndPoint,
+      step: steps,
+      clock,
+      isToStop: isStopping,
+    };
+    const action = takeStep(impl, io, received, context);
     this.lastAction = action;
     this.listener?.told({
-      ...toldOf(this.names, host, action, io.done),
-      io: io.done,
-      recorded: this.#durable?.recordedBy(host),
+      ...stepReportOf(this.names, host, action, io.operations),
+      io: io.operations,
+      recorded: this.#durable?.writesOf(host),
     });
-    if (flow.hasHeld) flow.check({ ...place, action }, clock, this.protocol.hosts, io.done);
+    if (flow.hasNewHolds)
+      flow.check({ ...context, action }, clock, this.protocol.hosts, io.operations);
     this.#checkFrames(host, io);
-    this.#checkStep({ host, action, io: io.done, time: this.time }, impl, place);
-    return !io.waiting;
+    this.#checkStep({ host, action, io: io.operations, time: this.time }, impl, context);
+    return !io.hasQueuedPacket;
   }
 
   #checkStep(
     observed: ObservedStep,
     impl: Impl,
-    { host, step, isToStop = false }: StepPlace,
+    { host, step, isToStop: isStopping = false }: StepContext,
   ): void {
-    const act = this.monitor.observe(observed, impl);
-    const refusal = this.#service.stepRules?.(act, isToStop);
-    if (refusal !== undefined) throw new HostViolation({ host, step, action: act.action }, refusal);
-    this.passed(act);
+    const systemStep = this.monitor.observe(observed, impl);
+    const violation = this.#service.stepRules?.(systemStep, isStopping);
+    if (violation !== undefined)
+      throw new HostViolation({ host, step, action: systemStep.action }, violation);
+    this.passed(systemStep);
   }
 
-  /** A host that has stopped starts again; it must be what the protocol's restart makes of it (B5). */
-  observeRestart(host: number, recovered: Impl, recovery: Recovery): void {
+  /** Checks that a recovered host matches the result of the protocol's restart step (B5). */
+  observeRestart(host: number, recovered: Impl, recovery: RecoveryReport): void {
     this.monitor.checkHost(host, this.hosts[host] as Impl);
     this.hosts[host] = recovered;
     this.machines?.onRestart(host);
     this.lastAction = RESTART;
-    this.listener?.told({ ...toldOf(this.names, host, RESTART, []), recovery });
+    this.listener?.told({ ...stepReportOf(this.names, host, RESTART, []), recovery });
     this.passed(this.monitor.observeRestart(host, recovered));
   }
 
@@ -271,23 +280,27 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     return new Map([...callers.map(({ name }) => [name, 'client'] as const), ...super.roles]);
   }
 
-  override expect(): Expect<Uint8Array> | undefined {
+  override expect(): LivenessProperty<Uint8Array> | undefined {
     const { states } = this.monitor;
-    const own = super.expect();
-    const promised = own && this.#callers ? this.#callers.expect(own, states) : own;
-    return promised && thenReleases(promised, this.protocol.hosts, this.flows);
+    const base = super.expect();
+    const liveness = base && this.#callers ? this.#callers.expect(base, states) : base;
+    return liveness && withReleaseCheck(liveness, this.protocol.hosts, this.flows);
   }
 
-  /** Steps from arbitrary states, and the application alone. */
+  /** Checks steps from arbitrary states, and the application in isolation. */
   override warmUp(
     random: Random,
-    tell: ((step: StepReport<Uint8Array>) => void) | undefined,
+    onStep: ((step: StepReport<Uint8Array>) => void) | undefined,
   ): number {
     const states = this.#service.arbitraryStates?.(random);
     const steps =
       states
       && checkArbitraryStates(states, (host, action, io, before) => {
-        tell?.({ ...toldOf(states.refinement.protocol.hosts, host, action, io), io, before });
+        onStep?.({
+          ...stepReportOf(states.refinement.protocol.hosts, host, action, io),
+          io,
+          before,
+        });
       });
     this.#applicationGoals = this.#service.checkApplication?.(random);
     return steps ?? 0;
@@ -302,25 +315,25 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     dst: EndPoint,
     msg: Uint8Array,
     frame = frameOf(msg),
-  ): Envelope {
-    const parcel = { src, dst, msg, frame, index: this.countSent(src, dst) };
-    this.inFlight?.add(parcel);
-    return parcel;
+  ): FramedPacket {
+    const packet = { src, dst, msg, frame, index: this.countSent(src, dst) };
+    this.inFlight?.add(packet);
+    return packet;
   }
 
-  protected observeSent(parcel: Envelope): void {
-    this.monitor.observeStranger(parcel.src, parcel.dst, parcel.msg);
-    this.#recorder?.asked(parcel);
+  protected observeSent(packet: FramedPacket): void {
+    this.monitor.observeStranger(packet.src, packet.dst, packet.msg);
+    this.#recorder?.asked(packet);
   }
 
-  lie(random: Random, heard: readonly Envelope[]): ForgedMessage<Uint8Array> {
-    const overheard = heard.map(({ msg }) => msg);
-    const { lie } = this.#service;
-    if (lie !== undefined && random.happens(LIES)) {
-      return { msg: lie(random, overheard), fault: 'a stranger lied' };
+  lie(random: Random, captured: readonly FramedPacket[]): ForgedMessage<Uint8Array> {
+    const payloads = captured.map(({ msg }) => msg);
+    const { lie: forge } = this.#service;
+    if (forge !== undefined && random.happens(FORGE_RATE)) {
+      return { msg: forge(random, payloads), fault: 'a stranger lied' };
     }
-    const msg = malformedBytes(random, overheard);
-    const huge = msg.length === HUGE;
+    const msg = malformedBytes(random, payloads);
+    const huge = msg.length === HUGE_BYTES;
     return {
       msg,
       fault: huge ? 'a stranger sent something huge' : 'a stranger sent malformed bytes',
@@ -340,8 +353,8 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     throw new UnreadableError('bytes are written in hexadecimal');
   }
 
-  /** That what has been sent is what went into the frames, and was not touched afterwards. */
-  #checkFrames(host: number, { done, frames }: SimulatedIo): void {
+  /** Checks that each frame matches the bytes sent, so that the host did not modify them afterwards. */
+  #checkFrames(host: number, { operations: done, frames }: SimulatedIo): void {
     let sent = 0;
     for (const operation of done) {
       if (operation.type !== 'send') continue;
@@ -349,34 +362,35 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     }
   }
 
-  /** What a host has sent in its latest step, and what is to be delivered to it once more. */
-  takeSent(host: number): readonly Envelope[] {
-    const { done, frames } = this.#io;
+  /** Returns the packets that a host sent in its latest step, and those it wants redelivered. */
+  takeSent(host: number): readonly FramedPacket[] {
+    const { operations: done, frames } = this.#io;
     const src = this.names[host] as EndPoint;
-    const sent: Envelope[] = [];
+    const sent: FramedPacket[] = [];
     for (const operation of done) {
       if (operation.type !== 'send') continue;
       const { dst, bytes } = operation;
-      const parcel = this.parcelOf(src, dst, bytes, frames[sent.length]);
-      if (this.#recorder && !this.protocol.hosts.includes(dst)) this.#recorder.answered(parcel);
-      if (this.#durable && this.#service.isWholeState?.(bytes)) this.#lateStates.add(parcel);
-      sent.push(parcel);
+      const packet = this.parcelOf(src, dst, bytes, frames[sent.length]);
+      if (this.#recorder && !this.protocol.hosts.includes(dst)) this.#recorder.answered(packet);
+      if (this.#durable && this.#service.isWholeState?.(bytes)) this.#pendingSnapshots.add(packet);
+      sent.push(packet);
     }
     this.listener?.sent?.(sent);
     const flow = this.flows[host] as SimulatedFlow;
-    if (flow.again.length === 0) return sent;
-    for (const { src: from, bytes } of flow.again) sent.push(this.parcelOf(from, src, bytes));
-    flow.again = [];
+    if (flow.redeliveries.length === 0) return sent;
+    for (const { src: from, bytes } of flow.redeliveries)
+      sent.push(this.parcelOf(from, src, bytes));
+    flow.redeliveries = [];
     return sent;
   }
 
   /**
-   * What the host's frame reader makes of a frame, which now and then comes in two chunks, cut
-   * anywhere; it must be what went in (B0).
+   * Parses a frame with the host's frame reader and checks the payload (B0). Some frames are fed in two chunks, split
+   * at a varying offset.
    */
-  #unframe(host: number, { frame, index }: Envelope): Uint8Array {
+  #unframe(host: number, { frame, index }: FramedPacket): Uint8Array {
     const reader = this.#readers[host] as FrameReader;
-    const cut = index % IN_PIECES === 0 ? (index / IN_PIECES) % frame.length : 0;
+    const cut = index % SPLIT_EVERY === 0 ? (index / SPLIT_EVERY) % frame.length : 0;
     if (cut > 0) {
       reader.feed(frame.subarray(0, cut));
       const early = reader.next();
@@ -391,21 +405,23 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   }
 }
 
-/** A step of a host that did this, in bytes. */
-export function toldOf(
+/** Builds the report of a step from the host's I/O operations. */
+export function stepReportOf(
   names: readonly EndPoint[],
   host: number,
   action: string,
-  done: readonly ObservedIo[],
+  operations: readonly ObservedIo[],
 ): StepReport<Uint8Array> {
   const me = names[host] as EndPoint;
   const sends: Packet<Uint8Array>[] = [];
   let packet: Packet<Uint8Array> | undefined;
   let now: number | undefined;
-  for (const o of done) {
-    if (o.type === 'receive') packet = { src: o.src, dst: me, msg: o.bytes };
-    if (o.type === 'clock') now = o.now;
-    if (o.type === 'send') sends.push({ src: me, dst: o.dst, msg: o.bytes });
+  for (const operation of operations) {
+    if (operation.type === 'receive')
+      packet = { src: operation.src, dst: me, msg: operation.bytes };
+    if (operation.type === 'clock') now = operation.now;
+    if (operation.type === 'send')
+      sends.push({ src: me, dst: operation.dst, msg: operation.bytes });
   }
   return { host, action, packet, now, step: { sends } };
 }

@@ -1,71 +1,77 @@
 /**
- * # What a client library sends over a new connection
+ * # Rules for a client library on a new connection
  *
- * A host that has come back knows nothing of the old connection, and may run another release. Simulated hosts take every
- * message, and retries make up for what a library leaves out, so its replies do not show these mistakes.
+ * A restarted host knows nothing of the old connection, and may run another release. Simulated hosts accept every
+ * message, and retries make up for requests that a library omits, so checking replies would not reveal these bugs.
  */
-import type { Connections, Sent } from './connections.ts';
+import type { ClientSend, SimulatedConnections } from './connections.ts';
 
-export const AT_ONCE =
+export const SENDS_PROMPTLY =
   'a client library that has waited for a connection sends its requests at once';
 export const IN_ORDER = 'over each connection a client library sends requests first in their order';
-export const AS_GREETED = 'a client library sends a host only what its latest greeting allows';
+export const RESPECTS_HELLO = 'a client library sends a host only what its latest greeting allows';
 
-/** What a message of a client library asks. */
-export interface Asking {
-  /** The numbers of its requests. */
+/** Describes the requests in one message from a client library. */
+export interface RequestSummary {
+  /** Their sequence numbers. */
   readonly numbers: readonly number[];
-  /** What the greeting of the host must say. */
+  /** The capability that the host's hello must announce. */
   readonly needs?: 'takesReads' | 'takesAsks' | undefined;
 }
 
-export interface Broken {
+export interface RuleViolation {
   readonly rule: string;
   readonly host: number;
 }
 
-/** What has been sent over a connection. */
-interface Carried {
+/** The request numbers sent over one connection. */
+interface SentRequests {
   readonly connection: number | undefined;
   readonly numbers: Set<number>;
   highest: number;
 }
 
 export class ConnectionRules {
-  /** The host that must be sent a request in the present step. */
-  awaited: number | undefined;
-  readonly #connections: Connections;
-  readonly #read: (message: Uint8Array) => Asking;
-  readonly #carried = new Map<number, Carried>();
+  /** The host that must be sent a request in the current step. */
+  expectedHost: number | undefined;
+  readonly #connections: SimulatedConnections;
+  readonly #summarise: (message: Uint8Array) => RequestSummary;
+  readonly #sentByHost = new Map<number, SentRequests>();
 
-  constructor(connections: Connections, read: (message: Uint8Array) => Asking) {
+  constructor(
+    connections: SimulatedConnections,
+    summarise: (message: Uint8Array) => RequestSummary,
+  ) {
     this.#connections = connections;
-    this.#read = read;
+    this.#summarise = summarise;
   }
 
-  /** Takes what a step has sent; gives the rule that it breaks, if any. */
-  check(sent: readonly Sent[]): Broken | undefined {
+  /** Records the messages that a step has sent. Returns the first violated rule, if any. */
+  check(sent: readonly ClientSend[]): RuleViolation | undefined {
     for (const { host, message } of sent) {
-      const { numbers, needs } = this.#read(message);
-      if (needs && !this.#connections.greeting(host)?.[needs]) return { rule: AS_GREETED, host };
-      const carried = this.#carriedTo(host);
+      const { numbers, needs } = this.#summarise(message);
+      if (needs && !this.#connections.greeting(host)?.[needs])
+        return { rule: RESPECTS_HELLO, host };
+      const requests = this.#requestsSentTo(host);
       for (const number of numbers) {
-        if (number < carried.highest && !carried.numbers.has(number))
+        if (number < requests.highest && !requests.numbers.has(number))
           return { rule: IN_ORDER, host };
-        carried.numbers.add(number);
-        carried.highest = Math.max(carried.highest, number);
-        if (host === this.awaited) this.awaited = undefined;
+        requests.numbers.add(number);
+        requests.highest = Math.max(requests.highest, number);
+        if (host === this.expectedHost) this.expectedHost = undefined;
       }
     }
-    return this.awaited === undefined ? undefined : { rule: AT_ONCE, host: this.awaited };
+    return this.expectedHost === undefined
+      ? undefined
+      : { rule: SENDS_PROMPTLY, host: this.expectedHost };
   }
 
-  #carriedTo(host: number): Carried {
-    const connection = this.#connections.connectionWith(host);
-    const known = this.#carried.get(host);
-    if (known !== undefined && known.connection === connection) return known;
-    const carried = { connection, numbers: new Set<number>(), highest: 0 };
-    this.#carried.set(host, carried);
-    return carried;
+  #requestsSentTo(host: number): SentRequests {
+    const connection = this.#connections.generationOf(host);
+    const existing = this.#sentByHost.get(host);
+    if (existing !== undefined && existing.connection === connection) return existing;
+    const requests = { connection, numbers: new Set<number>(), highest: 0 };
+    this.#sentByHost.set(host, requests);
+    return requests;
   }
 }

@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { Connections } from './connections.ts';
+import { SimulatedConnections } from './connections.ts';
 
-/** A client's connections with two hosts, and what it was told of them. */
-function scene() {
-  const told: string[] = [];
-  const connections = new Connections(['a0', 'b0']);
+/** Creates connections to two hosts, and a log of the listener's events. */
+function setUp() {
+  const events: string[] = [];
+  const connections = new SimulatedConnections(['a0', 'b0']);
   connections.network({
-    connected: (host) => told.push(`connected ${host}`),
-    disconnected: (host) => told.push(`disconnected ${host}`),
-    drained: (host) => told.push(`drained ${host}`),
-    received: (host, message) => told.push(`received ${message} from ${host}`),
-    greeted: (host) => told.push(`greeted ${host}`),
-    refused: () => told.push('refused'),
+    connected: (host) => events.push(`connected ${host}`),
+    disconnected: (host) => events.push(`disconnected ${host}`),
+    drained: (host) => events.push(`drained ${host}`),
+    received: (host, message) => events.push(`received ${message} from ${host}`),
+    greeted: (host) => events.push(`hello ${host}`),
+    refused: () => events.push('refused'),
   });
-  return { told, connections };
+  return { events, connections };
 }
 
 const message = (index: number) => ({
@@ -25,31 +25,31 @@ const message = (index: number) => ({
 });
 
 describe('simulated connections', () => {
-  test('deliver in order, and lose what is under way when they break', () => {
-    const { told, connections } = scene();
+  test('deliver in order, and lose the messages in flight when they break', () => {
+    const { events, connections } = setUp();
     connections.connect(0);
-    for (const index of [1, 2, 3]) connections.carryToClient(0, message(index));
-    connections.carryToHost(0, message(4));
-    connections.arriveAtClient(0);
+    for (const index of [1, 2, 3]) connections.enqueueToClient(0, message(index));
+    connections.enqueueToHost(0, message(4));
+    connections.deliverToClient(0);
     connections.disconnect(0);
-    connections.arriveAtClient(0);
+    connections.deliverToClient(0);
     connections.connect(0);
-    connections.arriveAtClient(0);
+    connections.deliverToClient(0);
     expect(connections.toHost(0)).toEqual([]);
-    const connected = ['greeted 0', 'connected 0'];
-    expect(told).toEqual([...connected, 'received 1 from 0', 'disconnected 0', ...connected]);
+    const connected = ['hello 0', 'connected 0'];
+    expect(events).toEqual([...connected, 'received 1 from 0', 'disconnected 0', ...connected]);
   });
 
-  test('take nothing while they are broken', () => {
-    const { connections } = scene();
+  test('drop messages while they are closed', () => {
+    const { connections } = setUp();
     connections.send(0, Uint8Array.of(1));
-    connections.carryToClient(0, message(1));
+    connections.enqueueToClient(0, message(1));
     expect(connections.takeSent()).toEqual([]);
     expect(connections.toClient(0)).toEqual([]);
   });
 
-  test('know whether a host was a member when it was sent something', () => {
-    const { connections } = scene();
+  test('record whether the host was a member when a message was sent', () => {
+    const { connections } = setUp();
     connections.connect(0);
     connections.send(0, Uint8Array.of(1));
     connections.changeMembers({ number: 1, hosts: [1] });
@@ -57,48 +57,48 @@ describe('simulated connections', () => {
     expect(connections.takeSent().map(({ isToMember }) => isToMember)).toEqual([true, false]);
   });
 
-  test('say when they are full, and when there is room again', () => {
-    const { told, connections } = scene();
+  test('report when they are full and when they have drained', () => {
+    const { events, connections } = setUp();
     connections.connect(0);
-    told.length = 0;
+    events.length = 0;
     let sent = 1;
     while (connections.send(0, Uint8Array.of(sent))) sent++;
     for (const [index] of connections.takeSent().entries()) {
-      connections.carryToHost(0, message(index));
+      connections.enqueueToHost(0, message(index));
     }
     expect(connections.toHost(0)).toHaveLength(sent);
     for (let left = sent; left > 0; left--) {
       connections.drain();
-      expect(told).toEqual([]);
-      connections.arrivedAtHost(0);
+      expect(events).toEqual([]);
+      connections.dequeueAtHost(0);
     }
     connections.drain();
-    expect(told).toEqual(['drained 0']);
+    expect(events).toEqual(['drained 0']);
   });
 
-  test('tell that all hosts refuse the client, and not before', () => {
-    const { told, connections } = scene();
-    connections.greet(0, { refusal: 'full' });
+  test('report a rejection only when all hosts have rejected the client', () => {
+    const { events, connections } = setUp();
+    connections.deliverHello(0, { refusal: 'full' });
     expect(connections.isRefused).toBe(false);
     expect(connections.trouble(0)).toBe('full');
-    connections.greet(1, { refusal: 'full' });
-    expect(told).toEqual(['greeted 0', 'greeted 1', 'refused']);
+    connections.deliverHello(1, { refusal: 'full' });
+    expect(events).toEqual(['hello 0', 'hello 1', 'refused']);
     connections.connect(1);
     expect(connections.isRefused).toBe(false);
   });
 
-  test('are made with the members that the client was told last', () => {
-    const told: string[] = [];
+  test('follow the latest announced membership', () => {
+    const events: string[] = [];
     const listener = { connected() {}, disconnected() {}, drained() {}, received() {} };
-    const connections = new Connections(['a0', 'b0', 'c0'], 2);
-    connections.network({ ...listener, membersChanged: () => told.push('changed') });
+    const connections = new SimulatedConnections(['a0', 'b0', 'c0'], 2);
+    connections.network({ ...listener, membersChanged: () => events.push('changed') });
     expect([connections.names, connections.broken]).toEqual([
       ['a0', 'b0'],
       [0, 1],
     ]);
     connections.connect(0);
     connections.changeMembers({ number: 1, hosts: [1, 2] });
-    expect(told).toEqual(['changed']);
+    expect(events).toEqual(['changed']);
     expect([connections.names, connections.broken]).toEqual([
       ['a0', 'b0', 'c0'],
       [1, 2],

@@ -1,71 +1,71 @@
 /**
  * # Simulated connections
  *
- * They take the place of sockets: a client library has one connection with each host. Messages arrive in
- * order, and none is lost as long as the connection lasts. When it breaks, all messages in flight are
- * lost, in both directions: requests that no host has received, and replies to requests that were executed.
+ * A replacement for sockets: a client library has one connection to each host. Messages arrive in order, and none is
+ * lost while the connection lasts. When it breaks, all messages in flight are lost in both directions: requests that no
+ * host has received, and replies to requests that were executed.
  */
 import type { ClientNetwork, NetworkListener } from '../../impl/client/network.ts';
 import type { Hello } from '../../impl/network/hello.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Envelope } from './cluster.ts';
+import type { FramedPacket } from './cluster.ts';
 
-/** The members of a service, as its hosts tell them to clients. */
-export interface Members {
-  /** Each change of the members has the next number. */
+/** The membership of a service, as its hosts announce it to clients. */
+export interface AnnouncedMembers {
+  /** Incremented by each membership change. */
   readonly number: number;
   readonly hosts: readonly number[];
 }
 
 /** The number of messages to a host that fit into a connection. */
-const ROOM = 3;
+const CAPACITY = 3;
 
 interface Connection {
   isOpen: boolean;
   /** Messages in flight, the oldest first. */
-  readonly toHost: Envelope[];
-  readonly toClient: Envelope[];
+  readonly toHost: FramedPacket[];
+  readonly toClient: FramedPacket[];
   isFull: boolean;
-  /** Whether the client has asked for another connection in its place. */
+  /** True if the client has requested a replacement for this connection. */
   isStuck: boolean;
-  greeting: Hello | undefined;
-  /** How often it was made. */
-  times: number;
+  hello: Hello | undefined;
+  /** The number of times it has been opened. */
+  generation: number;
 }
 
-/** What a host tells a client that connects for the `times`-th time; nothing if it says what it said before. */
-export type GreetingOf = (host: number, times: number) => Hello | undefined;
+/** Returns a host's hello for the client's `generation`-th connection, or `undefined` if it is unchanged. */
+export type HelloOf = (host: number, generation: number) => Hello | undefined;
 
-/** A message that the client has sent in the present step. */
-export interface Sent {
+/** A message that the client has sent in the current step. */
+export interface ClientSend {
   readonly host: number;
   readonly message: Uint8Array;
-  /** As the client knew when it sent. That may be before its step, when a host's restart broke a connection. */
+  /** By the client's knowledge when it sent. That may be before its step, if a host's restart broke a connection. */
   readonly isToMember: boolean;
 }
 
 const isDrained = ({ isFull, toHost }: Connection): boolean => isFull && toHost.length === 0;
 
-export class Connections implements ClientNetwork {
+export class SimulatedConnections implements ClientNetwork {
   readonly names: EndPoint[];
-  /** The client, from when it has taken its {@link network} until it is closed. */
+  /** The client's listener, registered through {@link network}. */
   protected listener: NetworkListener | undefined;
   readonly #connections: readonly Connection[];
   readonly #hosts: readonly EndPoint[];
-  /** As far as the client was told. */
-  #members: Members;
-  readonly #greetingOf: GreetingOf;
-  #sent: Sent[] = [];
+  /** The latest membership announced to the client. */
+  #members: AnnouncedMembers;
+  readonly #helloOf: HelloOf;
+  #sent: ClientSend[] = [];
 
-  /** At first the client knows as many hosts as the service began with. */
+  /** At first the client knows only the service's initial members. */
   constructor(
     hosts: readonly EndPoint[],
-    founders = hosts.length,
-    greetingOf: GreetingOf = () => ({ takesReads: true }),
+    initialMemberCount = hosts.length,
+    helloOf: HelloOf = () => ({ takesReads: true }),
   ) {
     this.#hosts = hosts;
-    this.#greetingOf = greetingOf;
-    this.names = hosts.slice(0, founders);
+    this.#helloOf = helloOf;
+    this.names = hosts.slice(0, initialMemberCount);
     this.#members = { number: 0, hosts: [...this.names.keys()] };
     this.#connections = hosts.map(() => ({
       isOpen: false,
@@ -73,14 +73,14 @@ export class Connections implements ClientNetwork {
       toClient: [],
       isFull: false,
       isStuck: false,
-      greeting: undefined,
-      times: 0,
+      hello: undefined,
+      generation: 0,
     }));
   }
 
-  // What the client library uses.
+  // Methods for the client library.
 
-  /** The network of the client; there is only one. */
+  /** The network factory for the client. Supports only one client. */
   readonly network = (listener: NetworkListener): ClientNetwork => {
     this.listener = listener;
     return this;
@@ -91,7 +91,7 @@ export class Connections implements ClientNetwork {
     if (!connection.isOpen) return true;
     this.#sent.push({ host, message, isToMember: this.isMember(host) });
     const sent = this.#sent.filter((each) => each.host === host).length;
-    connection.isFull = connection.toHost.length + sent >= ROOM;
+    connection.isFull = connection.toHost.length + sent >= CAPACITY;
     return !connection.isFull;
   }
 
@@ -104,18 +104,18 @@ export class Connections implements ClientNetwork {
   }
 
   trouble(host: number): string | undefined {
-    const { isOpen, greeting } = this.#at(host);
-    return isOpen ? undefined : (greeting?.refusal ?? 'it is down');
+    const { isOpen, hello } = this.#at(host);
+    return isOpen ? undefined : (hello?.refusal ?? 'it is down');
   }
 
   greeting(host: number): Hello | undefined {
-    return this.#at(host).greeting;
+    return this.#at(host).hello;
   }
 
   get isRefused(): boolean {
     return this.#members.hosts.every((host) => {
-      const { isOpen, greeting } = this.#at(host);
-      return !isOpen && greeting?.refusal !== undefined;
+      const { isOpen, hello } = this.#at(host);
+      return !isOpen && hello?.refusal !== undefined;
     });
   }
 
@@ -123,39 +123,39 @@ export class Connections implements ClientNetwork {
     for (const host of this.#connections.keys()) this.#drop(host);
   }
 
-  // What the simulator does to the connections.
+  // Methods for the simulator.
 
   /** The hosts whose connection is open. */
   get open(): readonly number[] {
     return [...this.#connections.keys()].filter((host) => this.#at(host).isOpen);
   }
 
-  /** Tells connections with the same host apart; nothing where none is open. */
-  connectionWith(host: number): number | undefined {
-    const { isOpen, times } = this.#at(host);
-    return isOpen ? times : undefined;
+  /** Distinguishes successive connections to a host. Returns `undefined` if none is open. */
+  generationOf(host: number): number | undefined {
+    const { isOpen, generation } = this.#at(host);
+    return isOpen ? generation : undefined;
   }
 
-  /** The members to which there is no connection. Others are not connected again. */
+  /** The members with no open connection. Former members are not reconnected. */
   get broken(): readonly number[] {
     return this.#members.hosts.filter((host) => !this.#at(host).isOpen);
   }
 
-  /** Whether the client was told that the members have changed. */
-  get hasOtherMembers(): boolean {
+  /** True if the client has been notified of a membership change. */
+  get hasMembershipChanged(): boolean {
     return this.#members.number > 0;
   }
 
-  /** Whether these members are newer than those that the client knows. */
-  isOlderThan({ number }: Members): boolean {
+  /** True if the membership that the client knows is older than the given one. */
+  isOlderThan({ number }: AnnouncedMembers): boolean {
     return this.#members.number < number;
   }
 
-  /** A host tells the client of newer members. */
-  changeMembers(members: Members): void {
+  /** Notifies the client of a newer membership. */
+  changeMembers(members: AnnouncedMembers): void {
     this.#members = members;
-    const known = Math.max(this.names.length, ...members.hosts.map((host) => host + 1));
-    this.names.push(...this.#hosts.slice(this.names.length, known));
+    const knownCount = Math.max(this.names.length, ...members.hosts.map((host) => host + 1));
+    this.names.push(...this.#hosts.slice(this.names.length, knownCount));
     this.listener?.membersChanged?.();
   }
 
@@ -169,8 +169,8 @@ export class Connections implements ClientNetwork {
     const connection = this.#at(host);
     if (connection.isOpen) return;
     connection.isOpen = true;
-    const greeting = this.#greetingOf(host, ++connection.times);
-    if (greeting !== undefined) this.greet(host, greeting);
+    const hello = this.#helloOf(host, ++connection.generation);
+    if (hello !== undefined) this.deliverHello(host, hello);
     this.listener?.connected(host);
   }
 
@@ -180,55 +180,55 @@ export class Connections implements ClientNetwork {
     this.listener?.disconnected(host);
   }
 
-  /** A host tells the client about itself; if it refuses the client, their connection breaks. */
-  greet(host: number, greeting: Hello): void {
-    this.#at(host).greeting = greeting;
-    const isRefusal = greeting.refusal !== undefined;
-    if (isRefusal) this.disconnect(host);
+  /** Delivers a host's hello. If it rejects the client, the connection is closed. */
+  deliverHello(host: number, hello: Hello): void {
+    this.#at(host).hello = hello;
+    const isRejection = hello.refusal !== undefined;
+    if (isRejection) this.disconnect(host);
     this.listener?.greeted?.(host);
-    if (isRefusal && this.isRefused) this.listener?.refused?.();
+    if (isRejection && this.isRefused) this.listener?.refused?.();
   }
 
-  /** Takes what the client has sent. */
-  takeSent(): readonly Sent[] {
+  /** Returns and clears the messages that the client has sent. */
+  takeSent(): readonly ClientSend[] {
     const sent = this.#sent;
     this.#sent = [];
     return sent;
   }
 
-  /** A message is in flight now, unless the connection has broken meanwhile. */
-  carryToHost(host: number, message: Envelope): void {
+  /** Puts a message in flight, unless the connection has broken meanwhile. */
+  enqueueToHost(host: number, message: FramedPacket): void {
     const { isOpen, toHost } = this.#at(host);
     if (isOpen) toHost.push(message);
   }
 
-  carryToClient(host: number, message: Envelope): void {
+  enqueueToClient(host: number, message: FramedPacket): void {
     const { isOpen, toClient } = this.#at(host);
     if (isOpen) toClient.push(message);
   }
 
   /** The messages in flight to a host, the oldest first. */
-  toHost(host: number): readonly Envelope[] {
+  toHost(host: number): readonly FramedPacket[] {
     return this.#at(host).toHost;
   }
 
-  toClient(host: number): readonly Envelope[] {
+  toClient(host: number): readonly FramedPacket[] {
     return this.#at(host).toClient;
   }
 
-  /** The oldest message to a host has arrived. */
-  arrivedAtHost(host: number): void {
+  /** Removes the oldest message to a host, once the host has received it. */
+  dequeueAtHost(host: number): void {
     this.#at(host).toHost.shift();
   }
 
-  /** The oldest message of a host arrives. */
-  arriveAtClient(host: number): void {
+  /** Delivers the oldest message from a host. */
+  deliverToClient(host: number): void {
     const message = this.#at(host).toClient.shift();
     if (message !== undefined) this.listener?.received(host, message.msg);
   }
 
-  /** Whether the client is to be told that a connection has room again. */
-  get areDrained(): boolean {
+  /** True if a full connection has emptied and the client has not been notified yet. */
+  get hasDrained(): boolean {
     return this.#connections.some(isDrained);
   }
 

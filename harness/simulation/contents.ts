@@ -1,33 +1,32 @@
 /**
- * # What a value contains
+ * # A uniform view of containers
  *
- * Plain data is made of parts: those of a record or a map have keys, those of a list are in an order, and a
- * set has elements. Here they are all entries, of which a value of the same kind can be made again.
+ * Presents a record, map, list or set as a list of entries, from which a container of the same kind can be rebuilt.
  */
 import { InsertionOrderMap } from '../../spec/framework/insertionOrderMap.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
 import { Log } from '../../spec/framework/log.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 
-/** An element of a set is its own key, an item of a list has its place. */
-export type Entry = readonly [key: unknown, part: unknown];
+/** The key of a set element is the element itself; the key of a list item is its index. */
+export type ContainerEntry = readonly [key: unknown, part: unknown];
 
-export interface Contents {
-  readonly entries: readonly Entry[];
-  /** Whether two values that differ in the order of entries are equal. */
+export interface ContainerContents {
+  readonly entries: readonly ContainerEntry[];
+  /** True if the order of the entries does not affect equality. */
   readonly hasNoOrder: boolean;
-  make(entries: readonly Entry[]): unknown;
+  make(entries: readonly ContainerEntry[]): unknown;
 }
 
-const partOf = ([, part]: Entry): unknown => part;
+const partOf = ([, part]: ContainerEntry): unknown => part;
 
-/** Nothing for a value without parts. */
-export function contentsOf(value: unknown): Contents | undefined {
+/** Returns `undefined` if the value is not a container. */
+export function contentsOf(value: unknown): ContainerContents | undefined {
   const contents = (
-    entries: Iterable<Entry>,
-    make: Contents['make'],
+    entries: Iterable<ContainerEntry>,
+    make: ContainerContents['make'],
     hasNoOrder = false,
-  ): Contents => ({ entries: [...entries], hasNoOrder, make });
+  ): ContainerContents => ({ entries: [...entries], hasNoOrder, make });
   switch (kindOf(value)) {
     case 'record':
       return contents(
@@ -64,7 +63,7 @@ export function contentsOf(value: unknown): Contents | undefined {
   }
 }
 
-/** The value with each key and part replaced. */
+/** Returns a copy of a container with `replace` applied to each key and part. Other values are returned unchanged. */
 export function mapParts<T>(value: T, replace: (part: unknown) => unknown): T {
   const contents = contentsOf(value);
   if (contents === undefined) return value;

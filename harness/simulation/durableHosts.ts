@@ -1,10 +1,10 @@
 /**
- * # Hosts that lose power and start again
+ * # Hosts that crash and recover
  *
- * Each runs on a {@link Machine}. When one has stopped, its disk decides what had happened: a packet
- * whose record was kept had been received, and a step whose record was kept had been taken. The host from
- * before the stop does so now, under watch, though nothing that it sends then arrives. After that, what
- * has recovered must be what the protocol's restart step makes of it (B5).
+ * Each host runs on a {@link SimulatedMachine}. After a crash, the disk decides what counts as having happened: a
+ * packet whose record survived was received, and a step whose record survived was taken. The pre-crash host catches up
+ * on these under the monitor, but its packets are discarded. The recovered host must then match the result of the
+ * protocol's restart step (B5).
  */
 import type { DurableHost, Storage } from '../../impl/framework/durable.ts';
 import type { ReceivedPacket } from '../../impl/framework/io.ts';
@@ -12,85 +12,85 @@ import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import { RecoveryViolation } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
-import type { Envelope } from './cluster.ts';
+import type { FramedPacket } from './cluster.ts';
 import type { RecoveryCheck } from './hostStorage.ts';
 import {
   DISK_LOST,
-  type Leftover,
-  Machine,
+  emptyMachineGoals,
   type MachineFault,
   type MachineGoals,
-  noGoalsYet,
   PLAIN_FAULT,
+  type RestartResult,
+  SimulatedMachine,
 } from './machine.ts';
 import type { Machines, WorldEvent } from './world.ts';
 
-/** Who watches the hosts. */
-export interface HostWatch<Impl> {
+/** Creates durable hosts and checks their steps. */
+export interface DurableHostMonitor<Impl> {
   create(host: number, storage: Storage): Impl;
-  /** Lets a host take a step and checks it; tells whether it received the packet. */
+  /** Runs and checks one step of a host. Returns false if the packet is still queued. */
   observe(host: number, impl: Impl, received: ReceivedPacket | undefined, clock: number): boolean;
-  /** What the host has sent in its latest step. */
-  takeSent(host: number): readonly Envelope[];
+  /** Returns the packets that the host sent in its latest step. */
+  takeSent(host: number): readonly FramedPacket[];
   /** Whether the host has sent anything in this step so far. */
   readonly hasSent: boolean;
-  /** Checks that a step that could not be written down has changed nothing. */
+  /** Checks that a step whose record could not be written has changed nothing. */
   observeUnwritten(host: number, impl: Impl): void;
   /**
-   * A host saves its whole state as it is after its latest step. Gives the check of the records that the
-   * state replaces, and of its pieces when they are on disk.
+   * Called when a host starts a snapshot of its state after the latest step. Returns a check to apply to the records
+   * that the snapshot replaces, and to its chunks once they are on disk.
    */
   observeSave(host: number): RecoveryCheck;
-  /** Checks what has recovered. */
-  observeRestart(host: number, impl: Impl, recovery: Recovery): void;
+  /** Checks a recovered host. */
+  observeRestart(host: number, impl: Impl, recovery: RecoveryReport): void;
   readonly seen: { readonly steps: number };
   readonly listener: { event(event: WorldEvent<never>): void } | undefined;
 }
 
-/** What a step of a host left on its disk. */
-export interface Recorded {
+/** The disk writes of one step. */
+export interface StepWrites {
   /** The batch that has the record of the step, or of the packet that it received. */
   readonly batch?: number | undefined;
-  /** Whether the host began to save its whole state. */
+  /** True if the host started a snapshot. */
   readonly saves?: boolean;
 }
 
-/** How a host came to start again. */
-export interface Recovery extends Pick<Leftover, 'kept' | 'savedUpTo'> {
+/** Why a host crashed, and how much of its data survived. */
+export interface RecoveryReport extends Pick<RestartResult, 'kept' | 'savedUpTo'> {
   readonly stoppedBy: MachineFault['kind'];
-  /** The same in words. */
+  /** A human-readable summary. */
   readonly note: string;
 }
 
 export class DurableHosts<Impl extends DurableHost> implements Machines {
-  readonly goals: MachineGoals = noGoalsYet();
+  readonly goals: MachineGoals = emptyMachineGoals();
   onRestart: (host: number) => void = () => {};
   readonly #names: readonly EndPoint[];
-  readonly #watch: HostWatch<Impl>;
-  readonly #machines: readonly Machine<Impl>[];
+  readonly #monitor: DurableHostMonitor<Impl>;
+  readonly #machines: readonly SimulatedMachine<Impl>[];
   readonly #restarted = new Set<number>();
   readonly gone = new Set<number>();
-  /** How many hosts may lose their disks, those that have included. */
-  #losable = 0;
-  /** That of the host that steps now. */
-  #stepping: Machine<Impl> | undefined;
-  /** While a stopped host ends what its disk kept: the last batch. */
-  #ending: number | undefined;
-  /** Whether the machines work. */
+  /** Includes the disks that are already lost. */
+  #maxLostDisks = 0;
+  /** The machine of the host that is stepping. */
+  #stepping: SimulatedMachine<Impl> | undefined;
+  /** The last surviving batch, while a crashed host catches up with its disk. */
+  #catchUpBatch: number | undefined;
+  /** True once machine faults have ended. */
   #isHealed = false;
-  /** What each host's clock read last. */
+  /** Each host's latest clock reading. */
   readonly #clocks: number[];
 
-  constructor(names: readonly EndPoint[], watch: HostWatch<Impl>) {
+  constructor(names: readonly EndPoint[], monitor: DurableHostMonitor<Impl>) {
     this.#names = names;
-    this.#watch = watch;
+    this.#monitor = monitor;
     this.#clocks = names.map(() => 0);
     this.#machines = names.map((name, host) => {
-      const create = (storage: Storage) => watch.create(host, storage);
-      return new Machine(name, create, () => this.#checkUnsent(host), this.goals);
+      const create = (storage: Storage) => monitor.create(host, storage);
+      return new SimulatedMachine(name, create, () => this.#checkUnsent(host), this.goals);
     });
     for (const [host, machine] of this.#machines.entries()) {
-      for (const other of this.#machines.slice(host + 1)) machine.meet(other);
+      for (const other of this.#machines.slice(host + 1)) machine.exchangeHellos(other);
     }
   }
 
@@ -98,59 +98,59 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     return this.#at(host).host;
   }
 
-  /** Whether a packet waits that a host may receive. */
+  /** Returns true if a packet is ready for the host to receive. */
   isReady(host: number): boolean {
     return this.#at(host).isReady;
   }
 
   /**
-   * A packet arrives, or a host is woken. Gives what the host sends in its step; nothing where it takes
-   * none, for a packet may have to wait for the disk. A turn ends when the host has nothing more to do
-   * now: only then is written what has come meanwhile.
+   * Handles an arriving packet or a wake-up. Returns the packets that the host sends, or `undefined` if it takes no
+   * step, as when the packet must wait for the disk. Queued packets are written only at the end of a turn, when the
+   * host has no more immediate work.
    */
   step(
     host: number,
     arrived: ReceivedPacket | undefined,
     clock: number,
-  ): readonly Envelope[] | undefined {
+  ): readonly FramedPacket[] | undefined {
     const machine = this.#at(host);
     this.#stepping = machine;
     this.#clocks[host] = clock;
     if (arrived !== undefined) machine.arrive(arrived);
     const received = machine.next();
-    const steps = arrived === undefined || received !== undefined;
-    const sent = steps ? this.#take(host, machine, received) : undefined;
+    const takesStep = arrived === undefined || received !== undefined;
+    const sent = takesStep ? this.#takeStep(host, machine, received) : undefined;
     if (machine.host.nextDeadline() > clock) machine.endTurn();
     this.#recoverIfStopped(host, machine);
     return sent;
   }
 
-  /** What the latest step of a host left on its disk. */
-  recordedBy(host: number): Recorded {
-    if (this.#ending === undefined) return this.#at(host).recorded;
-    return { batch: this.#ending };
+  /** Returns the disk writes of a host's latest step. */
+  writesOf(host: number): StepWrites {
+    if (this.#catchUpBatch === undefined) return this.#at(host).stepWrites;
+    return { batch: this.#catchUpBatch };
   }
 
-  /** The host that steps now has received its packet. */
-  hasReceived(): void {
-    this.#stepping?.hasReceived();
+  /** Called when the stepping host receives its packet. */
+  markReceived(): void {
+    this.#stepping?.markReceived();
   }
 
-  /** Something goes wrong with the machine of a host, now or soon. */
-  befall(host: number, fault: MachineFault = PLAIN_FAULT): void {
-    this.#watch.listener?.event({ type: 'restart', host, fault });
+  /** Injects a fault into a host's machine. It may take effect later. */
+  injectFault(host: number, fault: MachineFault = PLAIN_FAULT): void {
+    this.#monitor.listener?.event({ type: 'restart', host, fault });
     const machine = this.#at(host);
-    machine.befall(fault);
+    machine.injectFault(fault);
     this.#recoverIfStopped(host, machine);
   }
 
   set losable(count: number) {
-    this.#losable = count;
+    this.#maxLostDisks = count;
     if (count > 0) this.goals[DISK_LOST] = false;
   }
 
   get losable(): number {
-    return this.#losable - this.gone.size;
+    return this.#maxLostDisks - this.gone.size;
   }
 
   isBusy(host: number): boolean {
@@ -167,16 +167,16 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
 
   work(host: number): void {
     if (!this.isBusy(host)) return;
-    this.#watch.listener?.event({ type: 'disk', host });
+    this.#monitor.listener?.event({ type: 'disk', host });
     const machine = this.#at(host);
     machine.work();
-    // Once machines work, a record that is written in parts delays an answer no longer than any other.
+    // After healing, a record that is written in parts must not delay a reply longer than any other.
     while (this.#isHealed && machine.hasPackets && !machine.isReady && machine.isBusy) {
       machine.work();
     }
-    const saved = machine.takeSaved();
+    const saved = machine.takeCompletedSnapshot();
     if (saved !== undefined)
-      this.#start(host, () => saved.check?.((fresh) => fresh.restore(saved.pieces)));
+      this.#tryRecovery(host, () => saved.check?.((fresh) => fresh.restore(saved.pieces)));
     this.#recoverIfStopped(host, machine);
   }
 
@@ -189,125 +189,129 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     for (const machine of this.#machines) machine.heal();
   }
 
-  #at(host: number): Machine<Impl> {
-    return this.#machines[host] as Machine<Impl>;
+  #at(host: number): SimulatedMachine<Impl> {
+    return this.#machines[host] as SimulatedMachine<Impl>;
   }
 
-  #take(
+  #takeStep(
     host: number,
-    machine: Machine<Impl>,
+    machine: SimulatedMachine<Impl>,
     received: ReceivedPacket | undefined,
-  ): readonly Envelope[] | undefined {
+  ): readonly FramedPacket[] | undefined {
     try {
-      const isReceived = this.#watch.observe(host, machine.host, received, this.#clock(host));
+      const isReceived = this.#monitor.observe(host, machine.host, received, this.#clock(host));
       if (!isReceived && received !== undefined) machine.putBack(received);
       this.#observeSave(host, machine);
-      return machine.stopped === undefined ? this.#watch.takeSent(host) : undefined;
+      return machine.stopped === undefined ? this.#monitor.takeSent(host) : undefined;
     } catch (error) {
       if (machine.stopped === undefined || error instanceof RecoveryViolation) throw error;
-      this.#watch.observeUnwritten(host, machine.host);
+      this.#monitor.observeUnwritten(host, machine.host);
       this.#recover(host, machine, { received });
       return undefined;
     }
   }
 
   /**
-   * A restart reads few of all records, because whole states soon replace them. So a new host recovers from them
-   * before that, unless it would take long.
+   * Restarts read only a few of all records, because snapshots soon replace them. So when a snapshot starts, recover a
+   * fresh host from the records and check it, unless that would be slow.
    */
-  #observeSave(host: number, machine: Machine<Impl>): void {
-    const { saving } = machine;
-    if (saving === undefined || saving.check !== undefined) return;
-    const check = this.#watch.observeSave(host);
-    saving.check = check;
+  #observeSave(host: number, machine: SimulatedMachine<Impl>): void {
+    const { pendingSnapshot: snapshot } = machine;
+    if (snapshot === undefined || snapshot.check !== undefined) return;
+    const check = this.#monitor.observeSave(host);
+    snapshot.check = check;
     if (machine.stopped === undefined && machine.isSmall)
-      this.#start(host, () => check((fresh) => machine.readInto(fresh)));
+      this.#tryRecovery(host, () => check((fresh) => machine.readInto(fresh)));
   }
 
   #clock(host: number): number {
     return this.#clocks[host] as number;
   }
 
-  #recoverIfStopped(host: number, machine: Machine<Impl>): void {
+  #recoverIfStopped(host: number, machine: SimulatedMachine<Impl>): void {
     if (machine.stopped === undefined || this.gone.has(host)) return;
-    if (machine.stopped === 'lost' && !this.#beginsAnew(host, machine)) this.gone.add(host);
+    if (machine.stopped === 'lost' && !this.#rejoinsWithEmptyDisk(host, machine))
+      this.gone.add(host);
     else this.#recover(host, machine);
   }
 
-  #beginsAnew(host: number, machine: Machine<Impl>): boolean {
+  #rejoinsWithEmptyDisk(host: number, machine: SimulatedMachine<Impl>): boolean {
     const others = this.#machines.filter(
-      (other, place) => other !== machine && !this.gone.has(place),
+      (other, index) => other !== machine && !this.gone.has(index),
     );
-    return this.#start(host, () => machine.beginsAnew(others));
+    return this.#tryRecovery(host, () => machine.rejoinsWithEmptyDisk(others));
   }
 
-  /** Starts a host again. `step` is the step in which it was stopped. */
+  /** Restarts a host. `step` is the step that the crash interrupted, if any. */
   #recover(
     host: number,
-    machine: Machine<Impl>,
+    machine: SimulatedMachine<Impl>,
     step?: { readonly received: ReceivedPacket | undefined },
   ): void {
-    const before = machine.host;
+    const oldHost = machine.host;
     const stoppedBy = machine.stopped ?? 'kill';
-    const leftover = this.#start(host, () => machine.restart());
-    const { kept, savedUpTo } = leftover;
-    this.#ending = kept;
-    const end = (received: ReceivedPacket | undefined): void => {
-      while (!this.#watch.observe(host, before, received, this.#clock(host)));
+    const result = this.#tryRecovery(host, () => machine.restart());
+    const { kept, savedUpTo } = result;
+    this.#catchUpBatch = kept;
+    const catchUp = (received: ReceivedPacket | undefined): void => {
+      while (!this.#monitor.observe(host, oldHost, received, this.#clock(host)));
     };
-    if (step !== undefined && leftover.hasStep) end(step.received);
-    for (const packet of leftover.packets) end(packet);
-    // What follows from a kept packet is done, too.
-    if (before.isBusy) this.#watch.observe(host, before, undefined, this.#clock(host));
-    this.#ending = undefined;
+    if (step !== undefined && result.hasStep) catchUp(step.received);
+    for (const packet of result.packets) catchUp(packet);
+    // Also finish the work that a surviving packet triggers.
+    if (oldHost.isBusy) this.#monitor.observe(host, oldHost, undefined, this.#clock(host));
+    this.#catchUpBatch = undefined;
     this.#restarted.add(host);
     try {
-      const meanwhile = leftover.wasSaving ? ' while it saved its whole state' : '';
-      const note = `${TOLD[stoppedBy]}${meanwhile}; ${tellDisk(leftover)}`;
-      this.#watch.observeRestart(host, machine.host, { stoppedBy, kept, savedUpTo, note });
+      const meanwhile = result.wasSaving ? ' while it saved a snapshot' : '';
+      const note = `${CRASH_DESCRIPTIONS[stoppedBy]}${meanwhile}; ${formatDisk(result)}`;
+      this.#monitor.observeRestart(host, machine.host, { stoppedBy, kept, savedUpTo, note });
     } catch (error) {
-      if (error instanceof RecoveryViolation) error.story = [`    disk      ${tellDisk(leftover)}`];
+      if (error instanceof RecoveryViolation) error.story = [`    disk      ${formatDisk(result)}`];
       throw error;
     }
   }
 
-  /** Starts a host; a store that cannot be opened is refused. */
-  #start<T>(host: number, start: () => T): T {
+  /** Runs recovery code, and reports any exception as a violation. */
+  #tryRecovery<T>(host: number, start: () => T): T {
     try {
       return start();
     } catch (error) {
       if (error instanceof RecoveryViolation) throw error;
       const because = [{ failed: String(error) }];
-      throw this.#refusal(host, RESTART, {
+      throw this.#violation(host, RESTART, {
         failed: 'a host can recover from what its disk has kept',
         because,
       });
     }
   }
 
-  /** Others may learn of a step only when the host can no longer forget it. */
+  /** Other hosts may learn of a step only once it is durable. */
   #checkUnsent(host: number): void {
-    if (!this.#watch.hasSent) return;
-    throw this.#refusal(host, 'writes', {
+    if (!this.#monitor.hasSent) return;
+    throw this.#violation(host, 'writes', {
       failed: 'a step sends nothing before its record is on disk',
     });
   }
 
-  #refusal(host: number, action: string, refusal: Violation): RecoveryViolation {
-    const place = { host: this.#names[host] as EndPoint, step: this.#watch.seen.steps, action };
-    return new RecoveryViolation(place, refusal);
+  #violation(host: number, action: string, violation: Violation): RecoveryViolation {
+    const location = {
+      host: this.#names[host] as EndPoint,
+      step: this.#monitor.seen.steps,
+      action,
+    };
+    return new RecoveryViolation(location, violation);
   }
 }
 
-const tellDisk = ({ written, kept, savedUpTo }: Leftover): string =>
+const formatDisk = ({ written, kept, savedUpTo }: RestartResult): string =>
   `kept ${kept} of ${written} batches of records`
-  + (savedUpTo === 0 ? '' : `, the first ${savedUpTo} as a whole state`);
+  + (savedUpTo === 0 ? '' : `, the first ${savedUpTo} as a snapshot`);
 
-/** Why a host has stopped, for a reader. */
-const TOLD: Readonly<Record<MachineFault['kind'], string>> = {
+const CRASH_DESCRIPTIONS: Readonly<Record<MachineFault['kind'], string>> = {
   kill: 'was killed',
   power: 'lost power',
-  flush: 'stopped as a flush failed',
-  full: 'stopped as the disk was full',
-  lost: 'lost its whole disk',
+  flush: 'stopped because a flush failed',
+  full: 'stopped because the disk was full',
+  lost: 'lost its disk',
 };

@@ -1,43 +1,45 @@
 /**
  * # Faults
  *
- * What may go wrong in a behaviour, and how often. Times are in milliseconds of virtual time.
+ * The faults that can occur in a behaviour, and their rates. Times are in milliseconds of virtual time.
  */
 import { z } from 'zod';
 
-interface Rate {
-  /** The highest rate that campaigns draw, and a lower one for services that need many messages to come through. */
+interface RateDefinition {
+  /**
+   * The highest rate that campaigns generate. `mild` replaces it for services that need many messages to be delivered.
+   */
   readonly most: number;
   readonly mild?: number;
   /** The highest rate that a plan may have, if it is not 1. */
   readonly limit?: number;
-  /** Whether plans may lack it, as those in files of earlier releases do. Every new rate has this. */
+  /** True if plans may omit it, as files from earlier releases do. Every new rate must set this. */
   readonly isOptional?: true;
 }
 
-/** The probabilities of a plan. Its schema, the plan without faults, and what campaigns draw follow from them. */
+/** The probabilities in a plan. The schema, the fault-free plan and the generators are derived from this table. */
 export const RATES = {
   /** The share of packets that never arrive; more on some links and less on others. */
   loss: { most: 0.5, mild: 0.2 },
-  /** The share of packets that arrive twice or more often. */
+  /** The share of packets that arrive more than once. */
   duplication: { most: 0.5, mild: 0.2, limit: 0.99 },
   /** The share of packets that take up to a hundred times as long. */
   straggling: { most: 0.1 },
   /** How often, per turn of the adversary, one link is cut in one direction, or a host is cut off both ways. */
   partition: { most: 0.1, mild: 0.05 },
-  /** How often, per turn, a host stops for a while and then goes on. */
+  /** How often, per turn, a host pauses for a while. */
   pause: { most: 0.1, mild: 0.05 },
-  /** How much faster or slower than time itself clocks run, at most: 0.1 is ten per cent. */
+  /** The maximum error of a clock's rate: 0.1 is ten per cent fast or slow. */
   drift: { most: 0.2, limit: 0.99 },
   /** How often, per turn, a clock is set forward or back. */
   jump: { most: 0.1, mild: 0.05 },
-  /** How often, per turn, a stranger sends something: malformed bytes, or what hosts have sent before. */
+  /** How often, per turn, a stranger sends malformed bytes or replays a host's packet. */
   stranger: { most: 0.3 },
-  /** How often, per turn, a host that may do so stops without warning and starts again. */
+  /** How often, per turn, a restartable host crashes and restarts. */
   restart: { most: 0.1 },
-  /** How often, per step that sends something, the host does so at once. */
+  /** How often a host crashes right after a step that sends a packet. */
   restartAfterSending: { most: 0.1, isOptional: true },
-} as const satisfies Readonly<Record<string, Rate>>;
+} as const satisfies Readonly<Record<string, RateDefinition>>;
 
 type RateName = keyof typeof RATES;
 type OptionalRate = {
@@ -47,16 +49,16 @@ type OptionalRate = {
 export interface FaultPlan
   extends Readonly<Record<Exclude<RateName, OptionalRate>, number>>,
     Readonly<Partial<Record<OptionalRate, number | undefined>>> {
-  /** An ordinary packet takes up to this long. */
+  /** The maximum latency of a packet that is not a straggler. */
   readonly latency: number;
-  /** How far, at most, clocks differ at the start. */
+  /** The maximum initial difference between clocks. */
   readonly skew: number;
-  /** By how much a clock is set at most, if that has a limit. */
+  /** An optional limit on the size of a clock jump. */
   readonly jumpBy?: number | undefined;
 }
 
-/** Something for each rate. */
-export const eachRate = <T>(make: (rate: Rate) => T): Readonly<Record<RateName, T>> =>
+/** Maps each rate's definition to a value, by name. */
+export const mapRates = <T>(make: (rate: RateDefinition) => T): Readonly<Record<RateName, T>> =>
   Object.fromEntries(Object.entries(RATES).map(([name, rate]) => [name, make(rate)])) as Record<
     RateName,
     T
@@ -65,7 +67,7 @@ export const eachRate = <T>(make: (rate: Rate) => T): Readonly<Record<RateName, 
 const time = z.int().min(0);
 
 export const faultPlan = z.strictObject({
-  ...eachRate(({ limit = 1, isOptional }) => {
+  ...mapRates(({ limit = 1, isOptional }) => {
     const rate = z.number().min(0).max(limit);
     return isOptional ? rate.optional() : rate;
   }),
@@ -74,21 +76,21 @@ export const faultPlan = z.strictObject({
   jumpBy: time.optional(),
 }) as z.ZodType<FaultPlan>;
 
-const required = Object.entries(RATES).filter(([, rate]) => !('isOptional' in rate));
+const requiredRates = Object.entries(RATES).filter(([, rate]) => !('isOptional' in rate));
 
-/** A network that does what it can. It has no optional rate, because failure files of all releases are compared with it. */
+/** The fault-free plan. It omits the optional rates, because failure files of all releases are compared with it. */
 export const NO_FAULTS = {
-  ...Object.fromEntries(required.map(([name]) => [name, 0])),
+  ...Object.fromEntries(requiredRates.map(([name]) => [name, 0])),
   latency: 1,
   skew: 0,
 } as FaultPlan;
 
-/** Faults of a link in one direction, and of a host, which last for a time. Pages show them by these words. */
+/** Faults with a duration, of one direction of a link or of a host. Report pages display these strings. */
 export type LinkFault = 'link cut';
 export type HostFault = 'host cut off' | 'host paused' | 'host crashed';
 
-/** How often each kind of fault happened. */
-export const noFaultsYet = () => ({
+/** Returns a counter at 0 for each kind of fault. */
+export const emptyFaultCounts = () => ({
   'a packet was lost': 0,
   'a packet was repeated': 0,
   'a packet overtook another': 0,
@@ -109,18 +111,18 @@ export const noFaultsYet = () => ({
   'a packet waited, as its sender was held': 0,
 });
 
-export type FaultCounts = ReturnType<typeof noFaultsYet>;
+export type FaultCounts = ReturnType<typeof emptyFaultCounts>;
 
-/** The faults that take two hosts. */
+/** The faults that need at least two hosts. */
 export const LINK_FAULTS: readonly (keyof FaultCounts)[] = [
   'a link was cut one way',
   'a packet met a cut link',
 ];
 
-/** What happens only where hosts hold clients. */
-export const HOLDING: keyof FaultCounts = 'a packet waited, as its sender was held';
+/** Occurs only if hosts throttle clients. */
+export const HELD_PACKET_FAULT: keyof FaultCounts = 'a packet waited, as its sender was held';
 
-/** The faults of hosts that may start again. */
+/** The faults that need restartable hosts. */
 export const RESTART_FAULTS: readonly (keyof FaultCounts)[] = [
   'a host was started again',
   'a host stopped right after it had sent',

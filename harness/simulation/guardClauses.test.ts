@@ -24,27 +24,30 @@ export const act = {
 export const rest = {
   name: 'rest',
   guard: () => undefined,
-  step: (r) => clause('this is no guard', r),
+  step: (r) => clause('this is not a guard', r),
 };
-export const hear = receiving('word', {
-  name: 'hear',
+export const receive = receiving('word', {
+  name: 'receive',
   guard: (h) => clause('it listens', h.listens),
   step: (h) => h,
 });
 `;
 
-test('the clauses of each action are found, with those that actions share', () => {
+test('finds the clauses of each action, including shared ones', () => {
   expect(clausesIn([ACTIONS, RECEIVING])).toEqual({
     act: ['it is time', 'there is time', "it is the host's turn"],
     rest: [],
-    hear: ['the message is of this type', 'it listens'],
+    receive: ['the message is of this type', 'it listens'],
   });
 });
 
-test.each(['lock', 'rsl', 'sht'])('they are the same in the compiled protocol of %s', (name) => {
-  const [source, compiled] = ['', 'dist/'].map((root) =>
-    clausesOfGuards(new URL(`../../${root}protocol/${name}/`, import.meta.url)),
-  );
-  expect(Object.values(source ?? {}).flat().length).toBeGreaterThan(10);
-  expect(compiled).toEqual(source);
-});
+test.each(['lock', 'rsl', 'sht'])(
+  'finds the same clauses in the compiled protocol of %s',
+  (name) => {
+    const [source, compiled] = ['', 'dist/'].map((root) =>
+      clausesOfGuards(new URL(`../../${root}protocol/${name}/`, import.meta.url)),
+    );
+    expect(Object.values(source ?? {}).flat().length).toBeGreaterThan(10);
+    expect(compiled).toEqual(source);
+  },
+);

@@ -1,31 +1,31 @@
 /**
  * # The clauses of a protocol's guards
  *
- * A guard says which clause has failed, and not which others it has. So the clauses are read from the
- * modules of the protocol, where each is written once.
+ * A guard reports only the clause that failed, not its other clauses. So the full list is extracted from the protocol's
+ * source, where each clause appears once.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Clauses } from './service.ts';
 
 const DEFINITION = /^(?=(?:export )?(?:const|function) \w)/m;
-const DEFINED = /^(?:export )?(?:const|function) (\w+)/;
+const DEFINED_NAME = /^(?:export )?(?:const|function) (\w+)/;
 const ACTION = /\bname: '(\w+)'/;
 const GUARD = /\bguard\b/;
 /** The end of a guard, in an action. */
 const STEP = /\bstep\b\s*[:(]/;
 const CLAUSE_OR_CALL = /(?<![\w.])(?:clause\(\s*(?:'([^'\\]+)'|"([^"\\]+)")|(\w+)(?=\())/g;
 
-/** The clauses of all actions in these modules, those that actions share among them. */
+/** Extracts the guard clauses of all actions in these sources, including clauses in shared helpers. */
 export function clausesIn(sources: readonly string[]): Clauses {
   const definitions = sources
     .flatMap((source) => source.split(DEFINITION))
-    .map((text) => [text.match(DEFINED)?.[1] ?? '', text] as const);
-  const named = new Map(definitions.filter(([, text]) => text.includes('clause(')));
+    .map((text) => [text.match(DEFINED_NAME)?.[1] ?? '', text] as const);
+  const textByName = new Map(definitions.filter(([, text]) => text.includes('clause(')));
   const clausesOf = (name: string, text: string): readonly string[] =>
-    [...text.matchAll(CLAUSE_OR_CALL)].flatMap(([, single, double, called = '']) => {
-      const literal = single ?? double;
+    [...text.matchAll(CLAUSE_OR_CALL)].flatMap(([, singleQuoted, doubleQuoted, callee = '']) => {
+      const literal = singleQuoted ?? doubleQuoted;
       if (literal !== undefined) return literal;
-      return called === name ? [] : clausesOf(called, guardIn(named.get(called) ?? ''));
+      return callee === name ? [] : clausesOf(callee, guardIn(textByName.get(callee) ?? ''));
     });
   const actions = definitions.flatMap(([name, text]) => {
     const [, action] = text.match(ACTION) ?? [];
@@ -38,7 +38,7 @@ export function clausesIn(sources: readonly string[]): Clauses {
 
 const guardIn = (text: string): string => text.split(STEP, 1)[0] ?? '';
 
-/** The same for the modules in a folder: `new URL('../../protocol/rsl/', import.meta.url)`. */
+/** Applies {@link clausesIn} to the modules in a folder, such as `new URL('../../protocol/rsl/', import.meta.url)`. */
 export const clausesOfGuards = (folder: URL): Clauses =>
   clausesIn(
     readdirSync(folder)
@@ -46,27 +46,27 @@ export const clausesOfGuards = (folder: URL): Clauses =>
       .map((name) => readFileSync(new URL(name, folder), 'utf8')),
   );
 
-/** A clause that never is the one that refuses, of one action or of all that have it. */
+/** Declares that a clause is never the first to fail, in one action or in all that have it. */
 export interface Exemption<Config> {
   readonly clause: string;
   readonly action?: string;
   readonly because: string;
-  /** In which configurations; by default in all of them. */
+  /** Selects the configurations to which this applies; all by default. */
   readonly where?: (config: Config) => boolean;
 }
 
 const isExempt = <Config>(
   { clause, action, where }: Exemption<Config>,
-  of: string,
-  name: string,
+  actionName: string,
+  clauseName: string,
   config?: Config,
 ): boolean =>
-  clause === name
-  && (action ?? of) === of
+  clause === clauseName
+  && (action ?? actionName) === actionName
   && (where === undefined || (config !== undefined && where(config)));
 
-/** The clauses that may refuse something in a configuration, or in some where none is given. */
-export const clausesThatRefuse = <Config>(
+/** Returns the clauses that can disable an action in `config`, or in some configuration if it is omitted. */
+export const falsifiableClauses = <Config>(
   clauses: Clauses,
   exemptions: readonly Exemption<Config>[],
   config?: Config,

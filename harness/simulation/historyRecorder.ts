@@ -1,8 +1,8 @@
 /**
  * # History recorders
  *
- * A recorder sees only the packets between hosts and others, as on a wire, and checks whether one
- * machine could have given the answers (B7). It shares no code with the checkers of hosts.
+ * A recorder sees only the packets between hosts and other participants, like a wire tap, and checks that the replies
+ * are linearizable (B7). It shares no code with the host checkers.
  */
 import {
   type CallModel,
@@ -12,48 +12,47 @@ import {
 import type { Packet } from '../../spec/framework/environment.ts';
 import { ReportedCalls } from './reportedCalls.ts';
 
-/** How much was checked. */
-export interface Testimony {
-  /** Calls whose answers were compared. */
+export interface HistoryCheckStats {
+  /** The number of calls whose replies were checked. */
   readonly calls: number;
-  /** How often it remained open whether the history is linearizable. */
+  /** The number of inconclusive linearizability checks. */
   readonly undecided: number;
 }
 
-/** A history that is too complex remains undecided, so that others can be checked in the meantime. */
+/** A history that is too complex is left undecided, so that the time is spent on others. */
 const LIMITS: HistoryLimits = {
   search: { patience: 10_000, looks: 300_000 },
   sweep: { configurations: 1_000, looks: 100_000 },
 };
 
 export abstract class HistoryRecorder {
-  testimony: Testimony = { calls: 0, undecided: 0 };
+  stats: HistoryCheckStats = { calls: 0, undecided: 0 };
   protected readonly reported: ReportedCalls;
 
-  /** Calls of programs are known from their reports; their packets are ignored. */
+  /** Programs report their calls through `reported`, so their packets are ignored. */
   constructor(reported = new ReportedCalls([])) {
     this.reported = reported;
   }
 
-  /** A packet was sent to a host by another participant. */
+  /** Records a packet sent to a host by another participant. */
   abstract asked(packet: Packet<Uint8Array>): void;
 
-  /** A host has sent a packet to another participant, whether it arrives or not. */
+  /** Records a packet sent by a host to another participant, whether or not it arrives. */
   abstract answered(packet: Packet<Uint8Array>): void;
 
-  /** Checks the history so far; throws a BoundaryRefusal. */
+  /** Checks the history so far. Throws a BoundaryViolation if it is not linearizable. */
   check(): void {
     const history = new History(this.createModel());
     this.reported.addTo(history);
     this.addTo(history);
     const outcome = history.check({ limits: LIMITS });
     if (outcome.verdict === 'refused') throw outcome.refusal;
-    const undecided = this.testimony.undecided + (outcome.verdict === 'undecided' ? 1 : 0);
-    this.testimony = { calls: history.calls, undecided };
+    const undecided = this.stats.undecided + (outcome.verdict === 'undecided' ? 1 : 0);
+    this.stats = { calls: history.calls, undecided };
   }
 
   protected abstract createModel(): CallModel;
 
-  /** Adds all calls that the packets tell. */
+  /** Adds the calls reconstructed from the recorded packets. */
   protected abstract addTo(history: History): void;
 }

@@ -1,8 +1,8 @@
 /**
- * # What a simulated host writes into
+ * # The storage of a simulated host
  *
- * The store of its machine, until that stops; and what the simulation must know of its records and of the
- * whole states that it saves.
+ * Forwards writes to the machine's durable store until the machine stops, and tracks the records and snapshots for the
+ * simulator.
  */
 import type {
   DurableHost,
@@ -11,48 +11,48 @@ import type {
   Storage,
 } from '../../impl/framework/durable.ts';
 import type { DurableStore } from '../../impl/storage/durableStore.ts';
-import type { Recorded } from './durableHosts.ts';
+import type { StepWrites } from './durableHosts.ts';
 
-/** Makes a new host, lets `recover` fill it, and compares it with what a restart must keep. */
+/** Creates a fresh host, fills it with `recover`, and compares it with the state that must survive a restart. */
 export type RecoveryCheck = (recover: (host: DurableHost) => void) => void;
 
-/** A whole state on its way to the disk. */
-export interface Saving {
-  /** What has been written of it. */
+/** A snapshot that is being written to disk. */
+export interface SnapshotWrite {
+  /** The chunks written so far. */
   readonly pieces: Uint8Array[];
-  /** For the pieces, once all are on disk. */
+  /** Checks the chunks once all are on disk. */
   check?: RecoveryCheck;
 }
 
-/** The same pieces. Each is copied to `written` when it is asked for. */
-const copied = (
-  pieces: Iterator<SnapshotChunk>,
+/** Wraps an iterator so that each chunk it yields is also copied to `written`. */
+const copyingIterator = (
+  chunks: Iterator<SnapshotChunk>,
   written: Uint8Array[],
 ): Iterator<SnapshotChunk> => ({
   next() {
-    const result = pieces.next();
+    const result = chunks.next();
     if (!result.done) written.push(Buffer.concat([result.value].flat()));
     return result;
   },
-  return: () => pieces.return?.() ?? { done: true, value: undefined },
+  return: () => chunks.return?.() ?? { done: true, value: undefined },
 });
 
-/** What the host is given: its store, until it stops. Then the host may still end what the disk has kept. */
+/** Ignores writes after a crash, so that the old host can still catch up with the records that survived. */
 export class HostStorage implements Storage {
   hasStopped = false;
-  /** Whether it was long before the latest record: a step that is taken again must decide as before. */
+  /** The value of `isLong` before the latest record. A step that is rerun must make the same decision as before. */
   #wasLong = false;
-  /** Whether the host has been given a packet with a record, and has not received it yet. */
-  isGivingRecorded = false;
-  /** The number of the record that was being written when the host stopped; infinity if it is nowhere. */
-  torn: number | undefined;
-  /** The whole state that is not on disk yet, and whether a piece of it may be written now. */
-  saving: Saving | undefined;
+  /** True if the host has been offered a logged packet and has not received it yet. */
+  hasLoggedPacketPending = false;
+  /** The position of the record being written at the crash, or infinity if it never reached the log. */
+  tornPosition: number | undefined;
+  /** The snapshot being written. `hasWork` is true if its next chunk can be written now. */
+  pendingSnapshot: SnapshotWrite | undefined;
   hasWork = false;
-  /** A whole state that has just come to be on disk. */
-  saved: Saving | undefined;
-  /** What the host wrote in its latest step. */
-  recorded: Recorded = {};
+  /** The snapshot that has just become durable. */
+  completedSnapshot: SnapshotWrite | undefined;
+  /** The disk writes of the host's latest step. */
+  stepWrites: StepWrites = {};
   readonly #store: DurableStore;
   readonly #onWrite: () => void;
 
@@ -62,7 +62,7 @@ export class HostStorage implements Storage {
   }
 
   get isQuiet(): boolean {
-    return this.#store.isQuiet && !this.isGivingRecorded;
+    return this.#store.isQuiet && !this.hasLoggedPacketPending;
   }
 
   get isLong(): boolean {
@@ -76,23 +76,23 @@ export class HostStorage implements Storage {
     const { position } = this.#store;
     try {
       this.#store.write(record);
-      this.recorded = { ...this.recorded, batch: this.#store.position };
+      this.stepWrites = { ...this.stepWrites, batch: this.#store.position };
     } catch (error) {
       const isWritten = this.#store.position > position;
-      this.torn = isWritten ? this.#store.position : Number.POSITIVE_INFINITY;
+      this.tornPosition = isWritten ? this.#store.position : Number.POSITIVE_INFINITY;
       throw error;
     }
   }
 
-  save(pieces: Iterator<SnapshotChunk>, done: () => void = () => {}): void {
+  save(chunks: Iterator<SnapshotChunk>, done: () => void = () => {}): void {
     if (this.hasStopped) return;
-    const saving: Saving = { pieces: [] };
-    this.saving = saving;
-    this.recorded = { ...this.recorded, saves: true };
+    const snapshot: SnapshotWrite = { pieces: [] };
+    this.pendingSnapshot = snapshot;
+    this.stepWrites = { ...this.stepWrites, saves: true };
     this.hasWork = true;
-    this.#store.save(copied(pieces, saving.pieces), () => {
-      this.saving = undefined;
-      this.saved = saving;
+    this.#store.save(copyingIterator(chunks, snapshot.pieces), () => {
+      this.pendingSnapshot = undefined;
+      this.completedSnapshot = snapshot;
       done();
     });
   }

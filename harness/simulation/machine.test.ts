@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import type { Storage } from '../../impl/framework/durable.ts';
 import type { Io } from '../../impl/framework/io.ts';
 import { Ledger } from '../testing/ledger.ts';
-import { drawFault, Machine, noGoalsYet, PLAIN_FAULT } from './machine.ts';
+import { emptyMachineGoals, PLAIN_FAULT, randomMachineFault, SimulatedMachine } from './machine.ts';
 import { Random } from './random.ts';
 
-/** Notes what it receives, and now and then something of its own. */
-class Diarist extends Ledger {
+/** Logs each packet it receives, and writes its own record in steps without a packet. */
+class LoggingHost extends Ledger {
   readonly #storage: Storage;
 
   constructor(storage: Storage) {
@@ -30,12 +30,12 @@ const ioOf = (text: string): Io => ({
   send() {},
 });
 
-test('a machine hands out a packet once its record is on disk', () => {
-  const machine = new Machine(
+test('a packet becomes ready once its record is on disk', () => {
+  const machine = new SimulatedMachine(
     'a',
-    (storage) => new Diarist(storage),
+    (storage) => new LoggingHost(storage),
     () => {},
-    noGoalsYet(),
+    emptyMachineGoals(),
   );
   machine.arrive({ src: 'client', bytes: Buffer.from('x') });
   expect([machine.isReady, machine.isBusy]).toEqual([false, false]);
@@ -49,13 +49,13 @@ test('a machine hands out a packet once its record is on disk', () => {
   expect([machine.isReady, machine.next(), machine.isReady]).toEqual([true, packet, false]);
 });
 
-test('what a machine recovers is what its host had done, with what it says is left over', () => {
-  const goals = noGoalsYet();
+test('a machine recovers the steps of its host plus the unfinished work that restart reports', () => {
+  const goals = emptyMachineGoals();
   for (let seed = 0; seed < 60; seed++) {
     const random = new Random(seed);
-    const machine = new Machine(
+    const machine = new SimulatedMachine(
       'a',
-      (storage) => new Diarist(storage),
+      (storage) => new LoggingHost(storage),
       () => {},
       goals,
     );
@@ -65,15 +65,15 @@ test('what a machine recovers is what its host had done, with what it says is le
       if (choice < 4) machine.arrive({ src: 'client', bytes: Buffer.from(`packet ${count++}`) });
       else if (choice < 7) machine.work();
       else if (choice === 7 && random.happens(0.5)) {
-        machine.befall(drawFault(random, false, machine.hasWritten) ?? PLAIN_FAULT);
+        machine.injectFault(randomMachineFault(random, false, machine.hasWritten) ?? PLAIN_FAULT);
       }
       const { host } = machine;
       const isPacket = machine.isReady;
       let isTorn = false;
-      // Its own records go in between only where none of a packet is on its way.
+      // The host writes its own records only while no packet's record is being flushed.
       if (machine.stopped === undefined && (isPacket || (choice === 8 && !machine.isBusy))) {
         const packet = machine.next();
-        machine.hasReceived();
+        machine.markReceived();
         try {
           host.step(packet && ioOf(`${packet.bytes}`));
         } catch {

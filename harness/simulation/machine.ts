@@ -1,10 +1,10 @@
 /**
- * # A machine with a disk
+ * # A simulated machine with a disk
  *
- * On which a durable host runs: its packets wait until their records are on disk, as in a server. The
- * power may go at any operation of the disk, a flush may fail, and the disk may be full. The host is then
- * started again from what the disk kept, and the power may go once more meanwhile. The whole disk may be
- * lost, too; with an empty one the other machines must refuse it.
+ * Runs one durable host. As in a real server, packets wait until their records are on disk. The power may fail at any
+ * disk operation, a flush may fail, and the disk may fill up. The host then restarts from the data that survived, and
+ * the power may fail again during recovery. The entire disk may also be lost; the other machines must then reject the
+ * server when it returns with an empty one.
  */
 import { z } from 'zod';
 import type { DurableHost, Storage } from '../../impl/framework/durable.ts';
@@ -15,65 +15,70 @@ import { PeerStores } from '../../impl/storage/peerStores.ts';
 import { recoverHost } from '../../impl/storage/recovery.ts';
 import { WriteAhead } from '../../impl/storage/writeAhead.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Recorded } from './durableHosts.ts';
-import { HostStorage, type Saving } from './hostStorage.ts';
+import type { StepWrites } from './durableHosts.ts';
+import { HostStorage, type SnapshotWrite } from './hostStorage.ts';
 import { Random } from './random.ts';
 import { type DiskOperation, SimulatedDisk } from './simulatedDisk.ts';
 
-/** What goes wrong with a machine: the process is killed, the power goes, or the disk does not do as it is told. */
+/** A machine fault: a process kill, a power cut, a failed flush, a full disk or a lost disk. */
 export const machineFault = z.strictObject({
   kind: z.enum(['kill', 'power', 'flush', 'full', 'lost']),
-  /** At which of the disk's next operations; 0 for at once. */
+  /** The number of disk operations until the fault; 0 means immediately. */
   after: z.int().min(0),
-  /** From this follows what the disk keeps. */
+  /** Determines which unflushed data survives. */
   seed: z.int().min(0),
 });
 export type MachineFault = Readonly<z.infer<typeof machineFault>>;
 
-/** The process is killed at once, and the disk has all that was written: the simplest fault. */
+/** The simplest fault: the process is killed immediately, and all written data survives. */
 export const PLAIN_FAULT: MachineFault = { kind: 'kill', after: 0, seed: 0 };
 
-/** Those after which the host goes on. */
-const PASSING_FAULTS = ['kill', 'power', 'flush', 'full'] as const;
+const RECOVERABLE_FAULTS = ['kill', 'power', 'flush', 'full'] as const;
 
-/** Faults come within this many operations. */
-const SOON = 12;
+/** A fault occurs within this many disk operations. */
+const MAX_FAULT_DELAY = 12;
 
-/** What share of faults costs the whole disk, where that may be. */
-const LOSS = 0.15;
+/** The share of faults that lose the entire disk, where that is allowed. */
+const DISK_LOSS_RATE = 0.15;
 
-/** How often a host is stopped that has written nothing since it started: it recovers the same again. */
-const UNCHANGED = 0.125;
+/**
+ * The probability of crashing a host that has written nothing since it started. It would only repeat its last recovery.
+ */
+const IDLE_CRASH_RATE = 0.125;
 
-/** A disk mostly takes less than so long for one thing, and now and then much longer. */
-const LATENCY = 10;
-const LATE = 0.03;
-const LATE_LATENCY = 500;
+/** Upper bounds on the latency of a disk operation. A small share of operations is slow. */
+const LATENCY_MS = 10;
+const SLOW_RATE = 0.03;
+const SLOW_LATENCY_MS = 500;
 
-export const drawDiskLatency = (random: Random): number =>
-  random.below(random.happens(LATE) ? LATE_LATENCY : LATENCY);
+export const randomDiskLatency = (random: Random): number =>
+  random.below(random.happens(SLOW_RATE) ? SLOW_LATENCY_MS : LATENCY_MS);
 
-/** Nothing if no fault is to happen. `hasWritten` says whether the host has since it started. */
-export function drawFault(
+/** Returns a random fault, or `undefined` to skip it. `hasWritten` is true if the host has written since it started. */
+export function randomMachineFault(
   random: Random,
   mayLoseDisk: boolean,
   hasWritten: boolean,
 ): MachineFault | undefined {
-  if (mayLoseDisk && random.happens(LOSS)) return { kind: 'lost', after: 0, seed: 0 };
-  const kind = random.happens(0.7) ? 'power' : random.pick(PASSING_FAULTS);
-  const now = random.happens(0.3) && (kind === 'power' || kind === 'kill');
-  if (now && !hasWritten && !random.happens(UNCHANGED)) return undefined;
-  return { kind, after: now ? 0 : 1 + random.below(SOON), seed: random.below(2 ** 31) };
+  if (mayLoseDisk && random.happens(DISK_LOSS_RATE)) return { kind: 'lost', after: 0, seed: 0 };
+  const kind = random.happens(0.7) ? 'power' : random.pick(RECOVERABLE_FAULTS);
+  const isImmediate = random.happens(0.3) && (kind === 'power' || kind === 'kill');
+  if (isImmediate && !hasWritten && !random.happens(IDLE_CRASH_RATE)) return undefined;
+  return {
+    kind,
+    after: isImmediate ? 0 : 1 + random.below(MAX_FAULT_DELAY),
+    seed: random.below(2 ** 31),
+  };
 }
 
-/** What only happens where packets leave records. */
+/** A coverage goal only for services that log packets. */
 export const PACKET_KEPT = 'a host stopped before it received a packet whose record was kept';
 
-/** A goal only in services that go on when a host is gone for good. */
+/** A coverage goal only for services that tolerate the permanent loss of a host. */
 export const DISK_LOST = 'a host lost its whole disk';
 
-/** What came about on machines that a campaign hopes to see. */
-export const noGoalsYet = () => ({
+/** Returns the coverage goals for machines, all unmet. */
+export const emptyMachineGoals = () => ({
   'the power went between a write and its flush': false,
   'the power went while a whole state was being saved': false,
   'the power went during recovery': false,
@@ -84,11 +89,11 @@ export const noGoalsYet = () => ({
   'a disk was full': false,
 });
 
-export type MachineGoals = ReturnType<typeof noGoalsYet> & { [DISK_LOST]?: boolean };
+export type MachineGoals = ReturnType<typeof emptyMachineGoals> & { [DISK_LOST]?: boolean };
 
-/** A whole state is due after this many bytes of records, and is written in pieces of this size. */
-const LONG_BYTES = 1_500;
-const WORK_BYTES = 64;
+/** A snapshot is due after this many bytes of records, and is written in chunks of `CHUNK_BYTES`. */
+const SNAPSHOT_AFTER_BYTES = 1_500;
+const CHUNK_BYTES = 64;
 
 /** A disk without long values has at most this many bytes. */
 const SMALL_BYTES = 16_000;
@@ -97,29 +102,29 @@ const SMALL_BYTES = 16_000;
 const LONG_RECORD_BYTES = 1_000;
 
 /** A packet that the host has not received yet, and the number of the batch in which its record ends. */
-interface RecordedPacket {
+interface LoggedPacket {
   readonly packet: ReceivedPacket;
   readonly batch: number;
 }
 
-/** What a stopped host has left undone, of all that its disk kept. */
-export interface Leftover {
-  /** Packets whose records were kept, and which it has not received. */
+/** Describes the data that survived a crash, including work that the host had not finished. */
+export interface RestartResult {
+  /** Packets whose records survived, but which the host had not received. */
   readonly packets: readonly ReceivedPacket[];
-  /** Whether the record was kept that it was writing. */
+  /** True if the record that the host was writing survived. */
   readonly hasStep: boolean;
-  /** The number of the last batch that was written, and of the last that was kept. */
+  /** The numbers of the last batch written, and of the last that survived. */
   readonly written: number;
   readonly kept: number;
-  /** The number of the last batch that was kept as part of a whole state. */
+  /** The number of the last batch covered by the surviving snapshot. */
   readonly savedUpTo: number;
-  /** Whether a whole state was being saved when the host stopped. */
+  /** True if a snapshot was being saved when the host stopped. */
   readonly wasSaving: boolean;
 }
 
-export class Machine<Impl extends DurableHost> {
+export class SimulatedMachine<Impl extends DurableHost> {
   host: Impl;
-  /** Why the host has stopped and must be started again; nothing while it runs. */
+  /** The fault that stopped the host, or `undefined` while it is running. */
   stopped: MachineFault['kind'] | undefined;
   readonly #name: EndPoint;
   readonly #create: (storage: Storage) => Impl;
@@ -127,24 +132,24 @@ export class Machine<Impl extends DurableHost> {
   readonly #goals: MachineGoals;
   #disk: SimulatedDisk;
   #store: DurableStore;
-  /** Which stores the other machines have. */
+  /** The identities of the other machines' durable stores. */
   #peers: PeerStores;
   #storage: HostStorage;
   #queue: WriteAhead;
-  /** Packets that have arrived while too much waited for the disk. */
-  #arrived: ReceivedPacket[] = [];
-  /** Packets whose records have been written, in their order. */
-  #recorded: RecordedPacket[] = [];
+  /** Packets that arrived while the write-ahead queue was full. */
+  #backlog: ReceivedPacket[] = [];
+  /** Packets whose records have been written, in order. */
+  #logged: LoggedPacket[] = [];
   /** A packet that the host was too busy to receive. */
-  #left: ReceivedPacket | undefined;
-  /** How many packets the queue has. */
+  #deferred: ReceivedPacket | undefined;
+  /** The number of packets in the write-ahead queue. */
   #queued = 0;
-  /** What was recorded of the packet that the host was given last. */
-  #given: RecordedPacket | undefined;
+  /** The packet last offered to the host, if it was logged. */
+  #offered: LoggedPacket | undefined;
   #flushes: (() => void)[] = [];
   /** The number of the last batch when the host started. */
   #startedAt = 0;
-  #fault: { readonly kind: MachineFault['kind']; left: number } | undefined;
+  #fault: { readonly kind: MachineFault['kind']; operationsLeft: number } | undefined;
   #seed = 0;
 
   /** `onWrite` is called before the host writes a record in a step. */
@@ -163,173 +168,172 @@ export class Machine<Impl extends DurableHost> {
     this.#peers = new PeerStores(this.#disk, name, this.#store);
   }
 
-  /** The servers greet each other, in both directions. */
-  meet(other: Machine<Impl>): void {
+  /** Exchanges store identities with another machine, as servers do in their hellos. */
+  exchangeHellos(other: SimulatedMachine<Impl>): void {
     this.#peers.hear(other.#name, other.#peers.told);
     other.#peers.hear(this.#name, this.#peers.told);
   }
 
   /**
-   * After the whole disk was lost, the server is started with an empty one and meets these others. Says
-   * whether it may take steps: then it has forgotten all.
+   * Starts the server with an empty disk and connects it to `others`. Returns true if it is admitted and may take
+   * steps, although it has lost all its state.
    */
-  beginsAnew(others: readonly Machine<Impl>[]): boolean {
+  rejoinsWithEmptyDisk(others: readonly SimulatedMachine<Impl>[]): boolean {
     this.#goals[DISK_LOST] = true;
     this.#disk = this.#diskWith(new Map());
     const id = `${this.#name} again`;
     this.#peers = new PeerStores(this.#disk, this.#name, { id, isNew: true });
     for (const other of others) {
-      // What the other knows is what its disk has kept.
+      // Reload, so that the other machine knows only what it has persisted.
       other.#peers = new PeerStores(other.#disk, other.#name, other.#store);
-      this.meet(other);
+      this.exchangeHellos(other);
     }
     this.#peers.admitBy(others.map((other) => other.#name));
     return this.#peers.isAdmitted;
   }
 
-  /** A packet has come. */
+  /** Queues a packet from the network. */
   arrive(packet: ReceivedPacket): void {
-    this.#arrived.push(packet);
-    this.#take();
+    this.#backlog.push(packet);
+    this.#drainBacklog();
   }
 
-  #take(): void {
+  #drainBacklog(): void {
     while (!this.#queue.isFull) {
-      const packet = this.#arrived.shift();
+      const packet = this.#backlog.shift();
       if (packet === undefined) return;
       this.#queue.push(packet);
       this.#queued++;
     }
   }
 
-  /** Whether a packet waits that the host may receive. */
+  /** True if a packet is ready for the host to receive. */
   get isReady(): boolean {
-    return this.#left !== undefined || this.#queue.ready > 0;
+    return this.#deferred !== undefined || this.#queue.ready > 0;
   }
 
-  /** Whether packets wait that the host may receive now, or once their records are on disk. */
+  /** True if packets are queued, whether or not their records are on disk yet. */
   get hasPackets(): boolean {
-    return this.#left !== undefined || this.#queued > 0;
+    return this.#deferred !== undefined || this.#queued > 0;
   }
 
-  /** The next packet that the host may receive. */
+  /** Dequeues the next packet that is ready for the host. */
   next(): ReceivedPacket | undefined {
-    const packet = this.#left ?? this.#queue.shift();
-    if (packet !== undefined && packet !== this.#left) this.#queued--;
-    this.#left = undefined;
-    const isRecorded = packet !== undefined && this.#recorded[0]?.packet === packet;
-    this.#given = isRecorded ? this.#recorded.shift() : undefined;
-    this.#storage.isGivingRecorded = isRecorded;
-    this.#storage.recorded = {};
+    const packet = this.#deferred ?? this.#queue.shift();
+    if (packet !== undefined && packet !== this.#deferred) this.#queued--;
+    this.#deferred = undefined;
+    const isLogged = packet !== undefined && this.#logged[0]?.packet === packet;
+    this.#offered = isLogged ? this.#logged.shift() : undefined;
+    this.#storage.hasLoggedPacketPending = isLogged;
+    this.#storage.stepWrites = {};
     return packet;
   }
 
-  /** What the latest step left on the disk. */
-  get recorded(): Recorded {
-    return { batch: this.#given?.batch, ...this.#storage.recorded };
+  /** The disk writes of the latest step. */
+  get stepWrites(): StepWrites {
+    return { batch: this.#offered?.batch, ...this.#storage.stepWrites };
   }
 
-  /** The host has received the packet that it was given. */
-  hasReceived(): void {
-    this.#storage.isGivingRecorded = false;
+  /** Called when the host receives the packet from `next`. */
+  markReceived(): void {
+    this.#storage.hasLoggedPacketPending = false;
   }
 
-  /** The host was too busy to receive it. */
+  /** Requeues a packet that the host was too busy to receive. */
   putBack(packet: ReceivedPacket): void {
-    this.#left = packet;
-    if (this.#given !== undefined) this.#recorded.unshift(this.#given);
+    this.#deferred = packet;
+    if (this.#offered !== undefined) this.#logged.unshift(this.#offered);
   }
 
-  /** The host has done what it had to, and what has come meanwhile may be written. */
+  /** Writes the queued packets to the log. Called when the host has no more immediate work. */
   endTurn(): void {
     if (this.stopped !== undefined) return;
-    this.#take();
+    this.#drainBacklog();
     this.#queue.write();
   }
 
   /** Whether the host has written anything since it started. */
   get hasWritten(): boolean {
-    return this.#store.position > this.#startedAt || this.#storage.saving !== undefined;
+    return this.#store.position > this.#startedAt || this.#storage.pendingSnapshot !== undefined;
   }
 
-  /** Whether the disk has something to do. */
+  /** True if the disk has pending operations. */
   get isBusy(): boolean {
     return this.#flushes.length > 0 || this.#storage.hasWork;
   }
 
-  /** The disk ends its oldest flush, or writes a piece of a whole state. */
+  /** Completes the oldest pending flush, or else writes a chunk of the snapshot. */
   work(): void {
     const flush = this.#flushes.shift();
     if (flush !== undefined) {
       flush();
-      // The next part of a long record follows at once.
+      // Write the next part of a long record immediately.
       if (!this.isReady) this.endTurn();
-    } else this.#storage.hasWork = this.#store.work(WORK_BYTES);
+    } else this.#storage.hasWork = this.#store.work(CHUNK_BYTES);
   }
 
-  /** The whole state that the host is saving. */
-  get saving(): Saving | undefined {
-    return this.#storage.saving;
+  get pendingSnapshot(): SnapshotWrite | undefined {
+    return this.#storage.pendingSnapshot;
   }
 
-  /** Gives the whole state that has come to be on disk since this was last asked. */
-  takeSaved(): Saving | undefined {
-    const { saved } = this.#storage;
-    this.#storage.saved = undefined;
-    return saved;
+  /** Returns the snapshot that has become durable since the last call, if any. */
+  takeCompletedSnapshot(): SnapshotWrite | undefined {
+    const { completedSnapshot } = this.#storage;
+    this.#storage.completedSnapshot = undefined;
+    return completedSnapshot;
   }
 
-  /** Whether the disk has so little that a recovery is quick. */
+  /** True if the disk holds so little data that recovery is fast. */
   get isSmall(): boolean {
     return this.#disk.list().reduce((sum, name) => sum + this.#disk.size(name), 0) <= SMALL_BYTES;
   }
 
-  /** Gives another host what this one would recover if it were killed now. The disk stays as it is. */
+  /** Loads into `host` the state that would be recovered after a kill now. Does not change the disk. */
   readInto(host: DurableHost): void {
     recoverHost(this.#disk, readManifest(this.#disk) as Manifest, host);
   }
 
-  /** Something goes wrong, now or soon. */
-  befall({ kind, after, seed }: MachineFault): void {
+  /** Injects a fault, immediately or at a later disk operation. */
+  injectFault({ kind, after, seed }: MachineFault): void {
     this.#seed = seed;
     if (after === 0) this.stopped = kind;
-    else this.#fault = { kind, left: after };
+    else this.#fault = { kind, operationsLeft: after };
   }
 
-  /** From now on nothing goes wrong. What the host has not taken from the network yet is lost. */
+  /** Clears all faults. Packets that are not yet in the write-ahead queue are lost. */
   heal(): void {
-    this.#arrived = [];
+    this.#backlog = [];
     this.#fault = undefined;
     this.#disk.capacity = Number.POSITIVE_INFINITY;
   }
 
-  /** Starts the stopped host again; `host` is then another. Throws what recovery throws. */
-  restart(): Leftover {
+  /** Replaces the stopped `host` with one recovered from disk. Throws if recovery does. */
+  restart(): RestartResult {
     const { position: written } = this.#store;
-    const torn = this.#storage.torn;
+    const torn = this.#storage.tornPosition;
     this.#storage.hasStopped = true;
-    const wasSaving = this.#storage.saving !== undefined;
+    const wasSaving = this.#storage.pendingSnapshot !== undefined;
     if (this.stopped === 'power' && wasSaving) {
       this.#goals['the power went while a whole state was being saved'] = true;
     }
     const random = new Random(this.#seed);
-    const wasWritten = this.#recorded;
-    const goesAgain = this.stopped === 'power';
+    const logged = this.#logged;
+    const wasPowerCut = this.stopped === 'power';
     do {
       if (this.stopped === 'power') this.#disk = this.#diskWith(this.#disk.afterPowerCut(random));
       this.heal();
       this.stopped = undefined;
       this.#flushes = [];
-      this.#recorded = [];
-      this.#left = undefined;
+      this.#logged = [];
+      this.#deferred = undefined;
       this.#queued = 0;
-      if (goesAgain && random.happens(AGAIN))
-        this.#fault = { kind: 'power', left: 1 + random.below(RECOVERY) };
-    } while (!this.#recovers());
+      if (wasPowerCut && random.happens(RECOVERY_CUT_RATE))
+        this.#fault = { kind: 'power', operationsLeft: 1 + random.below(MAX_RECOVERY_CUT_DELAY) };
+    } while (!this.#tryRecover());
     this.heal();
     const { position: kept, savedUpTo } = this.#store;
     this.#startedAt = kept;
-    const packets = wasWritten.filter(({ batch }) => batch <= kept).map(({ packet }) => packet);
+    const packets = logged.filter(({ batch }) => batch <= kept).map(({ packet }) => packet);
     const hasStep = torn !== undefined && torn <= kept;
     if (packets.length > 0) {
       this.#goals[PACKET_KEPT] = true;
@@ -339,8 +343,8 @@ export class Machine<Impl extends DurableHost> {
     return { packets, hasStep, written, kept, savedUpTo, wasSaving };
   }
 
-  /** Whether the power stays on until the host has recovered. */
-  #recovers(): boolean {
+  /** Returns false if the power fails during recovery. */
+  #tryRecover(): boolean {
     try {
       [this.host, this.#store, this.#storage, this.#queue] = this.#start();
       return true;
@@ -353,7 +357,9 @@ export class Machine<Impl extends DurableHost> {
 
   #start(): [Impl, DurableStore, HostStorage, WriteAhead] {
     const identity = { service: 'simulated', host: this.#name, parameters: {} };
-    const store = DurableStore.open(this.#disk, identity, this.#name, { longLogBytes: LONG_BYTES });
+    const store = DurableStore.open(this.#disk, identity, this.#name, {
+      longLogBytes: SNAPSHOT_AFTER_BYTES,
+    });
     const storage = new HostStorage(store, this.#onWrite);
     const host = this.#create(storage);
     store.onWork = () => {
@@ -366,7 +372,7 @@ export class Machine<Impl extends DurableHost> {
     const queue = new WriteAhead(host, store, LONG_RECORD_BYTES);
     queue.onWrite = (packets) => {
       const batch = store.position + 1;
-      this.#recorded.push(...packets.map((packet) => ({ packet, batch })));
+      this.#logged.push(...packets.map((packet) => ({ packet, batch })));
     };
     return [host, store, storage, queue];
   }
@@ -374,17 +380,17 @@ export class Machine<Impl extends DurableHost> {
   #diskWith(files: ReadonlyMap<string, Uint8Array>): SimulatedDisk {
     return new SimulatedDisk(
       {
-        before: (operation) => this.#before(operation),
+        before: (operation) => this.#beforeDiskOperation(operation),
         flushing: (complete) => this.#flushes.push(complete),
       },
       files,
     );
   }
 
-  #before(operation: DiskOperation): void {
+  #beforeDiskOperation(operation: DiskOperation): void {
     const fault = this.#fault;
-    if (fault === undefined || this.stopped !== undefined || --fault.left > 0) return;
-    // Only a flush fails as one, and only what takes room finds none.
+    if (fault === undefined || this.stopped !== undefined || --fault.operationsLeft > 0) return;
+    // A flush fault waits for a flush, and a full disk for an append.
     if (fault.kind === 'flush' && operation !== 'flush') return;
     if (fault.kind === 'full' && operation !== 'append') return;
     this.#fault = undefined;
@@ -401,13 +407,13 @@ export class Machine<Impl extends DurableHost> {
     if (fault.kind === 'power' && operation === 'flush') {
       this.#goals['the power went between a write and its flush'] = true;
     }
-    throw STOPS;
+    throw MACHINE_STOPPED;
   }
 }
 
-/** Ends whatever the host was doing. Thrown so often that making it each time would take long. */
-export const STOPS = new Error('the machine stops');
+/** Thrown to unwind the host's step at a crash. Preallocated, because it is thrown very often. */
+export const MACHINE_STOPPED = new Error('the machine stops');
 
-/** How often the power goes again during recovery, and within how many operations. */
-const AGAIN = 0.15;
-const RECOVERY = 20;
+/** The probability of another power cut during recovery, and its maximum delay in disk operations. */
+const RECOVERY_CUT_RATE = 0.15;
+const MAX_RECOVERY_CUT_DELAY = 20;

@@ -11,35 +11,34 @@ export const namesOf = (count: number): readonly EndPoint[] =>
 const LETTERS = 26;
 const letter = (index: number): string => String.fromCharCode('a'.charCodeAt(0) + index);
 
-/** Who is who in a text: everybody whose name is in it, those of a kind together. */
+/** Lists the participants that a text mentions, grouped by role. */
 export function legend(text: string, roles: ReadonlyMap<string, string>): string {
   const words = new Set(text.match(/[\w-]+/g));
-  const kinds = new Map<string, string[]>();
+  const namesByRole = new Map<string, string[]>();
   for (const [name, role] of roles) {
     if (!words.has(name) || name === role) continue;
-    const others = kinds.get(role);
-    if (others === undefined) kinds.set(role, [name]);
+    const others = namesByRole.get(role);
+    if (others === undefined) namesByRole.set(role, [name]);
     else others.push(name);
   }
-  return [...kinds].map(([role, names]) => `${names.join(', ')} (${role})`).join('; ');
+  return [...namesByRole].map(([role, names]) => `${names.join(', ')} (${role})`).join('; ');
 }
 
-// Names that are bytes. Hosts that run write end points as bytes, so where their messages name anybody, everybody has
-// a name of hexadecimal digits: hosts `a0`, `b0` and so on, clients `01`, `02` and so on, and strangers `bad1` and
-// `bae1`, of whom hosts remember what they remember of clients.
+// Hexadecimal names. Implementation hosts encode end points as bytes, so if their messages contain names, all names
+// must be hexadecimal: hosts `a0`, `b0` and so on, clients `01`, `02` and so on, and strangers `bad1` and `bae1`. Hosts
+// keep the same state for strangers as for clients.
 
 const HEX_LETTERS = 'abcdef';
 
-/** So many hosts. */
-export const hostsInBytes = (count: number): readonly EndPoint[] =>
+export const hexHostNames = (count: number): readonly EndPoint[] =>
   Array.from(
     { length: count },
-    (_, place) =>
-      `${HEX_LETTERS[place % HEX_LETTERS.length]}${Math.floor(place / HEX_LETTERS.length)}`,
+    (_, index) =>
+      `${HEX_LETTERS[index % HEX_LETTERS.length]}${Math.floor(index / HEX_LETTERS.length)}`,
   );
 
-/** The client at a place, counting from 1: two digits, or four. */
-export const clientInBytes = (place: number): EndPoint =>
-  String(place).padStart(place < 100 ? 2 : 4, '0');
+/** The name of a client, numbered from 1. It has two or four digits. */
+export const hexClientName = (number: number): EndPoint =>
+  String(number).padStart(number < 100 ? 2 : 4, '0');
 
-export const STRANGERS_IN_BYTES: readonly EndPoint[] = ['bad1', 'bae1'];
+export const HEX_STRANGERS: readonly EndPoint[] = ['bad1', 'bae1'];

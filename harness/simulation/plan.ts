@@ -1,13 +1,13 @@
 /**
  * # The plan of a behaviour
  *
- * A behaviour follows from the configuration of the service and its plan.
+ * A behaviour is determined by the service's configuration and a plan.
  */
 import { z } from 'zod';
 import { faultPlan } from './faults.ts';
 import type { Random } from './random.ts';
 
-/** What the adversary is given. */
+/** The seed, length and fault rates of the fault phase. */
 export const plan = z.strictObject({
   seed: z.int(),
   /** How many steps hosts take before the network heals. */
@@ -16,27 +16,27 @@ export const plan = z.strictObject({
 });
 export type Plan = Readonly<z.infer<typeof plan>>;
 
-/** All that the time after the chaos depends on, besides the world. */
-export const fairness = z.strictObject({
+/** Together with the world's state, determines the phase after the network heals. */
+export const healPlan = z.strictObject({
   seed: z.int(),
-  /** What each host's clock reads when it begins. */
+  /** Each host's clock reading at the start of that phase. */
   clocks: z.array(z.number()).readonly(),
-  /** The places of the hosts that stay silent. */
+  /** The indices of the hosts that stay silent. */
   silent: z.array(z.int().min(0)).readonly(),
 });
-export type Fairness = Readonly<z.infer<typeof fairness>>;
+export type HealPlan = Readonly<z.infer<typeof healPlan>>;
 
-/** Chooses up to `most` hosts that stay silent, those among them that are `gone`. */
-export function drawFairness(
+/** Chooses up to `maxSilent` hosts to stay silent, including those that are `gone`. */
+export function randomHealPlan(
   random: Random,
   clocks: readonly number[],
-  most: number,
+  maxSilent: number,
   gone: Iterable<number> = [],
-): Fairness {
+): HealPlan {
   const silent = new Set(gone);
   // In half of all behaviours no host is silent.
-  const wanted = random.happens(0.5) ? random.below(most + 1) : 0;
-  while (silent.size < wanted) silent.add(random.below(clocks.length));
+  const silentCount = random.happens(0.5) ? random.below(maxSilent + 1) : 0;
+  while (silent.size < silentCount) silent.add(random.below(clocks.length));
   const seed = random.below(2 ** 31);
   return { seed, clocks, silent: [...silent].sort((a, b) => a - b) };
 }

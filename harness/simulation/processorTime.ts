@@ -1,26 +1,26 @@
 /**
- * # How much time a thread has had
+ * # The processor time of a thread
  *
- * Wall time proves nothing about a thread on a busy machine, or in a process that was stopped. Linux reports the
- * processor time and the state of each thread in `/proc`. Elsewhere only the time of the whole process is known.
+ * Wall time proves nothing about a thread on a busy machine, or in a suspended process. Linux reports the processor
+ * time and state of each thread in `/proc`. On other systems only the time of the entire process is known.
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
-export interface Usage {
+export interface ThreadUsage {
   readonly processorMs: number;
   /** A thread is runnable while it runs or waits for a processor. Waiting for a disk counts as unknown. */
   readonly state: 'runnable' | 'blocked' | 'unknown';
 }
 
-/** The id of a thread that `/proc` does not know. */
+/** The thread id used when `/proc` is unavailable. */
 const UNKNOWN_THREAD = 0;
 
 const TASKS = '/proc/self/task';
-/** The fields of `stat` after the name of the program, and the unit of its times. */
+/** Field indices in `stat`, counted from after the program's name, and the unit of its times. */
 const [STATE, USER, SYSTEM] = [0, 11, 12];
 const TICK_MS = 10;
 
-function unlessMissing<Result>(read: () => Result): Result | undefined {
+function tryRead<Result>(read: () => Result): Result | undefined {
   try {
     return read();
   } catch {
@@ -28,18 +28,17 @@ function unlessMissing<Result>(read: () => Result): Result | undefined {
   }
 }
 
-let ownId: number | undefined;
+let currentThreadId: number | undefined;
 
-/** The kernel's id of the calling thread, by which other threads get its usage. */
+/** Returns the kernel's id of the calling thread, which other threads can pass to {@link usageOf}. */
 export function currentThread(): number {
-  ownId ??=
-    Number(unlessMissing(() => readlinkSync('/proc/thread-self').split('/').at(-1)))
-    || UNKNOWN_THREAD;
-  return ownId;
+  currentThreadId ??=
+    Number(tryRead(() => readlinkSync('/proc/thread-self').split('/').at(-1))) || UNKNOWN_THREAD;
+  return currentThreadId;
 }
 
 const fieldsOf = (thread: number, file: string): readonly string[] | undefined =>
-  unlessMissing(() => readFileSync(`${TASKS}/${thread}/${file}`, 'latin1'))
+  tryRead(() => readFileSync(`${TASKS}/${thread}/${file}`, 'latin1'))
     ?.replace(/^.*\) /s, '')
     .split(' ');
 
@@ -49,10 +48,10 @@ export function processMs(): number {
   return (user + system) / 1_000;
 }
 
-export function usageOf(thread: number): Usage {
+export function usageOf(thread: number): ThreadUsage {
   if (thread === UNKNOWN_THREAD) return { processorMs: processMs(), state: 'unknown' };
   const stat = fieldsOf(thread, 'stat');
-  // The thread has ended.
+  // The thread has exited.
   if (stat === undefined) return { processorMs: 0, state: 'blocked' };
   return {
     processorMs: (Number(stat[USER]) + Number(stat[SYSTEM])) * TICK_MS,
@@ -66,6 +65,6 @@ export const queuedMsOf = (thread: number): number =>
 
 /** Whether another thread of this process is known to run, or to wait for a processor. */
 export const isAnotherThreadRunnable = (): boolean =>
-  (unlessMissing(() => readdirSync(TASKS)) ?? [])
+  (tryRead(() => readdirSync(TASKS)) ?? [])
     .map(Number)
     .some((thread) => thread !== currentThread() && usageOf(thread).state === 'runnable');

@@ -6,56 +6,56 @@ import { ProtocolWorld } from './protocolWorld.ts';
 import { Random } from './random.ts';
 import type { SimPacket, WorldEvent } from './world.ts';
 
-/** A world in which `a` has greeted `b`, and the greeting. */
-function greeted() {
+/** Returns a world in which `a` has sent its first packet to `b`, and that packet. */
+function afterFirstSend() {
   const world = new ProtocolWorld(greeterService());
-  const [parcel] = world.step(0, undefined, 0, undefined) ?? [];
-  if (parcel === undefined) throw new Error('nobody has greeted');
-  return { world, parcel };
+  const [packet] = world.step(0, undefined, 0, undefined) ?? [];
+  if (packet === undefined) throw new Error('no packet was sent');
+  return { world, packet };
 }
 
-/** A world that writes down what happens to it. */
-function recorded(world: ProtocolWorld<unknown, number, unknown, unknown>) {
+/** Returns a list that collects the world's events. */
+function recordEvents(world: ProtocolWorld<unknown, number, unknown, unknown>) {
   const events: WorldEvent<SimPacket<number>>[] = [];
   world.listener = { event: (event) => events.push(event), told: () => {}, passed: () => {} };
   return events;
 }
 
-describe('a host of a protocol', () => {
-  test('that is woken takes an action of its own, and that is given a packet receives it', () => {
-    const { world, parcel } = greeted();
-    expect(parcel).toEqual({ src: 'a', dst: 'b', msg: 1, index: 0 });
-    expect(world.step(1, parcel, 5, undefined)).toEqual([]);
+describe('a protocol host', () => {
+  test('takes a local action when woken, and a receiving action when given a packet', () => {
+    const { world, packet } = afterFirstSend();
+    expect(packet).toEqual({ src: 'a', dst: 'b', msg: 1, index: 0 });
+    expect(world.step(1, packet, 5, undefined)).toEqual([]);
     expect(world.lastAction).toBe('hear');
     expect(world.monitor.states[1]).toMatchObject({ heard: 1, heardAt: 5 });
   });
 
-  test('that has nothing to do does nothing, and is not said to have done anything', () => {
+  test('takes no step and reports no event if no action is enabled', () => {
     const world = new ProtocolWorld(greeterService());
-    const events = recorded(world);
+    const events = recordEvents(world);
     world.step(0, undefined, 0, undefined);
     expect(world.step(0, undefined, 5, undefined)).toBeUndefined();
     expect(events).toHaveLength(1);
     expect(world.seen.steps).toBe(1);
   });
 
-  test('takes any of the actions that it may, and any choice, by chance', () => {
+  test('takes any enabled action and choice under random scheduling', () => {
     const taken = new Set<string>();
     for (let seed = 0; seed < 40; seed++) {
-      const { world, parcel } = greeted();
+      const { world, packet } = afterFirstSend();
       const [other] = world.step(0, undefined, 10, undefined) ?? [];
       world.step(1, other, 10, undefined);
-      const events = recorded(world);
+      const events = recordEvents(world);
       world.step(1, other, 11, new Random(seed));
-      expect(world.step(1, parcel, 12, new Random(seed))).toEqual([]);
+      expect(world.step(1, packet, 12, new Random(seed))).toEqual([]);
       const [event] = events;
       if (event?.type === 'step') taken.add(JSON.stringify(event.move));
     }
     expect([...taken].sort()).toEqual(['{"action":"echo"}', '{"action":"tease","choice":1}']);
   });
 
-  test('has every action that it may take in its turn, where chance decides nothing', () => {
-    const { world } = greeted();
+  test('takes enabled actions round-robin under fair scheduling', () => {
+    const { world } = afterFirstSend();
     const [second] = world.step(0, undefined, 10, undefined) ?? [];
     world.step(1, second, 10, undefined);
     const actions = Array.from({ length: 4 }, () => {
@@ -65,27 +65,27 @@ describe('a host of a protocol', () => {
     expect(actions).toEqual(['echo', 'tease', 'echo', 'tease']);
   });
 
-  test('counts how often an action was looked at and not allowed, and for which clause', () => {
-    const { world, parcel } = greeted();
-    world.step(1, parcel, 0, undefined);
+  test('counts how often each action was disabled, and by which clause', () => {
+    const { world, packet } = afterFirstSend();
+    world.step(1, packet, 0, undefined);
     world.step(0, undefined, 5, undefined);
-    const refused = { greet: 1, hear: 0, echo: 1, tease: 1, shrug: 1 };
-    expect(world.refused()).toEqual(refused);
+    const disabled = { greet: 1, hear: 0, echo: 1, tease: 1, shrug: 1 };
+    expect(world.refused()).toEqual(disabled);
     const clauses = Object.entries(world.clauses());
     const sums = ['greet', 'hear', 'echo', 'shrug'].map((action) => {
-      const own = clauses.filter(([clause]) => clause.startsWith(`${action} is not allowed`));
-      return [action, own.reduce((sum, [, count]) => sum + count, 0)];
+      const ofAction = clauses.filter(([clause]) => clause.startsWith(`${action} is not allowed`));
+      return [action, ofAction.reduce((sum, [, count]) => sum + count, 0)];
     });
-    expect({ ...Object.fromEntries(sums), tease: 1 }).toEqual(refused);
+    expect({ ...Object.fromEntries(sums), tease: 1 }).toEqual(disabled);
   });
 
-  test('is refused if it breaks down, in a guard or in a step', () => {
-    const breaking = () => {
+  test('causes a violation if a guard or a step throws', () => {
+    const throwing = () => {
       throw new Error('out of order');
     };
-    for (const wrong of [{ guard: breaking }, { step: breaking }]) {
+    for (const override of [{ guard: throwing }, { step: throwing }]) {
       const actions = FORGETFUL.actions.map((each) =>
-        each.name === 'greet' ? { ...greet, ...wrong } : each,
+        each.name === 'greet' ? { ...greet, ...override } : each,
       );
       const world = new ProtocolWorld(greeterService({ ...FORGETFUL, actions }));
       const wake = () => world.step(0, undefined, 0, undefined);
@@ -94,23 +94,23 @@ describe('a host of a protocol', () => {
     }
   });
 
-  test('shows each step to everybody who follows it as one object, with its clock and choice', () => {
+  test('passes the same step object, with its clock and choice, to all observers', () => {
     const service = greeterService();
-    const shown = { ghost: [] as unknown[], goals: [] as unknown[], listener: [] as unknown[] };
+    const observed = { ghost: [] as unknown[], goals: [] as unknown[], listener: [] as unknown[] };
     const world = new ProtocolWorld({
       ...service,
       refinement: {
         ...service.refinement,
-        act: (ghost, act) => {
-          shown.ghost.push(act);
-          return service.refinement.act(ghost, act);
+        act: (ghost, step) => {
+          observed.ghost.push(step);
+          return service.refinement.act(ghost, step);
         },
       },
-      watch: () => ({ step: (act) => shown.goals.push(act), sometimes: () => ({}) }),
+      watch: () => ({ step: (step) => observed.goals.push(step), sometimes: () => ({}) }),
     });
     world.listener = {
       event: () => {},
-      told: (act) => shown.listener.push(act),
+      told: (step) => observed.listener.push(step),
       passed: () => {},
     };
     world.step(0, undefined, 0, undefined);
@@ -118,40 +118,40 @@ describe('a host of a protocol', () => {
     world.step(1, second, 11, undefined);
     world.again(1, second, 12, { action: 'tease', choice: 1 });
     world.restart?.(1);
-    expect(shown.ghost).toMatchObject([
+    expect(observed.ghost).toMatchObject([
       { host: 0, action: 'greet', now: 0 },
       { host: 0, action: 'greet', now: 10 },
       { host: 1, action: 'hear', packet: second, now: 11 },
       { host: 1, action: 'tease', packet: second, now: undefined, choice: 1 },
       { host: 1, action: 'restart', packet: undefined },
     ]);
-    for (const [place, act] of shown.ghost.entries()) {
-      expect(shown.goals[place]).toBe(act);
-      expect(shown.listener[place]).toBe(act);
+    for (const [index, step] of observed.ghost.entries()) {
+      expect(observed.goals[index]).toBe(step);
+      expect(observed.listener[index]).toBe(step);
     }
   });
 
-  test('is checked: a step that the specification does not allow is refused', () => {
+  test('causes a violation with a step that the specification does not allow', () => {
     const service = greeterService();
-    const next = () => clause('nobody ever greets', false);
+    const next = () => clause('no host ever sends', false);
     const world = new ProtocolWorld({ ...service, refinement: { ...service.refinement, next } });
-    expect(() => world.step(0, undefined, 0, undefined)).toThrow('nobody ever greets');
+    expect(() => world.step(0, undefined, 0, undefined)).toThrow('no host ever sends');
   });
 });
 
-describe('a host wants to be woken', () => {
-  test('at once when it has done something, or something was done to it', () => {
-    const { world, parcel } = greeted();
+describe('a host is due', () => {
+  test('immediately after a step or a packet', () => {
+    const { world, packet } = afterFirstSend();
     expect(world.deadline(0, 0)).toBe(Number.NEGATIVE_INFINITY);
     world.step(1, undefined, 0, undefined);
     world.step(1, undefined, 0, undefined);
     expect(world.deadline(1, 0)).toBe(10);
-    world.step(1, parcel, 3, undefined);
+    world.step(1, packet, 3, undefined);
     expect(world.deadline(1, 3)).toBe(Number.NEGATIVE_INFINITY);
   });
 
-  test('and else when time makes a difference; again at once if its clock was set back', () => {
-    const { world } = greeted();
+  test('at its next timer when idle, but immediately if its clock was set back', () => {
+    const { world } = afterFirstSend();
     expect(world.step(0, undefined, 4, undefined)).toBeUndefined();
     expect(world.deadline(0, 4)).toBe(10);
     expect(world.deadline(0, 20)).toBe(10);
@@ -160,42 +160,42 @@ describe('a host wants to be woken', () => {
     expect(world.deadline(0, 30)).toBe(Number.POSITIVE_INFINITY);
   });
 
-  test('at once when it has started again', () => {
-    const { world } = greeted();
+  test('immediately after a restart', () => {
+    const { world } = afterFirstSend();
     world.step(0, undefined, 4, undefined);
     world.restart?.(0);
     expect(world.deadline(0, 4)).toBe(Number.NEGATIVE_INFINITY);
   });
 });
 
-describe('what was written down', () => {
-  test('is done again as it was: the same action, with the same choice', () => {
-    const { world, parcel } = greeted();
+describe('a recorded step', () => {
+  test('is replayed with the same action and choice', () => {
+    const { world, packet } = afterFirstSend();
     const [second] = world.step(0, undefined, 10, undefined) ?? [];
     world.step(1, second, 10, undefined);
     const sends = world.again(1, second, 11, { action: 'tease', choice: 1 });
     expect(sends).toMatchObject([{ src: 'b', dst: 'a', msg: 1 }]);
     expect(world.lastAction).toBe('tease');
-    expect(world.again(1, parcel, 11, { action: 'shrug' })).toEqual([]);
+    expect(world.again(1, packet, 11, { action: 'shrug' })).toEqual([]);
   });
 
-  test('is left out if it may not be done, or if there is no such action', () => {
-    const { world, parcel } = greeted();
+  test('is skipped if its action is disabled or unknown', () => {
+    const { world, packet } = afterFirstSend();
     const { steps } = world.seen;
     expect(world.again(0, undefined, 5, { action: 'greet' })).toBeUndefined();
     expect(world.again(0, undefined, 50, { action: 'dance' })).toBeUndefined();
     expect(world.again(0, undefined, 50, { action: 'hear' })).toBeUndefined();
-    expect(world.again(1, parcel, 50, { action: 'greet' })).toBeUndefined();
-    expect(world.again(1, parcel, 50, { action: 'tease', choice: 7 })).toBeUndefined();
-    expect(world.again(1, parcel, 50, undefined)).toBeUndefined();
+    expect(world.again(1, packet, 50, { action: 'greet' })).toBeUndefined();
+    expect(world.again(1, packet, 50, { action: 'tease', choice: 7 })).toBeUndefined();
+    expect(world.again(1, packet, 50, undefined)).toBeUndefined();
     expect(world.seen.steps).toBe(steps);
   });
 });
 
-test('hosts start again with what they keep, if their protocol lets them', () => {
-  const { world, parcel } = greeted();
-  world.step(1, parcel, 5, undefined);
-  const events = recorded(world);
+test('hosts restart with their durable state, if the protocol supports restarts', () => {
+  const { world, packet } = afterFirstSend();
+  world.step(1, packet, 5, undefined);
+  const events = recordEvents(world);
   world.restart?.(1);
   expect(world.monitor.states[1]).toMatchObject({ heard: 0, greeted: 0 });
   expect(world.seen.actions).toMatchObject({ restart: 1 });
@@ -203,16 +203,16 @@ test('hosts start again with what they keep, if their protocol lets them', () =>
   expect(new ProtocolWorld(greeterService(STEADY)).restart).toBeUndefined();
 });
 
-test('a stranger says what it likes, or has heard, but not under the name of a host', () => {
-  const { world, parcel } = greeted();
+test('a stranger can forge and replay messages, but not under the name of a host', () => {
+  const { world, packet } = afterFirstSend();
   expect(world.send('mallory', 'b', 4)).toEqual({ src: 'mallory', dst: 'b', msg: 4, index: 0 });
-  expect(world.repeat('mallory', 'b', parcel)).toMatchObject({ msg: 1, index: 1 });
+  expect(world.repeat('mallory', 'b', packet)).toMatchObject({ msg: 1, index: 1 });
   expect(world.sentSoFar('mallory', 'b')).toBe(2);
   expect(() => world.send('a', 'b', 4)).toThrow('only hosts send under the names of hosts');
 });
 
-test('what was said is read back from paper, and nothing else is', () => {
-  const { world, parcel } = greeted();
-  expect(world.read(world.write(parcel.msg))).toBe(parcel.msg);
-  expect(() => world.read('hello')).toThrow('"hello" is no message of greeters');
+test('messages round-trip through JSON, and other values are rejected', () => {
+  const { world, packet } = afterFirstSend();
+  expect(world.read(world.write(packet.msg))).toBe(packet.msg);
+  expect(() => world.read('hello')).toThrow('"hello" is not a message of greeters');
 });

@@ -1,10 +1,10 @@
 /**
- * # The hosts of a protocol, simulated
+ * # Simulated protocol hosts
  *
- * Each host is no more than its state; a monitor checks every step. A host that is given a packet takes an
- * action that receives it, and a host that is woken takes one that needs no packet. Where several are
- * allowed, or an action leaves a choice, chance decides. After a step, or when something was sent to it, a host
- * wants to be woken at once, until it can do nothing more; then, at its next timer.
+ * Each host is just its state, and a monitor checks every step. A host that is given a packet takes an action that
+ * receives it; a host that is woken takes one that needs no packet. If several actions are enabled, or an action has a
+ * choice, one is picked at random. After a step or a packet, a host is woken again immediately until no action is
+ * enabled, and after that at its next timer.
  */
 
 import { fromJson, toJson, UnreadableError } from '../../impl/framework/json.ts';
@@ -19,17 +19,17 @@ import {
   SystemViolation,
 } from '../../refinement/framework/violation.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
-import { type Picked, ProtocolMoves } from './protocolMoves.ts';
+import { ActionScheduler, type EnabledAction } from './actionScheduler.ts';
 import { Random } from './random.ts';
 import type { SimulatedProtocol } from './service.ts';
 import { STRANGERS } from './strangers.ts';
-import { type ForgedMessage, type Move, type SimPacket, World } from './world.ts';
+import { type ActionChoice, type ForgedMessage, type SimPacket, SimWorld } from './world.ts';
 
-const NOTHING: readonly never[] = [];
+const NO_PACKETS: readonly never[] = [];
 /** Probability of delivery to a busy host. */
 const DELIVERED_WHEN_BUSY = 0.3;
 
-export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
+export class ProtocolWorld<State, Message, Ghost, Spec> extends SimWorld<Message> {
   readonly level = 'protocol';
   readonly monitor: SystemMonitor<State, Message, Ghost, Spec>;
   readonly seen: Seen;
@@ -37,13 +37,13 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
   readonly boundaries: readonly Boundary[];
   readonly restart: ((host: number) => void) | undefined;
   readonly #service: SimulatedProtocol<State, Message, Ghost, Spec>;
-  readonly #moves: ProtocolMoves<State, Message>;
-  /** The step that is being taken or looked for, and whether the listener was told of it. */
+  readonly #scheduler: ActionScheduler<State, Message>;
+  /** The step being selected or taken, and whether it has been reported to the listener. */
   #host = 0;
-  #parcel: SimPacket<Message> | undefined;
+  #packet: SimPacket<Message> | undefined;
   #clock = 0;
-  #isTold = false;
-  /** What each host's clock read when it could do nothing; nothing if perhaps it can do something. */
+  #isReported = false;
+  /** Each host's clock reading when it was found to have no enabled action, or `undefined` if it may have one. */
   readonly #idleAt: (number | undefined)[];
 
   constructor(service: SimulatedProtocol<State, Message, Ghost, Spec>) {
@@ -53,54 +53,58 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
     this.monitor = new SystemMonitor(service.refinement);
     this.seen = Object.assign(this.monitor.seen, { messages: 0 });
     const { boundaries = [], isSilent } = service;
-    const ofPackets = isSilent ? [] : (['B4'] as const);
-    this.boundaries = ['B3', ...ofPackets, ...boundaries.filter((each) => each === 'liveness')];
-    this.#moves = new ProtocolMoves(protocol);
+    const packetBoundaries = isSilent ? [] : (['B4'] as const);
+    this.boundaries = [
+      'B3',
+      ...packetBoundaries,
+      ...boundaries.filter((each) => each === 'liveness'),
+    ];
+    this.#scheduler = new ActionScheduler(protocol);
     this.#idleAt = this.names.map(() => undefined);
     this.restart = protocol.restart && ((host) => this.#restart(host));
   }
 
   step(
     host: number,
-    parcel: SimPacket<Message> | undefined,
+    packet: SimPacket<Message> | undefined,
     clock: number,
-    chance: Random | undefined,
+    random: Random | undefined,
   ): readonly SimPacket<Message>[] | undefined {
-    this.#begin(host, parcel, clock);
-    const first = parcel && this.#pickUrgent(host, clock, chance);
-    this.left = first !== undefined;
-    if (first !== undefined) return this.#take(host, first, undefined, clock);
-    const picked = this.#pick(host, parcel, clock, chance);
-    if (picked !== undefined) return this.#take(host, picked, parcel, clock);
-    if (parcel === undefined) this.#idleAt[host] = clock;
+    this.#begin(host, packet, clock);
+    const urgent = packet && this.#pickUrgent(host, clock, random);
+    this.needsRedelivery = urgent !== undefined;
+    if (urgent !== undefined) return this.#takeStep(host, urgent, undefined, clock);
+    const picked = this.#pick(host, packet, clock, random);
+    if (picked !== undefined) return this.#takeStep(host, picked, packet, clock);
+    if (packet === undefined) this.#idleAt[host] = clock;
     return undefined;
   }
 
   again(
     host: number,
-    parcel: SimPacket<Message> | undefined,
+    packet: SimPacket<Message> | undefined,
     clock: number,
-    move: Move | undefined,
+    move: ActionChoice | undefined,
   ): readonly SimPacket<Message>[] | undefined {
-    if (parcel && this.inFlight?.mayArrive(parcel) === false) return undefined;
-    this.#begin(host, parcel, clock);
-    const picked = move && this.#find(host, parcel, clock, move);
-    return picked && this.#take(host, picked, parcel, clock);
+    if (packet && this.inFlight?.mayArrive(packet) === false) return undefined;
+    this.#begin(host, packet, clock);
+    const picked = move && this.#find(host, packet, clock, move);
+    return picked && this.#takeStep(host, picked, packet, clock);
   }
 
-  #begin(host: number, parcel: SimPacket<Message> | undefined, clock: number): void {
+  #begin(host: number, packet: SimPacket<Message> | undefined, clock: number): void {
     this.#host = host;
-    this.#parcel = parcel;
+    this.#packet = packet;
     this.#clock = clock;
-    this.#isTold = false;
+    this.#isReported = false;
     this.#service.setTime?.(this.time);
   }
 
   override stuck(): StepLocation {
     const host = this.#host;
-    const { name: action = '', takes } = this.#moves.latest ?? {};
-    if (!this.#isTold) {
-      const parcel = takes === 'packet' ? this.#parcel : undefined;
+    const { name: action = '', takes } = this.#scheduler.lastEvaluated ?? {};
+    if (!this.#isReported) {
+      const parcel = takes === 'packet' ? this.#packet : undefined;
       this.listener?.event({ type: 'step', host, parcel, clock: this.#clock, move: { action } });
     }
     return { host: this.names[host] as string, step: this.seen.steps, action };
@@ -114,11 +118,11 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
 
   override beginFair(seed: number): void {
     super.beginFair(seed);
-    this.#moves.beginFair(new Random(seed));
+    this.#scheduler.beginFair(new Random(seed));
   }
 
-  lie(random: Random, heard: readonly SimPacket<Message>[]): ForgedMessage<Message> {
-    const messages = heard.map(({ msg }) => msg);
+  lie(random: Random, captured: readonly SimPacket<Message>[]): ForgedMessage<Message> {
+    const messages = captured.map(({ msg }) => msg);
     return { msg: this.#service.lie(random, messages), fault: 'a stranger lied' };
   }
 
@@ -135,12 +139,12 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
   }
 
   read(json: unknown): Message {
-    const said = fromJson(json);
-    if (this.#service.isMessage(said)) return said;
-    throw new UnreadableError(`${JSON.stringify(json)} is no message of ${this.#service.name}`);
+    const message = fromJson(json);
+    if (this.#service.isMessage(message)) return message;
+    throw new UnreadableError(`${JSON.stringify(json)} is not a message of ${this.#service.name}`);
   }
 
-  /** Besides, an action that declares that it changes what a restart keeps does so at some time. */
+  /** Adds a goal for each action that declares that it changes durable state: it must do so at least once. */
   override sometimes(): Readonly<Record<string, boolean>> {
     const persisted = Object.entries(this.monitor.persisted).map(
       ([action, seen]) => [`${action} changed what a restart keeps`, seen] as const,
@@ -149,135 +153,135 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends World<Message> {
   }
 
   override refused(): Readonly<Record<string, number>> {
-    return this.#moves.refused();
+    return this.#scheduler.refused();
   }
 
   override clauses(): Readonly<Record<string, number>> {
-    return this.#moves.clauses(this.#service.clauses ?? {});
+    return this.#scheduler.clauses(this.#service.clauses ?? {});
   }
 
   #pick(
     host: number,
-    parcel: SimPacket<Message> | undefined,
+    packet: SimPacket<Message> | undefined,
     clock: number,
-    chance: Random | undefined,
-  ): Picked<State, Message> | undefined {
-    const moves = this.#moves;
+    random: Random | undefined,
+  ): EnabledAction<State, Message> | undefined {
+    const scheduler = this.#scheduler;
     const slots =
-      parcel === undefined ? moves.local : moves.named(this.#service.receivers(parcel.msg));
+      packet === undefined ? scheduler.local : scheduler.named(this.#service.receivers(packet.msg));
     try {
-      return moves.pick(slots, host, this.stateOf(host), parcel, clock, chance);
+      return scheduler.pick(slots, host, this.stateOf(host), packet, clock, random);
     } catch (error) {
-      throw this.#broken(host, 'looks at what it may do', error);
+      throw this.#exceptionViolation(host, 'evaluates its guards', error);
     }
   }
 
-  /** What a busy host does before it receives a packet. */
+  /** Picks the action that a busy host takes before it receives a packet. */
   #pickUrgent(
     host: number,
     clock: number,
-    chance: Random | undefined,
-  ): Picked<State, Message> | undefined {
+    random: Random | undefined,
+  ): EnabledAction<State, Message> | undefined {
     const state = this.stateOf(host);
-    // One action is enough.
-    const urgent = this.left ? undefined : this.#service.urgent?.(state);
-    if (urgent === undefined || chance?.happens(DELIVERED_WHEN_BUSY)) return undefined;
-    const moves = this.#moves;
+    // At most one urgent action precedes a packet.
+    const urgent = this.needsRedelivery ? undefined : this.#service.urgent?.(state);
+    if (urgent === undefined || random?.happens(DELIVERED_WHEN_BUSY)) return undefined;
+    const scheduler = this.#scheduler;
     try {
-      return moves.pick(moves.named(urgent), host, state, undefined, clock, chance);
+      return scheduler.pick(scheduler.named(urgent), host, state, undefined, clock, random);
     } catch (error) {
-      throw this.#broken(host, 'looks at what it may do', error);
+      throw this.#exceptionViolation(host, 'evaluates its guards', error);
     }
   }
 
   #find(
     host: number,
-    parcel: SimPacket<Message> | undefined,
+    packet: SimPacket<Message> | undefined,
     clock: number,
-    move: Move,
-  ): Picked<State, Message> | undefined {
+    move: ActionChoice,
+  ): EnabledAction<State, Message> | undefined {
     const { action, choice } = move;
     const state = this.stateOf(host);
     try {
-      if (!('choice' in move)) this.#moves.lookForChoices(action, state, parcel, clock);
-      return this.#moves.find(action, state, parcel, clock, choice);
+      if (!('choice' in move)) this.#scheduler.enumerateChoices(action, state, packet, clock);
+      return this.#scheduler.find(action, state, packet, clock, choice);
     } catch (error) {
-      throw this.#broken(host, action, error);
+      throw this.#exceptionViolation(host, action, error);
     }
   }
 
   #stepOf(
     host: number,
-    { action, choice }: Picked<State, Message>,
+    { action, choice }: EnabledAction<State, Message>,
     packet: SimPacket<Message> | undefined,
     now: number,
   ): Step<State, Message> {
     try {
       return stepOf(action, this.stateOf(host), { packet, now }, choice);
     } catch (error) {
-      throw this.#broken(host, action.name, error);
+      throw this.#exceptionViolation(host, action.name, error);
     }
   }
 
-  #take(
+  #takeStep(
     host: number,
-    picked: Picked<State, Message>,
-    parcel: SimPacket<Message> | undefined,
+    picked: EnabledAction<State, Message>,
+    packet: SimPacket<Message> | undefined,
     clock: number,
   ): readonly SimPacket<Message>[] {
     const { monitor, listener } = this;
     const { action, choice } = picked;
     const { name } = action;
     this.lastAction = name;
-    this.#isTold = true;
+    this.#isReported = true;
     if (listener !== undefined) {
-      const move: Move = action.choices === undefined ? { action: name } : { action: name, choice };
-      listener.event({ type: 'step', host, parcel, clock, move });
+      const move: ActionChoice =
+        action.choices === undefined ? { action: name } : { action: name, choice };
+      listener.event({ type: 'step', host, parcel: packet, clock, move });
     }
-    if (parcel !== undefined) this.inFlight?.arrived(parcel);
+    if (packet !== undefined) this.inFlight?.arrived(packet);
     const before = monitor.states[host] as State;
-    const step = this.#stepOf(host, picked, parcel, clock);
+    const step = this.#stepOf(host, picked, packet, clock);
     const now = action.readsClock ? clock : undefined;
     const { time } = this;
-    this.#show({ host, action: name, before, packet: parcel, now, time, choice, step });
+    this.#reportAndCheck({ host, action: name, before, packet, now, time, choice, step });
     if (step.state !== before) this.#idleAt[host] = undefined;
-    return step.sends.length === 0 ? NOTHING : this.#parcels(step.sends);
+    return step.sends.length === 0 ? NO_PACKETS : this.#sendAll(step.sends);
   }
 
-  /** Tells the listener of a step, and checks it. */
-  #show(act: SystemStep<State, Message>): void {
-    this.listener?.told(act);
-    this.monitor.observe(act);
-    this.passed(act);
+  #reportAndCheck(step: SystemStep<State, Message>): void {
+    this.listener?.told(step);
+    this.monitor.observe(step);
+    this.passed(step);
   }
 
-  #parcels(sends: readonly Packet<Message>[]): readonly SimPacket<Message>[] {
-    const parcels: SimPacket<Message>[] = [];
-    for (const { src, dst, msg } of sends) parcels.push(this.parcelOf(src, dst, msg));
-    this.listener?.sent?.(parcels);
-    return parcels;
+  #sendAll(sends: readonly Packet<Message>[]): readonly SimPacket<Message>[] {
+    const packets: SimPacket<Message>[] = [];
+    for (const { src, dst, msg } of sends) packets.push(this.parcelOf(src, dst, msg));
+    this.listener?.sent?.(packets);
+    return packets;
   }
 
   #restart(host: number): void {
     this.listener?.event({ type: 'restart', host });
-    this.#show(this.monitor.restartOf(host));
+    this.#reportAndCheck(this.monitor.restartOf(host));
     this.#idleAt[host] = undefined;
   }
 
   protected parcelOf(src: EndPoint, dst: EndPoint, msg: Message): SimPacket<Message> {
-    const parcel = { src, dst, msg, index: this.countSent(src, dst) };
-    this.inFlight?.add(parcel);
-    return parcel;
+    const packet = { src, dst, msg, index: this.countSent(src, dst) };
+    this.inFlight?.add(packet);
+    return packet;
   }
 
-  protected observeSent(parcel: SimPacket<Message>): void {
-    this.monitor.hear(parcel);
+  protected observeSent(packet: SimPacket<Message>): void {
+    this.monitor.hear(packet);
   }
 
-  /** A guard or a step has thrown an exception. */
-  #broken(host: number, action: string, error: unknown): SystemViolation {
-    const place = { host: this.names[host] as string, step: this.seen.steps, action };
+  /** Builds the violation for an exception in a guard or a step. */
+  #exceptionViolation(host: number, action: string, error: unknown): SystemViolation {
+    const location = { host: this.names[host] as string, step: this.seen.steps, action };
     const because = [{ failed: String(error) }];
-    return new SystemViolation(place, { failed: 'a step ends without an exception', because });
+    return new SystemViolation(location, { failed: 'a step ends without an exception', because });
   }
 }

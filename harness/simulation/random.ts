@@ -1,8 +1,7 @@
 /**
- * # Chance, from a seed
+ * # Seeded randomness
  *
- * The one source of randomness inside a behaviour: the same seed gives the same numbers on every
- * machine.
+ * The only source of randomness in a behaviour. The same seed produces the same numbers on every machine.
  */
 import { xoroshiro128plus } from 'pure-rand/generator/xoroshiro128plus';
 
@@ -13,26 +12,26 @@ export class Random {
 
   constructor(seed: number) {
     this.#generator = xoroshiro128plus(seed);
-    // At first similar seeds give similar numbers.
+    // Discard the first outputs, which are similar for similar seeds.
     for (let dropped = 0; dropped < WARM_UP; dropped++) this.#generator.next();
   }
 
-  /** Evenly from 0 up to, but not including, 1. */
+  /** Returns a uniform number in [0, 1). */
   fraction(): number {
     return (this.#generator.next() >>> 0) / 0x1_0000_0000;
   }
 
-  /** Evenly from the whole numbers 0 to `count` − 1. */
+  /** Returns a uniform integer from 0 to `count` − 1. */
   below(count: number): number {
     return Math.floor(this.fraction() * count);
   }
 
-  /** Whether something of this probability happens. */
+  /** Returns true with the given probability. */
   happens(probability: number): boolean {
     return probability > 0 && this.fraction() < probability;
   }
 
-  /** One of the items, of which there must be some. */
+  /** Returns a random element of a non-empty list. */
   pick<T>(items: readonly T[]): T {
     return items[this.below(items.length)] as T;
   }

@@ -9,11 +9,11 @@ import { ReportedCalls } from './reportedCalls.ts';
 const INCREMENT = new Uint8Array(8);
 const count = (value: number) => Uint8Array.of(0, 0, 0, 0, 0, 0, 0, value);
 
-/** Whether a counter may have counted to 2 if the first of two calls failed like this. */
+/** The verdict on a counter that replies 2 to the second call after the first failed with `error`. */
 function verdictOf(error) {
   const calls = new ReportedCalls([]);
-  calls.made('01', INCREMENT).failed(error);
-  calls.made('01', INCREMENT).replied(count(2));
+  calls.recordCall('01', INCREMENT).failed(error);
+  calls.recordCall('01', INCREMENT).replied(count(2));
   const history = new History(counterCalls);
   calls.addTo(history);
   return history.check().verdict;
@@ -25,14 +25,14 @@ describe('a call that failed', () => {
     expect(verdictOf(new RequestAbortedError(true, undefined))).toBe('linearizable');
   });
 
-  test('has taken none if it was never sent, or not executed', () => {
+  test('has no effect if it was never sent or not executed', () => {
     expect(verdictOf(new RequestTimeoutError(1, [], []))).toBe('refused');
     expect(verdictOf(new RefusedError('a0', 'the store is full'))).toBe('refused');
   });
 
   test('is counted by its kind and fate', () => {
     const calls = new ReportedCalls([]);
-    calls.made('01', INCREMENT).failed(new RequestAbortedError(true, undefined));
+    calls.recordCall('01', INCREMENT).failed(new RequestAbortedError(true, undefined));
     expect(calls.sometimes(['AbortError, unknown', 'AbortError, never sent'])).toEqual({
       'a caller was told: AbortError, unknown': true,
       'a caller was told: AbortError, never sent': false,
@@ -41,8 +41,8 @@ describe('a call that failed', () => {
 
   test('takes effect at any time after it was made, and not before', () => {
     const calls = new ReportedCalls([]);
-    calls.made('02', INCREMENT).replied(count(2));
-    calls.made('01', INCREMENT);
+    calls.recordCall('02', INCREMENT).replied(count(2));
+    calls.recordCall('01', INCREMENT);
     const history = new History(counterCalls);
     calls.addTo(history);
     expect(history.check().verdict).toBe('refused');
@@ -53,37 +53,38 @@ describe('requests that took effect', () => {
   const request = toBytes(INCREMENT);
   const aborted = (sent) => new RequestAbortedError(sent, undefined);
 
-  test('are no more than were made', () => {
+  test('must not outnumber the calls', () => {
     const calls = new ReportedCalls(['01']);
-    calls.made('01', INCREMENT).failed(aborted(true));
-    calls.tookEffect({ client: '01', request });
-    expect(calls.broken).toBeUndefined();
-    calls.tookEffect({ client: '01', request });
-    expect(calls.broken?.law).toMatch('at most once');
+    calls.recordCall('01', INCREMENT).failed(aborted(true));
+    calls.recordEffect({ client: '01', request });
+    expect(calls.violation).toBeUndefined();
+    calls.recordEffect({ client: '01', request });
+    expect(calls.violation?.law).toMatch('at most once');
   });
 
-  test('are none of those that were never sent, whichever is known first', () => {
+  test('must not be reported as never sent, before or afterwards', () => {
     const [early, late] = [0, 1].map(() => new ReportedCalls(['01']));
-    const call = late.made('01', INCREMENT);
-    late.tookEffect({ client: '01', request });
+    const call = late.recordCall('01', INCREMENT);
+    late.recordEffect({ client: '01', request });
     call.failed(aborted(false));
-    early.made('01', INCREMENT).failed(aborted(false));
-    early.tookEffect({ client: '01', request });
-    for (const { broken } of [early, late]) expect(broken?.law).toMatch('reported as never sent');
+    early.recordCall('01', INCREMENT).failed(aborted(false));
+    early.recordEffect({ client: '01', request });
+    for (const { violation } of [early, late])
+      expect(violation?.law).toMatch('reported as never sent');
   });
 
-  test('have one result', () => {
+  test('must have only one result', () => {
     const calls = new ReportedCalls(['01']);
-    const call = calls.made('01', INCREMENT);
+    const call = calls.recordCall('01', INCREMENT);
     call.failed(aborted(false));
-    expect(calls.broken).toBeUndefined();
+    expect(calls.violation).toBeUndefined();
     call.replied(count(1));
-    expect(calls.broken?.law).toMatch('one reply or one error');
+    expect(calls.violation?.law).toMatch('one reply or one error');
   });
 
-  test('are not looked at where others than programs made them', () => {
+  test('are ignored unless a program made them', () => {
     const calls = new ReportedCalls(['01']);
-    calls.tookEffect({ client: '02', request });
-    expect(calls.broken).toBeUndefined();
+    calls.recordEffect({ client: '02', request });
+    expect(calls.violation).toBeUndefined();
   });
 });

@@ -1,14 +1,13 @@
 /**
  * # Calls as programs saw them
  *
- * What programs asked a service through its client library, and what the library told them: a reply,
- * or what became of a request without one. One that was *never sent* or *not executed* has no part in
- * the history of the service; one whose fate is *unknown* may have taken effect, at any time after it
- * was made.
+ * Records the requests that programs made through a client library, and the result that the library reported: a reply,
+ * or an error with the request's fate. A request that was *never sent* or *not executed* is not part of the service's
+ * history. One whose fate is *unknown* may have taken effect at any time after it was made.
  *
- * The specification's log tells which requests took effect. A client library promises that a request
- * takes effect at most once, and not at all if it was reported as never sent or not executed. Equal
- * requests of one program are counted together.
+ * The specification's log shows which requests took effect. A client library guarantees that a request takes effect at
+ * most once, and not at all if it was reported as never sent or not executed. Identical requests from one program are
+ * counted together.
  */
 import type { Fate, RequestError } from '../../impl/client/errors.ts';
 import { toBytes } from '../../refinement/framework/byteStrings.ts';
@@ -16,11 +15,11 @@ import type { History } from '../../refinement/framework/linearizability.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 
-const ONCE = 'a request that a client library was given takes effect at most once';
+const AT_MOST_ONCE = 'a request that a client library was given takes effect at most once';
 const ONE_RESULT = 'a client library gives each request one reply or one error';
-const NEVER = 'a request that was reported as never sent or not executed does not take effect';
+const NO_EFFECT = 'a request that was reported as never sent or not executed does not take effect';
 
-interface Reported {
+interface CallRecord {
   readonly client: EndPoint;
   readonly invoked: number;
   readonly request: Bytes;
@@ -28,39 +27,39 @@ interface Reported {
   fate: Fate;
 }
 
-/** The equal requests of one program. */
-interface Count {
+/** Counts for identical requests from one program. */
+interface RequestCounts {
   made: number;
   /** How many were reported as never sent, or not executed. */
   withoutEffect: number;
   tookEffect: number;
 }
 
-interface Broken {
+interface CallViolation {
   readonly law: string;
   readonly client: EndPoint;
 }
 
 /** A request that took effect. */
-export interface Effect {
+export interface ExecutedRequest {
   readonly client: EndPoint;
   readonly request: Bytes;
 }
 
-/** Told what became of a call. */
+/** Callbacks that record the result of a call. */
 export interface ReportedCall {
   replied(reply: Uint8Array): void;
   failed(error: RequestError): void;
 }
 
 export class ReportedCalls {
-  /** The names of all errors so far, each with the fate that it told. */
+  /** The names of all errors so far, each with the fate that it reported. */
   readonly #errors = new Set<string>();
-  readonly #calls: Reported[] = [];
+  readonly #calls: CallRecord[] = [];
   /** By client and request. */
-  readonly #counts = new Map<EndPoint, Map<Bytes, Count>>();
-  #broken: Broken | undefined;
-  /** By name. */
+  readonly #counts = new Map<EndPoint, Map<Bytes, RequestCounts>>();
+  #violation: CallViolation | undefined;
+  /** The names of the programs. */
   readonly programs: ReadonlySet<EndPoint>;
   #now = 0;
 
@@ -68,21 +67,21 @@ export class ReportedCalls {
     this.programs = new Set(programs);
   }
 
-  /** Moments are counted: no two things happen at once. */
+  /** A logical clock: no two events have the same time. */
   get now(): number {
     return this.#now;
   }
 
-  /** The next moment, for something that happens now. */
-  moment(): number {
+  /** Returns the timestamp for an event that happens now. */
+  tick(): number {
     return this.#now++;
   }
 
-  /** A program has made a call. */
-  made(client: EndPoint, request: Uint8Array): ReportedCall {
-    const call: Reported = {
+  /** Records the invocation of a call. */
+  recordCall(client: EndPoint, request: Uint8Array): ReportedCall {
+    const call: CallRecord = {
       client,
-      invoked: this.moment(),
+      invoked: this.tick(),
       request: toBytes(request),
       answer: undefined,
       fate: 'unknown',
@@ -91,41 +90,41 @@ export class ReportedCalls {
     const count = this.#countOf(call);
     count.made++;
     let results = 0;
-    const isFirst = (): boolean => {
-      if (++results > 1) this.#broken ??= { law: ONE_RESULT, client };
+    const isFirstResult = (): boolean => {
+      if (++results > 1) this.#violation ??= { law: ONE_RESULT, client };
       return results === 1;
     };
     return {
       replied: (reply) => {
-        if (!isFirst()) return;
-        call.answer = { completed: this.moment(), reply: toBytes(reply) };
+        if (!isFirstResult()) return;
+        call.answer = { completed: this.tick(), reply: toBytes(reply) };
       },
       failed: ({ name, fate }) => {
-        if (!isFirst()) return;
+        if (!isFirstResult()) return;
         call.fate = fate;
         this.#errors.add(`${name}, ${fate}`);
         if (fate === 'unknown') return;
         count.withoutEffect++;
-        this.#compare(client, count);
+        this.#checkCounts(client, count);
       },
     };
   }
 
-  /** A request has taken effect. Those of others than programs are ignored. */
-  tookEffect(effect: Effect): void {
+  /** Records that a request took effect. Ignores requests from senders other than the programs. */
+  recordEffect(effect: ExecutedRequest): void {
     const { client } = effect;
     if (!this.programs.has(client)) return;
     const count = this.#countOf(effect);
     count.tookEffect++;
-    this.#compare(client, count);
+    this.#checkCounts(client, count);
   }
 
-  /** The law that the client library has broken, if any, and whose request shows it. */
-  get broken(): Broken | undefined {
-    return this.#broken;
+  /** The first guarantee that the client library violated, if any, and the affected client. */
+  get violation(): CallViolation | undefined {
+    return this.#violation;
   }
 
-  #countOf({ client, request }: Effect): Count {
+  #countOf({ client, request }: ExecutedRequest): RequestCounts {
     let counts = this.#counts.get(client);
     if (counts === undefined) {
       counts = new Map();
@@ -139,20 +138,20 @@ export class ReportedCalls {
     return count;
   }
 
-  #compare(client: EndPoint, { made, withoutEffect, tookEffect }: Count): void {
+  #checkCounts(client: EndPoint, { made, withoutEffect, tookEffect }: RequestCounts): void {
     if (tookEffect <= made - withoutEffect) return;
-    const law = tookEffect > made ? ONCE : NEVER;
-    this.#broken ??= { law, client };
+    const clause = tookEffect > made ? AT_MOST_ONCE : NO_EFFECT;
+    this.#violation ??= { law: clause, client };
   }
 
-  /** For the coverage goals that name these errors. */
+  /** Returns a coverage goal for each of these errors, met if the error has occurred. */
   sometimes(errors: readonly string[]): Readonly<Record<string, boolean>> {
     return Object.fromEntries(
       errors.map((error) => [`a caller was told: ${error}`, this.#errors.has(error)]),
     );
   }
 
-  /** Adds all that may have taken effect. */
+  /** Adds every call that may have taken effect to the history. */
   addTo(history: History): void {
     for (const { client, invoked, request, answer, fate } of this.#calls) {
       if (answer === undefined && fate !== 'unknown') continue;

@@ -1,16 +1,16 @@
 /** # An RSA key from its primes and its public exponent (RFC 8017) */
 import type { JsonWebKey } from 'node:crypto';
 
-/** Nothing if the exponent does not go with these primes. */
+/** Returns `undefined` if the exponent and primes do not form a valid key. */
 export function rsaKey(p: bigint, q: bigint, e: bigint): JsonWebKey | undefined {
   const [d, qi] = [inverse(e, (p - 1n) * (q - 1n)), inverse(q, p)];
   if (d === undefined || qi === undefined) return undefined;
   const numbers = { n: p * q, e, d, p, q, dp: d % (p - 1n), dq: d % (q - 1n), qi };
-  const texts = Object.entries(numbers).map(([name, number]) => [name, toText(number)]);
-  return { kty: 'RSA', ...Object.fromEntries(texts) };
+  const encoded = Object.entries(numbers).map(([name, number]) => [name, toBase64Url(number)]);
+  return { kty: 'RSA', ...Object.fromEntries(encoded) };
 }
 
-/** The number whose product with `a` is 1 modulo `m`; nothing if they have a common divisor. */
+/** Returns the inverse of `a` modulo `m`, or `undefined` if they are not coprime. */
 function inverse(a: bigint, m: bigint): bigint | undefined {
   let [r, s] = [m, a % m];
   let [x, y] = [0n, 1n];
@@ -24,7 +24,7 @@ function inverse(a: bigint, m: bigint): bigint | undefined {
 
 export const toNumber = (bytes: Buffer): bigint => BigInt(`0x${bytes.toString('hex')}`);
 
-function toText(number: bigint): string {
+function toBase64Url(number: bigint): string {
   const hex = number.toString(16);
   return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, 'hex').toString('base64url');
 }

@@ -1,14 +1,14 @@
 /**
- * # The running hosts of a system
+ * # The implementation level of a system
  *
- * They follow from its one description. Clients, forged messages and promises are those of the
- * protocol, whose messages are encoded for hosts that run.
+ * Derives it from the system's description. Clients, forged messages and liveness checks are those of the protocol,
+ * with their messages encoded as bytes.
  */
 import type { Host } from '../../impl/framework/io.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
-import { atLimits as messageAtLimits, tampered } from './atLimits.ts';
-import type { Client } from './client.ts';
-import type { Expectation } from './expectation.ts';
+import type { SimulatedClient } from './client.ts';
+import { edgeCaseMessage as messageAtLimits, tamperedMessage } from './edgeCaseMessages.ts';
+import type { LivenessCheck } from './liveness.ts';
 import type { SimulatedService, SimulatedSystem } from './service.ts';
 
 interface Codec<Message> {
@@ -19,70 +19,70 @@ interface Codec<Message> {
 export function runningHosts<Impl extends Host, State, Message extends object, Ghost, Spec>(
   system: SimulatedSystem<Impl, State, Message, Ghost, Spec>,
 ): SimulatedService<Impl, State, Message, Ghost, Spec> {
-  const { encode, expect, atLimits, lie, clients, ...same } = system;
-  // Where only hosts send messages, no client takes part in a promise.
-  if (encode === undefined) return { ...same, ...(expect && { expect: expect as never }) };
-  const codec = { encode: onceEach(encode), decode: system.refinement.readAsImpl };
+  const { encode, expect, atLimits, lie: forge, clients, ...shared } = system;
+  // If only hosts send messages, liveness checks have no client and need no encoding.
+  if (encode === undefined) return { ...shared, ...(expect && { expect: expect as never }) };
+  const codec = { encode: memoise(encode), decode: system.refinement.readAsImpl };
   return {
-    ...same,
-    clients: (random) => clients(random).map((client) => encoded(client, codec)),
-    lie: (random, heard) => {
-      if (atLimits === undefined) return encode(lie(random, heard.map(codec.decode)));
+    ...shared,
+    clients: (random) => clients(random).map((client) => encodingClient(client, codec)),
+    lie: (random, captured) => {
+      if (atLimits === undefined) return encode(forge(random, captured.map(codec.decode)));
       switch (random.below(atLimits.every)) {
         case 0:
           return messageAtLimits(atLimits.grammar, random);
         case 1:
-          return tampered(random, heard);
+          return tamperedMessage(random, captured);
         default:
-          return encode(lie(random, []));
+          return encode(forge(random, []));
       }
     },
     ...(expect && {
       expect: (states: readonly State[], clock: { readonly time: number }) => {
         const { silent, begin } = expect(states, clock);
-        return { silent, begin: (healed) => promised(begin(healed), codec) };
+        return { silent, begin: (healed) => encodingCheck(begin(healed), codec) };
       },
     }),
   };
 }
 
-/** Messages that clients send again are the same bytes again, which the checkers have read already. */
-function onceEach<Message extends object>(
+/** Returns the same byte array for a resent message, so that the checkers need not parse it again. */
+function memoise<Message extends object>(
   encode: (msg: Message) => Uint8Array,
 ): (msg: Message) => Uint8Array {
-  const known = new WeakMap<Message, Uint8Array>();
+  const cache = new WeakMap<Message, Uint8Array>();
   return (msg) => {
-    let bytes = known.get(msg);
+    let bytes = cache.get(msg);
     if (bytes === undefined) {
       bytes = encode(msg);
-      known.set(msg, bytes);
+      cache.set(msg, bytes);
     }
     return bytes;
   };
 }
 
-const encoded = <Message>(
-  client: Client<Message>,
+const encodingClient = <Message>(
+  client: SimulatedClient<Message>,
   { encode, decode }: Codec<Message>,
-): Client<Uint8Array> => {
-  const inBytes = (packet: Packet<Message>) => ({ ...packet, msg: encode(packet.msg) });
+): SimulatedClient<Uint8Array> => {
+  const encodePacket = (packet: Packet<Message>) => ({ ...packet, msg: encode(packet.msg) });
   return {
     name: client.name,
     get wakeAt() {
       return client.wakeAt;
     },
-    act: (now) => client.act(now).map(inBytes),
+    act: (now) => client.act(now).map(encodePacket),
     hear: (packet, now) => client.hear({ ...packet, msg: decode(packet.msg) }, now),
   };
 };
 
-function promised<Message>(
-  { client, after, ...promise }: Expectation<Message>,
+function encodingCheck<Message>(
+  { client, after, ...check }: LivenessCheck<Message>,
   codec: Codec<Message>,
-): Expectation<Uint8Array> {
+): LivenessCheck<Uint8Array> {
   return {
-    ...promise,
-    ...(client && { client: encoded(client, codec) }),
-    ...(after && { after: (healed) => promised(after(healed), codec) }),
+    ...check,
+    ...(client && { client: encodingClient(client, codec) }),
+    ...(after && { after: (healed) => encodingCheck(after(healed), codec) }),
   };
 }

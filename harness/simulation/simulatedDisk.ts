@@ -1,60 +1,60 @@
 /**
  * # A simulated disk
  *
- * Does with unflushed data whatever a real disk may: when the power goes, what was appended since the
- * last flush is kept, lost or torn, in any order, and each name is the old one or the new. A flush
- * takes until the simulation completes it. On command, operations fail and the disk fills up.
+ * Treats unflushed data as a real disk may. After a power cut, data appended since the last flush is kept, lost or
+ * torn, in any order, and each directory entry is either the old one or the new one. A flush lasts until the simulator
+ * completes it. Operations can be made to fail, and the disk to fill up.
  */
 import type { Disk, DiskFile, Flushable } from '../../impl/storage/disk.ts';
 import type { Random } from './random.ts';
 
 export type DiskOperation = 'create' | 'append' | 'flush' | 'rename' | 'remove' | 'flushNames';
 
-/** What the simulation has to say. */
-export interface DiskEvents {
-  /** Called before each operation; the operation fails with what it throws. */
+/** Hooks through which the simulator controls the disk. */
+export interface DiskHooks {
+  /** Called before each operation. If it throws, the operation fails with that error. */
   before?(operation: DiskOperation, name: string): void;
   /**
-   * A flush has begun, and `complete` ends it. The simulation calls it later, in the order of the
-   * flushes. Without this, flushes end at once.
+   * Called when a flush starts. The simulator calls `complete` later, in the order of the flushes. Without this hook,
+   * flushes complete immediately.
    */
   flushing?(complete: () => void): void;
 }
 
-/** What is torn when the power goes; a part of this size is written or not. */
+/** The unit of torn writes: after a power cut, a sector is either written or not. */
 const SECTOR_BYTES = 512;
 
 export class SimulatedDisk implements Disk {
-  readonly #events: DiskEvents;
+  readonly #hooks: DiskHooks;
   readonly #files = new Map<string, SimulatedFile>();
-  /** The names as they are on disk. */
-  #lasting: ReadonlyMap<string, SimulatedFile>;
-  /** How many bytes the disk has room for. */
+  /** The directory as of its last flush. */
+  #durableNames: ReadonlyMap<string, SimulatedFile>;
+  /** The size of the disk, in bytes. */
   capacity = Number.POSITIVE_INFINITY;
 
-  constructor(events: DiskEvents = {}, files: ReadonlyMap<string, Uint8Array> = new Map()) {
-    this.#events = events;
+  constructor(hooks: DiskHooks = {}, files: ReadonlyMap<string, Uint8Array> = new Map()) {
+    this.#hooks = hooks;
     for (const [name, bytes] of files) {
-      this.#files.set(name, new SimulatedFile(this, name, events, bytes));
+      this.#files.set(name, new SimulatedFile(this, name, hooks, bytes));
     }
-    this.#lasting = new Map(this.#files);
+    this.#durableNames = new Map(this.#files);
   }
 
-  /** All files with their bytes, as a program sees them that reads them now. */
+  /** The current contents of all files, including unflushed data. */
   get files(): ReadonlyMap<string, Uint8Array> {
     return contentsOf(this.#files);
   }
 
-  /** The files that are found after a power cut now. */
+  /** Returns the files as they could be found after a power cut now. */
   afterPowerCut(random: Random): ReadonlyMap<string, Uint8Array> {
-    const found = new Map<string, Uint8Array>();
-    const find = (name: string): void => {
-      const file = (random.happens(0.5) ? this.#lasting : this.#files).get(name);
-      if (file !== undefined) found.set(name, file.afterPowerCut(random));
+    const survivors = new Map<string, Uint8Array>();
+    const recover = (name: string): void => {
+      const file = (random.happens(0.5) ? this.#durableNames : this.#files).get(name);
+      if (file !== undefined) survivors.set(name, file.afterPowerCut(random));
     };
-    for (const name of this.#lasting.keys()) find(name);
-    for (const name of this.#files.keys()) if (!this.#lasting.has(name)) find(name);
-    return found;
+    for (const name of this.#durableNames.keys()) recover(name);
+    for (const name of this.#files.keys()) if (!this.#durableNames.has(name)) recover(name);
+    return survivors;
   }
 
   list(): readonly string[] {
@@ -72,22 +72,22 @@ export class SimulatedDisk implements Disk {
   }
 
   create(name: string): DiskFile {
-    this.#events.before?.('create', name);
+    this.#hooks.before?.('create', name);
     if (this.#files.has(name)) throw new Error(`EEXIST: file already exists, open '${name}'`);
-    const file = new SimulatedFile(this, name, this.#events);
+    const file = new SimulatedFile(this, name, this.#hooks);
     this.#files.set(name, file);
     return file;
   }
 
   rename(from: string, to: string): void {
-    this.#events.before?.('rename', from);
+    this.#hooks.before?.('rename', from);
     const file = this.#find(from);
     this.#files.delete(from);
     this.#files.set(to, file);
   }
 
   remove(name: string): void {
-    this.#events.before?.('remove', name);
+    this.#hooks.before?.('remove', name);
     this.#find(name);
     this.#files.delete(name);
   }
@@ -95,18 +95,17 @@ export class SimulatedDisk implements Disk {
   readonly names: Flushable = {
     flush: (done) => {
       const names = new Map(this.#files);
-      flushLater(this.#events, done, () => this.#keepNames(names));
+      flushLater(this.#hooks, done, () => this.#persistNames(names));
     },
-    flushNow: () => this.#keepNames(new Map(this.#files)),
+    flushNow: () => this.#persistNames(new Map(this.#files)),
   };
 
-  #keepNames(names: ReadonlyMap<string, SimulatedFile>): void {
-    this.#events.before?.('flushNames', '');
-    this.#lasting = names;
+  #persistNames(names: ReadonlyMap<string, SimulatedFile>): void {
+    this.#hooks.before?.('flushNames', '');
+    this.#durableNames = names;
   }
 
-  /** How many bytes there is room for. */
-  get room(): number {
+  get freeBytes(): number {
     let used = 0;
     for (const file of this.#files.values()) used += file.size;
     return this.capacity - used;
@@ -122,20 +121,20 @@ export class SimulatedDisk implements Disk {
 const contentsOf = (files: ReadonlyMap<string, SimulatedFile>): ReadonlyMap<string, Uint8Array> =>
   new Map(Array.from(files, ([name, file]) => [name, file.bytes()]));
 
-/** Flushes when the simulation says so, or at once if it says nothing. */
+/** Flushes when the `flushing` hook completes, or immediately if there is no hook. */
 function flushLater(
-  { flushing }: DiskEvents,
+  { flushing }: DiskHooks,
   done: (error: Error | undefined) => void,
   flush: () => void,
 ): void {
   const complete = (): void => {
-    let problem: Error | undefined;
+    let failure: Error | undefined;
     try {
       flush();
     } catch (error) {
-      problem = error as Error;
+      failure = error as Error;
     }
-    done(problem);
+    done(failure);
   };
   if (flushing === undefined) complete();
   else flushing(complete);
@@ -146,20 +145,20 @@ const EMPTY = new Uint8Array();
 class SimulatedFile implements DiskFile {
   readonly #disk: SimulatedDisk;
   readonly #name: string;
-  readonly #events: DiskEvents;
+  readonly #hooks: DiskHooks;
   #bytes: Uint8Array;
-  /** What was appended since `#bytes` was put together. */
+  /** Appended data that is not yet concatenated into `#bytes`. */
   #parts: Uint8Array[] = [];
   size: number;
-  /** How much is on disk. */
+  /** The number of durable bytes. */
   #flushed: number;
-  /** A flush has failed: what was not on disk then never will be, whatever later flushes say. */
+  /** Set when a flush fails. Unflushed data then never becomes durable, even if later flushes report success. */
   #isBroken = false;
 
-  constructor(disk: SimulatedDisk, name: string, events: DiskEvents, bytes: Uint8Array = EMPTY) {
+  constructor(disk: SimulatedDisk, name: string, hooks: DiskHooks, bytes: Uint8Array = EMPTY) {
     this.#disk = disk;
     this.#name = name;
-    this.#events = events;
+    this.#hooks = hooks;
     this.#bytes = bytes;
     this.size = bytes.length;
     this.#flushed = bytes.length;
@@ -175,13 +174,14 @@ class SimulatedFile implements DiskFile {
   }
 
   append(parts: readonly Uint8Array[]): void {
-    this.#events.before?.('append', this.#name);
+    this.#hooks.before?.('append', this.#name);
     for (const part of parts) {
-      const room = this.#disk.capacity === Number.POSITIVE_INFINITY ? part.length : this.#disk.room;
-      const kept = part.subarray(0, Math.max(0, room));
-      this.#parts.push(kept);
-      this.size += kept.length;
-      if (kept.length < part.length) {
+      const freeBytes =
+        this.#disk.capacity === Number.POSITIVE_INFINITY ? part.length : this.#disk.freeBytes;
+      const written = part.subarray(0, Math.max(0, freeBytes));
+      this.#parts.push(written);
+      this.size += written.length;
+      if (written.length < part.length) {
         throw Object.assign(new Error('ENOSPC: no space left on device, write'), {
           code: 'ENOSPC',
         });
@@ -191,7 +191,7 @@ class SimulatedFile implements DiskFile {
 
   flush(done: (error: Error | undefined) => void): void {
     const size = this.size;
-    flushLater(this.#events, done, () => this.#flushTo(size));
+    flushLater(this.#hooks, done, () => this.#flushTo(size));
   }
 
   flushNow(): void {
@@ -202,7 +202,7 @@ class SimulatedFile implements DiskFile {
 
   #flushTo(size: number): void {
     try {
-      this.#events.before?.('flush', this.#name);
+      this.#hooks.before?.('flush', this.#name);
     } catch (error) {
       this.#isBroken = true;
       throw error;
@@ -210,13 +210,13 @@ class SimulatedFile implements DiskFile {
     if (!this.#isBroken) this.#flushed = Math.max(this.#flushed, size);
   }
 
-  /** What was not flushed is cut off anywhere, and of the rest any sector may be missing. */
+  /** Truncates the unflushed data at a random offset, and zeroes random sectors of the rest. */
   afterPowerCut(random: Random): Uint8Array {
     const end = this.#flushed + random.below(this.size - this.#flushed + 1);
     if (this.#flushed === this.size) return this.bytes();
     const bytes = this.bytes().slice(0, end);
-    for (let at = this.#flushed; at < end; at += SECTOR_BYTES) {
-      if (random.happens(0.25)) bytes.fill(0, at, Math.min(end, at + SECTOR_BYTES));
+    for (let offset = this.#flushed; offset < end; offset += SECTOR_BYTES) {
+      if (random.happens(0.25)) bytes.fill(0, offset, Math.min(end, offset + SECTOR_BYTES));
     }
     return bytes;
   }

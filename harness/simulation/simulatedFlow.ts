@@ -1,84 +1,85 @@
 /**
- * # What the simulated network is to a host, besides its packets
+ * # Flow control and connection status of a simulated host
  *
- * Which clients a simulated host does not read from now. Their packets wait and are delivered once
- * the host releases them, as the network of a server does it. Two things are asked of a host: that
- * it holds only clients that it has just heard or answered, and that it releases them in time.
+ * A host can hold a client, that is, stop reading from it. As in a real server, the client's packets wait until the
+ * host releases it. Two rules are checked: a host holds only clients that it has just received from or replied to, and
+ * it releases them in time.
  *
- * Packets that a host wants to be delivered once more are on their way again, as all others.
+ * Packets that a host wants redelivered go through the network again like any others.
  *
- * And whether a host is connected with others, whether it takes them for dead, and whether it is to stop soon. This
- * follows from its clock alone, so that a behaviour that is replayed, or has fewer steps, has the same answers.
+ * The flow also reports whether a host is connected to its peers, whether they appear dead, and whether it is about to
+ * shut down. These depend only on the host's clock, so that they stay the same when a behaviour is replayed or shrunk.
  */
 import type { FlowControl, ReceivedPacket } from '../../impl/framework/io.ts';
 import type { ObservedIo } from '../../refinement/framework/hostStep.ts';
 import { HostViolation, type StepLocation } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Expect, Expectation, Healed } from './expectation.ts';
+import type { HealedConditions, LivenessCheck, LivenessProperty } from './liveness.ts';
 
 /**
- * A host has no connections for so many milliseconds of its clock, and then has them for longer; and
- * from some time on it has them always.
+ * A host is disconnected during one in every `PERIODS` periods of this length on its clock. After `STEADY_AFTER_MS` it
+ * is always connected.
  */
-const DISCONNECTED = 300;
+const DISCONNECTED_MS = 300;
 const PERIODS = 3;
-const STEADY = 3 * PERIODS * DISCONNECTED;
+const STEADY_AFTER_MS = 3 * PERIODS * DISCONNECTED_MS;
 
-/** As long as packets are lost, a host takes all others for dead at the end of each such period of its clock. */
-const GONE_EVERY = 1_009;
-const GONE_FOR = 15;
-/** Of so many periods of so many milliseconds, the others are of an earlier release in one. */
-const EARLIER_FOR = 700;
-const EARLIER_EVERY = 3;
-/** And it is told to stop at the end of each of these. */
-const STOP_EVERY = 503;
-const STOP_FOR = 4;
+/** Until the network heals, all peers appear dead at the end of each such period. */
+const GONE_EVERY_MS = 1_009;
+const GONE_FOR_MS = 15;
+/** Peers appear to run an earlier release during one in every `OLD_RELEASE_EVERY` periods of this length. */
+const OLD_RELEASE_FOR_MS = 700;
+const OLD_RELEASE_EVERY = 3;
+/** The host is notified of a shutdown at the end of each such period. */
+const STOP_EVERY_MS = 503;
+const STOP_FOR_MS = 4;
 
 export class SimulatedFlow implements FlowControl {
-  /** The clients that are held, each with what the host's clock read when it was. */
+  /** The held clients, each with the host's clock reading when the hold began. */
   readonly held = new Map<EndPoint, number>();
-  /** What is to be delivered once more. */
-  again: ReceivedPacket[] = [];
-  /** Those that were held since the last look. */
-  #new: EndPoint[] = [];
-  /** What the host's clock reads in its latest step. */
+  /** The packets that the host wants redelivered. */
+  redeliveries: ReceivedPacket[] = [];
+  /** The clients held since the last check. */
+  #newlyHeld: EndPoint[] = [];
+  /** The host's clock reading in its latest step. */
   #clock = 0;
   #isHealed = false;
 
-  /** A step of the host begins; the network may work from now on. */
+  /** Called at the start of each step. */
   begin(clock: number, isHealed = false): void {
     this.#clock = clock;
     this.#isHealed = isHealed;
   }
 
   isGone(): boolean {
-    return this.#isAtEnd(GONE_EVERY, GONE_FOR);
+    return this.#isAtPeriodEnd(GONE_EVERY_MS, GONE_FOR_MS);
   }
 
-  /** Whether the host is told now that it will stop. */
-  get isToStop(): boolean {
-    return this.#isAtEnd(STOP_EVERY, STOP_FOR);
+  /** True if the host is to be notified of a shutdown in this step. */
+  get isStopping(): boolean {
+    return this.#isAtPeriodEnd(STOP_EVERY_MS, STOP_FOR_MS);
   }
 
-  /** Whether a period of the clock is about to end, and the network does not work yet. */
-  #isAtEnd(period: number, milliseconds: number): boolean {
+  /** True during the last `milliseconds` of each period, until the network heals. */
+  #isAtPeriodEnd(period: number, milliseconds: number): boolean {
     return !this.#isHealed && this.#clock % period >= period - milliseconds;
   }
 
-  /** Now and then the others seem to be of an earlier release. */
+  /** False during the periods in which peers appear to run an earlier release. */
   takesChosen(): boolean {
-    return Math.floor(this.#clock / EARLIER_FOR) % EARLIER_EVERY !== 0;
+    return Math.floor(this.#clock / OLD_RELEASE_FOR_MS) % OLD_RELEASE_EVERY !== 0;
   }
 
   connect(): boolean {
     return (
-      this.#clock >= STEADY || Math.floor(this.#clock / DISCONNECTED) % PERIODS !== PERIODS - 1
+      this.#clock >= STEADY_AFTER_MS
+      || Math.floor(this.#clock / DISCONNECTED_MS) % PERIODS !== PERIODS - 1
     );
   }
 
   hold(src: EndPoint): void {
     this.held.set(src, Number.NEGATIVE_INFINITY);
-    this.#new.push(src);
+    this.#newlyHeld.push(src);
   }
 
   release(src: EndPoint): void {
@@ -86,30 +87,30 @@ export class SimulatedFlow implements FlowControl {
   }
 
   deliverAgain(packet: ReceivedPacket): void {
-    this.again.push(packet);
+    this.redeliveries.push(packet);
   }
 
-  /** Whether the host has held anybody since the last check. */
-  get hasHeld(): boolean {
-    return this.#new.length > 0;
+  /** True if the host has held a client since the last check. */
+  get hasNewHolds(): boolean {
+    return this.#newlyHeld.length > 0;
   }
 
-  /** Checks whom the host has held in a step in which it did this; `hosts` are never held. */
+  /** Checks the new holds against the step's I/O operations. Holding one of `hosts` is always a violation. */
   check(
-    place: StepLocation,
+    location: StepLocation,
     clock: number,
     hosts: readonly EndPoint[],
-    done: readonly ObservedIo[],
+    operations: readonly ObservedIo[],
   ): void {
-    for (const client of this.#new) {
+    for (const client of this.#newlyHeld) {
       this.held.set(client, clock);
       const isClient = !hosts.includes(client);
-      if (isClient && done.some((operation) => peerOf(operation) === client)) continue;
+      if (isClient && operations.some((operation) => peerOf(operation) === client)) continue;
       const because = [{ failed: `it holds ${client}` }];
       const failed = 'a host holds only clients that it hears or answers in the same step';
-      throw new HostViolation(place, { failed, because });
+      throw new HostViolation(location, { failed, because });
     }
-    this.#new = [];
+    this.#newlyHeld = [];
   }
 }
 
@@ -118,23 +119,23 @@ const peerOf = (operation: ObservedIo): EndPoint | undefined => {
   return operation.type === 'send' ? operation.dst : undefined;
 };
 
-/** The longest time for which a host may hold a client, in milliseconds. */
-const LONGEST_HOLD = 2_000;
+/** The longest time for which a host may hold a client. */
+const MAX_HOLD_MS = 2_000;
 
-/** The same promise, after which every client that a live host holds is released in time. */
-export function thenReleases(
-  { silent, begin }: Expect<Uint8Array>,
+/** Appends a final check to a liveness property: live hosts release all held clients in time. */
+export function withReleaseCheck(
+  { silent, begin }: LivenessProperty<Uint8Array>,
   names: readonly EndPoint[],
   flows: readonly SimulatedFlow[],
-): Expect<Uint8Array> {
-  const release = ({ live, clocks, reaction }: Healed): Expectation<Uint8Array> => {
-    // A host whose clock was set back waits until it reads the same again.
+): LivenessProperty<Uint8Array> {
+  const release = ({ live, clocks, reaction }: HealedConditions): LivenessCheck<Uint8Array> => {
+    // A host whose clock was set back first waits for the clock to catch up.
     const setBack = live.flatMap((host) =>
       [...(flows[host]?.held.values() ?? [])].map((since) => since - (clocks[host] ?? 0)),
     );
     return {
       law: 'once the network delivers, a host releases the clients that it holds in time',
-      bound: Math.max(0, ...setBack) + LONGEST_HOLD + 2 * reaction,
+      bound: Math.max(0, ...setBack) + MAX_HOLD_MS + 2 * reaction,
       observe: () => {},
       waitsFor: () =>
         live.flatMap((host) =>
@@ -144,19 +145,22 @@ export function thenReleases(
         ),
     };
   };
-  const extended = (promise: Expectation<Uint8Array>): Expectation<Uint8Array> => {
-    const { after } = promise;
-    return { ...promise, after: after ? (healed) => extended(after(healed)) : release };
+  const extend = (check: LivenessCheck<Uint8Array>): LivenessCheck<Uint8Array> => {
+    const { after } = check;
+    return { ...check, after: after ? (healed) => extend(after(healed)) : release };
   };
-  return { silent, begin: (healed) => extended(begin(healed)) };
+  return { silent, begin: (healed) => extend(begin(healed)) };
 }
 
-/** The same promise, with time for every host to have its connections. */
-export const onceConnected = <Said>({ silent, begin }: Expect<Said>): Expect<Said> => ({
+/** Extends a liveness bound by the time until every host is permanently connected. */
+export const withConnectDelay = <Payload>({
+  silent,
+  begin,
+}: LivenessProperty<Payload>): LivenessProperty<Payload> => ({
   silent,
   begin: (healed) => {
-    const promise = begin(healed);
-    const missing = healed.clocks.map((clock) => STEADY - clock);
-    return { ...promise, bound: promise.bound + Math.max(0, ...missing) };
+    const check = begin(healed);
+    const delays = healed.clocks.map((clock) => STEADY_AFTER_MS - clock);
+    return { ...check, bound: check.bound + Math.max(0, ...delays) };
   },
 });

@@ -1,12 +1,11 @@
 /**
- * # One host's simulated world
+ * # Simulated I/O for one host
  *
- * It hands out one packet at most, tells the time that it is told, and writes everything down. What
- * is sent becomes a frame at once: if the host touches the bytes afterwards, the two differ.
+ * Supplies at most one packet and a fixed clock reading per step, and records every operation. Sent bytes are framed
+ * immediately, so if the host modifies them afterwards, they differ from the frame.
  *
- * A message in pieces is written twice: at once, which is what is sent, and piece by piece some steps
- * later, as the network of a server does it. By then the host's state has changed, and both must be the
- * same.
+ * A chunked message is serialised twice: immediately, which is the copy that is sent, and chunk by chunk over later
+ * steps, as a real server does. The two must be identical, although the host's state has changed in between.
  */
 
 import type {
@@ -26,73 +25,72 @@ import {
   WireViolation,
 } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { STOPS } from './machine.ts';
+import { MACHINE_STOPPED } from './machine.ts';
 
-/** A message in pieces that is being written. */
-interface Unfinished {
+/** A chunked message that is still being serialised. */
+interface PendingWrite {
   readonly src: EndPoint;
   readonly message: ChunkedMessage;
-  /** The whole message as it was when it was sent. */
+  /** The complete message, as serialised when it was sent. */
   readonly sent: Uint8Array;
-  /** What has been written of it. */
-  readonly pieces: Uint8Array[];
+  /** The chunks serialised so far. */
+  readonly chunks: Uint8Array[];
 }
 
-/** The number of steps between two pieces of a message. */
-const STEPS_PER_PIECE = 50;
+const STEPS_PER_CHUNK = 50;
 
 export class SimulatedIo implements Io {
-  /** What the host has done in this step. */
-  done: ObservedIo[] = [];
-  /** What it has sent in this step, as it travels on a stream. */
+  /** The host's I/O operations in this step. */
+  operations: ObservedIo[] = [];
+  /** The frames that it has sent in this step. */
   frames: Uint8Array[] = [];
   /** Called when the host receives its packet. */
   onReceive: () => void = () => {};
-  #latest: Uint8Array | undefined;
+  #lastSent: Uint8Array | undefined;
   #packet: ReceivedPacket | undefined;
   #clock = 0;
   /** The host that takes the step. */
   #host: EndPoint = '';
-  readonly #unfinished = new Set<Unfinished>();
-  #stepsUntilPiece = STEPS_PER_PIECE;
+  readonly #pendingWrites = new Set<PendingWrite>();
+  #stepsUntilChunk = STEPS_PER_CHUNK;
 
   /** Begins a step. */
   begin(packet: ReceivedPacket | undefined, clock: number, host: EndPoint): void {
     this.#host = host;
-    this.done = [];
+    this.operations = [];
     this.frames = [];
-    this.#latest = undefined;
+    this.#lastSent = undefined;
     this.#packet = packet;
     this.#clock = clock;
   }
 
   /** Whether the packet that woke the host is still queued. */
-  get waiting(): boolean {
+  get hasQueuedPacket(): boolean {
     return this.#packet !== undefined;
   }
 
   receive(): ReceivedPacket | undefined {
     const packet = this.#packet;
     this.#packet = undefined;
-    if (packet === undefined) this.done.push({ type: 'timeout' });
+    if (packet === undefined) this.operations.push({ type: 'timeout' });
     else {
-      this.done.push({ type: 'receive', src: packet.src, bytes: packet.bytes });
+      this.operations.push({ type: 'receive', src: packet.src, bytes: packet.bytes });
       this.onReceive();
     }
     return packet;
   }
 
   readClock(): number {
-    this.done.push({ type: 'clock', now: this.#clock });
+    this.operations.push({ type: 'clock', now: this.#clock });
     return this.#clock;
   }
 
   send(dst: EndPoint, bytes: Uint8Array): void {
-    this.done.push({ type: 'send', dst, bytes });
+    this.operations.push({ type: 'send', dst, bytes });
     const { frames } = this;
-    // What goes to many is one array of bytes.
-    frames.push(bytes === this.#latest ? (frames.at(-1) as Uint8Array) : frameOf(bytes));
-    this.#latest = bytes;
+    // A broadcast sends the same array repeatedly, so its frame is reused.
+    frames.push(bytes === this.#lastSent ? (frames.at(-1) as Uint8Array) : frameOf(bytes));
+    this.#lastSent = bytes;
   }
 
   sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
@@ -100,102 +98,102 @@ export class SimulatedIo implements Io {
     const sent = joinPieces(now);
     if (sent === undefined) return;
     this.send(dst, sent);
-    this.#unfinished.add({ src: this.#host, message: later, sent, pieces: [] });
+    this.#pendingWrites.add({ src: this.#host, message: later, sent, chunks: [] });
   }
 
-  /** Whether a message in pieces is still being written. */
+  /** True if a chunked message is still being serialised. */
   get isWriting(): boolean {
-    return this.#unfinished.size > 0;
+    return this.#pendingWrites.size > 0;
   }
 
-  /** A step begins: now and then a further piece is written. */
+  /** Called at the start of a step. Writes the next chunks every `STEPS_PER_CHUNK` steps. */
   writeInStep(step: number): void {
-    if (--this.#stepsUntilPiece > 0) return;
-    this.#stepsUntilPiece = STEPS_PER_PIECE;
-    this.#writeFurther(step);
+    if (--this.#stepsUntilChunk > 0) return;
+    this.#stepsUntilChunk = STEPS_PER_CHUNK;
+    this.#writeNextChunks(step);
   }
 
-  /** Writes all messages to their ends. */
+  /** Writes all remaining chunks. */
   finishWriting(step: number): void {
-    while (this.isWriting) this.#writeFurther(step);
+    while (this.isWriting) this.#writeNextChunks(step);
   }
 
-  /** Writes a further piece of each message that is being written, and checks what is whole. */
-  #writeFurther(step: number): void {
-    for (const unfinished of this.#unfinished) {
-      const { src: host, message, sent, pieces } = unfinished;
+  /** Writes the next chunk of each pending message, and checks the messages that are complete. */
+  #writeNextChunks(step: number): void {
+    for (const pending of this.#pendingWrites) {
+      const { src: host, message, sent, chunks } = pending;
       const { done, value } = message.pieces.next();
       if (!done) {
-        pieces.push(value);
+        chunks.push(value);
         continue;
       }
-      this.#unfinished.delete(unfinished);
-      const written = Buffer.concat([message.header() ?? new Uint8Array(0), ...pieces]);
+      this.#pendingWrites.delete(pending);
+      const written = Buffer.concat([message.header() ?? new Uint8Array(0), ...chunks]);
       if (written.equals(sent)) continue;
       const failed = 'a message in pieces is that of the step in which it was sent';
-      const found = { path: 'the bytes', expected: sent, actual: written };
-      throw new WireViolation({ host, step, action: 'sends a piece' }, { failed }, found);
+      const difference = { path: 'the bytes', expected: sent, actual: written };
+      throw new WireViolation({ host, step, action: 'sends a chunk' }, { failed }, difference);
     }
   }
 }
 
-/** A message as it travels on a stream. */
+/** Frames a message for a stream. */
 export function frameOf(bytes: Uint8Array): Uint8Array {
-  const pieces = joinFrames([bytes]);
-  const [first] = pieces;
+  const parts = joinFrames([bytes]);
+  const [first] = parts;
   // A frame that shares its bytes with the message would change with it.
-  return pieces.length === 1 && first ? first : Buffer.concat(pieces);
+  return parts.length === 1 && first ? first : Buffer.concat(parts);
 }
 
 /**
- * Lets a host take one step; gives the name of its action. Refused (B1) is a step that throws, and one
- * that does not receive the packet that woke the host, unless the host was busy and no longer is.
+ * Runs one step of a host and returns the name of its action. Throws a B1 violation if the step throws, or if it does
+ * not receive the packet that woke the host, unless the host was busy and no longer is.
  */
 export function takeStep(
   impl: Host,
   io: SimulatedIo,
   packet: ReceivedPacket | undefined,
-  place: StepPlace,
+  context: StepContext,
 ): string {
-  io.begin(packet, place.clock, place.host);
-  if (io.isWriting) io.writeInStep(place.step);
+  io.begin(packet, context.clock, context.host);
+  if (io.isWriting) io.writeInStep(context.step);
   const wasBusy = impl.isBusy;
-  const action = stepOf(impl, io, packet === undefined ? 'deadline' : 'packet', place);
-  if (!io.waiting || (wasBusy && !impl.isBusy)) return action;
+  const action = runStep(impl, io, packet === undefined ? 'deadline' : 'packet', context);
+  if (!io.hasQueuedPacket || (wasBusy && !impl.isBusy)) return action;
   const failed = 'a host that is woken by a packet receives it';
-  throw new HostViolation(placeOf(place, action), { failed });
+  throw new HostViolation(locationOf(context, action), { failed });
 }
 
-/** Where a step is taken, and what the clock of the host reads. */
-export interface StepPlace extends Omit<StepLocation, 'action'> {
+/** The location of a step, and the host's clock reading. */
+export interface StepContext extends Omit<StepLocation, 'action'> {
   readonly clock: number;
-  /** Whether the host is told that it will stop. */
+  /** True if the host is notified of a shutdown in this step. */
   readonly isToStop?: boolean;
 }
 
-const placeOf = ({ host, step }: StepPlace, action: string): StepLocation => ({
+const locationOf = ({ host, step }: StepContext, action: string): StepLocation => ({
   host,
   step,
   action,
 });
 
-function stepOf(impl: Host, io: SimulatedIo, wake: WakeReason, place: StepPlace): string {
+function runStep(impl: Host, io: SimulatedIo, wake: WakeReason, context: StepContext): string {
   try {
-    return (place.isToStop ? impl.leave?.(io) : undefined) ?? impl.step(io, wake);
+    return (context.isToStop ? impl.leave?.(io) : undefined) ?? impl.step(io, wake);
   } catch (error) {
-    if (error === STOPS) throw error;
-    const refusal = refusalBehind(error);
-    if (refusal !== undefined) throw refusal;
+    if (error === MACHINE_STOPPED) throw error;
+    const violation = findViolation(error);
+    if (violation !== undefined) throw violation;
     const because = [{ failed: String(error) }];
-    throw new HostViolation(placeOf(place, 'breaks down'), {
+    throw new HostViolation(locationOf(context, 'throws'), {
       failed: 'a step ends without an exception',
       because,
     });
   }
 }
 
-/** The refusal that an error is, or that caused it. */
-function refusalBehind(error: unknown): BoundaryViolation | undefined {
+/** Returns the first violation in an error's chain of causes. */
+function findViolation(error: unknown): BoundaryViolation | undefined {
   for (let cause = error; cause instanceof Error; cause = cause.cause) {
     if (cause instanceof BoundaryViolation) return cause;
   }

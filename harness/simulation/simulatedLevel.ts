@@ -1,4 +1,4 @@
-/** # At which level hosts are simulated: as they run, as the protocol has them, or as whole programs. */
+/** # The levels of simulation: implementation hosts, protocol hosts, or complete programs */
 export const LEVELS = ['impl', 'protocol', 'program'] as const;
 
 export type Level = (typeof LEVELS)[number];

@@ -8,10 +8,10 @@ import {
 import { faultPlans } from '../search/campaign/plans.ts';
 import { type LockConfig, lockHosts } from '../services/lock/hosts.ts';
 import { greeterService, STEADY } from '../testing/greeters.ts';
-import { everyHostTakes } from './expectation.ts';
 import { type FaultPlan, NO_FAULTS } from './faults.ts';
+import { everyHostTakes } from './liveness.ts';
 
-const SHAPE: LockConfig = {
+const CONFIG: LockConfig = {
   hosts: 3,
   retryPeriod: 50,
   compatible: false,
@@ -22,31 +22,31 @@ const SHAPE: LockConfig = {
 const run = (
   faults: Partial<FaultPlan>,
   seed = 1,
-  shape: Partial<LockConfig> = {},
+  config: Partial<LockConfig> = {},
 ): BehaviourOutcome =>
-  behavioursOf(lockHosts({ ...SHAPE, ...shape })).run(
+  behavioursOf(lockHosts({ ...CONFIG, ...config })).run(
     { seed, steps: 2_000, faults: { ...NO_FAULTS, ...faults } },
     { digest: true },
   );
 
-/** Enough on a busy machine, in milliseconds. */
-const TIMEOUT = 180_000;
+/** Long enough for a busy machine. */
+const TIMEOUT_MS = 180_000;
 
 describe('the simulator', () => {
   test.prop([faultPlans, fc.integer()], { numRuns: 15 })(
-    'makes the same behaviour of the same plan, to the last byte',
+    'produces exactly the same behaviour from the same plan',
     (faults, seed) => {
       expect(run(faults, seed).digest).toBe(run(faults, seed).digest);
     },
-    TIMEOUT,
+    TIMEOUT_MS,
   );
 
-  test('makes another behaviour of another seed', () => {
+  test('produces different behaviours from different seeds', () => {
     const digests = Array.from({ length: 20 }, (_, seed) => run({ loss: 0.1 }, seed).digest);
     expect(new Set(digests).size).toBe(20);
   });
 
-  test('does no harm without faults: every step is one of passing the lock on', () => {
+  test('injects no faults unless planned, so that the lock is simply passed on', () => {
     const { faults, seen, refusal } = run({ latency: 0 });
     expect(refusal).toBeUndefined();
     expect(Object.values(faults).filter((count) => count > 0)).toEqual([]);
@@ -68,7 +68,7 @@ describe('the simulator', () => {
     ['a stranger sent malformed bytes', { stranger: 0.5 }],
     ['a stranger repeated a host', { stranger: 0.5 }],
     ['a stranger sent something huge', { stranger: 0.5 }],
-  ])('%s, where the plan says so', (fault, faults) => {
+  ])('injects a planned fault: %s', (fault, faults) => {
     const outcome = run(faults);
     expect(outcome.refusal).toBeUndefined();
     expect(outcome.faults[fault]).toBeGreaterThan(0);
@@ -79,33 +79,33 @@ describe('the simulator', () => {
     ['a host was started again', { restart: 0.5 }],
     ['a host stopped right after it had sent', { restartAfterSending: 0.1 }],
     ['a packet met a host that was down', { restart: 0.5, latency: 100, duplication: 0.5 }],
-  ])('%s, where the plan says so, to the hosts of a protocol', (fault, faults) => {
-    const greeters = protocolBehavioursOf(greeterService());
+  ])('injects a planned fault at the protocol level: %s', (fault, faults) => {
+    const behaviours = protocolBehavioursOf(greeterService());
     const plan = { seed: 1, steps: 300, faults: { ...NO_FAULTS, ...faults } };
-    const outcome = greeters.run(plan);
+    const outcome = behaviours.run(plan);
     expect(outcome.refusal).toBeUndefined();
     expect(outcome.faults[fault]).toBeGreaterThan(0);
-    expect(greeters.never).not.toContain(fault);
+    expect(behaviours.never).not.toContain(fault);
   });
 
-  test('stops the same hosts after they have sent something, from the same seed', () => {
-    const greeters = protocolBehavioursOf(greeterService());
+  test('injects crashes after sending deterministically', () => {
+    const behaviours = protocolBehavioursOf(greeterService());
     const faults = { ...NO_FAULTS, restartAfterSending: 0.1 };
     const digestOf = (seed: number) =>
-      greeters.run({ seed, steps: 300, faults }, { digest: true }).digest;
+      behaviours.run({ seed, steps: 300, faults }, { digest: true }).digest;
     expect(digestOf(1)).toBe(digestOf(1));
     expect(digestOf(1)).not.toBe(digestOf(2));
   });
 
-  test('never starts a host again that must not be', () => {
-    const greeters = protocolBehavioursOf(greeterService(STEADY));
+  test('never restarts a host whose protocol has no restart', () => {
+    const behaviours = protocolBehavioursOf(greeterService(STEADY));
     const plan = { seed: 1, steps: 300, faults: { ...NO_FAULTS, restart: 0.9, stranger: 0.5 } };
-    const { faults } = greeters.run(plan);
+    const { faults } = behaviours.run(plan);
     expect(faults['a host was started again']).toBe(0);
-    expect(greeters.never).toContain('a host was started again');
+    expect(behaviours.never).toContain('a host was started again');
   });
 
-  test('comes to an end although the service has nothing more to do', () => {
+  test('terminates if the service becomes idle', () => {
     const { refusal, seen } = run({}, 1, { maxEpoch: 1 });
     expect(refusal).toBeUndefined();
     expect(seen.specSteps).toBe(0);
@@ -116,16 +116,16 @@ describe('the simulator', () => {
     (faults, seed, hosts) => {
       expect(run(faults, seed, { hosts }).refusal).toBeUndefined();
     },
-    TIMEOUT,
+    TIMEOUT_MS,
   );
 
   test('finds that the original is not live: one lost transfer stops it for ever', () => {
-    const service = lockHosts({ ...SHAPE, compatible: true });
+    const service = lockHosts({ ...CONFIG, compatible: true });
     const { hosts } = service.refinement.protocol;
-    const promise = everyHostTakes('accept', hosts, () => 10_000);
-    const promising = { ...service, expect: () => promise };
+    const liveness = everyHostTakes('accept', hosts, () => 10_000);
+    const withLiveness = { ...service, expect: () => liveness };
     const plan = { seed: 1, steps: 100, faults: { ...NO_FAULTS, loss: 0.5 } };
-    const { refusal } = behavioursOf(promising).run(plan);
+    const { refusal } = behavioursOf(withLiveness).run(plan);
     expect(refusal?.boundary).toBe('liveness');
   });
 });

@@ -1,35 +1,38 @@
 /**
- * # A step from an arbitrary state, for a reader
+ * # Formatting a step from an arbitrary state
  *
- * A host's state has many fields, and a step changes few. First comes what the step has to change,
- * then whatever else is not as it is when a host begins.
+ * A host's state has many fields, and a step changes few. The output lists the fields that the step must change, and
+ * then the other fields that differ from the initial state.
  */
 import { difference, show } from '../../spec/framework/difference.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
 
-/** How long a value may be, in characters. */
-const WIDTH = 240;
+/** The maximum length of a formatted value, in characters. */
+const MAX_WIDTH = 240;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** A field that has two values. */
-interface Change {
+interface FieldChange {
   readonly path: string;
   readonly from: unknown;
   readonly to: unknown;
 }
 
-/** Lines that tell the state before a step and, if it is known, the one that must follow. */
-export function tellChange(initial: unknown, before: unknown, after: unknown): readonly string[] {
+/** Formats the state before a step and, if `after` is known, the required changes. */
+export function formatStateChange(
+  initial: unknown,
+  before: unknown,
+  after: unknown,
+): readonly string[] {
   const changed = after === undefined ? [] : changes(before, after);
   const paths = new Set(changed.map(({ path }) => path));
   const others = changes(initial, before).filter(({ path }) => !paths.has(path));
   return [
-    ...section('the step must change', changed.map(tell)),
+    ...section('the step must change', changed.map(formatFieldChange)),
     ...section(
-      changed.length > 0 ? 'the rest of the state, unless as at the start' : 'the state before',
-      others.map(({ path, to }) => `${path}  ${show(to, WIDTH)}`),
+      changed.length > 0 ? 'other fields that differ from the initial state' : 'the state before',
+      others.map(({ path, to }) => `${path}  ${show(to, MAX_WIDTH)}`),
     ),
   ];
 }
@@ -37,16 +40,16 @@ export function tellChange(initial: unknown, before: unknown, after: unknown): r
 const section = (title: string, lines: readonly string[]): readonly string[] =>
   lines.length === 0 ? [] : [`    ${title}`, ...lines.map((line) => `      ${line}`)];
 
-/** Both values or, where they are long, the first place within them that differs. */
-function tell({ path, from, to }: Change): string {
-  const whole = [from, to].map((value) => show(value, WIDTH + 1));
-  if (whole.every((text) => text.length <= WIDTH)) return `${path}  ${whole.join(' → ')}`;
-  const { path: at, expected, actual } = difference(from, to, path) ?? {};
-  return `${at}  ${show(expected, WIDTH)} → ${show(actual, WIDTH)}`;
+/** Shows both values or, if they are long, their first difference. */
+function formatFieldChange({ path, from, to }: FieldChange): string {
+  const texts = [from, to].map((value) => show(value, MAX_WIDTH + 1));
+  if (texts.every((text) => text.length <= MAX_WIDTH)) return `${path}  ${texts.join(' → ')}`;
+  const { path: innerPath, expected, actual } = difference(from, to, path) ?? {};
+  return `${innerPath}  ${show(expected, MAX_WIDTH)} → ${show(actual, MAX_WIDTH)}`;
 }
 
-/** The fields in which two states differ, also within records. */
-export function changes(from: unknown, to: unknown, path = ''): readonly Change[] {
+/** Returns the fields in which two states differ, recursing into records. */
+export function changes(from: unknown, to: unknown, path = ''): readonly FieldChange[] {
   if (equal(from, to)) return [];
   if (kindOf(from) !== 'record' || kindOf(to) !== 'record') return [{ path, from, to }];
   const [one, other] = [from as Fields, to as Fields];

@@ -1,122 +1,131 @@
 /**
- * # What a behaviour reached
+ * # The coverage map
  *
- * A set of cells, as fuzzers keep it. A cell stands for an action and the one that its host took
- * before; for an action and a part of the host's state that it changed, with the size of what is
- * there now, by powers of two; for all the parts that an action changed together; or for a fault, a
- * coverage goal or a clause of a guard. This works for every system, because states are plain data.
+ * A set of cells, as in a coverage-guided fuzzer. A cell represents one of:
+ *
+ * - an action, and the previous action of the same host;
+ * - an action, a part of the state that it changed, and the new size of that part in powers of two;
+ * - the set of parts that an action changed together;
+ * - a fault, a coverage goal or a guard clause.
+ *
+ * This works for every system, because states are plain data.
  */
 import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
 
-/** How many cells there are. Different ones may fall together, which costs little. */
-const CELLS = 2 ** 16;
+/** Hash collisions between cells are possible, and cost little. */
+const CELL_COUNT = 2 ** 16;
 
-/** How deep records may be within a state for their parts to be told apart. */
-const DEPTH = 3;
+/** The depth to which nested records are compared field by field. */
+const MAX_DEPTH = 3;
 
-/** Longer strings are contents, and all alike; shorter ones may say what phase a host is in. */
-const MAX_WORD = 16;
+/** Longer strings count as data and share a bucket. Shorter ones may name a host's phase. */
+const MAX_TAG_LENGTH = 16;
 
-/** How many names are remembered with their numbers. */
-const MAX_NAMES = 10_000;
+const MAX_CACHED_HASHES = 10_000;
 
-/** A cell is rare that at most this share of the earlier behaviours has reached. */
-const RARE = 0.1;
+/** A cell is rare if at most this share of the earlier behaviours reached it. */
+const RARE_SHARE = 0.1;
 
-/** How many steps a behaviour goes on without reaching a rare cell. */
-const PATIENCE = 200;
+/** A behaviour has stalled after this many steps without reaching a rare cell. */
+const STALL_STEPS = 200;
 
 export class StateCoverage {
-  /** For each cell how many behaviours have reached it, and which was the latest, from 1 on. */
-  readonly #reachedBy = new Uint32Array(CELLS);
-  readonly #latest = new Uint32Array(CELLS);
+  /** For each cell, the number of behaviours that reached it, and the latest of them, numbered from 1. */
+  readonly #hitCounts = new Uint32Array(CELL_COUNT);
+  readonly #lastHitBy = new Uint32Array(CELL_COUNT);
   #behaviours = 0;
-  /** What the present behaviour reached and no earlier one had. */
-  #found: number[] = [];
-  #isWhole = false;
+  /** The cells that the current behaviour was the first to reach. */
+  #newCells: number[] = [];
+  #runsToEnd = false;
   /** The latest action of each host. */
   #actions: number[] = [];
-  /** Whether a rare cell was reached since {@link hasStalled} was asked, and when that was so before. */
-  #hasNews = false;
-  #latestNews = 0;
+  /**
+   * Whether a rare cell was reached since the last call of {@link hasStalled}, and the step count of the previous such
+   * hit.
+   */
+  #hasRareHit = false;
+  #lastRareStep = 0;
 
-  /** Another behaviour begins; one that is to be whole never stalls. */
-  begin(isWhole: boolean): void {
+  /** Starts a new behaviour. With `runsToEnd` it never counts as stalled. */
+  begin(runsToEnd: boolean): void {
     this.#behaviours++;
-    this.#found = [];
-    this.#isWhole = isWhole;
+    this.#newCells = [];
+    this.#runsToEnd = runsToEnd;
     this.#actions = [];
-    this.#hasNews = false;
-    this.#latestNews = 0;
+    this.#hasRareHit = false;
+    this.#lastRareStep = 0;
   }
 
-  get found(): readonly number[] {
-    return this.#found;
+  get newCells(): readonly number[] {
+    return this.#newCells;
   }
 
-  /** A host has taken a step. */
+  /** Records a host's step. */
   step({ host, action, before, step: { state } }: SystemStep<unknown, unknown>): void {
-    const taken = numberOf(action);
-    this.#reach(mix(this.#actions[host] ?? 0, taken));
-    this.#actions[host] = taken;
-    if (state !== before) this.#reach(this.#compare(taken, before, state, DEPTH));
+    const actionHash = hashOf(action);
+    this.#hit(mix(this.#actions[host] ?? 0, actionHash));
+    this.#actions[host] = actionHash;
+    if (state !== before) this.#hit(this.#hitChanges(actionHash, before, state, MAX_DEPTH));
   }
 
-  /** Things that can happen, with how often they did, or whether. */
-  happened(counts: Readonly<Record<string, number | boolean>>): void {
+  /** Marks a cell for each name whose count is non-zero or true. */
+  recordCounts(counts: Readonly<Record<string, number | boolean>>): void {
     for (const [name, count] of Object.entries(counts)) {
-      if (count) this.#reach(numberOf(name));
+      if (count) this.#hit(hashOf(name));
     }
   }
 
-  /** Whether nothing rare has been reached for long; `steps` is how many hosts have taken by now. */
+  /** Returns true if no rare cell was reached recently. `steps` is the number of steps so far. */
   hasStalled(steps: number): boolean {
-    if (this.#hasNews) {
-      this.#hasNews = false;
-      this.#latestNews = steps;
+    if (this.#hasRareHit) {
+      this.#hasRareHit = false;
+      this.#lastRareStep = steps;
     }
-    return !this.#isWhole && steps - this.#latestNews > PATIENCE;
+    return !this.#runsToEnd && steps - this.#lastRareStep > STALL_STEPS;
   }
 
-  #reach(hash: number): void {
-    const cell = hash & (CELLS - 1);
-    if (this.#latest[cell] === this.#behaviours) return;
-    this.#latest[cell] = this.#behaviours;
-    const others = this.#reachedBy[cell] as number;
-    this.#reachedBy[cell] = others + 1;
-    if (others === 0) this.#found.push(cell);
-    if (others <= RARE * (this.#behaviours - 1)) this.#hasNews = true;
+  #hit(hash: number): void {
+    const cell = hash & (CELL_COUNT - 1);
+    if (this.#lastHitBy[cell] === this.#behaviours) return;
+    this.#lastHitBy[cell] = this.#behaviours;
+    const earlierHits = this.#hitCounts[cell] as number;
+    this.#hitCounts[cell] = earlierHits + 1;
+    if (earlierHits === 0) this.#newCells.push(cell);
+    if (earlierHits <= RARE_SHARE * (this.#behaviours - 1)) this.#hasRareHit = true;
   }
 
-  /** Reaches a cell for each part that has changed; gives a number for all of them together. */
-  #compare(path: number, before: unknown, after: unknown, depth: number): number {
+  /** Marks a cell for each changed part. Returns a combined hash of their paths. */
+  #hitChanges(path: number, before: unknown, after: unknown, depth: number): number {
     if (kindOf(after) !== 'record' || depth === 0) {
-      this.#reach(mix(path, sizeOf(after)));
+      this.#hit(mix(path, bucketOf(after)));
       return path;
     }
     const old = Object(before) as Readonly<Record<string, unknown>>;
-    const now = after as Readonly<Record<string, unknown>>;
+    const current = after as Readonly<Record<string, unknown>>;
     let changed = path;
     // Much faster than making a list of the entries.
-    for (const name in now) {
-      const value = now[name];
+    for (const name in current) {
+      const value = current[name];
       if (value === old[name]) continue;
-      changed = mix(changed, this.#compare(mix(path, numberOf(name)), old[name], value, depth - 1));
+      changed = mix(
+        changed,
+        this.#hitChanges(mix(path, hashOf(name)), old[name], value, depth - 1),
+      );
     }
     return changed;
   }
 }
 
-/** How much there is of a value, by powers of two; for one without a size, what it is. */
-function sizeOf(value: unknown): number {
+/** Buckets a value by its size in powers of two or, if it has no size, by its value or kind. */
+function bucketOf(value: unknown): number {
   switch (kindOf(value)) {
     case 'number':
       return magnitude(value as number);
     case 'boolean':
       return value ? -2 : -3;
     case 'string':
-      return (value as string).length > MAX_WORD ? -6 : numberOf(value as string);
+      return (value as string).length > MAX_TAG_LENGTH ? -6 : hashOf(value as string);
     case 'array':
     case 'bytes':
     case 'log':
@@ -136,16 +145,16 @@ function sizeOf(value: unknown): number {
 const magnitude = (value: number): number =>
   value > 0 ? 33 - Math.clz32(Math.min(value, 2 ** 31) - 1) : value === 0 ? 0 : -1;
 
-const numbers = new Map<string, number>();
+const hashCache = new Map<string, number>();
 
-/** A number for a name, the same on every machine. */
-function numberOf(name: string): number {
-  const known = numbers.get(name);
-  if (known !== undefined) return known;
-  let number = 0;
-  for (let at = 0; at < name.length; at++) number = mix(number, name.charCodeAt(at));
-  if (numbers.size < MAX_NAMES) numbers.set(name, number);
-  return number;
+/** Hashes a name. The result is the same on every machine. */
+function hashOf(name: string): number {
+  const cached = hashCache.get(name);
+  if (cached !== undefined) return cached;
+  let hash = 0;
+  for (let i = 0; i < name.length; i++) hash = mix(hash, name.charCodeAt(i));
+  if (hashCache.size < MAX_CACHED_HASHES) hashCache.set(name, hash);
+  return hash;
 }
 
 const mix = (a: number, b: number): number => {

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import { tampered } from './atLimits.ts';
+import { tamperedMessage } from './edgeCaseMessages.ts';
 import { Random } from './random.ts';
 import { malformedBytes } from './strangers.ts';
 
 test.each([
   ['malformed bytes', malformedBytes],
-  ['almost a message', tampered],
-])('what a stranger makes of a message leaves that as it was: %s', (_, make) => {
+  ['a tampered message', tamperedMessage],
+])('generating %s does not modify the captured message', (_, generate) => {
   const random = new Random(1);
   const message = Buffer.alloc(24, 7);
-  for (let count = 0; count < 100; count++) make(random, [message]);
+  for (let count = 0; count < 100; count++) generate(random, [message]);
   expect(message).toEqual(Buffer.alloc(24, 7));
 });

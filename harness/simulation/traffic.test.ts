@@ -13,7 +13,7 @@ const CUT = 'a packet met a cut link';
 const DOWN = 'a packet met a host that was down';
 const AFTER_SENDING = 'a host stopped right after it had sent';
 const ECHOED = 'a stranger repeated a host';
-const OF_PACKETS = [LOST, REPEATED, OVERTOOK, LATE, CUT, DOWN, AFTER_SENDING, ECHOED];
+const PACKET_FAULTS = [LOST, REPEATED, OVERTOOK, LATE, CUT, DOWN, AFTER_SENDING, ECHOED];
 
 /** Each host counts, and pings its successor if it `sends`. */
 const counting = (sends: 'never' | 'once' | 'often') =>
@@ -45,7 +45,7 @@ function campaign(sends: Parameters<typeof counting>[0], changes: Changes) {
   const never = neverHappened(tally);
   const request = { ...service, requireCoverage: true };
   const verdict = verdictOf(request, { tally, failure, never });
-  return { verdict, never, demanded: OF_PACKETS.filter((fault) => fault in tally.faults) };
+  return { verdict, never, required: PACKET_FAULTS.filter((fault) => fault in tally.faults) };
 }
 
 const SILENT: Changes = { on: {} };
@@ -65,17 +65,17 @@ test.each<[string, Parameters<typeof counting>[0], Changes, readonly string[]]>(
   ['a host that sends to itself', 'often', { hosts: 1 }, [REPEATED, OVERTOOK, LATE]],
   ['one packet on each link', 'once', {}, [LOST, REPEATED, LATE, CUT]],
   ['a reliable network', 'often', { network: 'reliable' }, [OVERTOOK, LATE, CUT]],
-  ['a network in order', 'often', { network: 'in order' }, [LOST, LATE, CUT]],
-  ['everything', 'often', { ...DURABLE, strangers: true }, OF_PACKETS],
-])('only faults that can happen are demanded: %s', (_, sends, changes, demanded) => {
-  expect(campaign(sends, changes)).toEqual({ verdict: 'green', never: [], demanded });
+  ['an ordered network', 'often', { network: 'in order' }, [LOST, LATE, CUT]],
+  ['everything', 'often', { ...DURABLE, strangers: true }, PACKET_FAULTS],
+])('only faults that can happen are required: %s', (_, sends, changes, required) => {
+  expect(campaign(sends, changes)).toEqual({ verdict: 'green', never: [], required });
 });
 
-test('a handler that never runs is still missed', () => {
+test('a handler that never runs is still reported', () => {
   expect(campaign('never', {})).toMatchObject({ verdict: 'vacuous', never: ['a host takes ping'] });
 });
 
-test('a specification of packets alone needs packets, and no steps', () => {
+test('a packet-only specification requires packets but no steps', () => {
   const spec = { view: () => undefined, next: {}, packets: { 'any is allowed': () => true } };
   expect(campaign('often', { spec }).verdict).toBe('green');
   expect(campaign('never', { spec, ...SILENT }).verdict).toBe('vacuous');

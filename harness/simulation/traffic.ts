@@ -1,14 +1,14 @@
 /**
  * # Which faults the traffic of a behaviour allows
  *
- * A description does not declare who sends to whom, and most faults of the network need a packet on the right kind of
- * link. A behaviour without such a packet had no chance to meet the fault, so the fault is no coverage goal there.
+ * A description does not declare which hosts communicate, and network faults generally need a packet on the right kind
+ * of link. If a behaviour has no such packet, the fault cannot occur and is not required for coverage.
  */
 import type { Channels } from '../../protocol/framework/described/network.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { FaultCounts } from './faults.ts';
 
-/** The index of an end point that is no host. */
+/** The index of an end point that is not a host. */
 const OUTSIDE = -1;
 
 /** A link that has carried a packet. */
@@ -20,19 +20,19 @@ interface UsedLink {
   arrivesAt: number;
   /** Whether a packet was sent while an earlier one was in flight. */
   hasOverlap: boolean;
-  /** Whether its sender has sent when a crash could make it forget something. */
+  /** True if the sender has sent a packet while it had state to lose in a crash. */
   isAtRisk: boolean;
 }
 
 interface Hosts {
   readonly names: readonly string[];
-  /** What the network promises between hosts, if anything. */
+  /** The delivery guarantees between hosts, if any. */
   readonly inFlight: Channels | undefined;
   readonly machines?: { hasWritten(host: number): boolean } | undefined;
   mayRestart(host: number): boolean;
 }
 
-export class Traffic {
+export class TrafficSummary {
   readonly #hosts: Hosts;
   readonly #indexOf: ReadonlyMap<string, number>;
   readonly #links = new Map<number, UsedLink>();
@@ -42,7 +42,7 @@ export class Traffic {
     this.#indexOf = new Map(hosts.names.map((name, index) => [name, index]));
   }
 
-  /** Records a packet whose copies take these times. */
+  /** Records a packet, with the latency of each of its copies. */
   add({ src, dst }: Packet<unknown>, now: number, latencies: readonly number[]): void {
     const from = this.#indexOf.get(src) ?? OUTSIDE;
     const to = this.#indexOf.get(dst) ?? OUTSIDE;
@@ -58,17 +58,18 @@ export class Traffic {
     for (const latency of latencies) link.arrivesAt = Math.max(link.arrivesAt, now + latency);
   }
 
-  /** The faults that none of the packets could have met. */
+  /** Returns the faults that could not have affected any recorded packet. */
   ruledOut(): readonly (keyof FaultCounts)[] {
     const channels = this.#hosts.inFlight;
     const links = [...this.#links.values()];
-    const ofHosts = links.filter(({ from, to }) => from !== OUTSIDE && to !== OUTSIDE);
-    const hasClients = ofHosts.length < links.length;
-    const crossesNetwork = ofHosts.some(({ from, to }) => from !== to);
+    const hostLinks = links.filter(({ from, to }) => from !== OUTSIDE && to !== OUTSIDE);
+    const hasClients = hostLinks.length < links.length;
+    const crossesNetwork = hostLinks.some(({ from, to }) => from !== to);
     const isPossible: Partial<Record<keyof FaultCounts, boolean>> = {
       'a packet was lost': hasClients || (crossesNetwork && !channels?.isReliable),
-      'a packet was repeated': hasClients || (ofHosts.length > 0 && channels === undefined),
-      'a packet overtook another': !channels?.isInOrder && ofHosts.some((link) => link.hasOverlap),
+      'a packet was repeated': hasClients || (hostLinks.length > 0 && channels === undefined),
+      'a packet overtook another':
+        !channels?.isInOrder && hostLinks.some((link) => link.hasOverlap),
       'a packet was late': links.length > 0,
       'a link was cut one way': this.#indexOf.size > 1,
       'a packet met a cut link': crossesNetwork,

@@ -7,7 +7,7 @@
 import TinyQueue from 'tinyqueue';
 import type { Timers } from '../../impl/framework/timers.ts';
 
-interface Alarm {
+interface Timer {
   readonly at: number;
   readonly order: number;
   callback: (() => void) | undefined;
@@ -16,17 +16,17 @@ interface Alarm {
 export class VirtualTimers implements Timers {
   #now = 0;
   #order = 0;
-  readonly #alarms = new TinyQueue<Alarm>([], (a, b) => a.at - b.at || a.order - b.order);
+  readonly #timers = new TinyQueue<Timer>([], (a, b) => a.at - b.at || a.order - b.order);
 
   now(): number {
     return this.#now;
   }
 
   after(milliseconds: number, callback: () => void): () => void {
-    const alarm: Alarm = { at: this.#now + milliseconds, order: this.#order++, callback };
-    if (milliseconds < Number.POSITIVE_INFINITY) this.#alarms.push(alarm);
+    const timer: Timer = { at: this.#now + milliseconds, order: this.#order++, callback };
+    if (milliseconds < Number.POSITIVE_INFINITY) this.#timers.push(timer);
     return () => {
-      alarm.callback = undefined;
+      timer.callback = undefined;
     };
   }
 
@@ -36,18 +36,18 @@ export class VirtualTimers implements Timers {
 
   /** The earliest deadline; infinity if there is none. */
   get next(): number {
-    for (let next = this.#alarms.peek(); next; next = this.#alarms.peek()) {
+    for (let next = this.#timers.peek(); next; next = this.#timers.peek()) {
       if (next.callback !== undefined) return next.at;
-      this.#alarms.pop();
+      this.#timers.pop();
     }
     return Number.POSITIVE_INFINITY;
   }
 
-  /** Lets this number of milliseconds pass, and calls back what is due in them. */
+  /** Advances the time, and runs the callbacks that become due. */
   pass(milliseconds: number): void {
     const end = this.#now + milliseconds;
-    for (let next = this.#alarms.peek(); next && next.at <= end; next = this.#alarms.peek()) {
-      this.#alarms.pop();
+    for (let next = this.#timers.peek(); next && next.at <= end; next = this.#timers.peek()) {
+      this.#timers.pop();
       this.#now = Math.max(this.#now, next.at);
       next.callback?.();
     }

@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { currentThread, type Usage, usageOf } from './processorTime.ts';
+import { currentThread, type ThreadUsage, usageOf } from './processorTime.ts';
 import { Watchdog } from './watchdog.ts';
 
 /** The stall, in whole seconds, of a thread that has this share of a processor for a minute. */
-function stallOf(state: Usage['state'], share: number, intervalMs = 250): number {
+function stallOf(state: ThreadUsage['state'], share: number, intervalMs = 250): number {
   let now = 0;
-  const usage = (): Usage => ({ processorMs: share * now, state });
+  const usage = (): ThreadUsage => ({ processorMs: share * now, state });
   const watchdog = new Watchdog({ thread: 1, beats: 0 }, usage);
   watchdog.poll(now);
   for (; now < 60_000; now += intervalMs) watchdog.poll(now);
@@ -18,8 +18,8 @@ test.each<[string, Parameters<typeof stallOf>, number]>([
   ['shares its processor', ['runnable', 0.1], 6],
   ['gets no processor', ['runnable', 0], 0],
   ['is blocked', ['blocked', 0], 60],
-  ['is in a process that is stopped most of the time', ['runnable', 0.05, 1_500], 3],
-  ['is blocked in a process that was stopped', ['blocked', 0, 60_000], 1],
+  ['is in a process that is nearly always suspended', ['runnable', 0.05, 1_500], 3],
+  ['is blocked in a process that was suspended', ['blocked', 0, 60_000], 1],
   ['has no entry in /proc, in a process with four busy cores', ['unknown', 4], 60],
   ['has no entry in /proc, in a process that shares a core', ['unknown', 0.1], 6],
   ['has no entry in /proc, in an idle process', ['unknown', 0], 10],

@@ -1,12 +1,12 @@
 /**
  * # A watchdog for another thread
  *
- * Measures how long a thread has made no progress. Only the time counts in which it computed or was blocked: not the
- * time in which it waited for a processor, or in which its process was stopped.
+ * Measures how long a thread has made no progress. Only time spent computing or blocked counts, not time spent waiting
+ * for a processor or in a suspended process.
  */
-import { type Usage, usageOf } from './processorTime.ts';
+import { type ThreadUsage, usageOf } from './processorTime.ts';
 
-/** What a thread publishes in shared memory. */
+/** The values that the watched thread publishes in shared memory. */
 export interface Heartbeat {
   /** Its id, from `currentThread`. */
   readonly thread: number;
@@ -31,8 +31,8 @@ const UNKNOWN_FACTOR = 6;
 export class Watchdog {
   readonly #heartbeat: Heartbeat;
   readonly #usageOf: typeof usageOf;
-  #seen: Heartbeat | undefined;
-  #latest: (Usage & { readonly at: number }) | undefined;
+  #lastHeartbeat: Heartbeat | undefined;
+  #lastSample: (ThreadUsage & { readonly at: number }) | undefined;
   #stall: Stall = { computedMs: 0, blockedMs: 0 };
 
   constructor(heartbeat: Heartbeat, usage = usageOf) {
@@ -40,42 +40,42 @@ export class Watchdog {
     this.#usageOf = usage;
   }
 
-  /** Measures from now on, as if the thread had made progress. */
+  /** Restarts the measurement, as if the thread had made progress. */
   reset(): void {
-    this.#latest = undefined;
+    this.#lastSample = undefined;
     this.#stall = { computedMs: 0, blockedMs: 0 };
   }
 
   /** The time since the thread's latest progress. Call it several times a second. */
   poll(now = performance.now()): Stall {
     const { beats, thread } = this.#heartbeat;
-    const before = this.#latest;
-    if (beats !== this.#seen?.beats || thread !== this.#seen.thread) {
-      this.#seen = { beats, thread };
+    const previous = this.#lastSample;
+    if (beats !== this.#lastHeartbeat?.beats || thread !== this.#lastHeartbeat.thread) {
+      this.#lastHeartbeat = { beats, thread };
       this.reset();
-    } else if (before === undefined || now - before.at >= MIN_INTERVAL_MS) {
+    } else if (previous === undefined || now - previous.at >= MIN_INTERVAL_MS) {
       const usage = this.#usageOf(thread);
-      this.#latest = { ...usage, at: now };
-      if (before !== undefined)
-        this.#add(now - before.at, usage.processorMs - before.processorMs, usage);
+      this.#lastSample = { ...usage, at: now };
+      if (previous !== undefined)
+        this.#add(now - previous.at, usage.processorMs - previous.processorMs, usage);
     }
     return this.#stall;
   }
 
-  /** The same as one number. */
+  /** Like {@link poll}, but returns the total. */
   stalledMs(now?: number): number {
     const { computedMs, blockedMs } = this.poll(now);
     return computedMs + blockedMs;
   }
 
-  #add(elapsedMs: number, usedMs: number, { state }: Usage): void {
+  #add(elapsedMs: number, usedMs: number, { state }: ThreadUsage): void {
     const intervalMs = Math.min(elapsedMs, MAX_INTERVAL_MS);
     const isIdle = state !== 'runnable' && usedMs < IDLE_SHARE * intervalMs;
     const idleMs = state === 'blocked' ? intervalMs : intervalMs / UNKNOWN_FACTOR;
     const { computedMs, blockedMs } = this.#stall;
     this.#stall = isIdle
       ? { computedMs, blockedMs: blockedMs + idleMs }
-      : // The time of a whole process may pass faster than wall time.
+      : // The processor time of an entire process can advance faster than wall time.
         { computedMs: computedMs + Math.min(Math.max(0, usedMs), elapsedMs), blockedMs };
   }
 }

@@ -1,9 +1,9 @@
 /**
  * # Wrong steps
  *
- * An invariant that nothing violates may say nothing. So while a behaviour is checked, its steps are also altered, and
- * all invariants are evaluated after each altered step. Most of these are wrong: an invariant that holds after all of
- * them is too weak.
+ * An invariant that nothing violates may be vacuous. So while a behaviour is checked, altered copies of its steps are
+ * made, and all invariants are evaluated after each. Altered steps are generally wrong, so an invariant that holds
+ * after all of them is too weak.
  */
 import {
   type GlobalState,
@@ -14,29 +14,29 @@ import {
 import { GENERAL_INVARIANTS, hasThrown } from '../../refinement/framework/viewRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { Verdict, Violation } from '../../spec/framework/verdict.ts';
-import { Alterations } from './alterations.ts';
 import type { Random } from './random.ts';
+import { ValueMutator } from './valueMutator.ts';
 
-/** How many steps of each action are all altered, what share of later ones at least, and how many times each. */
-const ALL_ALTERED = 100;
-const ALTERED = 0.05;
-const TIMES = 8;
-/** What share of states and messages is remembered, to be put into other steps. */
-const LEARNED = 0.1;
-/** How often the invariants are evaluated that take long. */
-const SAMPLED = 0.1;
+/** The first steps of each action are always altered. After that the rate falls, down to `MIN_ALTER_RATE`. */
+const ALWAYS_ALTER_FIRST = 100;
+const MIN_ALTER_RATE = 0.05;
+const ALTERATIONS_PER_STEP = 8;
+/** The share of states and messages kept as samples for altering other steps. */
+const LEARN_RATE = 0.1;
+/** The probability of evaluating the expensive invariants. */
+const SAMPLED_INVARIANT_RATE = 0.1;
 
-/** The field of messages. */
-const MESSAGE = 'message';
+/** The field name under which the mutator stores messages. */
+const MESSAGE_FIELD = 'message';
 
 export class WrongSteps {
-  /** How many wrong steps each invariant has refused, by its number or name, and each clause. */
+  /** The number of wrong steps that violated each invariant (by number or name) and each clause. */
   readonly invariants = new Map<string, number>();
   readonly clauses = new Map<string, number>();
   readonly #random: Random;
-  readonly #alterations = new Alterations({ negative: true });
-  readonly #names = new Set<string>();
-  readonly #taken = new Map<string, number>();
+  readonly #mutator = new ValueMutator({ negative: true });
+  readonly #invariantNames = new Set<string>();
+  readonly #actionCounts = new Map<string, number>();
 
   constructor(random: Random) {
     this.#random = random;
@@ -45,19 +45,19 @@ export class WrongSteps {
   /** A coverage goal for each invariant, and whether it was met. */
   get goals(): Readonly<Record<string, boolean>> {
     return Object.fromEntries(
-      Array.from(this.#names, (name) => [
+      Array.from(this.#invariantNames, (name) => [
         `a wrong step violates: ${name}`,
         this.invariants.has(name),
       ]),
     );
   }
 
-  /** The same refinement. Each step that it is told of is altered, too. */
+  /** Wraps a refinement so that altered copies of its steps are checked too. */
   beside<State, Message, Ghost, Spec>(
     refinement: SystemRefinement<State, Message, Ghost, Spec>,
   ): SystemRefinement<State, Message, Ghost, Spec> {
     const { protocol } = refinement;
-    for (const name of invariantsOf(refinement)) this.#names.add(name);
+    for (const name of invariantsOf(refinement)) this.#invariantNames.add(name);
     let states: readonly State[] = [];
     return {
       ...refinement,
@@ -66,70 +66,77 @@ export class WrongSteps {
         return refinement.begin();
       },
       hear: (ghost, packet) => {
-        this.#alterations.learn(packet.msg, MESSAGE);
+        this.#mutator.learn(packet.msg, MESSAGE_FIELD);
         return refinement.hear(ghost, packet);
       },
-      act: (ghost, act) => {
-        if (this.#isChosen(act)) {
-          for (let left = TIMES; left > 0; left--) this.#try(refinement, { states, ghost }, act);
+      act: (ghost, original) => {
+        if (this.#shouldAlter(original)) {
+          for (let left = ALTERATIONS_PER_STEP; left > 0; left--)
+            this.#checkAltered(refinement, { states, ghost }, original);
         }
-        states = states.with(act.host, act.step.state);
-        return refinement.act(ghost, act);
+        states = states.with(original.host, original.step.state);
+        return refinement.act(ghost, original);
       },
     };
   }
 
-  #isChosen<State, Message>({ action, before, step }: SystemStep<State, Message>): boolean {
+  #shouldAlter<State, Message>({ action, before, step }: SystemStep<State, Message>): boolean {
     const random = this.#random;
     if (step.state === before && step.sends.length === 0) return false;
-    if (random.happens(LEARNED)) this.#alterations.learn(step.state);
+    if (random.happens(LEARN_RATE)) this.#mutator.learn(step.state);
     for (const { msg } of step.sends) {
-      if (random.happens(LEARNED)) this.#alterations.learn(msg, MESSAGE);
+      if (random.happens(LEARN_RATE)) this.#mutator.learn(msg, MESSAGE_FIELD);
     }
-    const taken = (this.#taken.get(action) ?? 0) + 1;
-    this.#taken.set(action, taken);
-    return random.happens(Math.max(ALTERED, ALL_ALTERED / taken));
+    const count = (this.#actionCounts.get(action) ?? 0) + 1;
+    this.#actionCounts.set(action, count);
+    return random.happens(Math.max(MIN_ALTER_RATE, ALWAYS_ALTER_FIRST / count));
   }
 
-  #try<State, Message, Ghost, Spec>(
+  #checkAltered<State, Message, Ghost, Spec>(
     refinement: SystemRefinement<State, Message, Ghost, Spec>,
     { states, ghost: before }: GlobalState<State, Ghost>,
-    right: SystemStep<State, Message>,
+    original: SystemStep<State, Message>,
   ): void {
-    const step = resultOf(() => this.#altered(right, refinement.protocol.hosts));
+    const step = tryCompute(() => this.#alterStep(original, refinement.protocol.hosts));
     if (step === undefined) return;
-    const { host } = right;
-    const act = { ...right, step };
-    const ghost = resultOf(() => refinement.act(refinement.copy(before), act));
+    const { host } = original;
+    const altered = { ...original, step };
+    const ghost = tryCompute(() => refinement.act(refinement.copy(before), altered));
     if (ghost === undefined) return;
-    const whole = { states: states.with(host, step.state), ghost };
-    const ask = <Subject extends readonly unknown[]>(
-      laws: Readonly<Record<string, (...subject: Subject) => Verdict>> = {},
+    const globalState = { states: states.with(host, step.state), ghost };
+    const evaluate = <Subject extends readonly unknown[]>(
+      invariants: Readonly<Record<string, (...subject: Subject) => Verdict>> = {},
       ...subject: Subject
     ): void => {
-      for (const [name, holds] of Object.entries(laws)) {
-        const refusal = resultOf(() => holds(...subject));
-        // An invariant that cannot read the altered state has not refused it.
-        if (refusal !== undefined && !hasThrown(name, refusal)) this.#note(name, refusal);
+      for (const [name, holds] of Object.entries(invariants)) {
+        const violation = tryCompute(() => holds(...subject));
+        // An invariant that throws on the altered state does not count as detecting it.
+        if (violation !== undefined && !hasThrown(name, violation))
+          this.#recordViolation(name, violation);
       }
     };
     const { stepInvariants, restartInvariants } = refinement;
-    ask(act.action === RESTART ? restartInvariants : stepInvariants, act.before, step.state);
-    ask(refinement.hostInvariants, step.state, whole, host);
-    ask(refinement.systemInvariants, whole);
-    if (this.#random.happens(SAMPLED)) ask(refinement.sampledInvariants, whole);
+    evaluate(
+      altered.action === RESTART ? restartInvariants : stepInvariants,
+      altered.before,
+      step.state,
+    );
+    evaluate(refinement.hostInvariants, step.state, globalState, host);
+    evaluate(refinement.systemInvariants, globalState);
+    if (this.#random.happens(SAMPLED_INVARIANT_RATE))
+      evaluate(refinement.sampledInvariants, globalState);
     for (const packet of step.sends) {
-      ask({ B4: refinement.correspondence }, packet, ghost);
-      ask(refinement.packetInvariants, packet, whole);
+      evaluate({ B4: refinement.correspondence }, packet, ghost);
+      evaluate(refinement.packetInvariants, packet, globalState);
     }
   }
 
-  /** The step leaves another state, does not change a part, or sends something else. */
-  #altered<State, Message>(
+  /** Alters a step: reverts or mutates a part of its state, or drops, adds or mutates packets. */
+  #alterStep<State, Message>(
     { host, before, step }: SystemStep<State, Message>,
     hosts: readonly string[],
   ): SystemStep<State, Message>['step'] {
-    const [random, alterations] = [this.#random, this.#alterations];
+    const [random, mutator] = [this.#random, this.#mutator];
     const { state, sends } = step;
     switch (random.below(6)) {
       case 0: {
@@ -139,9 +146,9 @@ export class WrongSteps {
       case 1:
         return { ...step, sends: sends.slice(1) };
       case 2: {
-        const seen = alterations.draw(random, MESSAGE);
-        if (seen === undefined) return step;
-        const msg = alterations.alter(seen as Message, random, MESSAGE);
+        const sample = mutator.sample(random, MESSAGE_FIELD);
+        if (sample === undefined) return step;
+        const msg = mutator.alter(sample as Message, random, MESSAGE_FIELD);
         const packet: Packet<Message> = { src: hosts[host] ?? '', dst: random.pick(hosts), msg };
         return { ...step, sends: [...sends, packet] };
       }
@@ -150,19 +157,19 @@ export class WrongSteps {
           ...step,
           sends: sends.map((sent) => ({
             ...sent,
-            msg: alterations.alter(sent.msg, random, MESSAGE),
+            msg: mutator.alter(sent.msg, random, MESSAGE_FIELD),
           })),
         };
       default:
-        return { ...step, state: alterations.alter(state, random, '', before) };
+        return { ...step, state: mutator.alter(state, random, '', before) };
     }
   }
 
-  #note(invariant: string, refusal: Violation): void {
-    increase(this.invariants, invariant);
-    const clauses = [refusal];
+  #recordViolation(invariant: string, violation: Violation): void {
+    increment(this.invariants, invariant);
+    const clauses = [violation];
     for (const { failed, because = [] } of clauses) {
-      increase(this.clauses, failed);
+      increment(this.clauses, failed);
       clauses.push(...because);
     }
   }
@@ -183,8 +190,8 @@ const invariantsOf = <State, Message, Ghost, Spec>(
     .flatMap(Object.keys)
     .filter((name) => !GENERAL_INVARIANTS.includes(name));
 
-/** Nothing where the function throws: altered data may be more than an invariant can read, or a map can have. */
-function resultOf<T>(compute: () => T): T | undefined {
+/** Returns `undefined` if `compute` throws. Altered data may be invalid for an invariant or a map. */
+function tryCompute<T>(compute: () => T): T | undefined {
   try {
     return compute();
   } catch {
@@ -192,6 +199,6 @@ function resultOf<T>(compute: () => T): T | undefined {
   }
 }
 
-const increase = (counts: Map<string, number>, name: string): void => {
+const increment = (counts: Map<string, number>, name: string): void => {
   counts.set(name, (counts.get(name) ?? 0) + 1);
 };

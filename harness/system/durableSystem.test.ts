@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { RecordParts, Storage } from '../../impl/framework/durable.ts';
 import { behavioursOf } from '../search/campaign/behaviour.ts';
 import { NO_FAULTS } from '../simulation/faults.ts';
-import { noGoalsYet, PACKET_KEPT } from '../simulation/machine.ts';
+import { emptyMachineGoals, PACKET_KEPT } from '../simulation/machine.ts';
 import { namesOf } from '../simulation/names.ts';
 import { election, Voter } from '../testing/election.ts';
 import { Instance } from './instance.ts';
@@ -23,7 +23,9 @@ test('hosts that run remember their votes when the power goes', () => {
     expect(checked?.B5).toBeGreaterThan(0);
     for (const [goal, isMet] of Object.entries(sometimes)) if (isMet) met.add(goal);
   }
-  expect([...Object.keys(noGoalsYet())].filter((goal) => !met.has(goal))).toEqual([PACKET_KEPT]);
+  expect([...Object.keys(emptyMachineGoals())].filter((goal) => !met.has(goal))).toEqual([
+    PACKET_KEPT,
+  ]);
 });
 
 describe('a mistake is refused:', () => {

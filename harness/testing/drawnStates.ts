@@ -8,14 +8,14 @@ import { Induction } from '../search/induction/induction.ts';
 import type { Model } from '../search/induction/model.ts';
 import type { SystemState } from '../search/induction/systemState.ts';
 import { walk } from '../search/induction/walk.ts';
-import type { Change } from '../simulation/changes.ts';
+import type { ProtocolChange } from '../simulation/protocolChanges.ts';
 import { Random } from '../simulation/random.ts';
 
 /** Tells of a changed protocol whether one of its steps breaks an invariant, from at most `most` states. */
 export function breaksInvariant<State, Message extends object, Ghost, Spec>(
   models: readonly Model<State, Message, Ghost, Spec>[],
   most: number,
-): (change: Change<State, Message>) => boolean {
+): (change: ProtocolChange<State, Message>) => boolean {
   const systems = models.map((model, place) => ({
     model,
     states: walk(new Induction(model), new Random(models.length + place)),

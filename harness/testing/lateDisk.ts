@@ -19,7 +19,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NodeDisk } from '../../impl/storage/nodeDisk.ts';
 import type { Random } from '../simulation/random.ts';
-import type { DiskEvents } from '../simulation/simulatedDisk.ts';
+import type { DiskHooks } from '../simulation/simulatedDisk.ts';
 import { type Files, type RunDisk, StoreRun } from './storeRuns.ts';
 
 type Names = ReadonlyMap<string, number>;
@@ -48,7 +48,7 @@ class LateDisk extends NodeDisk implements RunDisk {
   readonly #names: Latest<Names>;
   readonly #bytes: Map<number, Latest<Uint8Array>>;
 
-  constructor({ before, flushing }: DiskEvents, files: Files) {
+  constructor({ before, flushing }: DiskHooks, files: Files) {
     const root = mkdtempSync(join(tmpdir(), 'disk-'));
     const folder = join(root, 'data');
     mkdirSync(folder);

@@ -14,7 +14,7 @@ import type { Ghost } from '../../refinement/sht/ghost.ts';
 import { shtRefinement } from '../../refinement/sht/service.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { State } from '../../spec/sht/service.ts';
-import { Cluster, type Envelope } from '../simulation/cluster.ts';
+import { Cluster, type FramedPacket } from '../simulation/cluster.ts';
 import { Random } from '../simulation/random.ts';
 import type { VirtualTimers } from '../simulation/virtualTimers.ts';
 import { TimedConnections, type Timing } from './timedConnections.ts';
@@ -58,7 +58,7 @@ export class RunningShtHosts {
   readonly sent: SentByClient[] = [];
   readonly #world: ReturnType<typeof worldOf>;
   /** What each host has yet to receive. */
-  readonly #inboxes: readonly Envelope[][] = HOST_NAMES.map(() => []);
+  readonly #inboxes: readonly FramedPacket[][] = HOST_NAMES.map(() => []);
   readonly #paused = new Set<number>();
   readonly #timing: Timing;
   readonly #options: RunningOptions;
@@ -133,7 +133,7 @@ export class RunningShtHosts {
     this.#run(host);
   }
 
-  #deliver(packet: Envelope): void {
+  #deliver(packet: FramedPacket): void {
     const { src, dst, msg } = packet;
     const host = HOST_NAMES.indexOf(dst);
     if (host < 0) {
@@ -148,7 +148,7 @@ export class RunningShtHosts {
     timers.after(at - timers.now() + hostDelay, () => this.#receive(host, packet));
   }
 
-  #receive(host: number, packet: Envelope): void {
+  #receive(host: number, packet: FramedPacket): void {
     this.#inboxes[host]?.push(packet);
     this.#run(host);
   }
@@ -161,7 +161,7 @@ export class RunningShtHosts {
     const inbox = this.#inboxes[host] ?? [];
     while (inbox.length > 0 || world.deadline(host) <= timers.now()) {
       const sent = world.step(host, inbox[0], timers.now()) ?? [];
-      if (!world.left) inbox.shift();
+      if (!world.needsRedelivery) inbox.shift();
       const isSilent = this.#options.neverAgain && world.lastAction === 'acceptAgain';
       for (const packet of sent) {
         const isAcknowledgement = packet.msg[7] === 1;

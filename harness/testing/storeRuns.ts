@@ -11,7 +11,7 @@ import { DurableStore } from '../../impl/storage/durableStore.ts';
 import { WriteAhead } from '../../impl/storage/writeAhead.ts';
 import { RecoveryViolation } from '../../refinement/framework/violation.ts';
 import { Random } from '../simulation/random.ts';
-import { type DiskEvents, SimulatedDisk } from '../simulation/simulatedDisk.ts';
+import { type DiskHooks, SimulatedDisk } from '../simulation/simulatedDisk.ts';
 import { Ledger } from './ledger.ts';
 
 export const IDENTITY = { service: 'IronLedger', host: 'server1', parameters: { size: 3 } };
@@ -36,7 +36,7 @@ export interface RunDisk extends Disk {
   afterPowerCut(random: Random): Files;
 }
 
-type MakeDisk = (events: DiskEvents, files: Files) => RunDisk;
+type MakeDisk = (events: DiskHooks, files: Files) => RunDisk;
 
 export class StoreRun {
   readonly random: Random;

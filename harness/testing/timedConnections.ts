@@ -5,7 +5,7 @@
  * are full.
  */
 import type { Movement } from '../../impl/network/socketWriter.ts';
-import { Connections, type GreetingOf } from '../simulation/connections.ts';
+import { type HelloOf, SimulatedConnections } from '../simulation/connections.ts';
 import type { Random } from '../simulation/random.ts';
 import type { VirtualTimers } from '../simulation/virtualTimers.ts';
 
@@ -21,15 +21,15 @@ interface Servers {
   readonly names: readonly string[];
   /** How many of them the client knows at first, if not all. */
   readonly founders?: number;
-  readonly greetingOf?: GreetingOf;
+  readonly greetingOf?: HelloOf;
   /** A message is handed to the connection with a server. */
   sent(server: number, message: Uint8Array): void;
   arrived(server: number, message: Uint8Array): void;
 }
 
-const SAYS_NOTHING: GreetingOf = () => undefined;
+const SAYS_NOTHING: HelloOf = () => undefined;
 
-export class TimedConnections extends Connections {
+export class TimedConnections extends SimulatedConnections {
   /** How often the client asked for a new connection in place of another. */
   renewals = 0;
   readonly #timing: Timing;
@@ -103,9 +103,9 @@ export class TimedConnections extends Connections {
     const now = timers.now();
     const at = Math.max(this.#arrivals.get(`${way} ${server}`) ?? 0, now + random.below(delay + 1));
     this.#arrivals.set(`${way} ${server}`, at);
-    const connection = this.connectionWith(server);
+    const connection = this.generationOf(server);
     timers.after(at - now, () => {
-      if (connection !== undefined && this.connectionWith(server) === connection) arrive();
+      if (connection !== undefined && this.generationOf(server) === connection) arrive();
     });
   }
 }

@@ -3,7 +3,7 @@ import type { ShtConfig } from '../../harness/services/sht/configuration.ts';
 import { shtProtocol } from '../../harness/services/sht/hosts.ts';
 import { MISTAKES, SAFE } from '../../harness/services/sht/mistakes.ts';
 import { SERVICES } from '../../harness/services/sht/testing/services.ts';
-import type { Change } from '../../harness/simulation/changes.ts';
+import type { ProtocolChange } from '../../harness/simulation/protocolChanges.ts';
 import { brokenIn } from '../../harness/testing/shtScenes.ts';
 import { simulate } from '../../harness/testing/simulate.ts';
 import type { Host } from '../../protocol/sht/host.ts';
@@ -23,7 +23,7 @@ const STEPS = 400;
  */
 function findsViolation(
   config: ShtConfig,
-  change: Change<Host, Message>,
+  change: ProtocolChange<Host, Message>,
   seed: number,
   checkInterval = 40,
 ): boolean {

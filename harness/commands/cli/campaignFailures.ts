@@ -13,8 +13,8 @@ import { explainFailure, markIfFlaky } from '../../search/campaign/explainFailur
 import { type CampaignFailure, writeFailureFile } from '../../search/campaign/failure.ts';
 import { headline } from '../../search/campaign/report.ts';
 import type { AnyCampaignService } from '../../search/campaign/services.ts';
-import { Late, Stopped, within } from '../../simulation/endless.ts';
-import { isOfClass } from '../../simulation/sameClass.ts';
+import { isOfClass } from '../../simulation/isOfClass.ts';
+import { AttemptTimeoutError, runWithTimeout, Stopped } from '../../simulation/stepTimeout.ts';
 
 /** How long a behaviour may be run again after a signal, in milliseconds. */
 const RERUN_MS = 1_500;
@@ -66,12 +66,12 @@ async function unlessInterrupted<Result>(
 ): Promise<Result | undefined> {
   const signal = stopSignal();
   try {
-    if (programs === undefined) return signal.aborted ? within(RERUN_MS, rerun) : rerun();
+    if (programs === undefined) return signal.aborted ? runWithTimeout(RERUN_MS, rerun) : rerun();
     if (!signal.aborted)
       await programs.preload({ config: failure.config, plan: failure.plan }, signal);
     return signal.aborted ? undefined : rerun();
   } catch (error) {
-    if (error instanceof Late || isOfClass(error, Stopped)) return undefined;
+    if (error instanceof AttemptTimeoutError || isOfClass(error, Stopped)) return undefined;
     throw error;
   }
 }

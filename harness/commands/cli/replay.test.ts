@@ -111,7 +111,7 @@ describe('ironfleet replay', () => {
     [
       'no-message',
       { ...allowed, level: 'protocol', schedule: { events: [{ from: 'm', to: 'a', says: 7 }] } },
-      '7 is no message of lock',
+      '7 is not a message of lock',
     ],
     ['other-service-config', { ...allowed, service: 'rsl' }, 'no configuration of rsl'],
   ])('refuses a file with %s with exit code 2', async (name, content, message) => {

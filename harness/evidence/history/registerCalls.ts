@@ -8,7 +8,7 @@
 import type { CallModel, PartitionedCall } from '../../../refinement/framework/linearizability.ts';
 import { ILLEGAL, NO_STATE } from '../../../refinement/framework/linearizing/machine.ts';
 import { type Bytes, toUtf8 } from '../../../spec/framework/bytes.ts';
-import { Numbered } from '../../simulation/numbered.ts';
+import { Interner } from '../../simulation/interner.ts';
 import { type AskedCall, readAsked } from './askedCall.ts';
 import { NIL } from './edn.ts';
 
@@ -29,8 +29,8 @@ export class RegisterCalls implements CallModel {
   readonly service = 'registers';
   readonly initial = INITIAL;
   readonly others = [ANY];
-  readonly #values = new Numbered<string>();
-  readonly #ops = new Numbered<Operation>((operation) => Object.values(operation).join());
+  readonly #values = new Interner<string>();
+  readonly #ops = new Interner<Operation>((operation) => Object.values(operation).join());
   /** Whether there are calls whose effect depends on the value before. */
   #appends = false;
   /** The values that some compare-and-set expects, and those that it writes. */
@@ -42,7 +42,7 @@ export class RegisterCalls implements CallModel {
   /** A read that gives nil tells nothing, as for Jepsen, unless it is said that registers begin with nil. */
   constructor(initial?: string) {
     this.#hasNil = initial === NIL;
-    for (const value of [initial ?? NIL, 'some value']) this.#values.numberOf(value);
+    for (const value of [initial ?? NIL, 'some value']) this.#values.idOf(value);
   }
 
   read(request: Bytes, reply: Bytes | undefined): PartitionedCall | undefined {
@@ -53,8 +53,8 @@ export class RegisterCalls implements CallModel {
     if (f === 'append') this.#appends = true;
     const operation = {
       f,
-      value: this.#values.numberOf(value as string),
-      next: next === undefined ? NO_STATE : this.#values.numberOf(next),
+      value: this.#values.idOf(value as string),
+      next: next === undefined ? NO_STATE : this.#values.idOf(next),
       isAnswered: reply !== undefined,
     };
     if (f === 'cas') {
@@ -63,7 +63,7 @@ export class RegisterCalls implements CallModel {
     }
     return {
       partition: key === undefined ? 'the register' : `key ${key}`,
-      op: this.#ops.numberOf(operation),
+      op: this.#ops.idOf(operation),
     };
   }
 
@@ -76,7 +76,7 @@ export class RegisterCalls implements CallModel {
         if (state === value) return next;
         return isAnswered ? ILLEGAL : state;
       case 'append':
-        return this.#values.numberOf(joined(this.#values.at(state), this.#values.at(value)));
+        return this.#values.idOf(joined(this.#values.at(state), this.#values.at(value)));
       default:
         return value;
     }
@@ -111,11 +111,11 @@ export class RegisterCalls implements CallModel {
   }
 
   forget(op: number): number {
-    return this.observes(op) ? op : this.#ops.numberOf({ ...this.#ops.at(op), isAnswered: false });
+    return this.observes(op) ? op : this.#ops.idOf({ ...this.#ops.at(op), isAnswered: false });
   }
 
   anonymous(op: number): number {
-    return this.observes(op) ? op : this.#ops.numberOf({ ...this.#ops.at(op), value: ANY });
+    return this.observes(op) ? op : this.#ops.idOf({ ...this.#ops.at(op), value: ANY });
   }
 
   showRequest(op: number): string {

@@ -7,7 +7,7 @@ import { clause } from '../../../spec/framework/verdict.ts';
 import { behavioursOf } from '../../search/campaign/behaviour.ts';
 import type { Schedule } from '../../search/campaign/schedule.ts';
 import { lockHosts } from '../../services/lock/hosts.ts';
-import { everyHostTakes } from '../../simulation/expectation.ts';
+import { everyHostTakes } from '../../simulation/liveness.ts';
 import { changesOf, withCells } from './cells.ts';
 import { withDependencies } from './dependencies.ts';
 import type { BehaviourRecord } from './record.ts';

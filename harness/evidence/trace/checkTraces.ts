@@ -15,7 +15,7 @@ import type {
 import type { ObservedIo } from '../../../refinement/framework/hostStep.ts';
 import type { Seen } from '../../../refinement/framework/monitor.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
-import { isOfClass } from '../../simulation/sameClass.ts';
+import { isOfClass } from '../../simulation/isOfClass.ts';
 import type { BehaviourRecord, RecordedSpec } from '../record/record.ts';
 import { CausalOrder, NOT_REFUSED, PayloadBytes, type StepSource } from './merge.ts';
 import { type RecordedStep, TraceReader, TraceRefusal } from './reader.ts';

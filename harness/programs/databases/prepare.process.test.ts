@@ -7,7 +7,7 @@ import { Redis } from 'ioredis';
 import { createConnection } from 'mysql2/promise';
 import pg from 'pg';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { Stopped } from '../../simulation/endless.ts';
+import { Stopped } from '../../simulation/stepTimeout.ts';
 import { plainServer } from '../../testing/databases.ts';
 import { ROOT } from '../../testing/pages.ts';
 import { projectWith } from '../../testing/programs.ts';

@@ -10,7 +10,7 @@ import { join, resolve } from 'node:path';
 import { isatty } from 'node:tty';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { Stopped } from '../../simulation/endless.ts';
+import { Stopped } from '../../simulation/stepTimeout.ts';
 import { entryOf } from '../hosting/entry.ts';
 import type { PreparedDatabase } from '../world/messages.ts';
 import type { Stop, Waiting } from '../worldThread.ts';

@@ -7,7 +7,7 @@
  */
 
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
-import { isEndless, PATIENCE_AGAIN_MS } from '../../simulation/endless.ts';
+import { isTerminationClause, RERUN_STEP_TIMEOUT_MS } from '../../simulation/stepTimeout.ts';
 import type { BehaviourOutcome, Behaviours } from './behaviour.ts';
 import type { NewCoverage } from './corpusGuide.ts';
 import { addCounts, addCoverage, type Coverage, emptyCoverage } from './coverage.ts';
@@ -175,8 +175,8 @@ function shrinkFailure(
   const { config, plan } = testCase;
   const behaviours = service.behaviours(config);
   const signal = request.shrinkSignal ?? request.signal;
-  const stepTimeoutMs = searchTimeoutMs && Math.min(searchTimeoutMs, PATIENCE_AGAIN_MS);
-  const wasEndless = isEndless(violation?.clause);
+  const stepTimeoutMs = searchTimeoutMs && Math.min(searchTimeoutMs, RERUN_STEP_TIMEOUT_MS);
+  const wasEndless = isTerminationClause(violation?.clause);
   const heartbeat = heartbeatOf(signal);
   const { name, level, programs } = service;
   const common = { version: 1, service: name, level, config, plan } as const;

@@ -1,7 +1,7 @@
 /** # Runs batches on this machine, one thread per batch */
 import { MessageChannel } from 'node:worker_threads';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { PATIENCE_AGAIN_MS, PATIENCE_MS } from '../../simulation/endless.ts';
+import { RERUN_STEP_TIMEOUT_MS, STEP_TIMEOUT_MS } from '../../simulation/stepTimeout.ts';
 import { Watchdog } from '../../simulation/watchdog.ts';
 import { type BatchResult, emptyTally } from './batch.ts';
 import type {
@@ -31,7 +31,7 @@ export const HANG_TIMEOUTS = {
    */
   carefulBatch: 60_000,
   /** The timeout of a single step, when one is used. */
-  step: 2 * PATIENCE_MS,
+  step: 2 * STEP_TIMEOUT_MS,
 };
 
 const POLL_MS = 250;
@@ -107,7 +107,7 @@ export class BatchThreads implements BatchRunner {
     counts.clear();
     const timedJob = { ...job, runs, stop: new StopFlag().shared, patience: this.#timeouts.step };
     const result = await this.#attempt(timedJob, counts, true, onInterim);
-    this.#stepTimeoutMs = Math.min(PATIENCE_AGAIN_MS, this.#timeouts.step);
+    this.#stepTimeoutMs = Math.min(RERUN_STEP_TIMEOUT_MS, this.#timeouts.step);
     return result;
   }
 

@@ -9,8 +9,8 @@ import type { BoundaryViolation } from '../../../refinement/framework/violation.
 import { serviceNamed } from '../../released/builtIn.ts';
 import { lockHostCampaign } from '../../services/lock/campaign.ts';
 import { type LockConfig, lockHosts } from '../../services/lock/hosts.ts';
-import { everyHostTakes } from '../../simulation/expectation.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
+import { everyHostTakes } from '../../simulation/liveness.ts';
 import { legend } from '../../simulation/names.ts';
 import { addTally, emptyTally, runBatch } from './batch.ts';
 import { behavioursOf } from './behaviour.ts';

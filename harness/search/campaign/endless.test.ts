@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { Attempts, Endless, Late, within, withinProcessorTime } from '../../simulation/endless.ts';
+import {
+  AttemptTimeoutError,
+  NonTerminationError,
+  runWithTimeout,
+  TimedAttempts,
+  withinProcessorTime,
+} from '../../simulation/stepTimeout.ts';
 import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt } from '../../system/system.ts';
 import { runBatch } from './batch.ts';
@@ -15,27 +21,27 @@ const block = (): string => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)
 
 describe('a function with a timeout', () => {
   test('passes on its result or exception', () => {
-    expect(within(1_000, () => within(1_000, () => 'done'))).toBe('done');
+    expect(runWithTimeout(1_000, () => runWithTimeout(1_000, () => 'done'))).toBe('done');
     const broken = (): never => {
       throw new TypeError('no');
     };
-    expect(() => within(1_000, broken)).toThrow(new TypeError('no'));
+    expect(() => runWithTimeout(1_000, broken)).toThrow(new TypeError('no'));
   });
 
   test('is terminated when the timeout expires', () => {
-    expect(() => within(10, loopForever)).toThrow('it had not returned after 10 ms');
+    expect(() => runWithTimeout(10, loopForever)).toThrow('it had not returned after 10 ms');
   });
 
   test('counts as non-terminating if it computes for too long or blocks forever', () => {
-    expect(() => withinProcessorTime(20, loopForever)).toThrow(Endless);
-    expect(() => withinProcessorTime(20, block)).toThrow(Endless);
+    expect(() => withinProcessorTime(20, loopForever)).toThrow(NonTerminationError);
+    expect(() => withinProcessorTime(20, block)).toThrow(NonTerminationError);
   });
 
   test('is retried if it got no CPU time, as in a suspended process', () => {
-    const attempts = new Attempts(200);
+    const attempts = new TimedAttempts(200);
     for (const steps of [7, 3]) {
       const attempt = () => attempts.run(block, () => ({ steps, at: 0 }));
-      expect(attempt).toThrow(expect.objectContaining({ constructor: Late }));
+      expect(attempt).toThrow(expect.objectContaining({ constructor: AttemptTimeoutError }));
     }
   });
 });

@@ -10,7 +10,7 @@ import { rslProtocol } from '../../services/rsl/hosts.ts';
 import type { ShtConfig } from '../../services/sht/configuration.ts';
 import * as sht from '../../services/sht/goals.ts';
 import { shtProtocol } from '../../services/sht/hosts.ts';
-import type { AnyChange } from '../../simulation/changes.ts';
+import type { AnyProtocolChange } from '../../simulation/protocolChanges.ts';
 import { type BehaviourOutcome, type Behaviours, protocolBehavioursOf } from './behaviour.ts';
 import { avoiding, type GoalStep, type StepGoals } from './goals.ts';
 import type { CampaignOptions, TestCase } from './services.ts';
@@ -34,15 +34,15 @@ const allStepsOfAction = (goal: string) => ({
 const isAhead = ({ before: { proposer, executor } }: GoalStep<Replica, Message>): boolean =>
   proposer.nextOperation > executor.operationsComplete;
 
-const neverRestarting: AnyChange = ({ restart: _, ...protocol }) => protocol;
+const neverRestarting: AnyProtocolChange = ({ restart: _, ...protocol }) => protocol;
 
 /** Mutants for the goals that cannot be recognised from a single step. */
-const CUSTOM_MUTANTS: Readonly<Record<string, AnyChange>> = {
+const CUSTOM_MUTANTS: Readonly<Record<string, AnyProtocolChange>> = {
   'several operations took effect in one step': avoiding({
     proposeBatch: isAhead,
     proposeVoted: isAhead,
     fillGap: isAhead,
-  }) as AnyChange,
+  }) as AnyProtocolChange,
   'a replica that had started again came to lead': neverRestarting,
   restart: neverRestarting,
   'a client was sent away while the key was on its way': avoiding({

@@ -6,8 +6,8 @@
  */
 import type { Action, PacketAction } from '../../../protocol/framework/action.ts';
 import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
-import type { Change } from '../../simulation/changes.ts';
-import type { Watcher } from '../../simulation/service.ts';
+import type { ProtocolChange } from '../../simulation/protocolChanges.ts';
+import type { GoalWatcher } from '../../simulation/service.ts';
 
 /** A step, without its host's index. */
 export type GoalStep<State, Message> = Omit<SystemStep<State, Message>, 'host'>;
@@ -25,7 +25,7 @@ export type StepGoals<State, Message, Ghost = unknown> = Readonly<
 /** Returns a watcher that records which goals a behaviour meets. */
 export function watchGoals<State, Message, Ghost>(
   goals: StepGoals<State, Message, Ghost>,
-): Watcher<State, Message, Ghost> {
+): GoalWatcher<State, Message, Ghost> {
   const met: Record<string, boolean> = {};
   type UnmetGoals = readonly (readonly [
     goal: string,
@@ -60,7 +60,9 @@ export function watchGoals<State, Message, Ghost>(
  * predicates get no ghost state, because it is unknown until the step is taken.
  */
 export const avoiding =
-  <State, Message>(predicates: GoalPredicates<State, Message, undefined>): Change<State, Message> =>
+  <State, Message>(
+    predicates: GoalPredicates<State, Message, undefined>,
+  ): ProtocolChange<State, Message> =>
   (protocol) => ({
     ...protocol,
     actions: protocol.actions.map((action) => {

@@ -5,14 +5,14 @@
  * for induction failures and `npm run mutants` must all kill the resulting mutants.
  */
 import type { Boundary } from '../../../refinement/framework/violation.ts';
-import { type Change, lacks } from '../../simulation/changes.ts';
+import { lacks, type ProtocolChange } from '../../simulation/protocolChanges.ts';
 import type { Clauses } from '../../simulation/service.ts';
 import type { CampaignOptions } from './services.ts';
 
 export interface Mutation<State, Message> {
   /** Describes the bug as a verb phrase, such as "votes below its promise". */
   readonly name: string;
-  readonly change: Change<State, Message>;
+  readonly change: ProtocolChange<State, Message>;
   /** The boundary that must kill the mutant. If absent, any boundary with one of the clauses may. */
   readonly refusedBy?: Boundary;
   /**
@@ -36,7 +36,7 @@ type ExpectedResult<State, Message> = Omit<Mutation<State, Message>, 'name' | 'c
 /** Builds mutations that differ only in their names and changes. */
 export const mutations = <State, Message>(
   common: ExpectedResult<State, Message>,
-  changes: Readonly<Record<string, Change<State, Message>>>,
+  changes: Readonly<Record<string, ProtocolChange<State, Message>>>,
 ): readonly Mutation<State, Message>[] =>
   Object.entries(changes).map(([name, change]) => ({ name, change, ...common }));
 

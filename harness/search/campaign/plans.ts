@@ -5,7 +5,7 @@
  * because some bugs need a calm network.
  */
 import fc from 'fast-check';
-import { eachRate, type FaultPlan } from '../../simulation/faults.ts';
+import { type FaultPlan, mapRates } from '../../simulation/faults.ts';
 import type { Plan } from '../../simulation/plan.ts';
 import type { Arbitrary } from './arbitrary.ts';
 
@@ -16,7 +16,7 @@ const rate = (max: number): fc.Arbitrary<number> =>
   );
 
 const faultPlansWith = (isMild: boolean): fc.Arbitrary<FaultPlan> => {
-  const rates = eachRate(({ most: max, mild = max }) => rate(isMild ? mild : max));
+  const rates = mapRates(({ most: max, mild = max }) => rate(isMild ? mild : max));
   const { loss, duplication, straggling, partition, pause, ...otherRates } = rates;
   // The key order determines which values a seed generates.
   return fc.record({

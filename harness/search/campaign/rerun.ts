@@ -10,9 +10,9 @@ import { UnreadableError } from '../../../impl/framework/json.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { withDependencies } from '../../evidence/record/dependencies.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
-import { isEndless, PATIENCE_AGAIN_MS } from '../../simulation/endless.ts';
+import { isOfClass } from '../../simulation/isOfClass.ts';
 import type { Plan } from '../../simulation/plan.ts';
-import { isOfClass } from '../../simulation/sameClass.ts';
+import { isTerminationClause, RERUN_STEP_TIMEOUT_MS } from '../../simulation/stepTimeout.ts';
 import type { BehaviourOutcome, Behaviours } from './behaviour.ts';
 import { findNondeterminism } from './determinism.ts';
 import { type CampaignFailure, isPlanned } from './failure.ts';
@@ -47,7 +47,7 @@ export function rerun(
   const runConfig = full ? foundIn : config;
   const behaviours = behavioursOf(service, runConfig);
   const isNondeterministic = refusal.boundary === 'determinism';
-  const stepTimeoutMs = isEndless(refusal.clause) ? PATIENCE_AGAIN_MS : undefined;
+  const stepTimeoutMs = isTerminationClause(refusal.clause) ? RERUN_STEP_TIMEOUT_MS : undefined;
   const outcome =
     schedule === undefined || full || isNondeterministic
       ? behaviours.run(plan, { record: true, patience: stepTimeoutMs })

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import register from '../../examples/register.ts';
 import { lockHosts } from '../../services/lock/hosts.ts';
-import { Readings } from '../../simulation/clocks.ts';
+import { ClockConstraints } from '../../simulation/clocks.ts';
 import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt } from '../../system/system.ts';
 import { runBatch } from './batch.ts';
@@ -9,23 +9,35 @@ import { behavioursOf } from './behaviour.ts';
 
 describe('a shrunk schedule stays a possible behaviour:', () => {
   test('a clock goes backwards only when its host restarts, and then starts at 0', () => {
-    const clock = new Readings({ drift: 0.01, skew: 10, jump: 0 });
-    expect([clock.at(7, 0), clock.at(90, 0), clock.at(-5, 0)]).toEqual([7, 10, 0]);
+    const clock = new ClockConstraints({ drift: 0.01, skew: 10, jump: 0 });
+    expect([
+      clock.nearestReading(7, 0),
+      clock.nearestReading(90, 0),
+      clock.nearestReading(-5, 0),
+    ]).toEqual([7, 10, 0]);
     clock.read(7, 0);
     clock.read(1_000, 1_000);
-    expect([clock.at(2_005, 2_000), clock.at(3, 2_000), clock.at(9_000, 2_000)]).toEqual([
-      2_005, 1_988, 2_012,
-    ]);
+    expect([
+      clock.nearestReading(2_005, 2_000),
+      clock.nearestReading(3, 2_000),
+      clock.nearestReading(9_000, 2_000),
+    ]).toEqual([2_005, 1_988, 2_012]);
     clock.restart(2_000);
-    expect([clock.at(3, 2_500), clock.at(-3, 2_500), clock.at(9_000, 2_500)]).toEqual([3, 0, 507]);
+    expect([
+      clock.nearestReading(3, 2_500),
+      clock.nearestReading(-3, 2_500),
+      clock.nearestReading(9_000, 2_500),
+    ]).toEqual([3, 0, 507]);
   });
 
   test('a clock never jumps further than allowed', () => {
-    const clock = new Readings({ drift: 0, skew: 0, jump: 50 });
+    const clock = new ClockConstraints({ drift: 0, skew: 0, jump: 50 });
     clock.read(1_000, 1_000);
-    expect([clock.at(960, 1_000), clock.at(0, 1_000), clock.at(1_080, 1_020)]).toEqual([
-      960, 950, 1_080,
-    ]);
+    expect([
+      clock.nearestReading(960, 1_000),
+      clock.nearestReading(0, 1_000),
+      clock.nearestReading(1_080, 1_020),
+    ]).toEqual([960, 950, 1_080]);
   });
 
   test('the restart that explains why a host waits too long is kept', () => {

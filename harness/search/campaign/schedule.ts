@@ -9,12 +9,12 @@
 import { z } from 'zod';
 import { fromJson, toJson } from '../../../impl/framework/json.ts';
 import { equal } from '../../../spec/framework/equal.ts';
-import { Readings } from '../../simulation/clocks.ts';
+import { ClockConstraints } from '../../simulation/clocks.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
 import { type MachineFault, machineFault, PLAIN_FAULT } from '../../simulation/machine.ts';
-import { type Fairness, fairness } from '../../simulation/plan.ts';
+import { type HealPlan, healPlan } from '../../simulation/plan.ts';
 import { Simulation } from '../../simulation/simulation.ts';
-import type { SimPacket, World, WorldEvent } from '../../simulation/world.ts';
+import type { SimPacket, SimWorld, WorldEvent } from '../../simulation/world.ts';
 
 const back = z.int().min(0);
 
@@ -58,7 +58,7 @@ export const scheduledEvent = z.union([
 export const schedule = z.strictObject({
   events: z.array(scheduledEvent).max(10_000_000),
   /** If set, the network is reliable after the events, and liveness is checked. */
-  thenFair: fairness.optional(),
+  thenFair: healPlan.optional(),
   /** The global time at which the network heals, if the specification refers to time. */
   healsAt: z.number().optional(),
 });
@@ -69,7 +69,7 @@ export type Schedule = z.infer<typeof schedule>;
 /** Serialises an event. Must be called before the event is applied to the world. */
 export function toScheduledEvent<Payload, P extends SimPacket<Payload>>(
   event: WorldEvent<P>,
-  world: Pick<World<Payload, P>, 'names' | 'sentSoFar' | 'write' | 'clocks' | 'time'>,
+  world: Pick<SimWorld<Payload, P>, 'names' | 'sentSoFar' | 'write' | 'clocks' | 'time'>,
 ): ScheduledEvent {
   const backOf = ({ src, dst, index }: P): number => world.sentSoFar(src, dst) - 1 - index;
   switch (event.type) {
@@ -104,7 +104,7 @@ export function toScheduledEvent<Payload, P extends SimPacket<Payload>>(
 
 interface ReplayOptions<P> {
   /** Called when the network heals, after the last event. */
-  readonly onHeal: (fairness: Fairness) => void;
+  readonly onHeal: (fairness: HealPlan) => void;
   /** Called with every packet sent before healing. */
   readonly onSent: (packet: P) => void;
   readonly signal: Pick<AbortSignal, 'aborted'> | undefined;
@@ -116,7 +116,7 @@ interface ReplayOptions<P> {
  * schedule has one.
  */
 export function replaySchedule<Payload, P extends SimPacket<Payload>>(
-  world: World<Payload, P>,
+  world: SimWorld<Payload, P>,
   { events, thenFair, healsAt }: Schedule,
   { onHeal, onSent, signal, asWritten = false }: ReplayOptions<P>,
 ): Simulation<Payload, P>['promise'] {
@@ -132,21 +132,22 @@ export function replaySchedule<Payload, P extends SimPacket<Payload>>(
 }
 
 class Replayer<Payload, P extends SimPacket<Payload>> {
-  readonly #world: World<Payload, P>;
+  readonly #world: SimWorld<Payload, P>;
   /** The packets sent on each link, oldest first. */
   readonly #channels = new Map<string, P[]>();
 
   /** The hosts' clocks, if the specification refers to time. */
-  readonly #clocks: readonly Readings[];
+  readonly #clocks: readonly ClockConstraints[];
   readonly #onSent: (packet: P) => void;
   readonly #asWritten: boolean;
 
-  constructor(world: World<Payload, P>, onSent: (packet: P) => void, asWritten: boolean) {
+  constructor(world: SimWorld<Payload, P>, onSent: (packet: P) => void, asWritten: boolean) {
     this.#world = world;
     this.#onSent = onSent;
     this.#asWritten = asWritten;
     const { names, clocks, machines } = world;
-    this.#clocks = clocks === undefined || asWritten ? [] : names.map(() => new Readings(clocks));
+    this.#clocks =
+      clocks === undefined || asWritten ? [] : names.map(() => new ClockConstraints(clocks));
     if (machines !== undefined) machines.losable = world.expect()?.silent ?? 0;
   }
 
@@ -206,11 +207,11 @@ class Replayer<Payload, P extends SimPacket<Payload>> {
 
   /** Returns the possible reading of the host's clock that is closest to `wanted`. */
   #clockReading(host: number, wanted: number): number {
-    return this.#clocks[host]?.at(wanted, this.#world.time) ?? wanted;
+    return this.#clocks[host]?.nearestReading(wanted, this.#world.time) ?? wanted;
   }
 
   /** Advances to the time at which the network heals. Returns `fairness` with the clock readings at that time. */
-  advanceTo(time: number, fairness: Fairness): Fairness {
+  advanceTo(time: number, fairness: HealPlan): HealPlan {
     this.#world.time = time;
     return {
       ...fairness,

@@ -13,8 +13,8 @@ import {
   RecoveryViolation,
 } from '../../../refinement/framework/violation.ts';
 import type { Violation } from '../../../spec/framework/verdict.ts';
-import { isEndless } from '../../simulation/endless.ts';
-import { isOfClass } from '../../simulation/sameClass.ts';
+import { isOfClass } from '../../simulation/isOfClass.ts';
+import { isTerminationClause } from '../../simulation/stepTimeout.ts';
 
 /** A module's source. */
 export interface Source {
@@ -96,7 +96,7 @@ export const findClause = (
   (awaited === undefined ? undefined : findLivenessProperty(sources, awaited))
   ?? clausesOf(refusal)
     // The termination clause has no source; only the step's location is useful.
-    .map((clause) => (isEndless(clause) ? undefined : findClauseText(sources, clause)))
+    .map((clause) => (isTerminationClause(clause) ? undefined : findClauseText(sources, clause)))
     .find((found) => found !== undefined);
 
 /** The clause that allows an observation of programs. A description defines it under the observation's name. */

@@ -6,7 +6,7 @@
  */
 import { closest } from '../../../impl/commandLine/spelling.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { AnyChange } from '../../simulation/changes.ts';
+import type { AnyProtocolChange } from '../../simulation/protocolChanges.ts';
 import type { Survival } from '../campaign/mutation.ts';
 import type { CampaignSettings } from '../campaign/settings.ts';
 import type { ExploredInstance, SystemExploration } from './exploration.ts';
@@ -14,7 +14,7 @@ import type { ExploredInstance, SystemExploration } from './exploration.ts';
 /** A mistake, whose types are not known. */
 export interface AnyMistake {
   readonly name: string;
-  readonly change: AnyChange;
+  readonly change: AnyProtocolChange;
   readonly survives?: Survival;
 }
 

@@ -8,9 +8,9 @@ import type { Protocol } from '../../../protocol/framework/action.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { kindOf } from '../../../spec/framework/kind.ts';
-import { Alterations } from '../../simulation/alterations.ts';
 import { contentsOf } from '../../simulation/contents.ts';
 import type { Random } from '../../simulation/random.ts';
+import { ValueMutator } from '../../simulation/valueMutator.ts';
 import { initialState, type SystemState } from './systemState.ts';
 
 /** The fields of packets: who sends and receives them, and what they say. */
@@ -18,7 +18,7 @@ const NAME = 'name';
 const MESSAGE = 'message';
 
 export class AlteredStates<State, Message> {
-  readonly #alterations = new Alterations();
+  readonly #alterations = new ValueMutator();
   readonly #initial: readonly State[];
   /** The parts of a state that some host has changed. */
   readonly #parts = new Set<string>();
@@ -49,9 +49,9 @@ export class AlteredStates<State, Message> {
     const alterations = this.#alterations;
     switch (random.below(5)) {
       case 0:
-        return { ...packet, src: alterations.draw(random, NAME) as EndPoint };
+        return { ...packet, src: alterations.sample(random, NAME) as EndPoint };
       case 1:
-        return { ...packet, dst: alterations.draw(random, NAME) as EndPoint };
+        return { ...packet, dst: alterations.sample(random, NAME) as EndPoint };
       default:
         return { ...packet, msg: alterations.alter(packet.msg, random, MESSAGE) };
     }
@@ -59,7 +59,7 @@ export class AlteredStates<State, Message> {
 
   /** Any packet, of each type as often as of any other. */
   draw(random: Random): Packet<Message> {
-    const draw = (field: string): unknown => this.#alterations.draw(random, field);
+    const draw = (field: string): unknown => this.#alterations.sample(random, field);
     // Hosts that never send anything ignore what strangers send.
     const msg = draw(MESSAGE) ?? { type: '' };
     return { src: draw(NAME), dst: draw(NAME), msg } as Packet<Message>;

@@ -16,9 +16,9 @@ import { lockRefinement } from '../../../refinement/lock/service.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { State } from '../../../spec/lock/service.ts';
 import { type StepGoals, watchGoals } from '../../search/campaign/goals.ts';
-import type { Situation } from '../../simulation/arbitraryStates.ts';
-import { everyHostTakes } from '../../simulation/expectation.ts';
+import type { StepSetup } from '../../simulation/arbitraryStates.ts';
 import { LINK_FAULTS } from '../../simulation/faults.ts';
+import { everyHostTakes } from '../../simulation/liveness.ts';
 import { PACKET_KEPT } from '../../simulation/machine.ts';
 import { namesOf } from '../../simulation/names.ts';
 import type { Random } from '../../simulation/random.ts';
@@ -138,7 +138,7 @@ function randomSituation(
   { retryPeriod, compatible, maxEpoch, hold }: LockConfig,
   ring: readonly EndPoint[],
   random: Random,
-): Situation<LockHost, Host> {
+): StepSetup<LockHost, Host> {
   const epoch = (): number => random.below(6);
   const time = (): number => random.below(3) * retryPeriod + random.below(2);
   const host = random.below(ring.length);

@@ -9,16 +9,16 @@ import type { Mutation } from '../../search/campaign/mutation.ts';
 import {
   allows,
   both,
-  type Change,
   changes,
   does,
   leaves,
   never,
+  type ProtocolChange,
   restarts,
   silent,
-} from '../../simulation/changes.ts';
+} from '../../simulation/protocolChanges.ts';
 
-type LockChange = Change<Host, Message>;
+type LockChange = ProtocolChange<Host, Message>;
 type Received = Packet<Message> | undefined;
 
 const isTransfer = (packet: Received): boolean => packet?.msg.type === 'transfer';

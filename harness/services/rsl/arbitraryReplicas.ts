@@ -30,9 +30,9 @@ import type { State as Spec } from '../../../spec/replication/service.ts';
 import { Induction } from '../../search/induction/induction.ts';
 import type { SystemState } from '../../search/induction/systemState.ts';
 import { walk } from '../../search/induction/walk.ts';
-import type { ArbitraryStates, Situation } from '../../simulation/arbitraryStates.ts';
+import type { ArbitraryStates, StepSetup } from '../../simulation/arbitraryStates.ts';
 import { contentsOf } from '../../simulation/contents.ts';
-import { clientInBytes, STRANGERS_IN_BYTES } from '../../simulation/names.ts';
+import { HEX_STRANGERS, hexClientName } from '../../simulation/names.ts';
 import type { Random } from '../../simulation/random.ts';
 import { forgedMessage } from './forgedMessages.ts';
 import { CHANGING, rslModel, SMALL_CONFIGS, type SmallConfig } from './induction/model.ts';
@@ -77,7 +77,7 @@ function systemsOf(application: Application): readonly SmallSystem[] {
   return systems;
 }
 
-const CLIENTS = [clientInBytes(1), clientInBytes(2)] as const;
+const CLIENTS = [hexClientName(1), hexClientName(2)] as const;
 
 /** Maps the model's participant names to the hexadecimal names that the implementation uses. */
 const NAMES: ReadonlyMap<EndPoint, EndPoint> = new Map([
@@ -86,7 +86,7 @@ const NAMES: ReadonlyMap<EndPoint, EndPoint> = new Map([
   ['c', 'c0'],
   ['x', CLIENTS[0]],
   ['y', CLIENTS[1]],
-  ['mallory', STRANGERS_IN_BYTES[0] ?? ''],
+  ['mallory', HEX_STRANGERS[0] ?? ''],
 ]);
 
 /** Generates steps of implementation replicas from one arbitrary global state. */
@@ -133,7 +133,7 @@ function* situationsIn(
   start: StartState,
   syntheticPacket: () => Packet<Message>,
   random: Random,
-): Iterable<Situation<Replica, State, Message>> {
+): Iterable<StepSetup<Replica, State, Message>> {
   const { system, names } = start;
   for (let step = 0; step < INDEPENDENT_STEPS; step++) {
     const steps = new Continuation(start);
@@ -183,7 +183,7 @@ class Continuation {
     index: number,
     candidates: readonly Packet<Message>[],
     random: Random,
-  ): Iterable<Situation<Replica, State, Message>> {
+  ): Iterable<StepSetup<Replica, State, Message>> {
     if (!this.#replicas.has(index)) this.#replicas.set(index, this.#instantiate(index));
     const replica = this.#replicas.get(index);
     if (replica === undefined) return;

@@ -6,8 +6,8 @@
  */
 import {
   clausesOfGuards,
-  clausesThatRefuse,
   type Exemption,
+  falsifiableClauses,
 } from '../../simulation/guardClauses.ts';
 import type { Clauses } from '../../simulation/service.ts';
 import type { RslConfig } from './configuration.ts';
@@ -137,4 +137,4 @@ export const EXEMPT: readonly Exemption<RslConfig>[] = [
 
 /** The clauses that can disable an action in this configuration. */
 export const clausesFor = (config: RslConfig): Clauses =>
-  clausesThatRefuse(CLAUSES, EXEMPT, config);
+  falsifiableClauses(CLAUSES, EXEMPT, config);

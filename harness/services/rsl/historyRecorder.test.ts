@@ -140,8 +140,8 @@ describe('RslHistoryRecorder', () => {
     const recorder = recorderOf(application, events);
     if (boundary === undefined) {
       expect(() => recorder.check()).not.toThrow();
-      expect(recorder.testimony.undecided).toBe(0);
-      expect(recorder.testimony.calls > 0).toBe(events.length > 0);
+      expect(recorder.stats.undecided).toBe(0);
+      expect(recorder.stats.calls > 0).toBe(events.length > 0);
     } else {
       const violation = refusalOf(() => recorder.check());
       expect(violation.boundary).toBe(boundary);
@@ -199,6 +199,6 @@ describe('RslHistoryRecorder', () => {
       recorder.answered({ src: 'a0', dst: 'bad1', msg });
     }
     recorder.check();
-    expect(recorder.testimony).toEqual({ calls: 0, undecided: 0 });
+    expect(recorder.stats).toEqual({ calls: 0, undecided: 0 });
   });
 });

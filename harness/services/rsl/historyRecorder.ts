@@ -82,7 +82,7 @@ export class RslHistoryRecorder extends HistoryRecorder {
         call.conflicting.push(request);
       return;
     }
-    const invoked = this.reported.moment();
+    const invoked = this.reported.tick();
     calls.set(seqno, { client: src, invoked, request, conflicting: [], isRead, answers: [] });
   }
 
@@ -101,7 +101,7 @@ export class RslHistoryRecorder extends HistoryRecorder {
     if (call.answers.length > 0 && !call.isRead) {
       throw new HistoryViolation(location, { failed: 'a request has one answer' }, []);
     }
-    call.answers.push({ completed: this.reported.moment(), reply });
+    call.answers.push({ completed: this.reported.tick(), reply });
   }
 
   protected createModel(): CallModel {

@@ -6,7 +6,7 @@ import { type BehaviourOutcome, behavioursOf } from '../../search/campaign/behav
 import type { Schedule } from '../../search/campaign/schedule.ts';
 import type { CampaignOptions, TestCase } from '../../search/campaign/services.ts';
 import { checkArbitraryStates } from '../../simulation/arbitraryStates.ts';
-import { clientInBytes, hostsInBytes, STRANGERS_IN_BYTES } from '../../simulation/names.ts';
+import { HEX_STRANGERS, hexClientName, hexHostNames } from '../../simulation/names.ts';
 import { Random } from '../../simulation/random.ts';
 import { expectShrinks, firstRefused, testSimulation } from '../../testing/simulationSuite.ts';
 import { arbitraryReplicas } from './arbitraryReplicas.ts';
@@ -33,8 +33,8 @@ describe('simulated implementation replicas', () => {
 
   test('receive packets from all clients and strangers, which never use the name of a replica', () => {
     const externalNames = [
-      ...Array.from({ length: 6 }, (_, index) => clientInBytes(index + 1)),
-      ...STRANGERS_IN_BYTES,
+      ...Array.from({ length: 6 }, (_, index) => hexClientName(index + 1)),
+      ...HEX_STRANGERS,
     ];
     const senders = new Set<string>();
     for (const { config, plan } of sampleTestCases(
@@ -49,7 +49,7 @@ describe('simulated implementation replicas', () => {
         { schedule: true, story: true },
       );
       for (const event of schedule.events) if ('from' in event) senders.add(event.from);
-      const hosts = hostsInBytes(config.replicas);
+      const hosts = hexHostNames(config.replicas);
       for (const { host, action } of steps)
         expect(action === '' ? externalNames : hosts).toContain(host);
     }

@@ -35,7 +35,7 @@ import type { State } from '../../../spec/replication/service.ts';
 import { disabledKey } from '../../search/campaign/coverage.ts';
 import { watchGoals } from '../../search/campaign/goals.ts';
 import { LINK_FAULTS } from '../../simulation/faults.ts';
-import { clientInBytes, hostsInBytes, STRANGERS_IN_BYTES } from '../../simulation/names.ts';
+import { HEX_STRANGERS, hexClientName, hexHostNames } from '../../simulation/names.ts';
 import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
@@ -90,8 +90,7 @@ const SERVICES: Readonly<Record<ApplicationName, ServiceClass>> = {
  * again long after its reply, which is not linearizable.
  */
 export function executesOnce({ parameters, clients, founders }: RslConfig): boolean {
-  const others =
-    STRANGERS_IN_BYTES.length + (founders === undefined ? 0 : ADMINISTRATORS.impl.length);
+  const others = HEX_STRANGERS.length + (founders === undefined ? 0 : ADMINISTRATORS.impl.length);
   return !parameters.compatible && parameters.maxCachedReplies >= clients + others;
 }
 
@@ -107,13 +106,13 @@ function simulatedSystem(
     application: WORKLOADS[name].application,
   });
   const { service, application } = replicated;
-  const replicas = isImpl ? hostsInBytes(config.replicas) : replicasOf(config.replicas);
-  const clientName = isImpl ? clientInBytes : (index: number) => `client${index}`;
+  const replicas = isImpl ? hexHostNames(config.replicas) : replicasOf(config.replicas);
+  const clientName = isImpl ? hexClientName : (index: number) => `client${index}`;
   const administrators = ADMINISTRATORS[level === 'protocol' ? level : 'impl'];
   const members = founders === undefined ? undefined : { founders, administrators };
   const checksLiveness = parameters.maxInteger === Number.MAX_SAFE_INTEGER;
   const forgeryContext = isImpl
-    ? { clients: [clientInBytes(1), clientInBytes(2), ...STRANGERS_IN_BYTES], inBytes: true }
+    ? { clients: [hexClientName(1), hexClientName(2), ...HEX_STRANGERS], inBytes: true }
     : {};
   const createReplica = (me: EndPoint, flow = NO_FLOW_CONTROL, storage?: Storage): Replica => {
     // A checked class remembers its first violation, so each replica gets its own.
@@ -142,7 +141,7 @@ function simulatedSystem(
         : administratorsOf(administrators, replicas, founders, random)),
     ],
     ...(clientLibrary && { callers: () => rslCallers(config, clientLibrary, replicas) }),
-    ...(isImpl && { strangers: STRANGERS_IN_BYTES }),
+    ...(isImpl && { strangers: HEX_STRANGERS }),
     // The compatible wire format cannot represent every message.
     encode: wireOf(application, false).write,
     lie: (random) => forgedMessage({ replicas, application, ...forgeryContext }, random),

@@ -3,7 +3,7 @@ import { COMPATIBLE, DEFAULT, type Parameters } from '../../../protocol/rsl/conf
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { rsl } from '../../../protocol/rsl/rsl.ts';
 import { counter } from '../../../spec/apps/counter.ts';
-import type { Healed } from '../../simulation/expectation.ts';
+import type { HealedConditions } from '../../simulation/liveness.ts';
 import { rslProtocolCampaign } from './campaign.ts';
 import { replicasOf } from './configuration.ts';
 import { expectReply, replyBound } from './liveness.ts';
@@ -14,7 +14,10 @@ const statesOf = (count: number, parameters: Parameters = DEFAULT): readonly Rep
   return replicas.map(init);
 };
 
-const healed = (live: readonly number[], clocks: readonly number[] = [0, 0, 0, 0, 0]): Healed => ({
+const healed = (
+  live: readonly number[],
+  clocks: readonly number[] = [0, 0, 0, 0, 0],
+): HealedConditions => ({
   live,
   clocks,
   latency: 10,

@@ -78,7 +78,11 @@ import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { areMost } from '../../../refinement/rsl/members.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import type { Expect, Expectation, Healed } from '../../simulation/expectation.ts';
+import type {
+  HealedConditions,
+  LivenessCheck,
+  LivenessProperty,
+} from '../../simulation/liveness.ts';
 import { Random } from '../../simulation/random.ts';
 import { PersistentClient } from '../../simulation/requestClient.ts';
 import {
@@ -116,7 +120,7 @@ export function expectReply(
   name: EndPoint,
   states: readonly Replica[],
   timing: ReplicaTiming = {},
-): Expect<Message> {
+): LivenessProperty<Message> {
   const [first] = states;
   if (first === undefined) throw new RangeError('the liveness check needs at least one replica');
   const { replicas, parameters } = first.constants;
@@ -132,7 +136,7 @@ export function expectReply(
   const replyOf = (replica: EndPoint): string =>
     `the reply of ${replica} to ${name}#${FRESH_SEQNO}`;
   /** The client sends to one live replica, and to all of them once that one has answered. */
-  const beginWithOneReplica = (healed: Healed): Expectation<Message> => {
+  const beginWithOneReplica = (healed: HealedConditions): LivenessCheck<Message> => {
     const required = requiredReplicas(healed.live, states);
     const index = required().at(-1) ?? 0;
     const contact = replicas[index] as EndPoint;
@@ -149,9 +153,9 @@ export function expectReply(
       after: begin,
     };
   };
-  const catchUp = (healed: Healed): number =>
+  const catchUp = (healed: HealedConditions): number =>
     catchUpBound(replicas.length, timing, parameters, healed);
-  const begin = (healed: Healed): Expectation<Message> => {
+  const begin = (healed: HealedConditions): LivenessCheck<Message> => {
     const targets = healed.live.map((index) => replicas[index] as EndPoint);
     const client = clientOf(targets);
     const common = { client, observe: () => {}, story: () => formatReplicas(states, healed) };
@@ -189,9 +193,9 @@ export function expectReply(
 /** Expects that, after the last reply, eventually no request is pending and all live replicas stay in one view. */
 function expectQuiescence(
   states: readonly Replica[],
-  healed: Healed,
+  healed: HealedConditions,
   timing: ReplicaTiming,
-): Expectation<never> {
+): LivenessCheck<never> {
   const required = requiredReplicas(healed.live, states);
   const live = (): readonly Replica[] => required().map((index) => states[index] as Replica);
   return {
@@ -211,7 +215,10 @@ function expectQuiescence(
 }
 
 /** Formats one status line per replica. */
-const formatReplicas = (states: readonly Replica[], { live }: Healed): readonly string[] =>
+const formatReplicas = (
+  states: readonly Replica[],
+  { live }: HealedConditions,
+): readonly string[] =>
   states.map(({ constants, election, proposer, acceptor, executor }, index) => {
     const { view, suspectors, receivedEarlier, receivedThisEpoch } = election;
     const facts = [
@@ -236,7 +243,7 @@ function catchUpBound(
   replicas: number,
   timing: ReplicaTiming,
   parameters: Parameters,
-  healed: Healed,
+  healed: HealedConditions,
 ): number {
   const { latency: L, reaction: R } = healed;
   const retryTime = 2 * replicas * (timing.patience ?? 1) * parameters.retryPeriod;
@@ -247,14 +254,14 @@ function catchUpBound(
 /** N in the header, in milliseconds. */
 const propagationTime = (
   { heartbeatPeriod }: Parameters,
-  { latency, reaction }: Healed,
+  { latency, reaction }: HealedConditions,
   { rest = 1 }: ReplicaTiming,
 ): number => rest * heartbeatPeriod + 2 * reaction + latency;
 
 /** The maximum time until quiescence, in milliseconds. */
 function quiescenceBound(
   states: readonly Replica[],
-  healed: Healed,
+  healed: HealedConditions,
   timing: ReplicaTiming,
 ): number {
   const propagation = propagationTime((states[0] as Replica).constants.parameters, healed, timing);
@@ -267,7 +274,7 @@ function quiescenceBound(
  */
 export function replyBound(
   states: readonly Replica[],
-  healed: Healed,
+  healed: HealedConditions,
   timing: ReplicaTiming = {},
   extraViews = 0,
   period = CLIENT_PERIOD,
@@ -333,7 +340,7 @@ function pendingChanges(live: readonly Replica[]): number {
 }
 
 /** How far the latest of the live replicas' timers is ahead of its clock. */
-function timersLeft(live: readonly Replica[], { live: indexes, clocks }: Healed): number {
+function timersLeft(live: readonly Replica[], { live: indexes, clocks }: HealedConditions): number {
   const left = live.map(({ nextHeartbeat, election, proposer, retry }, index) => {
     const clock = clocks[indexes[index] as number] as number;
     const latest = Math.max(

@@ -4,7 +4,7 @@
  * Each breaks one rule of the protocol. The invariants that they violate, in `refinement/rsl/invariants/`, explain why
  * the rules are needed.
  */
-import { never } from '../../simulation/changes.ts';
+import { never } from '../../simulation/protocolChanges.ts';
 import { acceptor, learner } from './mistakes/acceptor.ts';
 import { chosen } from './mistakes/chosen.ts';
 import { lacking } from './mistakes/clauses.ts';

@@ -10,7 +10,7 @@ import * as storeMessages from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Random } from '../../simulation/random.ts';
-import { type Conversation, RequestClient } from '../../simulation/requestClient.ts';
+import { RequestClient, type RequestFormat } from '../../simulation/requestClient.ts';
 import type { RslConfig } from './configuration.ts';
 
 export const APPLICATIONS = ['counter', 'kv', 'store'] as const;
@@ -179,7 +179,10 @@ export const MAX_REQUEST_BYTES = Math.max(
  * How clients build requests and match replies. With `reads`, every second read-only request is flagged as a read, and
  * occasionally a write is wrongly flagged too.
  */
-export const clientProtocolFor = (name: ApplicationName, reads = false): Conversation<Message> => ({
+export const clientProtocolFor = (
+  name: ApplicationName,
+  reads = false,
+): RequestFormat<Message> => ({
   ask: (seqno, random) => {
     const { application, request: generate } = WORKLOADS[name];
     const request = random.happens(MALFORMED_RATE)

@@ -11,7 +11,7 @@ import {
   anyService,
   type TestCase,
 } from '../../search/campaign/services.ts';
-import type { Change } from '../../simulation/changes.ts';
+import type { ProtocolChange } from '../../simulation/protocolChanges.ts';
 import { expectShrinks, firstRefused, testSimulation } from '../../testing/simulationSuite.ts';
 import { rslProtocolCampaign } from './campaign.ts';
 import type { RslConfig } from './configuration.ts';
@@ -23,11 +23,11 @@ const EMPTY_SCHEDULE: Schedule = { events: [] };
 const checksLiveness = ({ parameters }: RslConfig): boolean =>
   parameters.maxInteger === Number.MAX_SAFE_INTEGER;
 
-const mutatedBehaviours = (config: RslConfig, change: Change<Replica, Message>) =>
+const mutatedBehaviours = (config: RslConfig, change: ProtocolChange<Replica, Message>) =>
   RSL.behaviours(config).changed?.(change as never);
 
 /** The RSL campaign with a mutated protocol. */
-const rslWith = (change: Change<Replica, Message>): AnyCampaignService =>
+const rslWith = (change: ProtocolChange<Replica, Message>): AnyCampaignService =>
   anyService({
     ...rslProtocolCampaign,
     behaviours: (config) => mutatedBehaviours(config, change) as Behaviours,

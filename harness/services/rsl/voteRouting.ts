@@ -3,7 +3,7 @@ import type { LocalAction } from '../../../protocol/framework/action.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Manner } from '../../../protocol/rsl/proposal.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
-import { both, never } from '../../simulation/changes.ts';
+import { both, never } from '../../simulation/protocolChanges.ts';
 import type { RslChange } from './mistakes/terms.ts';
 
 /** The actions that request votes. */

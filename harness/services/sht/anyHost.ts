@@ -32,8 +32,8 @@ import { shtRefinement } from '../../../refinement/sht/service.ts';
 import { GRAMMAR, writeMessage } from '../../../refinement/sht/wire.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
-import type { ArbitraryStates, Situation } from '../../simulation/arbitraryStates.ts';
-import { atLimits } from '../../simulation/atLimits.ts';
+import type { ArbitraryStates, StepSetup } from '../../simulation/arbitraryStates.ts';
+import { edgeCaseMessage } from '../../simulation/edgeCaseMessages.ts';
 import type { Random } from '../../simulation/random.ts';
 import { configurationOf, type Names, namesInBytes, type ShtConfig } from './configuration.ts';
 import { contentIn, forgedMessage, type Scenery } from './forgedMessages.ts';
@@ -80,7 +80,7 @@ function* situationsOf(
   config: ShtConfig,
   names: Names,
   random: Random,
-): Iterable<Situation<PacedHost, Host, Message>> {
+): Iterable<StepSetup<PacedHost, Host, Message>> {
   const configuration = configurationOf(config, names);
   const scenery = { config, names, keys: keysOf(config.keys) };
   const large = { ...scenery, config: { ...config, keys: MANY_KEYS }, keys: keysOf(MANY_KEYS) };
@@ -112,7 +112,7 @@ function linksIn({ hosts }: Names, random: Random): HostLinks {
 
 const bytesIn = (config: ShtConfig, names: Names, random: Random): Uint8Array =>
   random.happens(EXTREME)
-    ? atLimits(GRAMMAR, random)
+    ? edgeCaseMessage(GRAMMAR, random)
     : writeMessage(forgedMessage(config, names, random), false);
 
 /** No participant sends messages to itself. */

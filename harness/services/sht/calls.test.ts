@@ -198,6 +198,6 @@ describe('a history recorder', () => {
     const malformed = [new Uint8Array(0), single(9, get(5n)).slice(1), writeMessage(ack, false)];
     for (const msg of malformed) recorder.asked({ src: '02', dst: 'a0', msg });
     recorder.check();
-    expect(recorder.testimony).toEqual({ calls: 2, undecided: 0 });
+    expect(recorder.stats).toEqual({ calls: 2, undecided: 0 });
   });
 });

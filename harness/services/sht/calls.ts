@@ -109,7 +109,7 @@ export class ShtHistoryRecorder extends HistoryRecorder {
     if (seqno < conversation.next) return;
     const call = conversation.calls.get(seqno);
     if (call === undefined) {
-      const invoked = this.reported.moment();
+      const invoked = this.reported.tick();
       const call = { invoked, bytes, content, request, others: [], answer: undefined };
       conversation.calls.set(seqno, call);
     } else if (call.request !== request && !call.others.includes(request)) {
@@ -196,7 +196,7 @@ export class ShtHistoryRecorder extends HistoryRecorder {
         return;
       }
       if (this.#isAnswer(answer, call.content)) {
-        call.answer = { completed: this.reported.moment(), reply: toBytes(reply) };
+        call.answer = { completed: this.reported.tick(), reply: toBytes(reply) };
         conversation.next = seqno + 1;
         return;
       }

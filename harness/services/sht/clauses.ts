@@ -6,8 +6,8 @@
  */
 import {
   clausesOfGuards,
-  clausesThatRefuse,
   type Exemption,
+  falsifiableClauses,
 } from '../../simulation/guardClauses.ts';
 import type { Clauses } from '../../simulation/service.ts';
 import { forgets, isEndless, leastStoreBytes, type ShtConfig } from './configuration.ts';
@@ -119,6 +119,6 @@ const NEW: readonly string[] = [
 
 /** The clauses that may refuse something in a configuration. */
 export const clausesFor = (config: ShtConfig): Clauses => ({
-  ...clausesThatRefuse(CLAUSES, EXEMPT, config),
+  ...falsifiableClauses(CLAUSES, EXEMPT, config),
   ...(config.parameters.compatible && Object.fromEntries(NEW.map((action) => [action, []]))),
 });

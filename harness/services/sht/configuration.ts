@@ -4,12 +4,7 @@ import { COMPATIBLE, type Configuration } from '../../../protocol/sht/configurat
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { shtParameters } from '../../evidence/trace/parameters.ts';
 import { librarySettings } from '../../search/campaign/clientLibrary.ts';
-import {
-  clientInBytes,
-  hostsInBytes,
-  namesOf,
-  STRANGERS_IN_BYTES,
-} from '../../simulation/names.ts';
+import { HEX_STRANGERS, hexClientName, hexHostNames, namesOf } from '../../simulation/names.ts';
 import { STRANGERS } from '../../simulation/strangers.ts';
 import { MAX_KEYS } from './keys.ts';
 
@@ -80,13 +75,13 @@ export function namesInMessages({ hosts: count }: ShtConfig): Names {
 
 /** The same where names are bytes. */
 export function namesInBytes({ hosts: count }: ShtConfig): Names {
-  const hosts = hostsInBytes(count);
+  const hosts = hexHostNames(count);
   return {
     hosts,
-    client: clientInBytes,
+    client: hexClientName,
     administrator: 'ad',
-    strangers: STRANGERS_IN_BYTES,
-    newcomer: clientInBytes(MAX_CLIENTS + 1),
+    strangers: HEX_STRANGERS,
+    newcomer: hexClientName(MAX_CLIENTS + 1),
     aliases: aliasesOf(hosts, '99'),
   };
 }

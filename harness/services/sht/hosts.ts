@@ -30,7 +30,7 @@ import { watchGoals } from '../../search/campaign/goals.ts';
 import { LINK_FAULTS } from '../../simulation/faults.ts';
 import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
-import { onceConnected } from '../../simulation/simulatedFlow.ts';
+import { withConnectDelay } from '../../simulation/simulatedFlow.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
 import { anyHosts } from './anyHost.ts';
 import { shtCallers } from './callers.ts';
@@ -144,7 +144,7 @@ function simulated(
     ...(isEndless(config) && {
       expect: (states: readonly Host[]) => {
         const promised = expectAllLands(config, names, states);
-        return runs ? onceConnected(promised) : promised;
+        return runs ? withConnectDelay(promised) : promised;
       },
     }),
     holds: parameters.maxValueBytes >= LONG_BYTES && parameters.maxStoreBytes > 9 * LONG_BYTES,

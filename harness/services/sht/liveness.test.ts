@@ -6,7 +6,7 @@ import type { Content, Message } from '../../../protocol/sht/messages.ts';
 import { sht } from '../../../protocol/sht/sht.ts';
 import { nextMessage } from '../../../protocol/sht/singleDelivery.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
-import type { Healed } from '../../simulation/expectation.ts';
+import type { HealedConditions } from '../../simulation/liveness.ts';
 import { namesInMessages, type ShtConfig } from './configuration.ts';
 import { expectAllLands, landingBound } from './liveness.ts';
 
@@ -24,7 +24,7 @@ const statesOf = (parameters: Parameters = DEFAULT): [Host, ...Host[]] => {
   return hosts.map(init) as [Host, ...Host[]];
 };
 
-const healed = (clocks: readonly number[] = [0, 0, 0]): Healed => ({
+const healed = (clocks: readonly number[] = [0, 0, 0]): HealedConditions => ({
   live: [0, 1, 2],
   clocks,
   latency: 10,

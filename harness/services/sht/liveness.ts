@@ -37,8 +37,12 @@ import { isBeyondBudget } from '../../../protocol/sht/budget.ts';
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Content, Message } from '../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import type { Client } from '../../simulation/client.ts';
-import type { Expect, Expectation, Healed } from '../../simulation/expectation.ts';
+import type { SimulatedClient } from '../../simulation/client.ts';
+import type {
+  HealedConditions,
+  LivenessCheck,
+  LivenessProperty,
+} from '../../simulation/liveness.ts';
 import { Line } from './client.ts';
 import { forgets, isNeverFull, isRoomy, type Names, type ShtConfig } from './configuration.ts';
 import { keysOf } from './keys.ts';
@@ -51,8 +55,8 @@ export function expectAllLands(
   config: ShtConfig,
   names: Names,
   states: readonly Host[],
-): Expect<Message> {
-  const begin = (healed: Healed): Expectation<Message> => {
+): LivenessProperty<Message> {
+  const begin = (healed: HealedConditions): LivenessCheck<Message> => {
     const bound = landingBound(states, healed);
     const unfinished = new Unfinished(states);
     const waitsFor = (): readonly string[] => unfinished.first;
@@ -133,7 +137,7 @@ function underWay(
 /** How long it takes until everything has landed, in milliseconds, as derived above. */
 export function landingBound(
   states: readonly Host[],
-  { latency: L, reaction: R, clocks }: Healed,
+  { latency: L, reaction: R, clocks }: HealedConditions,
 ): number {
   const { resendPeriod: P } = (states[0] as Host).constants.parameters;
   const setBack = states.map(({ resentAt }, place) => resentAt - (clocks[place] as number));
@@ -161,13 +165,13 @@ function mostMessages(states: readonly Host[]): number {
 /** How long it takes a client to be served after that, in milliseconds, as derived above. */
 const servingBound = (
   hosts: number,
-  { latency: L, reaction: R }: Pick<Healed, 'latency' | 'reaction'>,
+  { latency: L, reaction: R }: Pick<HealedConditions, 'latency' | 'reaction'>,
 ): number => 2 * (hosts + 1) * (PERIOD + 5 * L + 2 * R);
 
 const VALUE = 'n';
 
 /** Sets a key and then gets it, wherever it is sent, and asks again until it is answered. */
-class Newcomer implements Client<Message> {
+class Newcomer implements SimulatedClient<Message> {
   readonly name: EndPoint;
   wakeAt = 0;
   readonly #lines: ReadonlyMap<EndPoint, Line>;

@@ -6,14 +6,14 @@
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
 import type { Mutation } from '../../search/campaign/mutation.ts';
-import { allows, type Change } from '../../simulation/changes.ts';
+import { allows, type ProtocolChange } from '../../simulation/protocolChanges.ts';
 import { asking } from './mistakes/asking.ts';
 import { delivery, liveness } from './mistakes/delivery.ts';
 import { moving } from './mistakes/moving.ts';
 import { requests } from './mistakes/requests.ts';
 
 /** Protocols that differ from ours and are safe. */
-export const SAFE: readonly (readonly [name: string, change: Change<Host, Message>])[] = [
+export const SAFE: readonly (readonly [name: string, change: ProtocolChange<Host, Message>])[] = [
   ['does as ours', (protocol) => protocol],
   ['sends again at any time', allows('resend', (h, _, rightly) => rightly || h.noted.size > 0)],
   ...liveness.map(({ name, change }) => [name, change] as const),

@@ -3,7 +3,7 @@ import { COMPATIBLE, DEFAULT } from '../../../protocol/sht/configuration.ts';
 import { KEY_INF, KEY_ZERO } from '../../../protocol/sht/keys.ts';
 import type { Content } from '../../../protocol/sht/messages.ts';
 import { GRAMMAR, readMessage } from '../../../refinement/sht/wire.ts';
-import { atLimits } from '../../simulation/atLimits.ts';
+import { edgeCaseMessage } from '../../simulation/edgeCaseMessages.ts';
 import { Random } from '../../simulation/random.ts';
 import { ShtClient, type Wish } from './client.ts';
 import { Orders, Uses } from './clients.ts';
@@ -69,7 +69,7 @@ describe('forged messages', () => {
   });
 
   test('go to the limits of what can be read, and beyond', () => {
-    const read = drawn(900, (random) => readMessage(atLimits(GRAMMAR, random), false));
+    const read = drawn(900, (random) => readMessage(edgeCaseMessage(GRAMMAR, random), false));
     const types = new Map<string, number>();
     for (const msg of read) {
       const type = msg.type === 'single' ? msg.content.type : msg.type;

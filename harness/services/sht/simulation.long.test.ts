@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
-import type { Change } from '../../simulation/changes.ts';
+import type { ProtocolChange } from '../../simulation/protocolChanges.ts';
 import { expectShrinks, firstRefused, testSimulation } from '../../testing/simulationSuite.ts';
 import { shtProtocolCampaign } from './campaign.ts';
 import { isEndless, type ShtConfig } from './configuration.ts';
 import { MISTAKES } from './mistakes.ts';
 
-const changed = (config: ShtConfig, change: Change<Host, Message>) =>
+const changed = (config: ShtConfig, change: ProtocolChange<Host, Message>) =>
   shtProtocolCampaign.behaviours(config).changed?.(change as never);
 
 const OPTIONS = { hosts: 2, compatible: false };
@@ -23,7 +23,7 @@ describe('the protocol of the hash table, simulated', () => {
 
 describe('a wrong protocol of the hash table', () => {
   test('that never sends anything again is not live', () => {
-    const mute: Change<Host, Message> = (protocol) => ({
+    const mute: ProtocolChange<Host, Message> = (protocol) => ({
       ...protocol,
       actions: protocol.actions.filter(({ name }) => name !== 'resend'),
     });

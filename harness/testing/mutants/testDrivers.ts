@@ -11,8 +11,8 @@ import { type HostRefinement, HostStepChecker } from '../../../refinement/framew
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { type BehaviourOutcome, emptyOutcome } from '../../search/campaign/behaviour.ts';
 import type { AnyCampaignService, CampaignService } from '../../search/campaign/services.ts';
-import type { AnyChange } from '../../simulation/changes.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
+import type { AnyProtocolChange } from '../../simulation/protocolChanges.ts';
 import { Random } from '../../simulation/random.ts';
 import { malformedBytes } from '../../simulation/strangers.ts';
 import { campaignAt, type System } from '../../system/system.ts';
@@ -84,7 +84,7 @@ export const messagesAlone = <Config>(
 /** The same service with a changed protocol. */
 export const withChange = (
   service: AnyCampaignService,
-  change: AnyChange | undefined,
+  change: AnyProtocolChange | undefined,
 ): AnyCampaignService =>
   change === undefined
     ? service

@@ -14,7 +14,7 @@ import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { Difference } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import type { Verdict } from '../../../spec/framework/verdict.ts';
-import type { Move, SimPacket, World } from '../../simulation/world.ts';
+import type { ActionChoice, SimPacket, SimWorld } from '../../simulation/world.ts';
 import { partingOf } from './compareModel.ts';
 import { fromItfValue, toItfValue } from './itfValue.ts';
 import { type Fields, isFields, type ModelState, type ModelStep } from './modelTrace.ts';
@@ -37,14 +37,14 @@ const ROLES = ['host', 'to', 'from', 'action'];
 const NOT_SENT: Verdict = { failed: 'such a message has been sent' };
 
 export class ModelFollower<Said, P extends SimPacket<Said>> {
-  readonly #world: World<Said, P>;
+  readonly #world: SimWorld<Said, P>;
   readonly #sent: P[] = [];
   readonly #received = new Set<P>();
   #clock = 0;
   /** Why the latest action that was looked at could not be taken. */
   #refusal: Verdict;
 
-  constructor(world: World<Said, P>) {
+  constructor(world: SimWorld<Said, P>) {
     this.#world = world;
   }
 
@@ -148,10 +148,10 @@ export class ModelFollower<Said, P extends SimPacket<Said>> {
     host: number,
     given: Given<unknown>,
     { spec: _, ...next }: Fields,
-  ): Move | undefined {
+  ): ActionChoice | undefined {
     const { names, spec } = this.#world;
     const state = this.#world.stateOf(host);
-    let instead: Move | undefined;
+    let instead: ActionChoice | undefined;
     for (const choice of choicesOf(action, state, given)) {
       this.#refusal = guardOf(action, state, given, choice);
       if (this.#refusal !== undefined) continue;

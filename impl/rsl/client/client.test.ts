@@ -41,7 +41,7 @@ describe('a request', () => {
   test('that is new is not sent while a server is connected that does not know it', async () => {
     const { ask, replicas, sentNow, timers, warmUp } = scene();
     const upgrade = (server: number) =>
-      replicas.greet(server, { parameters: { requestsversion: 2 } });
+      replicas.deliverHello(server, { parameters: { requestsversion: 2 } });
     const isNew = { requestsVersion: 2 };
     await warmUp();
     for (const server of [0, 1]) upgrade(server);
@@ -59,7 +59,7 @@ describe('a request', () => {
     const [interrupted, old] = [...ask(1, isNew), ...ask(1)];
     sentNow();
     replicas.disconnect(1);
-    replicas.greet(1, {});
+    replicas.deliverHello(1, {});
     replicas.connect(1);
     expect(await interrupted).toMatchObject({ name: 'ServersOutdatedError', fate: 'unknown' });
     replicas.disconnect(0);

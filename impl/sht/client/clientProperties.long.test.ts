@@ -211,7 +211,7 @@ class Cluster {
   #changeRelease(host: number, supportsBatches: boolean): void {
     const connections = this.hosts.connectionsOf(CLIENT_ID);
     connections.disconnect(host);
-    if (!this.#isCompatible) connections.greet(host, { takesAsks: supportsBatches });
+    if (!this.#isCompatible) connections.deliverHello(host, { takesAsks: supportsBatches });
     connections.connect(host);
   }
 

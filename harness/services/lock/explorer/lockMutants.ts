@@ -5,14 +5,14 @@
  * They show that the explorer finds bugs, and that its optimised model finds the same ones as the textbook model.
  */
 import { type Host, type Message, restart } from '../../../../protocol/lock/host.ts';
-import { type Change, leaves } from '../../../simulation/changes.ts';
+import { leaves, type ProtocolChange } from '../../../simulation/protocolChanges.ts';
 import { MUTATIONS, RESTART_MUTATIONS } from '../mistakes.ts';
 import type { LockInstanceRefinement } from './model.ts';
 
 export type RefinementMutation = (refinement: LockInstanceRefinement) => LockInstanceRefinement;
 
 const mutateProtocol =
-  (change: Change<Host, Message>): RefinementMutation =>
+  (change: ProtocolChange<Host, Message>): RefinementMutation =>
   (refinement) => ({ ...refinement, protocol: change(refinement.protocol) });
 
 export const restarts = (onRestart: (h: Host) => Host): RefinementMutation =>

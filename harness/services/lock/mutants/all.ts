@@ -2,7 +2,7 @@
 
 import type { Host, Message } from '../../../../protocol/lock/host.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
-import type { Change } from '../../../simulation/changes.ts';
+import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
 import { disabledChecks } from '../../../testing/mutants/disabledChecks.ts';
 import {
   type Mutant,
@@ -100,7 +100,7 @@ export const testDrivers: SystemMutants['testDrivers'] = { 'stores alone': store
 const INSTANCE = { hosts: 3, epochs: 8, compatible: false };
 
 export function shortestRefusal(
-  change: Change<Host, Message> = (protocol) => protocol,
+  change: ProtocolChange<Host, Message> = (protocol) => protocol,
 ): number | undefined {
   const refinement = instanceRefinement(INSTANCE);
   const model = lockModel(INSTANCE, {

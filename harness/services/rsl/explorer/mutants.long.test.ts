@@ -5,7 +5,7 @@ import type { Violation } from '../../../../spec/framework/verdict.ts';
 import { mutationsNamed } from '../../../search/campaign/mutation.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { withoutInvariants } from '../../../search/explorer/variant.ts';
-import type { Change } from '../../../simulation/changes.ts';
+import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
 import { begins, lowestOf, proposes, votesToldTo } from '../mistakes/proposer.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { SHOWN } from './exploration.ts';
@@ -38,7 +38,7 @@ function hunt(name: string, size: Size, change: (right: RslRefinement) => RslRef
 }
 
 const inProtocol =
-  (change: Change<Replica, Message>) =>
+  (change: ProtocolChange<Replica, Message>) =>
   (right: RslRefinement): RslRefinement => ({ ...right, protocol: change(right.protocol) });
 
 describe.each(SHOWN)(

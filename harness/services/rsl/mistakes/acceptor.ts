@@ -6,13 +6,13 @@ import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import {
   asIf,
   both,
-  hears,
   keeps,
   lacks,
   leaves,
+  misreads,
   never,
   sends,
-} from '../../../simulation/changes.ts';
+} from '../../../simulation/protocolChanges.ts';
 import { by, CHANGING, type RslChange, STUCK, withParameters, withQuorum, wrong } from './terms.ts';
 
 /** The promise that is made is another. */
@@ -122,7 +122,9 @@ const truncating = [
 
 /** The learner takes a vote for another. */
 const learns = (change: (vote: Message & { type: '2b' }, r: Replica) => object): RslChange =>
-  hears('learn', ({ msg }, r) => (msg.type === '2b' ? { msg: { ...msg, ...change(msg, r) } } : {}));
+  misreads('learn', ({ msg }, r) =>
+    msg.type === '2b' ? { msg: { ...msg, ...change(msg, r) } } : {},
+  );
 
 const decides = (change: object): RslChange =>
   leaves('decide', ({ executor }) => ({
@@ -145,7 +147,7 @@ const learning = [
     })),
     'counts the same voter twice': both(
       lacks('learn learnAccepted', 'the vote is not yet counted'),
-      hears('learn learnAccepted', ({ src, msg }, { learner, constants: { replicas } }) => {
+      misreads('learn learnAccepted', ({ src, msg }, { learner, constants: { replicas } }) => {
         const { voters } = ('operation' in msg && learner.tallies.get(msg.operation)) || {};
         const place = replicas.indexOf(src);
         return { src: (voters?.has(place) && replicas[(place + 1) % replicas.length]) || src };

@@ -3,7 +3,7 @@ import { NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Operation } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
-import { asIf, hears, never, sends } from '../../../simulation/changes.ts';
+import { asIf, misreads, never, sends } from '../../../simulation/protocolChanges.ts';
 import { PROPOSE, votesAlwaysGoToLeader } from '../voteRouting.ts';
 import { RESTLESS_MEMBERS } from './membership.ts';
 import { by, type RslChange, STUCK, within, withParameters, wrong } from './terms.ts';
@@ -48,8 +48,10 @@ const telling = [
 
 const counting = [
   ...wrong(by('R23', FIXED), {
-    'counts an answer to its proposal for the operation after': hears('learnAccepted', ({ msg }) =>
-      msg.type === 'accepted' ? { msg: { ...msg, operation: msg.operation + 1 } } : {},
+    'counts an answer to its proposal for the operation after': misreads(
+      'learnAccepted',
+      ({ msg }) =>
+        msg.type === 'accepted' ? { msg: { ...msg, operation: msg.operation + 1 } } : {},
     ),
   }),
   ...wrong(by('R8 R9 R10 R13 R28', { ...HASTY, settings: { ...HASTY.settings, durable: false } }), {

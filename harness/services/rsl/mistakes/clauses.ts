@@ -1,7 +1,7 @@
 /** # Protocols whose guards lack a clause. */
 import { clauseDeletions } from '../../../search/campaign/mutation.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
-import { clausesThatRefuse, type Exemption } from '../../../simulation/guardClauses.ts';
+import { type Exemption, falsifiableClauses } from '../../../simulation/guardClauses.ts';
 import { CLAUSES, EXEMPT } from '../clauses.ts';
 import type { RslConfig } from '../configuration.ts';
 import { HASTY } from './chosen.ts';
@@ -188,7 +188,7 @@ const SPARED: readonly Exemption<RslConfig>[] = [
 ];
 
 const needed = Object.fromEntries(
-  Object.entries(clausesThatRefuse(CLAUSES, EXEMPT)).filter(([action]) => !ASKING.test(action)),
+  Object.entries(falsifiableClauses(CLAUSES, EXEMPT)).filter(([action]) => !ASKING.test(action)),
 );
 
 export const lacking: readonly RslMistake[] = clauseDeletions(needed, (action, clause) => {

@@ -7,14 +7,14 @@ import {
   allows,
   asIf,
   does,
-  hears,
   keeps,
   leaves,
+  misreads,
   never,
   restarts,
   sends,
   silent,
-} from '../../../simulation/changes.ts';
+} from '../../../simulation/protocolChanges.ts';
 import type { RslSettings } from '../campaign.ts';
 import {
   by,
@@ -49,7 +49,7 @@ const views = [
           : {},
     ),
     'keeps its suspicions for the next view': keeps('changeView', 'election', 'suspectors'),
-    'counts every heartbeat as a suspicion': hears('hearHeartbeat', ({ msg }) =>
+    'counts every heartbeat as a suspicion': misreads('hearHeartbeat', ({ msg }) =>
       msg.type === 'heartbeat' ? { msg: { ...msg, suspicious: true } } : {},
     ),
     'ends a view that one fewer than a quorum suspect': asIf('changeView', (r) =>

@@ -7,7 +7,15 @@
 import type { Configuration } from '../../../../protocol/rsl/membership.ts';
 import { havePromised } from '../../../../protocol/rsl/proposer.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { allows, asIf, both, keeps, lacks, leaves, never } from '../../../simulation/changes.ts';
+import {
+  allows,
+  asIf,
+  both,
+  keeps,
+  lacks,
+  leaves,
+  never,
+} from '../../../simulation/protocolChanges.ts';
 import { PROPOSE } from '../voteRouting.ts';
 import { by, type RslChange, wrong } from './terms.ts';
 

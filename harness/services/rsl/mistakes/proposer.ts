@@ -8,14 +8,14 @@ import {
   asIf,
   both,
   changes,
-  hears,
   keeps,
   lacks,
   leaves,
+  misreads,
   never,
   sends,
   takenAsIf,
-} from '../../../simulation/changes.ts';
+} from '../../../simulation/protocolChanges.ts';
 import { hasLaterVote } from '../goals.ts';
 import { PROPOSE } from '../voteRouting.ts';
 import {
@@ -228,10 +228,10 @@ const batches = [
 ];
 
 const queueing = wrong(by('R27'), {
-  'queues a request under another number': hears('receiveRequest', ({ msg }) =>
+  'queues a request under another number': misreads('receiveRequest', ({ msg }) =>
     msg.type === 'request' ? { msg: { ...msg, seqno: msg.seqno + 1 } } : {},
   ),
-  'queues a request as its own': hears('receiveRequest', (_, { constants }) => ({
+  'queues a request as its own': misreads('receiveRequest', (_, { constants }) => ({
     src: constants.me,
   })),
   'proposes a request under an invented number': asIf('proposeBatch', ({ proposer }) => ({

@@ -1,7 +1,7 @@
 /** # Mistakes in reads: each answers from a state that is out of date. */
 import type { Reads, Round } from '../../../../protocol/rsl/reads.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
-import { asIf, leaves } from '../../../simulation/changes.ts';
+import { asIf, leaves } from '../../../simulation/protocolChanges.ts';
 import { countsAny } from './membership.ts';
 import { OUT_OF_DATE, type RslChange, withQuorum, wrong } from './terms.ts';
 

@@ -3,10 +3,10 @@ import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { type Mutation, mutations } from '../../../search/campaign/mutation.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
-import type { Change } from '../../../simulation/changes.ts';
+import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
 
 export type RslMistake = Mutation<Replica, Message>;
-export type RslChange = Change<Replica, Message>;
+export type RslChange = ProtocolChange<Replica, Message>;
 
 /** Where members change, a behaviour takes many steps. */
 const FIXED = { settings: { members: false } };

@@ -2,7 +2,7 @@
 import { NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { keeps, leaves, never, restarts, sends } from '../../../simulation/changes.ts';
+import { keeps, leaves, never, restarts, sends } from '../../../simulation/protocolChanges.ts';
 import { by, type RslChange, STUCK, within, wrong } from './terms.ts';
 
 /** What refuses a restart that keeps more than actions declare. */

@@ -2,7 +2,7 @@
 import { CounterService } from '../../../../impl/apps/counter.ts';
 import { counter } from '../../../../spec/apps/counter.ts';
 import { checkArbitraryStates } from '../../../simulation/arbitraryStates.ts';
-import { checkPieces } from '../../../simulation/pieces.ts';
+import { checkChunkedTransfer } from '../../../simulation/chunkedTransfer.ts';
 import { Random } from '../../../simulation/random.ts';
 import type { SystemMutants } from '../../../testing/mutants/mutant.ts';
 import { messagesAlone, once } from '../../../testing/mutants/testDrivers.ts';
@@ -30,5 +30,5 @@ export const testDrivers: SystemMutants['testDrivers'] = {
   ),
   'applications alone': once(askApplications),
   'messages alone': messagesAlone(rslHostCampaign, rslHosts),
-  'messages in pieces': once(checkPieces),
+  'messages in pieces': once(checkChunkedTransfer),
 };

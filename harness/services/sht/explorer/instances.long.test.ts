@@ -6,7 +6,7 @@ import {
   summary,
   systemReportJson,
 } from '../../../search/explorer/systemReport.ts';
-import { allows, restarts } from '../../../simulation/changes.ts';
+import { allows, restarts } from '../../../simulation/protocolChanges.ts';
 import { shtInstance } from './exploration.ts';
 import { type Instance, parametersOf } from './instance.ts';
 import { INSTANCES } from './instances.ts';

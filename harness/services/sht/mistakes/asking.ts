@@ -2,7 +2,7 @@
 import { peerAt, tell } from '../../../../protocol/sht/host.ts';
 import { bytesOf, type Content, type Message } from '../../../../protocol/sht/messages.ts';
 import { lastSent, type Peer } from '../../../../protocol/sht/singleDelivery.ts';
-import { asIf, does, hears, keeps, sends } from '../../../simulation/changes.ts';
+import { asIf, does, keeps, misreads, sends } from '../../../simulation/protocolChanges.ts';
 import { believesIn, remembers, resends, withPeerAt } from './shtChanges.ts';
 import {
   by,
@@ -18,7 +18,7 @@ type Ask = Extract<Message, { readonly type: 'ask' }>;
 
 /** Serves another `ask` than the one that was sent. */
 const servesAsIf = (change: (ask: Ask, sender: Peer) => Partial<Ask>): ShtChange =>
-  hears('serve', ({ src, msg }, h) =>
+  misreads('serve', ({ src, msg }, h) =>
     msg.type === 'ask' ? { msg: { ...msg, ...change(msg, peerAt(h, src)) } } : {},
   );
 

@@ -4,7 +4,7 @@
  * By the clause, the invariants that need it; and the clauses without which nothing is wrong.
  */
 import { clauseDeletions, expectedWithoutClause } from '../../../search/campaign/mutation.ts';
-import { clausesThatRefuse } from '../../../simulation/guardClauses.ts';
+import { falsifiableClauses } from '../../../simulation/guardClauses.ts';
 import { CLAUSES, EXEMPT } from '../clauses.ts';
 import { by, FORGETFUL, LANDS, type Refused, type ShtMistake, SPECIFIED, STUCK } from './terms.ts';
 
@@ -87,6 +87,6 @@ const NOT_NEEDED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 export const lacking: readonly ShtMistake[] = clauseDeletions(
-  clausesThatRefuse(CLAUSES, EXEMPT),
+  falsifiableClauses(CLAUSES, EXEMPT),
   expectedWithoutClause(NEEDED_FOR, NOT_NEEDED),
 );

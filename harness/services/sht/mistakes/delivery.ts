@@ -11,7 +11,7 @@ import {
   restarts,
   sends,
   silent,
-} from '../../../simulation/changes.ts';
+} from '../../../simulation/protocolChanges.ts';
 import {
   ANSWERING,
   accepts,

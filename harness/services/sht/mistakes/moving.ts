@@ -9,7 +9,7 @@ import { done, isMine } from '../../../../protocol/sht/host.ts';
 import { KEY_INF } from '../../../../protocol/sht/keys.ts';
 import type { Order, Reason } from '../../../../protocol/sht/messages.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
-import { allows, both, does, keeps, lacks, leaves } from '../../../simulation/changes.ts';
+import { allows, both, does, keeps, lacks, leaves } from '../../../simulation/protocolChanges.ts';
 import {
   believes,
   believesIn,

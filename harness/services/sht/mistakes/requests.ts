@@ -1,7 +1,7 @@
 /** # Mistakes in what clients of the hash table are answered, and when */
 import { ownerOf } from '../../../../protocol/sht/delegationMap.ts';
 import { done, isMine, tell } from '../../../../protocol/sht/host.ts';
-import { asIf, does, keeps, lacks, leaves } from '../../../simulation/changes.ts';
+import { asIf, does, keeps, lacks, leaves } from '../../../simulation/protocolChanges.ts';
 import {
   ANSWERING,
   believes,

@@ -3,10 +3,10 @@ import type { Host } from '../../../../protocol/sht/host.ts';
 import type { Message } from '../../../../protocol/sht/messages.ts';
 import { type Mutation, mutations } from '../../../search/campaign/mutation.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
-import type { Change } from '../../../simulation/changes.ts';
+import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
 
 export type ShtMistake = Mutation<Host, Message>;
-export type ShtChange = Change<Host, Message>;
+export type ShtChange = ProtocolChange<Host, Message>;
 
 /** The law of B3 that speaks of the table as a whole. */
 export const SPECIFIED = 'the specification allows the step';

@@ -4,7 +4,11 @@
  * The service is right, and only callers see what is wrong.
  */
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
-import { AS_GREETED, AT_ONCE, IN_ORDER } from '../../../../simulation/connectionRules.ts';
+import {
+  IN_ORDER,
+  RESPECTS_HELLO,
+  SENDS_PROMPTLY,
+} from '../../../../simulation/connectionRules.ts';
 import {
   ENDS,
   NEVER,
@@ -81,19 +85,19 @@ export const library: readonly ServiceMutant[] = [
       'link.member ||= members.includes(server);',
     ],
   }),
-  ...bugsIn(SESSION, by([AT_ONCE, ENDS], SMALL), {
+  ...bugsIn(SESSION, by([SENDS_PROMPTLY, ENDS], SMALL), {
     'client library: does not use a connection again that was full when it broke': [
       'connected: true, wanted: false, full: false',
       'connected: true, wanted: false',
     ],
   }),
-  ...bugsIn(SESSION, by([IN_ORDER, AT_ONCE], SMALL), {
+  ...bugsIn(SESSION, by([IN_ORDER, SENDS_PROMPTLY], SMALL), {
     'client library: goes on where it was when a server is back': [
       'link.next = this.#requests.oldest;\n      link.wanted',
       'link.next = Math.max(link.next, this.#requests.oldest);\n      link.wanted',
     ],
   }),
-  ...bugsIn(CLIENT, by(AS_GREETED, { hosts: 1, settings: { application: 'kv' } }), {
+  ...bugsIn(CLIENT, by(RESPECTS_HELLO, { hosts: 1, settings: { application: 'kv' } }), {
     'client library: sends reads to a server that came back as an earlier release': [
       'this.#session.takesReads =\n',
       'this.#session.takesReads ||=\n',

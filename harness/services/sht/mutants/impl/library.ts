@@ -4,7 +4,7 @@
  * The service is right, and only those who use the library see what is wrong.
  */
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
-import { AS_GREETED, AT_ONCE } from '../../../../simulation/connectionRules.ts';
+import { RESPECTS_HELLO, SENDS_PROMPTLY } from '../../../../simulation/connectionRules.ts';
 import { ENDS, NEVER, ONCE, ONE_RESULT } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, by, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { RESTLESS } from '../../mistakes/terms.ts';
@@ -98,13 +98,13 @@ export const library: readonly ServiceMutant[] = [
       '',
     ],
   }),
-  ...bugsIn(CONVERSATION, by([AT_ONCE, ENDS], BUSY), {
+  ...bugsIn(CONVERSATION, by([SENDS_PROMPTLY, ENDS], BUSY), {
     'client library: does not use a connection again that was full when it broke': [
       '    this.#isFull = false;\n    this.#backoff.heard();',
       '    this.#backoff.heard();',
     ],
   }),
-  ...bugsIn(CONVERSATION, by(AS_GREETED), {
+  ...bugsIn(CONVERSATION, by(RESPECTS_HELLO), {
     'client library: sends asks to a host that came back as an earlier release': [
       '    this.#chooseKind();\n    this.#kind.onConnected',
       '    if (!this.#isOwn) this.#chooseKind();\n    this.#kind.onConnected',

@@ -1,25 +1,24 @@
 /**
- * # Changes of a protocol
+ * # Combinators for mutating a protocol
  *
- * Replace the guard or the step of an action by its name, or what a restart keeps. With one mistake
- * each, protocols show whether a checker refuses what is wrong: every service lists such mistakes,
- * the lock for example in `harness/services/lock/mistakes.ts`.
+ * They replace the guard or step of named actions, or the state that survives a restart. A protocol with one deliberate
+ * bug shows whether a checker detects it. Every service lists such mutations in its folder under `harness/services`.
  */
 import type { Action, PacketAction, Protocol, Step } from '../../protocol/framework/action.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { assuming, type Verdict } from '../../spec/framework/verdict.ts';
 import type { AnyProtocol } from '../evidence/record/takeAgain.ts';
 
-export type Change<State, Message> = (
+export type ProtocolChange<State, Message> = (
   protocol: Protocol<State, Message>,
 ) => Protocol<State, Message>;
 
-interface Changing {
+interface ChangeMethod {
   change(protocol: AnyProtocol): AnyProtocol;
 }
 
-/** A change of a protocol whose types are not known. */
-export type AnyChange = Changing['change'];
+/** A {@link ProtocolChange} with its types erased. */
+export type AnyProtocolChange = ChangeMethod['change'];
 
 /** The input of an action with or without a packet. */
 interface Input<Message> {
@@ -29,14 +28,17 @@ interface Input<Message> {
 }
 
 interface ActionChange<State, Message> {
-  /** `ask` gives the original's verdict in this state, or in another and on another input. */
+  /**
+   * `original` is the unchanged guard's verdict. `originalGuard` re-evaluates it, optionally on another state and
+   * input.
+   */
   guard?(
     state: State,
     input: Input<Message>,
     original: Verdict,
-    ask: (other?: State, input?: Input<Message>) => Verdict,
+    originalGuard: (other?: State, input?: Input<Message>) => Verdict,
   ): Verdict;
-  /** `original` is the step that the action takes in this state, or in another and on another input. */
+  /** `original` computes the unchanged step, optionally from another state and input. */
   step?(
     state: State,
     input: Input<Message>,
@@ -44,30 +46,30 @@ interface ActionChange<State, Message> {
   ): Step<State, Message>;
 }
 
-/** Changes the actions of these names, which spaces separate. */
+/** Changes the guard or step of some actions. Here and below, `names` is a space-separated list of action names. */
 export const changes =
   <State, Message>(
     names: string,
     { guard, step }: ActionChange<State, Message>,
-  ): Change<State, Message> =>
+  ): ProtocolChange<State, Message> =>
   (protocol) => {
     const change = (action: Action<State, Message>): Action<State, Message> => {
       if (!names.split(' ').includes(action.name)) return action;
-      // Actions without a packet are called in the same way: their input has none.
+      // The cast is safe: actions without a packet are called the same way, with no packet in their input.
       const original = action as PacketAction<State, Message>;
       const changed: typeof original = {
         ...original,
         ...(guard && {
           guard: (s, input) => {
-            const ask = (other = s, given: Input<Message> = input) =>
-              original.guard(other, given as typeof input);
-            return guard(s, input, ask(), ask);
+            const originalGuard = (other = s, otherInput: Input<Message> = input) =>
+              original.guard(other, otherInput as typeof input);
+            return guard(s, input, originalGuard(), originalGuard);
           },
         }),
         ...(step && {
           step: (s, input) =>
-            step(s, input, (other = s, given: Input<Message> = input) =>
-              original.step(other, given as typeof input),
+            step(s, input, (other = s, otherInput: Input<Message> = input) =>
+              original.step(other, otherInput as typeof input),
             ),
         }),
       };
@@ -76,9 +78,9 @@ export const changes =
     return { ...protocol, actions: protocol.actions.map(change) };
   };
 
-/** Whether a step, the initial state or a restart is another, and not only a guard. */
+/** Returns true if the change affects a step, the initial state or the restart, rather than only guards. */
 export function changesSteps<State, Message>(
-  change: Change<State, Message>,
+  change: ProtocolChange<State, Message>,
   protocol: Protocol<State, Message>,
 ): boolean {
   const { init, restart, actions } = change(protocol);
@@ -89,11 +91,11 @@ export function changesSteps<State, Message>(
   );
 }
 
-/** The actions are allowed exactly where this holds; `rightly` is whether they were before. */
+/** Replaces the guards with `holds`, which is also passed the original guard's result. */
 export const allows = <State, Message>(
   names: string,
-  holds: (state: State, packet: Packet<Message> | undefined, rightly: boolean) => boolean,
-): Change<State, Message> =>
+  holds: (state: State, packet: Packet<Message> | undefined, wasEnabled: boolean) => boolean,
+): ProtocolChange<State, Message> =>
   changes(names, {
     guard: (state, { packet }, original) =>
       holds(state, packet, original === undefined)
@@ -101,14 +103,17 @@ export const allows = <State, Message>(
         : { failed: 'the action is allowed' },
   });
 
-/** The guard lacks a clause. */
-export const lacks = <State, Message>(names: string, clause: string): Change<State, Message> =>
+/** Removes a clause from the guards. */
+export const lacks = <State, Message>(
+  names: string,
+  clause: string,
+): ProtocolChange<State, Message> =>
   changes(names, {
-    guard: (_state, _input, original, ask) =>
-      original?.failed === clause ? assuming(clause, ask) : original,
+    guard: (_state, _input, original, originalGuard) =>
+      original?.failed === clause ? assuming(clause, originalGuard) : original,
   });
 
-/** The actions take another step, given the right one. */
+/** Transforms the step that the actions take. */
 export const does = <State, Message>(
   names: string,
   change: (
@@ -116,13 +121,13 @@ export const does = <State, Message>(
     before: State,
     packet: Packet<Message> | undefined,
   ) => Step<State, Message>,
-): Change<State, Message> =>
+): ProtocolChange<State, Message> =>
   changes(names, { step: (before, { packet }, original) => change(original(), before, packet) });
 
 const withParts = <State>(state: State, parts: Partial<State>): State =>
   parts === state ? state : { ...state, ...parts };
 
-/** The actions leave these parts of the state different. */
+/** Overwrites parts of the state after the actions. */
 export const leaves = <State, Message>(
   names: string,
   change: (
@@ -130,107 +135,105 @@ export const leaves = <State, Message>(
     before: State,
     packet: Packet<Message> | undefined,
   ) => Partial<NoInfer<State>>,
-): Change<State, Message> =>
+): ProtocolChange<State, Message> =>
   does(names, ({ state, sends }, before, packet) => ({
     state: withParts(state, change(state, before, packet)),
     sends,
   }));
 
-/** The actions leave parts of a role's state as they were, or all of it if none are named. */
+/** Stops the actions from updating the listed parts of a role's state, or all of it if none are listed. */
 export const keeps = <State, Message, Role extends keyof State = keyof State>(
   names: string,
   role: Role,
   ...parts: readonly (keyof NoInfer<State>[Role])[]
-): Change<State, Message> =>
+): ProtocolChange<State, Message> =>
   leaves(names, (after, before) => {
-    const kept = parts.map((part) => [part, before[role][part]] as const);
+    const oldParts = parts.map((part) => [part, before[role][part]] as const);
     const state =
-      parts.length === 0 ? before[role] : { ...after[role], ...Object.fromEntries(kept) };
+      parts.length === 0 ? before[role] : { ...after[role], ...Object.fromEntries(oldParts) };
     return { [role]: state } as unknown as Partial<State>;
   });
 
-/** The actions are never taken. */
-export const never = <State, Message>(names: string): Change<State, Message> =>
+/** Disables the actions. */
+export const never = <State, Message>(names: string): ProtocolChange<State, Message> =>
   allows(names, () => false);
 
-type Imagine<State, Message> = (
+type StateOverride<State, Message> = (
   state: State,
   packet: Packet<Message> | undefined,
 ) => Partial<NoInfer<State>>;
 
-/**
- * The actions are taken as if the state were another. What they do not change stays as it is, and not as
- * it was taken to be.
- */
+/** Computes the actions' steps from an overridden state. Fields that a step does not change keep their real values. */
 export const takenAsIf = <State extends object, Message>(
   names: string,
-  imagine: Imagine<State, Message>,
-): Change<State, Message> =>
+  override: StateOverride<State, Message>,
+): ProtocolChange<State, Message> =>
   changes(names, {
     step: (before, { packet }, original) => {
-      const imagined = { ...before, ...imagine(before, packet) };
-      const { state, sends } = original(imagined);
-      return { state: corrected(state, imagined, before), sends };
+      const overridden = { ...before, ...override(before, packet) };
+      const { state, sends } = original(overridden);
+      return { state: undoOverride(state, overridden, before), sends };
     },
   });
 
-/** The actions are also allowed as if the state were another. */
+/** Like {@link takenAsIf}, but the guards also see the overridden state. */
 export const asIf = <State extends object, Message>(
   names: string,
-  imagine: Imagine<State, Message>,
-): Change<State, Message> =>
+  override: StateOverride<State, Message>,
+): ProtocolChange<State, Message> =>
   both(
-    takenAsIf(names, imagine),
+    takenAsIf(names, override),
     changes(names, {
-      guard: (state, { packet }, _, ask) => ask({ ...state, ...imagine(state, packet) }),
+      guard: (state, { packet }, _, originalGuard) =>
+        originalGuard({ ...state, ...override(state, packet) }),
     }),
   );
 
-/** What is as it was imagined becomes what it was, in the whole and in its parts. */
-function corrected<T extends object>(after: T, imagined: T, before: T): T {
+/** Restores, recursively, every field that still has its overridden value. */
+function undoOverride<T extends object>(after: T, overridden: T, before: T): T {
   const entries = Object.entries(after).map(([name, value]) => {
-    const [was, seemed] = [before, imagined].map((all) => all[name as keyof T] as unknown);
-    if (value === seemed) return [name, was];
-    const areRoles = [value, was, seemed].every(
+    const [actual, assumed] = [before, overridden].map((all) => all[name as keyof T] as unknown);
+    if (value === assumed) return [name, actual];
+    const areRecords = [value, actual, assumed].every(
       (each) => typeof each === 'object' && each !== null && !(Symbol.iterator in each),
     );
-    return [name, areRoles ? corrected(value, seemed as object, was as object) : value];
+    return [name, areRecords ? undoOverride(value, assumed as object, actual as object) : value];
   });
   return Object.fromEntries(entries) as T;
 }
 
-/** The actions take the packet for another. */
-export const hears = <State, Message>(
+/** Transforms the packet that the actions receive. */
+export const misreads = <State, Message>(
   names: string,
   change: (packet: Packet<Message>, state: State) => Partial<Packet<Message>>,
-): Change<State, Message> => {
-  const other = (state: State, { packet, ...input }: Input<Message>): Input<Message> =>
+): ProtocolChange<State, Message> => {
+  const changedInput = (state: State, { packet, ...input }: Input<Message>): Input<Message> =>
     packet === undefined ? input : { ...input, packet: { ...packet, ...change(packet, state) } };
   return changes(names, {
-    guard: (state, input, _, ask) => ask(state, other(state, input)),
-    step: (state, input, original) => original(state, other(state, input)),
+    guard: (state, input, _, originalGuard) => originalGuard(state, changedInput(state, input)),
+    step: (state, input, original) => original(state, changedInput(state, input)),
   });
 };
 
-/** The actions send other messages. */
+/** Transforms the messages that the actions send. */
 export const sends = <State, Message>(
   names: string,
   change: (msg: Message, before: State, packet: Packet<Message> | undefined) => Message,
-): Change<State, Message> =>
+): ProtocolChange<State, Message> =>
   does(names, (step, before, packet) => ({
     state: step.state,
     sends: step.sends.map((sent) => ({ ...sent, msg: change(sent.msg, before, packet) })),
   }));
 
-/** The actions send nothing. */
-export const silent = <State, Message>(names: string): Change<State, Message> =>
+/** Drops the messages that the actions send. */
+export const silent = <State, Message>(names: string): ProtocolChange<State, Message> =>
   does(names, ({ state }) => ({ state, sends: [] }));
 
-/** A restart keeps other things, where hosts may restart. */
+/** Overwrites parts of the state after a restart. Has no effect on a protocol without restarts. */
 export const restarts =
   <State, Message>(
     change: (after: State, before: State) => Partial<NoInfer<State>>,
-  ): Change<State, Message> =>
+  ): ProtocolChange<State, Message> =>
   (protocol) => {
     const { restart } = protocol;
     if (restart === undefined) return protocol;
@@ -245,8 +248,8 @@ export const restarts =
 
 export const both =
   <State, Message>(
-    first: Change<State, Message>,
-    second: Change<State, Message>,
-  ): Change<State, Message> =>
+    first: ProtocolChange<State, Message>,
+    second: ProtocolChange<State, Message>,
+  ): ProtocolChange<State, Message> =>
   (protocol) =>
     second(first(protocol));

@@ -1,0 +1,92 @@
+/**
+ * # Bounded liveness
+ *
+ * Safety is checked at every step. Progress can be required only under assumptions: from some point on, the network
+ * delivers in time, clocks run correctly, and hosts step when they are due. Once the network has healed in this way, a
+ * service may guarantee progress within a time bound.
+ */
+import { LivenessViolation } from '../../refinement/framework/violation.ts';
+import type { SimulatedClient } from './client.ts';
+
+/** The conditions at the start of a liveness check. */
+export interface HealedConditions {
+  /** The indices of the hosts that take part from now on. The others stay silent forever. */
+  readonly live: readonly number[];
+  /** Each host's current clock reading. */
+  readonly clocks: readonly number[];
+  /** The maximum packet latency, in milliseconds. */
+  readonly latency: number;
+  /** A host that is due starts within this many milliseconds, and runs until it has no more work. */
+  readonly reaction: number;
+}
+
+/** A running check of one liveness property. */
+export interface LivenessCheck<Payload> {
+  /** The property as a sentence; the clause of a violation. */
+  readonly law: string;
+  /** The time limit, in milliseconds of virtual time from the start of the check. */
+  readonly bound: number;
+  /** Returns a more specific clause for one item of `waitsFor`. */
+  lawFor?(missing: string): string;
+  /** Returns lines that help to explain a violation. */
+  story?(): readonly string[];
+  /** A client that takes part for the duration of the check. */
+  readonly client?: SimulatedClient<Payload>;
+  /** Called after each step of a host. */
+  observe(host: number, action: string): void;
+  /** Briefly describes each condition that is still unmet. Empty when the check has passed. */
+  waitsFor(): readonly string[];
+  /** Returns the check to run after this one has passed and its client has left. */
+  after?(healed: HealedConditions): LivenessCheck<Payload>;
+}
+
+export interface LivenessProperty<Payload> {
+  /** How many hosts may stay silent. */
+  readonly silent: number;
+  begin(healed: HealedConditions): LivenessCheck<Payload>;
+}
+
+/**
+ * Builds the violation for a check that missed its deadline. `busyAt` is set if time stood still because a host was
+ * always busy.
+ */
+export function livenessViolation<Payload>(
+  check: LivenessCheck<Payload>,
+  step: number,
+  busyAt: number | undefined,
+): LivenessViolation {
+  const { bound } = check;
+  const missing = check.waitsFor();
+  const names = missing.join(', ');
+  const property = check.lawFor?.(missing[0] ?? '') ?? check.law;
+  const failed =
+    busyAt === undefined
+      ? `${names}: not within ${bound} ms of virtual time`
+      : `a host always has something to do at ${busyAt} ms, so no time passes; still missing: ${names}`;
+  const location = { host: names, step, action: 'wait' };
+  const violation = new LivenessViolation(location, { failed: property, because: [{ failed }] });
+  violation.story = check.story?.() ?? [];
+  return violation;
+}
+
+/** The liveness property that every host takes the given action. */
+export function everyHostTakes(
+  action: string,
+  names: readonly string[],
+  bound: (healed: HealedConditions) => number,
+): LivenessProperty<never> {
+  return {
+    silent: 0,
+    begin: (healed) => {
+      const waiting = new Set(healed.live);
+      return {
+        law: `once the network delivers, every host comes to ${action} in time`,
+        bound: bound(healed),
+        observe: (host, taken) => {
+          if (taken === action) waiting.delete(host);
+        },
+        waitsFor: () => [...waiting].map((host) => names[host] ?? `host ${host}`),
+      };
+    },
+  };
+}
