@@ -1,9 +1,9 @@
 /**
- * # What campaigns and workers tell each other
+ * # Messages between campaigns and workers
  *
- * All campaigns announce themselves on one channel, about once a second. Each hears its workers on a
- * channel of its own. Only the batches that are waiting are kept in Redis. Every client of that
- * Redis can write there, so everything that is read is checked.
+ * All campaigns announce themselves on one channel, about once a second. Each receives its workers' messages on a
+ * separate channel. Only queued batches are stored in Redis. Any client of that Redis can write to it, so all input is
+ * validated.
  */
 import { z } from 'zod';
 import { fromJson, toJson } from '../../impl/framework/json.ts';
@@ -17,26 +17,26 @@ const text = z.string().max(1_000);
 const number = z.int().min(0);
 
 const subject = z.object({
-  /** What is tested: a built-in system, or a module by its path from the folder of the command. */
+  /** The system under test: the name of a built-in system, or a module's path relative to the working directory. */
   system: text,
-  /** The digest of the module; nothing if the system is built in. */
+  /** The digest of the module. Absent for a built-in system. */
   module: text.optional(),
   /** The version of ironfleet, and the digest of its code. */
   version: text,
   program: text,
 });
-export type Subject = z.infer<typeof subject>;
+export type CampaignSubject = z.infer<typeof subject>;
 
 const announcement = subject.extend({
   campaign: z.uuid(),
-  /** When it is stopping, only refused behaviours are still shrunk. */
+  /** In `stopping`, the search has ended but counterexamples are still shrunk. */
   state: z.enum(['running', 'stopping', 'stopped', 'over']),
 });
 export type Announcement = z.infer<typeof announcement>;
 
 const count = z.number().min(0).or(z.nan());
 
-/** Of the same program, so that only what is damaged or forged looks otherwise. */
+/** Both sides run the same code, so only a corrupt or forged result fails this check. */
 const batchResult = z.object({
   tally: z
     .looseObject(
@@ -55,21 +55,22 @@ const batchResult = z.object({
     .optional(),
 });
 
-/** How a worker is doing at the moment. */
+/** A worker's current progress. */
 const status = z.object({
   threads: number,
   behaviours: number,
   steps: number,
-  /** How many events a refused behaviour still has that is being shrunk. */
+  /** The number of events left in the counterexample that is being shrunk. */
   shrinking: number.optional(),
 });
-export type Status = z.infer<typeof status>;
+export type WorkerStatus = z.infer<typeof status>;
 
-const fromWorker = z.object({
+const workerMessage = z.object({
   worker: text,
+  /** The payload. */
   says: z.union([
     status,
-    /** Why it does not take part. */
+    /** Why the worker cannot join the campaign. */
     z.object({ objection: text }),
     z.object({
       batch: number,
@@ -78,15 +79,15 @@ const fromWorker = z.object({
     z.object({ batch: number, error: text }),
   ]),
 });
-export type FromWorker = z.infer<typeof fromWorker>;
+export type WorkerMessage = z.infer<typeof workerMessage>;
 
 const job = z.object({
   batch: number,
-  order: z.custom<BatchJob>((value) => batchOrder.safeParse(value).success),
+  order: z.custom<BatchJob>((value) => batchJob.safeParse(value).success),
 });
-export type Job = z.infer<typeof job>;
+export type QueueJob = z.infer<typeof job>;
 
-const batchOrder = z.looseObject({
+const batchJob = z.looseObject({
   system: z.string(),
   level: z.enum(LEVELS),
   options: z.looseObject({}),
@@ -95,20 +96,20 @@ const batchOrder = z.looseObject({
   repeatsFirst: z.boolean().optional(),
 });
 
-export const write = (message: Announcement | FromWorker | Job): string =>
+export const encodeMessage = (message: Announcement | WorkerMessage | QueueJob): string =>
   JSON.stringify(toJson(message));
 
-/** Gives nothing where a text is no such message. */
-const reader =
+/** Creates a decoder that returns `undefined` for malformed input. */
+const decoder =
   <Message>(schema: z.ZodType<Message>) =>
-  (written: unknown): Message | undefined => {
+  (encoded: unknown): Message | undefined => {
     try {
-      return schema.safeParse(fromJson(JSON.parse(String(written)))).data;
+      return schema.safeParse(fromJson(JSON.parse(String(encoded)))).data;
     } catch {
       return undefined;
     }
   };
 
-export const readAnnouncement = reader(announcement);
-export const readFromWorker = reader(fromWorker);
-export const readJob = reader(job);
+export const decodeAnnouncement = decoder(announcement);
+export const decodeWorkerMessage = decoder(workerMessage);
+export const decodeJob = decoder(job);

@@ -10,20 +10,20 @@ export interface OpenQueue {
   runnerFor(stop: BatchStopSignals): BatchRunner;
   /** How many workers there are, or why there is none. */
   readonly summary: string;
-  /** Throws a UsageError if a campaign has run nothing for want of Redis or of workers. */
+  /** Throws a UsageError if the campaign ran nothing because Redis or workers were unavailable. */
   requireWork(result: CampaignResult): void;
-  /** To be called if no campaign begins after all. */
+  /** Must be called if the campaign is never started. */
   close(): void;
-  /** Throws a UsageError if the campaign has ended because Redis was away for too long. */
+  /** Throws a UsageError if the campaign stopped because Redis was unavailable for too long. */
   requireRedis(): void;
 }
 
-/** Throws a UsageError if the Redis of this URL, or else that of REDIS_URL, cannot be used. */
+/** Connects to Redis at `url`, or at REDIS_URL if `url` is `true`. Throws a UsageError if it cannot be used. */
 export async function openQueue(url: string | true, nameOrPath: string): Promise<OpenQueue> {
   const subject = subjectOf(nameOrPath);
-  const say = (text: string): void => void process.stderr.write(`NOTE - ${text}\n`);
-  const link = await RedisLink.open(url, say);
-  say(`workers take part with: ironfleet worker --queue ${link.address}`);
+  const log = (text: string): void => void process.stderr.write(`NOTE - ${text}\n`);
+  const link = await RedisLink.open(url, log);
+  log(`workers take part with: ironfleet worker --queue ${link.address}`);
   let queue: BatchQueue | undefined;
   return {
     runnerFor: (stop) => {
@@ -35,12 +35,12 @@ export async function openQueue(url: string | true, nameOrPath: string): Promise
     },
     requireWork({ tally, stoppedBy }) {
       const isIdle = stoppedBy === 'time' && tally.behaviours === 0;
-      const why = isIdle ? queue?.obstacle : undefined;
-      if (why !== undefined) throw new UsageError(`no behaviour was run: ${why}`);
+      const reason = isIdle ? queue?.idleReason : undefined;
+      if (reason !== undefined) throw new UsageError(`no behaviour was run: ${reason}`);
     },
     close: () => link.close(),
     requireRedis() {
-      if (link.isLost) throw new UsageError(`the campaign was stopped after ${link.trouble}`);
+      if (link.isLost) throw new UsageError(`the campaign was stopped after ${link.outage}`);
     },
   };
 }

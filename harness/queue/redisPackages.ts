@@ -1,8 +1,8 @@
 /**
  * # BullMQ and ioredis
  *
- * They are optional peers, and a project may have any version of them for its own purposes. npm refuses to install
- * beside a peer that is out of range, so package.json allows every version, and it is checked here, for `--queue` only.
+ * Both are optional peer dependencies, and a project may use any version of them for its own purposes. npm fails if a
+ * peer is out of range, so package.json allows every version. The versions are checked here, and only for `--queue`.
  */
 import { createRequire } from 'node:module';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
@@ -13,31 +13,35 @@ export interface RedisPackages {
   readonly warnings: readonly string[];
 }
 
-/** The lowest major version of both. BullMQ 4 has other keys in Redis, and BullMQ 5 needs ioredis 5. */
+/** Applies to both packages. BullMQ 4 uses different keys in Redis, and BullMQ 5 needs ioredis 5. */
 const MIN_MAJOR = 5;
 
-/** Versions 5 before `minor` run campaigns, but not through every failure of Redis. */
+/** 5.x releases before `minor` can run campaigns, but do not tolerate every failure of Redis. */
 const LIMITATIONS = [
   { name: 'bullmq', minor: 21, text: 'may end a campaign that begins while Redis is full' },
   { name: 'ioredis', minor: 4, text: 'does not notice a Redis that stops answering' },
 ];
 
-const NEED = 'campaigns on several machines need';
+const ERROR_PREFIX = 'campaigns on several machines need';
 
-/** Resolves them from the module `parent`. Throws a UsageError with the command that installs what is missing. */
+/**
+ * Loads both packages as resolved from the module `parent`. If one is missing, throws a UsageError with the install
+ * command.
+ */
 export function loadRedisPackages(parent: string = import.meta.url): RedisPackages {
-  const bullmq = find('bullmq', parent);
+  const bullmq = findPackage('bullmq', parent);
   if (bullmq === undefined) {
     throw new UsageError(
-      isTooOld(find('ioredis', parent))
-        ? `${NEED} one more package, which brings its own ioredis: npm install bullmq@5`
-        : `${NEED} two more packages: npm install bullmq ioredis`,
+      isTooOld(findPackage('ioredis', parent))
+        ? `${ERROR_PREFIX} one more package, which brings its own ioredis: npm install bullmq@5`
+        : `${ERROR_PREFIX} two more packages: npm install bullmq ioredis`,
     );
   }
   requireRecent(bullmq);
-  // The copy that BullMQ uses: version 5 has its own, whichever the project has.
-  const ioredis = find('ioredis', bullmq.file);
-  if (ioredis === undefined) throw new UsageError(`${NEED} one more package: npm install ioredis`);
+  // Use the same copy as BullMQ: version 5 installs its own, regardless of the project's.
+  const ioredis = findPackage('ioredis', bullmq.file);
+  if (ioredis === undefined)
+    throw new UsageError(`${ERROR_PREFIX} one more package: npm install ioredis`);
   requireRecent(ioredis);
   const require = createRequire(parent);
   return {
@@ -48,13 +52,13 @@ export function loadRedisPackages(parent: string = import.meta.url): RedisPackag
   };
 }
 
-interface Installed {
+interface InstalledPackage {
   readonly name: string;
   readonly file: string;
   readonly version: string;
 }
 
-function find(name: string, parent: string): Installed | undefined {
+function findPackage(name: string, parent: string): InstalledPackage | undefined {
   const require = createRequire(parent);
   try {
     return { name, file: require.resolve(name), version: require(`${name}/package.json`).version };
@@ -63,24 +67,24 @@ function find(name: string, parent: string): Installed | undefined {
     if (code === 'MODULE_NOT_FOUND') return undefined;
     // No version up to 6 hides its package.json.
     if (code !== 'ERR_PACKAGE_PATH_NOT_EXPORTED') throw error;
-    throw new UsageError(`${NEED} another version of ${name}: npm install ${name}@6`);
+    throw new UsageError(`${ERROR_PREFIX} another version of ${name}: npm install ${name}@6`);
   }
 }
 
-const isTooOld = (found: Installed | undefined): boolean =>
-  found !== undefined && Number.parseInt(found.version, 10) < MIN_MAJOR;
+const isTooOld = (installed: InstalledPackage | undefined): boolean =>
+  installed !== undefined && Number.parseInt(installed.version, 10) < MIN_MAJOR;
 
-function warningsFor({ name, version }: Installed): readonly string[] {
+function warningsFor({ name, version }: InstalledPackage): readonly string[] {
   const [major, minor = 0] = version.split('.').map(Number);
   return LIMITATIONS.filter((each) => each.name === name && major === 5 && minor < each.minor).map(
     ({ text }) => `${name} ${version} ${text}; to update it: npm install ${name}@5`,
   );
 }
 
-function requireRecent(found: Installed): void {
-  if (!isTooOld(found)) return;
-  const { name, version } = found;
+function requireRecent(installed: InstalledPackage): void {
+  if (!isTooOld(installed)) return;
+  const { name, version } = installed;
   throw new UsageError(
-    `${NEED} ${name} ${MIN_MAJOR} or newer, and this project has ${version}: npm install ${name}@${MIN_MAJOR}`,
+    `${ERROR_PREFIX} ${name} ${MIN_MAJOR} or newer, and this project has ${version}: npm install ${name}@${MIN_MAJOR}`,
   );
 }

@@ -6,7 +6,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { digestOf } from '../queue/contents.ts';
+import { digestOf } from '../queue/codeDigest.ts';
 
 const program = fileURLToPath(new URL('../cli.js', import.meta.url));
 

@@ -6,7 +6,7 @@
  */
 import { createPublicKey } from 'node:crypto';
 import { type Credentials, credentialsOf } from '../../impl/identity/certificate.ts';
-import { KeyFamily } from '../load/identities.ts';
+import { KeyFamily } from '../load/identityGenerator.ts';
 
 let family: Promise<KeyFamily> | undefined;
 

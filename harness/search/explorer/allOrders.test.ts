@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { explored } from '../../testing/explored.ts';
 
 /** The first host sends three numbers to the others, which keep them in the order of their arrival. */
-const delivery = (add, empty, holds, more = {}) => ({
+const delivery = (add, empty, holds, overrides = {}) => ({
   messages: { item: { n: 'number' } },
   initial: () => ({ items: empty }),
   actions: {
@@ -12,16 +12,16 @@ const delivery = (add, empty, holds, more = {}) => ({
   },
   on: { item: ({ state, message, update }) => update({ items: add(state.items, message.n) }) },
   invariants: { holds: ({ hosts }) => holds(...hosts.slice(1).map(({ state }) => state.items)) },
-  ...more,
+  ...overrides,
 });
 
-const inSet = (items, n) => new Set(items).add(n);
+const addToSet = (items, n) => new Set(items).add(n);
 
 test.each([
-  ['a Set', inSet, new Set(), (items) => [...items]],
+  ['a Set', addToSet, new Set(), (items) => [...items]],
   ['a Map', (items, n) => new Map(items).set(n, true), new Map(), (items) => [...items.keys()]],
   ['a record', (items, n) => ({ ...items, [`k${n}`]: n }), {}, Object.values],
-  ['a Set in a list', ([items], n) => [inSet(items, n)], [new Set()], ([items]) => [...items]],
+  ['a Set in a list', ([items], n) => [addToSet(items, n)], [new Set()], ([items]) => [...items]],
 ])('every order of %s is seen by an invariant', async (_, add, empty, list) => {
   for (const order of ['1,3,2', '2,1,3', '2,3,1', '3,1,2', '3,2,1']) {
     const { found } = await explored(delivery(add, empty, (items) => `${list(items)}` !== order));
@@ -29,21 +29,21 @@ test.each([
   }
 });
 
-test('also by one that compares the orders of two hosts', async () => {
+test('an invariant can compare the orders of two hosts', async () => {
   const agree = (a, b) => a.size < 3 || b.size < 3 || `${[...a]}` === `${[...b]}`;
-  expect((await explored(delivery(inSet, new Set(), agree, { hosts: 3 }))).verdict).toContain(
+  expect((await explored(delivery(addToSet, new Set(), agree, { hosts: 3 }))).verdict).toContain(
     'REFUSED',
   );
 });
 
 test('an update that only moves an element is kept', async () => {
-  const toEnd = (items, n) => new Set([...[...items].filter((each) => each !== n), n]);
-  const description = delivery(toEnd, new Set([1, 2, 3]), (items) => [...items][0] === 1);
+  const moveToEnd = (items, n) => new Set([...[...items].filter((each) => each !== n), n]);
+  const description = delivery(moveToEnd, new Set([1, 2, 3]), (items) => [...items][0] === 1);
   expect((await explored(description)).verdict).toContain('REFUSED');
 });
 
 test('states are counted without their orders, unless --check-order is given', async () => {
-  const description = delivery(inSet, new Set(), () => true);
+  const description = delivery(addToSet, new Set(), () => true);
   const { found, verdict } = await explored(description);
   expect([found.distinctStates, verdict]).toEqual([
     9,
@@ -53,14 +53,14 @@ test('states are counted without their orders, unless --check-order is given', a
 });
 
 test('a step may read the order', async () => {
-  const dropsOldest = (items, n) => new Set([...inSet(items, n)].slice(-2));
+  const dropsOldest = (items, n) => new Set([...addToSet(items, n)].slice(-2));
   const { verdict } = await explored(delivery(dropsOldest, new Set(), (items) => items.size < 3));
   expect(verdict).toContain('all of it is known');
 });
 
-test('orders that were too many are named', async () => {
+test('the verdict reports orders that were not checked', async () => {
   const { verdict } = await explored(
-    delivery(inSet, new Set(), () => true),
+    delivery(addToSet, new Set(), () => true),
     { maxStates: 12 },
   );
   expect(verdict).toContain('not checked: other orders of the elements of Sets');

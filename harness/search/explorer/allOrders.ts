@@ -12,7 +12,7 @@ import type { Model } from './model.ts';
 /** The limit of the second search, unless a step is known to read the order. */
 const MAX_ORDERED_STATES = 100_000;
 
-interface Searched<State, Label> {
+interface AllOrdersResult<State, Label> {
   readonly model: Model<State, Label>;
   readonly found: Exploration<State, Label>;
   /** Whether liveness must be checked in the model that keeps order. */
@@ -25,7 +25,7 @@ export function exploreInAllOrders<State, Label>(
   modelOf: (keepsOrder: boolean) => Model<State, Label>,
   options: ExploreOptions,
   keepsOrder: boolean,
-): Searched<State, Label> {
+): AllOrdersResult<State, Label> {
   const model = modelOf(keepsOrder);
   const found = explore(model, options);
   const { iterationOrder } = model;

@@ -1,9 +1,9 @@
 /**
- * # What a program consists of
+ * # Digests of code
  *
- * A behaviour depends on its seed and on all code that runs it. So machines that share a campaign
- * compare digests of that code: of a module, of the files that it imports, and of the versions of the
- * packages. What a module reads or imports under a computed name is not seen.
+ * A behaviour depends on its seed and on all the code that runs it. So machines that share a campaign compare digests
+ * of that code. A digest covers a module, the files that it imports, and the versions of imported packages. It does not
+ * cover files that the module reads, or imports under a computed name.
  */
 import { createHash, type Hash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
@@ -23,7 +23,7 @@ export function digestOf(module: string): string {
 /** A digest of the code that runs batches, with all built-in systems. */
 export const programDigest = (): string => {
   const entry = fileURLToPath(new URL('../search/campaign/worker.js', import.meta.url));
-  return digestOf(fileFor(entry) ?? entry);
+  return digestOf(resolveImport(entry) ?? entry);
 };
 
 function addFile(file: string, hash: Hash, seen: Set<string>): void {
@@ -33,7 +33,7 @@ function addFile(file: string, hash: Hash, seen: Set<string>): void {
   hash.update(`${text.length}\n${text}`);
   for (const [, , name = ''] of text.matchAll(IMPORT)) {
     if (/^\.{0,2}\//.test(name)) {
-      const imported = fileFor(resolve(dirname(file), name));
+      const imported = resolveImport(resolve(dirname(file), name));
       if (imported !== undefined) addFile(imported, hash, seen);
     } else if (!isBuiltin(name)) {
       hash.update(`${name} ${versionOf(name, dirname(file))}\n`);
@@ -41,23 +41,23 @@ function addFile(file: string, hash: Hash, seen: Set<string>): void {
   }
 }
 
-const ENDINGS = ['', '.ts', '.js', '/index.ts', '/index.js'];
+const IMPORT_SUFFIXES = ['', '.ts', '.js', '/index.ts', '/index.js'];
 
-/** The file that an import means; TypeScript may be imported under the name that it is compiled to. */
-const fileFor = (path: string): string | undefined =>
+/** Returns the file that an import refers to. A TypeScript file may be imported under its compiled name. */
+const resolveImport = (path: string): string | undefined =>
   [path, path.replace(/\.([cm]?)js$/, '.$1ts')]
-    .flatMap((name) => ENDINGS.map((ending) => name + ending))
+    .flatMap((name) => IMPORT_SUFFIXES.map((suffix) => name + suffix))
     .find((name) => statSync(name, { throwIfNoEntry: false })?.isFile());
 
-/** The version of the package that an import from this folder finds; nothing if there is none. */
+/** Returns the version of the package as resolved from `folder`, or '' if it is not installed. */
 function versionOf(name: string, folder: string): string {
   const [scope = '', rest = ''] = name.split('/');
   const manifest = join(scope.startsWith('@') ? `${scope}/${rest}` : scope, 'package.json');
-  for (let at = folder; ; at = dirname(at)) {
-    const file = join(at, 'node_modules', manifest);
+  for (let directory = folder; ; directory = dirname(directory)) {
+    const file = join(directory, 'node_modules', manifest);
     if (statSync(file, { throwIfNoEntry: false })) {
       return String(Object(JSON.parse(readFileSync(file, 'utf8'))).version);
     }
-    if (at === dirname(at)) return '';
+    if (directory === dirname(directory)) return '';
   }
 }

@@ -1,11 +1,10 @@
 /**
- * # Many identities for one program
+ * # Fast generation of client identities
  *
- * Every client needs a key that nobody had before, and a fresh RSA key takes a processor about
- * 0.15 s: two hundred clients would wait for half a minute. So here the first key is fresh, and the
- * others have its modulus and another public exponent each, which takes a few milliseconds. They
- * are different keys with different end points. But whoever knows one of the private keys could
- * find out all: that is of no consequence in a program that has them all, and only there.
+ * Every client needs a unique key, and generating an RSA key takes about 0.15 s of CPU time: two hundred clients would
+ * wait for half a minute. So only the first key is generated from scratch. The others share its modulus and differ in
+ * the public exponent, which takes a few milliseconds. They are distinct keys with distinct end points. However, any
+ * one private key reveals all the others, so this is safe only in a program that holds them all.
  */
 import { createPrivateKey, createPublicKey, generateKeyPair, type JsonWebKey } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -16,7 +15,7 @@ import { rsaKey, toNumber } from '../simulation/rsaKey.ts';
 
 const KEY_BITS = 2048;
 
-export class Identities {
+export class IdentityGenerator {
   readonly #service: Pick<ServiceIdentity, 'useSsl'>;
   #family: Promise<KeyFamily> | undefined;
 
@@ -24,7 +23,7 @@ export class Identities {
     this.#service = service;
   }
 
-  /** Credentials that no client has had before. */
+  /** Returns new, unique credentials. */
   async next(): Promise<Credentials> {
     if (!this.#service.useSsl) return transientIdentity(this.#service);
     this.#family ??= KeyFamily.create();
@@ -34,11 +33,11 @@ export class Identities {
   }
 }
 
-/** RSA keys with one modulus. */
+/** RSA keys that share a modulus. */
 export class KeyFamily {
   readonly #p: bigint;
   readonly #q: bigint;
-  /** The public exponent of the next key, if it will do. */
+  /** The next public exponent to try. */
   #exponent = 65_537n;
 
   private constructor(key: JsonWebKey) {
