@@ -7,7 +7,7 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { SimulatedCaller } from './caller.ts';
 import type { AnnouncedMembers } from './connections.ts';
-import type { HealedConditions, LivenessCheck, LivenessProperty } from './liveness.ts';
+import type { BoundedLiveness, HealedConditions, LivenessCheck } from './liveness.ts';
 import type { ExecutedRequest, ReportedCalls } from './reportedCalls.ts';
 
 export interface Callers<State, Spec = unknown> {
@@ -18,10 +18,7 @@ export interface Callers<State, Spec = unknown> {
   /** Returns the membership that a host in this state announces to clients. Absent if membership is fixed. */
   membersBy?(state: State): AnnouncedMembers | undefined;
   /** Derives the liveness property with callers from the one without them. */
-  expect(
-    base: LivenessProperty<Uint8Array>,
-    states: readonly State[],
-  ): LivenessProperty<Uint8Array>;
+  expect(base: BoundedLiveness<Uint8Array>, states: readonly State[]): BoundedLiveness<Uint8Array>;
   /** Which coverage goals have been met so far. */
   sometimes(): Readonly<Record<string, boolean>>;
 }
@@ -39,7 +36,7 @@ interface RequestBounds {
 export function expectRequestsComplete(
   callers: readonly SimulatedCaller[],
   bounds: RequestBounds,
-): LivenessProperty<never> {
+): BoundedLiveness<never> {
   const { hosts, silent, boundOf } = bounds;
   const begin = ({ live, clocks, ...healed }: HealedConditions): LivenessCheck<never> => {
     const waiting = callers.filter((_, index) => live.includes(hosts.length + index));

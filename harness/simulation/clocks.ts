@@ -7,7 +7,7 @@ import type { FaultPlan } from './faults.ts';
 import type { Random } from './random.ts';
 
 /** Limits on clock error in a schedule, for specifications that refer to time. */
-export interface ClockBounds {
+export interface ClockErrorLimits {
   readonly drift: number;
   readonly skew: number;
   readonly jump: number;
@@ -25,11 +25,11 @@ interface ReadingRange {
  * impossible: without the restart that reset it to 0, a clock cannot go backwards.
  */
 export class ClockConstraints {
-  readonly #bounds: ClockBounds;
+  readonly #bounds: ClockErrorLimits;
   /** The latest and the first reading since the host started. */
   #anchors: readonly [ReadingRange, ReadingRange?];
 
-  constructor(bounds: ClockBounds) {
+  constructor(bounds: ClockErrorLimits) {
     this.#bounds = bounds;
     this.#anchors = [{ time: 0, min: 0, max: bounds.skew }];
   }

@@ -22,7 +22,7 @@ import type { Callers } from './callers.ts';
 import { type DurableHostMonitor, DurableHosts, type RecoveryReport } from './durableHosts.ts';
 import type { HistoryCheckStats, HistoryRecorder } from './historyRecorder.ts';
 import type { RecoveryCheck } from './hostStorage.ts';
-import type { LivenessProperty } from './liveness.ts';
+import type { BoundedLiveness } from './liveness.ts';
 import type { Random } from './random.ts';
 import type { SimulatedService } from './service.ts';
 import { SimulatedFlow, withReleaseCheck } from './simulatedFlow.ts';
@@ -280,7 +280,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     return new Map([...callers.map(({ name }) => [name, 'client'] as const), ...super.roles]);
   }
 
-  override expect(): LivenessProperty<Uint8Array> | undefined {
+  override expect(): BoundedLiveness<Uint8Array> | undefined {
     const { states } = this.monitor;
     const base = super.expect();
     const liveness = base && this.#callers ? this.#callers.expect(base, states) : base;

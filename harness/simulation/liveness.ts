@@ -40,7 +40,7 @@ export interface LivenessCheck<Payload> {
   after?(healed: HealedConditions): LivenessCheck<Payload>;
 }
 
-export interface LivenessProperty<Payload> {
+export interface BoundedLiveness<Payload> {
   /** How many hosts may stay silent. */
   readonly silent: number;
   begin(healed: HealedConditions): LivenessCheck<Payload>;
@@ -74,7 +74,7 @@ export function everyHostTakes(
   action: string,
   names: readonly string[],
   bound: (healed: HealedConditions) => number,
-): LivenessProperty<never> {
+): BoundedLiveness<never> {
   return {
     silent: 0,
     begin: (healed) => {

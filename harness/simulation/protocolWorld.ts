@@ -104,8 +104,14 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends SimWorld<Message
     const host = this.#host;
     const { name: action = '', takes } = this.#scheduler.lastEvaluated ?? {};
     if (!this.#isReported) {
-      const parcel = takes === 'packet' ? this.#packet : undefined;
-      this.listener?.event({ type: 'step', host, parcel, clock: this.#clock, move: { action } });
+      const received = takes === 'packet' ? this.#packet : undefined;
+      this.listener?.event({
+        type: 'step',
+        host,
+        parcel: received,
+        clock: this.#clock,
+        move: { action },
+      });
     }
     return { host: this.names[host] as string, step: this.seen.steps, action };
   }

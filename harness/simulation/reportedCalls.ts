@@ -5,9 +5,9 @@
  * or an error with the request's fate. A request that was *never sent* or *not executed* is not part of the service's
  * history. One whose fate is *unknown* may have taken effect at any time after it was made.
  *
- * The specification's log shows which requests took effect. A client library guarantees that a request takes effect at
- * most once, and not at all if it was reported as never sent or not executed. Identical requests from one program are
- * counted together.
+ * The specification's log shows which requests took effect. A client library guarantees that no request takes effect
+ * twice, and that none takes effect if it was reported as never sent or not executed. Identical requests from one
+ * program are counted together.
  */
 import type { Fate, RequestError } from '../../impl/client/errors.ts';
 import { toBytes } from '../../refinement/framework/byteStrings.ts';

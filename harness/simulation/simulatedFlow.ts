@@ -14,7 +14,7 @@ import type { FlowControl, ReceivedPacket } from '../../impl/framework/io.ts';
 import type { ObservedIo } from '../../refinement/framework/hostStep.ts';
 import { HostViolation, type StepLocation } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { HealedConditions, LivenessCheck, LivenessProperty } from './liveness.ts';
+import type { BoundedLiveness, HealedConditions, LivenessCheck } from './liveness.ts';
 
 /**
  * A host is disconnected during one in every `PERIODS` periods of this length on its clock. After `STEADY_AFTER_MS` it
@@ -124,10 +124,10 @@ const MAX_HOLD_MS = 2_000;
 
 /** Appends a final check to a liveness property: live hosts release all held clients in time. */
 export function withReleaseCheck(
-  { silent, begin }: LivenessProperty<Uint8Array>,
+  { silent, begin }: BoundedLiveness<Uint8Array>,
   names: readonly EndPoint[],
   flows: readonly SimulatedFlow[],
-): LivenessProperty<Uint8Array> {
+): BoundedLiveness<Uint8Array> {
   const release = ({ live, clocks, reaction }: HealedConditions): LivenessCheck<Uint8Array> => {
     // A host whose clock was set back first waits for the clock to catch up.
     const setBack = live.flatMap((host) =>
@@ -156,7 +156,7 @@ export function withReleaseCheck(
 export const withConnectDelay = <Payload>({
   silent,
   begin,
-}: LivenessProperty<Payload>): LivenessProperty<Payload> => ({
+}: BoundedLiveness<Payload>): BoundedLiveness<Payload> => ({
   silent,
   begin: (healed) => {
     const check = begin(healed);

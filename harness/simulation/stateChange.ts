@@ -25,9 +25,9 @@ export function formatStateChange(
   before: unknown,
   after: unknown,
 ): readonly string[] {
-  const changed = after === undefined ? [] : changes(before, after);
+  const changed = after === undefined ? [] : diffFields(before, after);
   const paths = new Set(changed.map(({ path }) => path));
-  const others = changes(initial, before).filter(({ path }) => !paths.has(path));
+  const others = diffFields(initial, before).filter(({ path }) => !paths.has(path));
   return [
     ...section('the step must change', changed.map(formatFieldChange)),
     ...section(
@@ -49,11 +49,11 @@ function formatFieldChange({ path, from, to }: FieldChange): string {
 }
 
 /** Returns the fields in which two states differ, recursing into records. */
-export function changes(from: unknown, to: unknown, path = ''): readonly FieldChange[] {
+export function diffFields(from: unknown, to: unknown, path = ''): readonly FieldChange[] {
   if (equal(from, to)) return [];
   if (kindOf(from) !== 'record' || kindOf(to) !== 'record') return [{ path, from, to }];
   const [one, other] = [from as Fields, to as Fields];
   return [...new Set([...Object.keys(one), ...Object.keys(other)])].flatMap((name) =>
-    changes(one[name], other[name], `${path}.${name}`),
+    diffFields(one[name], other[name], `${path}.${name}`),
   );
 }

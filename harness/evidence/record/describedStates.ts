@@ -5,7 +5,7 @@
  */
 import { show } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
-import { changes } from '../../simulation/stateChange.ts';
+import { diffFields } from '../../simulation/stateChange.ts';
 import type { BehaviourRecord, RecordedStep } from './record.ts';
 
 /** How many characters are shown of a value, of all that a step changed, and of an initial state. */
@@ -40,7 +40,7 @@ function assignments(path: string, from: unknown, to: unknown): readonly string[
 
 function formatChanges(before: unknown, after: unknown): string {
   try {
-    return changes(before, after)
+    return diffFields(before, after)
       .flatMap(({ path, from, to }) => assignments(path.slice(1), from, to))
       .join(', ');
   } catch (error) {

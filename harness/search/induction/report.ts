@@ -5,7 +5,7 @@ import { showCount } from '../../../impl/commandLine/counts.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { explain } from '../../../spec/framework/verdict.ts';
-import { changes } from '../../simulation/stateChange.ts';
+import { diffFields } from '../../simulation/stateChange.ts';
 import { type Event, isAct } from './event.ts';
 import type { Model } from './model.ts';
 import type { Findings, Found } from './search.ts';
@@ -63,7 +63,7 @@ export function tellFound<State, Message, Ghost, Spec>(
     ].join(' ');
   };
   const hosts = protocol.hosts.flatMap((me, host) => {
-    const told = changes(protocol.init(me), state.hosts[host]);
+    const told = diffFields(protocol.init(me), state.hosts[host]);
     return told.length === 0
       ? [`${me} as at the beginning`]
       : told.map(({ path, to }) => `${me}${path} = ${show(to, WIDTH)}`);

@@ -79,9 +79,9 @@ import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { areMost } from '../../../refinement/rsl/members.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type {
+  BoundedLiveness,
   HealedConditions,
   LivenessCheck,
-  LivenessProperty,
 } from '../../simulation/liveness.ts';
 import { Random } from '../../simulation/random.ts';
 import { PersistentClient } from '../../simulation/requestClient.ts';
@@ -120,7 +120,7 @@ export function expectReply(
   name: EndPoint,
   states: readonly Replica[],
   timing: ReplicaTiming = {},
-): LivenessProperty<Message> {
+): BoundedLiveness<Message> {
   const [first] = states;
   if (first === undefined) throw new RangeError('the liveness check needs at least one replica');
   const { replicas, parameters } = first.constants;

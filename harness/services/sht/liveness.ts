@@ -39,9 +39,9 @@ import type { Content, Message } from '../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { SimulatedClient } from '../../simulation/client.ts';
 import type {
+  BoundedLiveness,
   HealedConditions,
   LivenessCheck,
-  LivenessProperty,
 } from '../../simulation/liveness.ts';
 import { Line } from './client.ts';
 import { forgets, isNeverFull, isRoomy, type Names, type ShtConfig } from './configuration.ts';
@@ -55,7 +55,7 @@ export function expectAllLands(
   config: ShtConfig,
   names: Names,
   states: readonly Host[],
-): LivenessProperty<Message> {
+): BoundedLiveness<Message> {
   const begin = (healed: HealedConditions): LivenessCheck<Message> => {
     const bound = landingBound(states, healed);
     const unfinished = new Unfinished(states);
