@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { KeyValueService } from '../../../impl/apps/keyValue.ts';
 import type { ServiceClass } from '../../../impl/apps/service.ts';
-import { ofBytes as asked } from '../../../refinement/framework/byteStrings.ts';
+import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import { keyValue } from '../../../spec/apps/keyValue.ts';
 import { i32 } from '../../../spec/framework/bytes.ts';
@@ -98,7 +98,7 @@ const join = (chunks: readonly Uint8Array[]): Uint8Array => new Uint8Array(Buffe
 const stripByteOrderMark = (bytes: Uint8Array): Uint8Array => {
   const text = Buffer.from(bytes).toString('latin1');
   if (!hasType(1, bytes) || !text.startsWith('\xef\xbb\xbf', 8)) return bytes;
-  return asked(i32(1) + field(text.slice(11)));
+  return ofBytes(i32(1) + field(text.slice(11)));
 };
 
 describe('checkService', () => {

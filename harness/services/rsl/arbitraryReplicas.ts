@@ -35,7 +35,7 @@ import { contentsOf } from '../../simulation/contents.ts';
 import { HEX_STRANGERS, hexClientName } from '../../simulation/names.ts';
 import type { Random } from '../../simulation/random.ts';
 import { forgedMessage } from './forgedMessages.ts';
-import { CHANGING, rslModel, SMALL_CONFIGS, type SmallConfig } from './induction/model.ts';
+import { MEMBERSHIP_CONFIG, rslModel, SMALL_CONFIGS, type SmallConfig } from './induction/model.ts';
 
 /** The number of steps of each kind from one global state. */
 const INDEPENDENT_STEPS = 24;
@@ -68,7 +68,7 @@ const systemCache = new Map<Application, readonly SmallSystem[]>();
 function systemsOf(application: Application): readonly SmallSystem[] {
   const cached = systemCache.get(application);
   if (cached !== undefined) return cached;
-  const systems = [...SMALL_CONFIGS, CHANGING].map((small) => {
+  const systems = [...SMALL_CONFIGS, MEMBERSHIP_CONFIG].map((small) => {
     const parameters = { ...small.parameters, durable: false };
     const config = { ...small, application, parameters };
     return { config, induction: new Induction(rslModel(config)) };

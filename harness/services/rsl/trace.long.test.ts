@@ -13,19 +13,19 @@ import { forge, type Line, withDirectory } from '../../testing/traces.ts';
 
 const CLIENTS = ['1', '2', '3', '4'].map(endPoint);
 
-/** What comes of the traces of replicas that serve some clients for half a second. */
-function checked(
+/** Records replicas that serve some clients for half a second, then checks their traces. */
+function recordAndCheck(
   service: ServiceClass,
   parameters: Parameters,
   request: string,
-  change: (paths: readonly string[]) => void = () => {},
+  edit: (paths: readonly string[]) => void = () => {},
 ): TraceReport {
   return withDirectory((directory) => {
     const replicas = new RecordedReplicas(directory, service, parameters);
     for (let seqno = 1; seqno <= 12; seqno++) {
-      for (const [place, client] of CLIENTS.entries()) {
-        // Some are asked again, and some clients are served less often than others.
-        if (seqno % (place + 1) === 0) replicas.ask(client, seqno, ofBytes(request));
+      for (const [index, client] of CLIENTS.entries()) {
+        // Some clients send less often than others, and some requests are repeated.
+        if (seqno % (index + 1) === 0) replicas.ask(client, seqno, ofBytes(request));
         if (seqno % 5 === 0) replicas.ask(client, Math.max(seqno - 2, 1), ofBytes(request));
       }
       replicas.pass(40);
@@ -33,53 +33,65 @@ function checked(
     replicas.post(endPoint('e'), endPoint('b'), Uint8Array.of(0xff));
     replicas.pass(1);
     replicas.close();
-    change(replicas.paths);
+    edit(replicas.paths);
     return checkTraces(replicas.paths);
   });
 }
 
 const SET = encodeRequest({ type: 'set', key: 'x', value: 'y' });
 const FULL = { ...DEFAULT, maxStateBytes: 100 };
-const FEW = { maxCachedReplies: 2 };
+const SMALL_CACHE = { maxCachedReplies: 2 };
 
-const why = ({ refusal }: TraceReport): string => {
+const verdictOf = ({ refusal }: TraceReport): string => {
   const cause = refusal?.cause;
   if (cause === undefined) return 'legal';
   if (!(cause instanceof BoundaryViolation)) return cause.message;
   return `${cause.boundary}: ${cause.clause} ${cause.difference?.path ?? ''}`;
 };
 
-describe('what servers of a replicated service record', () => {
+describe('the trace check of RSL servers', () => {
   test.each<[string, ServiceClass, Parameters, string]>([
     ['a counter', CounterService, DEFAULT, INCREMENT],
-    ['a counter like the original', CounterService, COMPATIBLE, INCREMENT],
+    ['a counter in compatible mode', CounterService, COMPATIBLE, INCREMENT],
     ['a key-value store', KeyValueService, DEFAULT, SET],
-    ['a key-value store like the original', KeyValueService, COMPATIBLE, SET],
+    ['a key-value store in compatible mode', KeyValueService, COMPATIBLE, SET],
     ['a key-value store that is full', KeyValueService.limitedTo(100), FULL, SET],
-    ['a counter that remembers few clients', CounterService, { ...DEFAULT, ...FEW }, INCREMENT],
-    ['an original that does', CounterService, { ...COMPATIBLE, ...FEW }, INCREMENT],
-  ])('is legal: %s', (_, service, parameters, request) => {
-    const report = checked(service, parameters, request);
-    expect(why(report)).toBe('legal');
+    [
+      'a counter with a small reply cache',
+      CounterService,
+      { ...DEFAULT, ...SMALL_CACHE },
+      INCREMENT,
+    ],
+    [
+      'a small reply cache in compatible mode',
+      CounterService,
+      { ...COMPATIBLE, ...SMALL_CACHE },
+      INCREMENT,
+    ],
+  ])('accepts %s', (_, service, parameters, request) => {
+    const report = recordAndCheck(service, parameters, request);
+    expect(verdictOf(report)).toBe('legal');
     expect(report.traces.every(({ ended, steps }) => ended && steps > 50)).toBe(true);
     expect(report.specSteps).toBeGreaterThan(5);
     expect(report.actions['answerFromCache']).toBeGreaterThan(0);
     expect(report.actions['execute']).toBeGreaterThan(15);
   });
 
-  test('is refused where a store is full that has room', () => {
+  test('reports a store that wrongly claims to be full', () => {
     const full = KeyValueService.limitedTo(100);
-    expect(why(checked(full, DEFAULT, SET))).toContain('B1');
+    expect(verdictOf(recordAndCheck(full, DEFAULT, SET))).toContain('B1');
   });
 
-  /** The last step that was recorded of this action. */
-  const last = (lines: readonly Line[], action: string): Line => {
+  /** The last recorded step of this action. */
+  const lastStep = (lines: readonly Line[], action: string): Line => {
     const line = lines.findLast((each) => each.action === action);
     if (line === undefined) throw new Error(`no ${action}`);
     return line;
   };
-  const changing = (change: (lines: Line[]) => void): string =>
-    why(checked(CounterService, DEFAULT, INCREMENT, ([path = '']) => forge(path, change)));
+  const verdictAfterEdit = (edit: (lines: Line[]) => void): string =>
+    verdictOf(
+      recordAndCheck(CounterService, DEFAULT, INCREMENT, ([path = '']) => forge(path, edit)),
+    );
 
   const fields = [
     ['nextHeartbeat', 1],
@@ -116,41 +128,44 @@ describe('what servers of a replicated service record', () => {
     ['confirmations', 9],
   ] as const;
 
-  test.each(fields)('is refused where %s is not what the packets make it', (field, value) => {
-    const refused = changing((lines) => {
-      last(lines, 'execute').state[field] = value;
-    });
-    expect(refused).toContain('B1: the host reaches the state that the protocol reaches');
-    expect(refused).toContain(`.${field}`);
-  });
+  test.each(fields)(
+    'reports a recorded %s that differs from the protocol state',
+    (field, value) => {
+      const verdict = verdictAfterEdit((lines) => {
+        lastStep(lines, 'execute').state[field] = value;
+      });
+      expect(verdict).toContain('B1: the host reaches the state that the protocol reaches');
+      expect(verdict).toContain(`.${field}`);
+    },
+  );
 
-  test('is compared in every number that there is', () => {
+  test('is tested above for every recorded field', () => {
     const compare = (lines: readonly Line[]): void => {
-      const recorded = Object.keys(last(lines, 'startBatchTimer').state);
+      const recorded = Object.keys(lastStep(lines, 'startBatchTimer').state);
       expect(new Set(recorded)).toEqual(new Set(fields.map(([field]) => field)));
     };
-    const recorded = checked(CounterService, COMPATIBLE, INCREMENT, ([path = '']) =>
+    const recorded = recordAndCheck(CounterService, COMPATIBLE, INCREMENT, ([path = '']) =>
       forge(path, compare),
     );
-    expect(why(recorded)).toBe('legal');
+    expect(verdictOf(recorded)).toBe('legal');
   });
 
-  test('is refused where a reply is another, a packet is none or a number is missing', () => {
+  test('reports an altered reply, a malformed packet and a missing field', () => {
     expect(
-      changing((lines) => {
-        const io = last(lines, 'execute').io[0] as Record<string, unknown>;
+      verdictAfterEdit((lines) => {
+        const io = lastStep(lines, 'execute').io[0] as Record<string, unknown>;
         io['bytes'] = String(io['bytes']).replace(/.$/, '0');
       }),
     ).toContain('B1: the host sends the packets that the protocol sends');
     expect(
-      changing((lines) => {
-        const io = last(lines, 'sendHeartbeat').io.at(-1) as Record<string, unknown>;
+      verdictAfterEdit((lines) => {
+        const io = lastStep(lines, 'sendHeartbeat').io.at(-1) as Record<string, unknown>;
         io['bytes'] = String(io['bytes']).slice(2);
       }),
     ).toContain('B0: a host sends only valid messages');
     expect(
-      changing((lines) => {
-        delete last(lines, 'execute').state['queue'];
+      verdictAfterEdit((lines) => {
+        delete lastStep(lines, 'execute').state['queue'];
       }),
     ).toContain('state is not as this service records it');
   });

@@ -1,8 +1,8 @@
 /**
- * # The replicated service, for the explorer
+ * # Exploring the replicated service
  *
- * One instance or more for each part. Where a part says what its network is, it is checked that
- * requests are executed in the end; for that all names differ.
+ * Each part has one or more instances. If a part specifies its network, liveness is checked too, without symmetry
+ * reduction: requests must eventually be executed.
  */
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import {
@@ -20,7 +20,7 @@ import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
 import { variantOf } from '../../../search/explorer/variant.ts';
 import { withMistakes } from '../../../search/explorer/withMistakes.ts';
 import { MUTATIONS } from '../mistakes.ts';
-import { objectionsTo, replicasOf, type Size, showSize } from './instance.ts';
+import { type InstanceSize, replicasOf, showSize, validateSize } from './instance.ts';
 import {
   type RslModel,
   type RslMove,
@@ -30,95 +30,100 @@ import {
   rslModel,
   SAMPLE_EVERY,
 } from './model.ts';
-import { type Network, PARTS, type Part } from './parts.ts';
+import { type NetworkAssumption, PARTS, type RslPart } from './parts.ts';
 
-// In which part of the replicated service a mistake shows.
-
-const size = (replicas: number, operations: number, ballots: number, restarts = 0): Size => ({
+const size = (
+  replicas: number,
+  operations: number,
+  ballots: number,
+  restarts = 0,
+): InstanceSize => ({
   replicas,
   operations,
   ballots,
   restarts,
 });
 
-/** Where it is known. */
-export const SHOWN: readonly (readonly [part: string, size: Size, mistakes: readonly string[]])[] =
+/** Instances that are known to expose particular mutations. */
+export const KILLING_INSTANCES: readonly (readonly [
+  part: string,
+  size: InstanceSize,
+  mutations: readonly string[],
+])[] = [
   [
+    'agreement',
+    size(2, 1, 3),
     [
-      'agreement',
-      size(2, 1, 3),
-      [
-        'promises and does not raise its promise',
-        'promises and tells no votes',
-        'votes below its promise and keeps it',
-        'keeps no votes',
-        'proposes nothing where a promise tells of a vote',
-        'proposes an invented request',
-        'counts a vote for each replica',
-        'decides when one fewer than a quorum has voted',
-        'does not keep what the application has become',
-        'answers under the next number',
-        'says that it is one operation further',
-      ],
+      'promises and does not raise its promise',
+      'promises and tells no votes',
+      'votes below its promise and keeps it',
+      'keeps no votes',
+      'proposes nothing where a promise tells of a vote',
+      'proposes an invented request',
+      'counts a vote for each replica',
+      'decides when one fewer than a quorum has voted',
+      'does not keep what the application has become',
+      'answers under the next number',
+      'says that it is one operation further',
     ],
+  ],
+  [
+    'catch-up',
+    size(3, 2, 1),
+    ['truncates its log where the furthest replica is', 'adopts a state and keeps its own replies'],
+  ],
+  [
+    'reads',
+    size(3, 1, 2),
     [
-      'catch-up',
-      size(3, 2, 1),
-      [
-        'truncates its log where the furthest replica is',
-        'adopts a state and keeps its own replies',
-      ],
+      'answers reads when one fewer than a quorum has confirmed',
+      'answers reads from before the last write',
+      'confirm lacks the clause "its ballot is not below the promise"',
+      'collectConfirmation lacks the clause "it confirms this round"',
     ],
+  ],
+  [
+    'told',
+    size(3, 1, 2),
     [
-      'reads',
-      size(3, 1, 2),
-      [
-        'answers reads when one fewer than a quorum has confirmed',
-        'answers reads from before the last write',
-        'confirm lacks the clause "its ballot is not below the promise"',
-        'collectConfirmation lacks the clause "it confirms this round"',
-      ],
+      'decides by its vote in an older ballot than the leader speaks of',
+      'votes for its own proposal below its promise',
     ],
+  ],
+  ['told', size(3, 2, 1), ['says that all that it has proposed is chosen']],
+  [
+    'restart',
+    size(2, 1, 2, 1),
     [
-      'told',
-      size(3, 1, 2),
-      [
-        'decides by its vote in an older ballot than the leader speaks of',
-        'votes for its own proposal below its promise',
-      ],
+      'restart: an acceptor forgets its promise',
+      'restart: a proposer goes on with its ballot from the first operation',
     ],
-    ['told', size(3, 2, 1), ['says that all that it has proposed is chosen']],
-    [
-      'restart',
-      size(2, 1, 2, 1),
-      [
-        'restart: an acceptor forgets its promise',
-        'restart: a proposer goes on with its ballot from the first operation',
-      ],
-    ],
-  ];
+  ],
+];
 
-/** The settings of instances in which a mistake shows: to the specification alone, perhaps in a larger one. */
-export function instancesFor(mistake: string): readonly CampaignSettings[] {
-  const [part, size] = SHOWN.find(([, , mistakes]) => mistakes.includes(mistake)) ?? [];
+/**
+ * The settings of instances that expose a mutation. Without invariants, the part's larger default sizes may be needed.
+ */
+export function instancesFor(mutation: string): readonly CampaignSettings[] {
+  const [part, size] =
+    KILLING_INSTANCES.find(([, , mutations]) => mutations.includes(mutation)) ?? [];
   return part === undefined ? [] : [{ part, ...size }, { part }];
 }
 
-// Requests are executed in the end. What a replicated service promises if it is treated fairly: every replica that
-// can take an action for ever takes it, the network delivers as its kind does, and clients repeat what they ask. Then
-// every replica that has not stopped executes all operations of the instance.
+// Liveness assumes fairness: a replica eventually takes an action that stays enabled, the network delivers according to
+// its kind, and clients repeat their requests. Then every replica that has not stopped executes all operations.
 //
-// Views end here, as everything does in an instance: the leader of the last one leads for ever. That stands for
-// the time from which on no replica suspects a leader wrongly.
+// An instance has finitely many views, so the last leader leads for ever. This models the time after which no replica
+// wrongly suspects a leader.
 
-/** The property, for a model in which steps that change nothing are visited as well. */
+/** The liveness property. The model must include stuttering steps. */
 export function requestsAreExecuted(
-  { stopped = [] }: Part,
-  { operations }: Size,
+  { stopped = [] }: RslPart,
+  { operations }: InstanceSize,
   { fairness }: RslModel,
-  network: Network,
+  network: NetworkAssumption,
 ): LivenessProperty<RslState, RslMove> {
-  const isLive = (place: number): boolean => place >= 0 && !stopped.includes(place);
+  const isLive = (index: number): boolean => index >= 0 && !stopped.includes(index);
   return {
     name: 'every replica that has not stopped executes every operation',
     isProgress: () => false,
@@ -133,25 +138,25 @@ export function requestsAreExecuted(
       const arrives = network === 'reliable' || packet.value.msg.type === 'request';
       return arrives ? `packet ${packet.id} arrives` : undefined;
     },
-    // What is sent to a replica that has stopped need not arrive.
+    // Packets to a stopped replica need not arrive.
     asksFor: ({ move }) => move.sends.filter(({ destination }) => isLive(destination)),
     grants: ({ move: { packet } }) => (packet === undefined ? [] : [packet]),
   };
 }
 
-/** More states than this are too many to keep. */
+/** The liveness check keeps all states in memory. */
 const MAX_LIVENESS_STATES = 300_000;
 
 const SETTINGS = {
   part: { takes: 'name', about: 'explore only this part' },
   replicas: { takes: 'count', about: 'how many replicas' },
   operations: { takes: 'count', about: 'how many operations are proposed' },
-  ballots: { takes: 'count', about: 'in how many ballots' },
-  restarts: { takes: 'count', about: 'how often replicas stop and start again' },
+  ballots: { takes: 'count', about: 'how many ballots' },
+  restarts: { takes: 'count', about: 'how often replicas crash and restart' },
   symmetry: {
     takes: 'nothing',
-    about: 'explore states once that differ only in names (default)',
-    otherwise: 'explore them all',
+    about: 'merge states that differ only in names (default)',
+    otherwise: 'explore symmetric states separately',
   },
 } as const satisfies SettingDefinitions;
 
@@ -165,10 +170,10 @@ Examples:
   $ ironfleet explore rsl --part agreement --ballots 3
   $ ironfleet explore rsl --wrong restart-an-acceptor-forgets-its-promise`;
 
-/** A part in a size. */
+/** A part and the size at which it is explored. */
 export interface SizedPart {
-  readonly part: Part;
-  readonly size: Size;
+  readonly part: RslPart;
+  readonly size: InstanceSize;
 }
 
 /** The instances that are explored by default. */
@@ -176,23 +181,23 @@ export const INSTANCES: readonly SizedPart[] = PARTS.flatMap((part) =>
   part.sizes.map((size) => ({ part, size })),
 );
 
-const right: SystemExploration = {
+const unmutated: SystemExploration = {
   settings: SETTINGS,
   help: HELP,
   note:
-    `Invariants that take long are checked in one state of ${SAMPLE_EVERY}. Votes go to all replicas, unless a part`
-    + ' says that only leaders count them.',
+    `Expensive invariants are checked in one state of ${SAMPLE_EVERY}. Votes go to all replicas, unless a part`
+    + ' has only leaders count them.',
   instances(settings) {
     const { symmetry = true }: SettingsOf<typeof SETTINGS> = settings as never;
     return sizedParts(settings).map((sized) => rslInstance(sized, { symmetry }));
   },
 };
 
-export const exploration = withMistakes(right, MUTATIONS, instancesFor);
+export const exploration = withMistakes(unmutated, MUTATIONS, instancesFor);
 
 export interface RslInstanceOptions {
   readonly symmetry?: boolean;
-  /** By default, the protocol as it is. */
+  /** Default: the unmutated protocol. */
   readonly refinement?: RslRefinement;
 }
 
@@ -201,14 +206,14 @@ export function rslInstance(
   { symmetry = true, refinement = refinementOf(part, size) }: RslInstanceOptions = {},
 ): ExploredInstance<RslState, RslMove> {
   const { name, about, before, without, stopped, network } = part;
-  const namesAt = (places: readonly number[]): string[] =>
-    places.map((place) => replicasOf(size)[place] as string);
+  const namesAt = (indexes: readonly number[]): string[] =>
+    indexes.map((index) => replicasOf(size)[index] as string);
   return {
     name: `${name}: ${showSize(size)}`,
     about: [
       about,
       `begins when ${before}`,
-      ...(stopped ? [`stopped for good: ${namesAt(stopped).join(', ')}`] : []),
+      ...(stopped ? [`permanently stopped: ${namesAt(stopped).join(', ')}`] : []),
     ],
     without: without.map(({ actions, because, except }) => ({
       actions,
@@ -216,7 +221,7 @@ export function rslInstance(
       exceptAt: namesAt(except?.(size) ?? []),
     })),
     json: { part: name, about, before, size },
-    // A protocol with a mistake begins where the right one has come to, and may not be symmetric.
+    // A mutated protocol starts from the correct protocol's setup run, and may not be symmetric.
     model: (variant) =>
       rslModel(part, size, {
         symmetry: symmetry && variant?.change === undefined,
@@ -226,8 +231,13 @@ export function rslInstance(
     liveness: network && {
       maxStates: MAX_LIVENESS_STATES,
       ask: (variant) => {
-        const wanted = variantOf(refinement, variant);
-        const options = { refinement: wanted, before: refinement, symmetry: false, separate: true };
+        const selected = variantOf(refinement, variant);
+        const options = {
+          refinement: selected,
+          before: refinement,
+          symmetry: false,
+          separate: true,
+        };
         const model = rslModel(part, size, options);
         return [model, requestsAreExecuted(part, size, model, network)];
       },
@@ -235,7 +245,7 @@ export function rslInstance(
   };
 }
 
-/** Those of a part or of all; if a size was given, one of each part that can have it. */
+/** The instances of the selected parts. If a size is given, returns one instance of each part that supports it. */
 function sizedParts(settings: CampaignSettings): readonly SizedPart[] {
   requireRanges(settings, {
     replicas: [0, 5],
@@ -249,32 +259,37 @@ function sizedParts(settings: CampaignSettings): readonly SizedPart[] {
     const names = PARTS.map((part) => part.name).join(', ');
     throw new UsageError(`there is no part "${name}" of rsl; the parts are: ${names}`);
   }
-  const asked = Object.fromEntries(Object.entries(size).filter(([, value]) => value !== undefined));
-  if (Object.keys(asked).length === 0) {
+  const requested = Object.fromEntries(
+    Object.entries(size).filter(([, value]) => value !== undefined),
+  );
+  if (Object.keys(requested).length === 0) {
     return INSTANCES.filter(({ part }) => parts.includes(part));
   }
-  const resized = parts.map((part) => ({ part, size: { ...part.sizes[0], ...asked } }));
+  const resized = parts.map((part) => ({ part, size: { ...part.sizes[0], ...requested } }));
   for (const { size } of resized) {
-    const [objection] = objectionsTo(size);
-    if (objection !== undefined) throw new UsageError(`no such service: ${objection}`);
+    const [problem] = validateSize(size);
+    if (problem !== undefined) throw new UsageError(`no such service: ${problem}`);
   }
-  const fitting = resized.filter(({ part, size }) => misfit(part, size) === undefined);
-  if (fitting.length > 0) return fitting;
-  const given = Object.entries(asked).map(([option, value]) => `${flagOf(option)} ${value}`);
-  const reasons = resized.map(({ part, size }) => misfit(part, size)).join('; ');
-  throw new UsageError(`no part supports ${given.join(' ')}: ${reasons}`);
+  const supported = resized.filter(({ part, size }) => sizeProblem(part, size) === undefined);
+  if (supported.length > 0) return supported;
+  const flags = Object.entries(requested).map(([option, value]) => `${flagOf(option)} ${value}`);
+  const reasons = resized.map(({ part, size }) => sizeProblem(part, size)).join('; ');
+  throw new UsageError(`no part supports ${flags.join(' ')}: ${reasons}`);
 }
 
-/** Why a part cannot be so large or so small. */
-export function misfit({ name, least, most }: Part, size: Size): string | undefined {
-  for (const what of ['replicas', 'operations', 'ballots', 'restarts'] as const) {
-    const low = least?.[what] ?? 0;
-    const high = most?.[what] ?? Number.POSITIVE_INFINITY;
-    if (size[what] < low) return `${name} needs at least ${bounded(low, what)}`;
-    if (size[what] > high) return `${name} has at most ${bounded(high, what)}`;
+/** Returns why the part does not support this size, or `undefined`. */
+export function sizeProblem(
+  { name, least: minSize, most: maxSize }: RslPart,
+  size: InstanceSize,
+): string | undefined {
+  for (const dimension of ['replicas', 'operations', 'ballots', 'restarts'] as const) {
+    const low = minSize?.[dimension] ?? 0;
+    const high = maxSize?.[dimension] ?? Number.POSITIVE_INFINITY;
+    if (size[dimension] < low) return `${name} needs at least ${formatBound(low, dimension)}`;
+    if (size[dimension] > high) return `${name} has at most ${formatBound(high, dimension)}`;
   }
   return undefined;
 }
 
-const bounded = (bound: number, what: string): string =>
-  bound === 1 ? `1 ${what.slice(0, -1)}` : `${bound} ${what}`;
+const formatBound = (bound: number, dimension: string): string =>
+  bound === 1 ? `1 ${dimension.slice(0, -1)}` : `${bound} ${dimension}`;

@@ -1,8 +1,8 @@
 /**
  * # Initial states of instances
  *
- * What has happened before, step by step, and which of the packets sent until then may still
- * arrive; the others are lost.
+ * Each exported setup runs a scripted sequence of steps, then selects the sent packets that may still arrive. All other
+ * packets are lost.
  */
 import { type Ballot, FIRST_VIEW, isSame } from '../../../../protocol/rsl/ballot.ts';
 import type { Members } from '../../../../protocol/rsl/configuration.ts';
@@ -14,211 +14,210 @@ import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts
 import type { State as Service } from '../../../../spec/replication/service.ts';
 import type { Beginning } from '../../../search/explorer/systemModel.ts';
 import { namesOf } from '../../../simulation/names.ts';
-import { ballotsOf, replicasOf, type Size } from './instance.ts';
+import { ballotsOf, type InstanceSize, replicasOf } from './instance.ts';
 import type { SetupRun } from './setupRun.ts';
 
 export type RslSetupRun = SetupRun<Replica, Message, Ghost, Service>;
-export type RslBeginning = Beginning<Replica, Message, Ghost>;
+export type RslInitialState = Beginning<Replica, Message, Ghost>;
 
-type Fits = (packet: Packet<Message>) => boolean;
+type PacketFilter = (packet: Packet<Message>) => boolean;
 
-/** The client whose requests go to the replica at a place, and one that asks all of them. */
-const clientOf = (place: number): EndPoint => `c${place}`;
+/** The client that sends only to the replica at this index. `CLIENT` sends to all replicas. */
+const clientOf = (index: number): EndPoint => `c${index}`;
 const CLIENT = 'client';
 
-/** The client because of whom replicas suspect their leaders. */
+/** The client whose unanswered request makes replicas suspect their leaders. */
 const IMPATIENT = 'impatient';
 
-const is =
-  (...types: readonly Message['type'][]): Fits =>
+const hasType =
+  (...types: readonly Message['type'][]): PacketFilter =>
   ({ msg }) =>
     types.includes(msg.type);
 
-const isRequest: Fits = ({ src, msg }) => msg.type === 'request' && src !== IMPATIENT;
+const isRequest: PacketFilter = ({ src, msg }) => msg.type === 'request' && src !== IMPATIENT;
 
 const suspects =
-  (view: Ballot): Fits =>
+  (view: Ballot): PacketFilter =>
   ({ msg }) =>
     msg.type === 'heartbeat' && msg.suspicious && isSame(msg.view, view);
 
-/** A heartbeat to a replica that says in which view its sender is, and nothing more. */
-const tells =
-  (dst: EndPoint | undefined, view: Ballot): Fits =>
+/** Matches a heartbeat to `dst` that announces this view without suspecting its leader. */
+const announcesView =
+  (dst: EndPoint | undefined, view: Ballot): PacketFilter =>
   (packet) =>
     packet.dst === dst
     && packet.msg.type === 'heartbeat'
     && !packet.msg.suspicious
     && isSame(packet.msg.view, view);
 
-/** News of these views, each to the replica that leads in it. */
-const tellsLeaders =
-  (size: Size, views: readonly Ballot[]): Fits =>
+/** Matches heartbeats that announce one of the views to its own leader. */
+const announcesToLeaders =
+  (size: InstanceSize, views: readonly Ballot[]): PacketFilter =>
   (packet) =>
-    views.some((view) => tells(replicasOf(size)[view.proposer], view)(packet));
+    views.some((view) => announcesView(replicasOf(size)[view.proposer], view)(packet));
 
-/** News of the views that replicas lead after their first ones. */
-const tellsLaterViews = (size: Size): Fits =>
-  tellsLeaders(size, ballotsOf(size).slice(size.replicas));
+/** Matches the announcements of the views that each leader has after its first. */
+const announcesLaterViews = (size: InstanceSize): PacketFilter =>
+  announcesToLeaders(size, ballotsOf(size).slice(size.replicas));
 
-const leadersOf = ({ replicas, ballots }: Size): number => Math.min(replicas, ballots);
+const leaderCount = ({ replicas, ballots }: InstanceSize): number => Math.min(replicas, ballots);
 
-/** The replica at a place has waited for a request through an epoch. */
-function growImpatient(run: RslSetupRun, size: Size, place: number): void {
-  const dst = replicasOf(size)[place] as EndPoint;
+/** Makes a replica wait for a request through a full epoch. */
+function makeRequestOverdue(run: RslSetupRun, size: InstanceSize, index: number): void {
+  const dst = replicasOf(size)[index] as EndPoint;
   run.send({ src: IMPATIENT, dst, msg: { type: 'request', seqno: 0, request: IMPATIENT } });
-  run.receive(place, 'receiveRequest', ({ src }) => src === IMPATIENT);
-  run.act(place, 'startEpoch');
+  run.receive(index, 'receiveRequest', ({ src }) => src === IMPATIENT);
+  run.act(index, 'startEpoch');
 }
 
 /**
- * Every replica has gone through all the views of the instance, and the first has told of each; then
- * all start again and remember nothing, and each leader is told of the first view that is its own.
+ * Moves every replica through all views of the instance, and has the first replica announce each view. Then all restart
+ * with empty state, and each leader receives the announcement of its own first view.
  */
-function goThroughViews(run: RslSetupRun, size: Size): void {
-  const places = [...replicasOf(size).keys()];
+function advanceThroughViews(run: RslSetupRun, size: InstanceSize): void {
+  const indexes = [...replicasOf(size).keys()];
   const views = ballotsOf(size);
-  for (const place of places) growImpatient(run, size, place);
+  for (const index of indexes) makeRequestOverdue(run, size, index);
   for (const view of views) {
     run.act(0, 'sendHeartbeat');
     if (view === views.at(-1)) break;
-    for (const place of places) run.act(place, 'suspect', 'sendHeartbeat');
-    for (const place of places) {
-      run.receive(place, 'hearHeartbeat', suspects(view));
-      run.act(place, 'changeView');
+    for (const index of indexes) run.act(index, 'suspect', 'sendHeartbeat');
+    for (const index of indexes) {
+      run.receive(index, 'hearHeartbeat', suspects(view));
+      run.act(index, 'changeView');
     }
   }
-  for (const place of places) run.restart(place);
-  for (let place = 1; place < leadersOf(size); place++) {
-    const own = tells(replicasOf(size)[place], views[place] as Ballot);
-    run.receive(place, 'hearHeartbeat', own);
+  for (const index of indexes) run.restart(index);
+  for (let index = 1; index < leaderCount(size); index++) {
+    const isOwnView = announcesView(replicasOf(size)[index], views[index] as Ballot);
+    run.receive(index, 'hearHeartbeat', isOwnView);
   }
 }
 
-/** A client asks the replica at a place for so many things. */
-function ask(
+function sendRequests(
   run: RslSetupRun,
-  size: Size,
-  place: number,
+  size: InstanceSize,
+  index: number,
   client: EndPoint,
   requests = size.operations,
 ): void {
-  const dst = replicasOf(size)[place] as EndPoint;
+  const dst = replicasOf(size)[index] as EndPoint;
   for (let seqno = 1; seqno <= requests; seqno++) {
     const msg: Message = { type: 'request', seqno, request: `${client}#${seqno}` };
     run.send({ src: client, dst, msg });
   }
 }
 
-const knowRequests = (run: RslSetupRun, place: number): void =>
-  run.receive(place, 'receiveRequest', isRequest);
+const receiveRequests = (run: RslSetupRun, index: number): void =>
+  run.receive(index, 'receiveRequest', isRequest);
 
-/** The first replica leads, because these have promised. */
-function leadFirst(run: RslSetupRun, promising: readonly number[]): void {
+/** Makes the first replica leader, with promises from these acceptors. */
+function electFirstReplica(run: RslSetupRun, acceptors: readonly number[]): void {
   run.act(0, 'startPhase1');
-  for (const place of promising) run.receive(place, 'promise', is('1a'));
-  run.receive(0, 'collectPromise', is('1b'));
+  for (const index of acceptors) run.receive(index, 'promise', hasType('1a'));
+  run.receive(0, 'collectPromise', hasType('1b'));
   run.act(0, 'startPhase2');
 }
 
-/** Some replicas, which the first leads, execute operation 0 and say so. */
+/** The given replicas, led by the first, execute operation 0 and report it in heartbeats. */
 function executeFirst(
   run: RslSetupRun,
   replicas: readonly number[],
-  ...proposing: readonly string[]
+  ...proposeActions: readonly string[]
 ): void {
-  leadFirst(run, replicas);
-  run.act(0, ...(proposing.length > 0 ? proposing : ['proposeBatch']));
-  for (const place of replicas) run.receive(place, 'vote', is('2a'));
-  for (const place of replicas) {
-    run.receive(place, 'learn', is('2b'));
-    run.act(place, 'decide', 'execute', 'sendHeartbeat');
+  electFirstReplica(run, replicas);
+  run.act(0, ...(proposeActions.length > 0 ? proposeActions : ['proposeBatch']));
+  for (const index of replicas) run.receive(index, 'vote', hasType('2a'));
+  for (const index of replicas) {
+    run.receive(index, 'learn', hasType('2b'));
+    run.act(index, 'decide', 'execute', 'sendHeartbeat');
   }
 }
 
-/** They hear that from one another, and truncate their logs. */
+/** The replicas receive each other's heartbeats and truncate their logs. */
 function truncateLogs(run: RslSetupRun, replicas: readonly number[]): void {
-  for (const place of replicas) {
-    run.receive(place, 'hearHeartbeat', is('heartbeat'));
-    run.act(place, 'truncateLog');
+  for (const index of replicas) {
+    run.receive(index, 'hearHeartbeat', hasType('heartbeat'));
+    run.act(index, 'truncateLog');
   }
 }
 
 /** Each leader is in its first view and has requests of its own to propose. */
-export function leadersWithRequests(run: RslSetupRun, size: Size): RslBeginning {
-  goThroughViews(run, size);
-  for (let place = 0; place < leadersOf(size); place++) {
-    ask(run, size, place, clientOf(place));
-    knowRequests(run, place);
+export function leadersWithRequests(run: RslSetupRun, size: InstanceSize): RslInitialState {
+  advanceThroughViews(run, size);
+  for (let index = 0; index < leaderCount(size); index++) {
+    sendRequests(run, size, index, clientOf(index));
+    receiveRequests(run, index);
   }
-  return run.end(tellsLaterViews(size));
+  return run.end(announcesLaterViews(size));
 }
 
-/** The same, and news of views and requests may arrive again after a restart. */
-export function leadersToRestart(run: RslSetupRun, size: Size): RslBeginning {
+/** Like `leadersWithRequests`, but view announcements and requests may arrive again after a restart. */
+export function leadersToRestart(run: RslSetupRun, size: InstanceSize): RslInitialState {
   leadersWithRequests(run, size);
-  const tellsViews = tellsLeaders(size, ballotsOf(size));
-  return run.end((packet) => isRequest(packet) || tellsViews(packet));
+  const isAnnouncement = announcesToLeaders(size, ballotsOf(size));
+  return run.end((packet) => isRequest(packet) || isAnnouncement(packet));
 }
 
-/** The first leader has requests to propose; one to each other may arrive at any time. */
-export function leadersWithLateRequests(run: RslSetupRun, size: Size): RslBeginning {
-  goThroughViews(run, size);
-  for (let place = 0; place < leadersOf(size); place++) {
-    ask(run, size, place, clientOf(place), place === 0 ? size.operations : 1);
+/** The first leader has requests to propose. Each other leader may receive one request at any time. */
+export function leadersWithLateRequests(run: RslSetupRun, size: InstanceSize): RslInitialState {
+  advanceThroughViews(run, size);
+  for (let index = 0; index < leaderCount(size); index++) {
+    sendRequests(run, size, index, clientOf(index), index === 0 ? size.operations : 1);
   }
-  knowRequests(run, 0);
-  const isLate: Fits = (packet) => isRequest(packet) && packet.src !== clientOf(0);
-  const tellsViews = tellsLaterViews(size);
-  return run.end((packet) => isLate(packet) || tellsViews(packet));
+  receiveRequests(run, 0);
+  const isLate: PacketFilter = (packet) => isRequest(packet) && packet.src !== clientOf(0);
+  const isAnnouncement = announcesLaterViews(size);
+  return run.end((packet) => isLate(packet) || isAnnouncement(packet));
 }
 
 /**
- * The first leader has proposed everything, and nobody has voted yet; each other leader knows of the
- * same client's first request, which may so be decided twice.
+ * The first leader has proposed all operations, and no replica has voted yet. Each other leader also has the client's
+ * first request, so that request may be decided twice.
  */
-export function leaderHasProposed(run: RslSetupRun, size: Size): RslBeginning {
-  goThroughViews(run, size);
-  for (let place = 0; place < leadersOf(size); place++) {
-    ask(run, size, place, clientOf(0), place === 0 ? size.operations : 1);
-    knowRequests(run, place);
+export function leaderHasProposed(run: RslSetupRun, size: InstanceSize): RslInitialState {
+  advanceThroughViews(run, size);
+  for (let index = 0; index < leaderCount(size); index++) {
+    sendRequests(run, size, index, clientOf(0), index === 0 ? size.operations : 1);
+    receiveRequests(run, index);
   }
-  leadFirst(run, [...replicasOf(size).keys()]);
+  electFirstReplica(run, [...replicasOf(size).keys()]);
   for (let operation = 0; operation < size.operations; operation++) {
     run.act(0, 'proposeBatch');
   }
-  const tellsViews = tellsLaterViews(size);
-  return run.end((packet) => is('2a')(packet) || tellsViews(packet));
+  const isAnnouncement = announcesLaterViews(size);
+  return run.end((packet) => hasType('2a')(packet) || isAnnouncement(packet));
 }
 
 /**
- * All but the last replica have executed operation 0, which the first leads, and say so; the last
- * was not there, and has asked the first for its state. The window allows another operation only
- * when operation 0 is settled. If there are more ballots, the replica of the last one is about to lead:
- * the second, or with three ballots the third, which is the one that was not there.
+ * All but the last replica have executed operation 0 under the first leader, and reported it. The last replica missed
+ * it and has requested the leader's state. The window allows another operation only when operation 0 is settled. With
+ * more ballots, the proposer of the last one is about to lead: the second replica, or with three ballots the third,
+ * which lags.
  */
-export function oneIsBehind(run: RslSetupRun, size: Size): RslBeginning {
+export function laggingReplica(run: RslSetupRun, size: InstanceSize): RslInitialState {
   const last = size.replicas - 1;
   const others = [...replicasOf(size).keys()].slice(0, -1);
-  ask(run, size, 0, clientOf(0));
-  knowRequests(run, 0);
+  sendRequests(run, size, 0, clientOf(0));
+  receiveRequests(run, 0);
   executeFirst(run, others);
-  run.receive(last, 'hearHeartbeat', is('heartbeat'));
+  run.receive(last, 'hearHeartbeat', hasType('heartbeat'));
   run.act(last, 'noteProgress', 'askForVotes', 'askForState');
-  if (size.ballots > 1) nextLeads(run, size);
-  const isAhead: Fits = ({ msg }) =>
+  if (size.ballots > 1) advanceToLastView(run, size);
+  const isAhead: PacketFilter = ({ msg }) =>
     msg.type === 'heartbeat' && msg.checkpoint > 0 && !msg.suspicious;
-  return run.end((packet) => isAhead(packet) || is('appStateRequest')(packet));
+  return run.end((packet) => isAhead(packet) || hasType('appStateRequest')(packet));
 }
 
 /**
  * All have promised the first leader, which has requests and has proposed nothing. If there are more ballots,
  * the next leader is about to begin, and has a request of another client.
  */
-export function leaderIsFollowed(run: RslSetupRun, size: Size): RslBeginning {
-  ask(run, size, 0, clientOf(0));
-  knowRequests(run, 0);
-  leadFirst(run, [...replicasOf(size).keys()]);
-  if (size.ballots > 1) nextLeads(run, size);
+export function leaderWithPromises(run: RslSetupRun, size: InstanceSize): RslInitialState {
+  sendRequests(run, size, 0, clientOf(0));
+  receiveRequests(run, 0);
+  electFirstReplica(run, [...replicasOf(size).keys()]);
+  if (size.ballots > 1) advanceToLastView(run, size);
   return run.end(() => false);
 }
 
@@ -227,106 +226,111 @@ const ADMINISTRATOR = 'admin';
 /** Two replicas, and one that joins them. */
 export const MEMBERS: Members = { founders: 2, administrators: [ADMINISTRATOR] };
 
-/** The administrator orders the replica at a place to change the members. */
-function order(run: RslSetupRun, size: Size, place: number, of: Omit<Order, 'file'>): void {
-  const dst = replicasOf(size)[place] as EndPoint;
+/** Sends a membership command from the administrator to a replica, and delivers it. */
+function submitCommand(
+  run: RslSetupRun,
+  size: InstanceSize,
+  index: number,
+  command: Omit<Order, 'file'>,
+): void {
+  const dst = replicasOf(size)[index] as EndPoint;
   const msg: Message = {
     type: 'request',
-    seqno: of.after + 1,
-    request: writeOrder({ ...of, file: '' }),
+    seqno: command.after + 1,
+    request: writeOrder({ ...command, file: '' }),
   };
   run.send({ src: ADMINISTRATOR, dst, msg });
-  run.receive(place, 'receiveRequest', (packet) => packet.msg === msg);
+  run.receive(index, 'receiveRequest', (packet) => packet.msg === msg);
 }
 
 /**
- * The first two replicas have had the third one learn, which has their state. Now they have voted that
- * it takes the place of the first; no replica knows it yet, and the second is about to lead.
+ * The third replica has joined as a learner and has the founders' state. The founders have voted that it replaces the
+ * first. No replica has learned that decision yet, and the second is about to lead.
  */
-export function oneIsReplaced(run: RslSetupRun, size: Size): RslBeginning {
+export function pendingReplacement(run: RslSetupRun, size: InstanceSize): RslInitialState {
   const [first, second, third] = [0, 1, 2];
   const founders = [first, second];
-  order(run, size, first, { after: 0, voters: founders, learners: [third] });
+  submitCommand(run, size, first, { after: 0, voters: founders, learners: [third] });
   executeFirst(run, founders);
   truncateLogs(run, founders);
-  run.receive(third, 'hearHeartbeat', is('heartbeat'));
+  run.receive(third, 'hearHeartbeat', hasType('heartbeat'));
   run.act(third, 'noteProgress', 'askForVotes', 'askForState');
-  run.receive(first, 'supplyState', is('appStateRequest'));
-  run.receive(third, 'adoptState', is('appStateSupply'));
-  order(run, size, first, { after: 1, voters: [second, third], learners: [] });
+  run.receive(first, 'supplyState', hasType('appStateRequest'));
+  run.receive(third, 'adoptState', hasType('appStateSupply'));
+  submitCommand(run, size, first, { after: 1, voters: [second, third], learners: [] });
   run.act(first, 'proposeBatch');
-  const isLatest: Fits = ({ msg }) => 'operation' in msg && msg.operation === 1;
-  const isProposed: Fits = (packet) => is('2a')(packet) && isLatest(packet);
-  for (const place of founders) run.receive(place, 'vote', isProposed);
-  growImpatient(run, size, second);
-  growImpatient(run, size, first);
-  for (const place of founders) run.act(place, 'suspect', 'sendHeartbeat');
+  const isLatest: PacketFilter = ({ msg }) => 'operation' in msg && msg.operation === 1;
+  const isProposed: PacketFilter = (packet) => hasType('2a')(packet) && isLatest(packet);
+  for (const index of founders) run.receive(index, 'vote', isProposed);
+  makeRequestOverdue(run, size, second);
+  makeRequestOverdue(run, size, first);
+  for (const index of founders) run.act(index, 'suspect', 'sendHeartbeat');
   run.receive(second, 'hearHeartbeat', suspects(FIRST_VIEW));
   run.act(second, 'changeView');
-  return run.end((packet) => is('2b')(packet) && isLatest(packet));
+  return run.end((packet) => hasType('2b')(packet) && isLatest(packet));
 }
 
-/** The leader of each view is suspected by all others, until the last view is that of its leader. */
-function nextLeads(run: RslSetupRun, size: Size): void {
-  const allBut = (leader: number) => [...replicasOf(size).keys()].filter((one) => one !== leader);
+/** Has the other replicas suspect each leader in turn, until the leader of the last view has entered it. */
+function advanceToLastView(run: RslSetupRun, size: InstanceSize): void {
+  const allBut = (leader: number) => [...replicasOf(size).keys()].filter((each) => each !== leader);
   const last = size.ballots - 1;
   for (const [leader, view] of ballotsOf(size).slice(0, last).entries()) {
-    for (const place of allBut(leader)) {
+    for (const index of allBut(leader)) {
       // All others have waited since the first view.
-      if (leader === 0 || place === 0) growImpatient(run, size, place);
-      run.act(place, 'suspect', 'sendHeartbeat');
+      if (leader === 0 || index === 0) makeRequestOverdue(run, size, index);
+      run.act(index, 'suspect', 'sendHeartbeat');
     }
     const next = leader + 1;
-    for (const place of next === last ? [next] : allBut(next)) {
-      run.receive(place, 'hearHeartbeat', suspects(view));
-      run.act(place, 'changeView');
+    for (const index of next === last ? [next] : allBut(next)) {
+      run.receive(index, 'hearHeartbeat', suspects(view));
+      run.act(index, 'changeView');
     }
   }
 }
 
 /**
- * All but the last replica have executed operation 0, know that of one another and have truncated
- * their logs. The second replica is about to lead, and the client whose request that was may ask it
- * for the same once more. Nothing that the original does not do was done.
+ * All but the last replica have executed operation 0, exchanged checkpoints and truncated their logs. The second
+ * replica is about to lead, and the client may send it the same request again. Uses only actions of the original
+ * protocol.
  */
-export function originalGoesOn(run: RslSetupRun, size: Size): RslBeginning {
+export function compatibleAfterTruncation(run: RslSetupRun, size: InstanceSize): RslInitialState {
   const others = [...replicasOf(size).keys()].slice(0, -1);
-  ask(run, size, 0, clientOf(0), 1);
-  knowRequests(run, 0);
+  sendRequests(run, size, 0, clientOf(0), 1);
+  receiveRequests(run, 0);
   executeFirst(run, others, 'startBatchTimer', 'proposeBatch');
   truncateLogs(run, others);
-  nextLeads(run, size);
-  ask(run, size, 1, clientOf(0), 1);
+  advanceToLastView(run, size);
+  sendRequests(run, size, 1, clientOf(0), 1);
   const second = replicasOf(size)[1];
   return run.end((packet) => isRequest(packet) && packet.dst === second);
 }
 
 /**
- * The first leader has proposed everything, but its first proposal is lost; it has voted for the
- * others. Everybody is in the second leader's view, who was asked for nothing.
+ * The first leader has proposed all operations. Its first proposal is lost, and it has voted for the others. All
+ * replicas are in the view of the second leader, which has no requests.
  */
-export function gapIsLeft(run: RslSetupRun, size: Size): RslBeginning {
-  goThroughViews(run, size);
-  ask(run, size, 0, clientOf(0));
-  knowRequests(run, 0);
-  leadFirst(run, [...replicasOf(size).keys()]);
+export function logWithGap(run: RslSetupRun, size: InstanceSize): RslInitialState {
+  advanceThroughViews(run, size);
+  sendRequests(run, size, 0, clientOf(0));
+  receiveRequests(run, 0);
+  electFirstReplica(run, [...replicasOf(size).keys()]);
   for (let operation = 0; operation < size.operations; operation++) {
     run.act(0, 'proposeBatch');
   }
   run.receive(0, 'vote', ({ msg }) => msg.type === '2a' && msg.operation > 0);
-  run.receive(0, 'hearHeartbeat', tells(replicasOf(size)[0], ballotsOf(size)[1] as Ballot));
+  run.receive(0, 'hearHeartbeat', announcesView(replicasOf(size)[0], ballotsOf(size)[1] as Ballot));
   return run.end(() => false);
 }
 
-/** Every replica has long waited for a request to be executed. */
-export function allWait(run: RslSetupRun, size: Size): RslBeginning {
-  for (const place of replicasOf(size).keys()) growImpatient(run, size, place);
+/** Every replica has a request that has been pending for a full epoch. */
+export function allRequestsOverdue(run: RslSetupRun, size: InstanceSize): RslInitialState {
+  for (const index of replicasOf(size).keys()) makeRequestOverdue(run, size, index);
   return run.end(() => false);
 }
 
-/** Nothing has happened but that a client has asked all replicas. */
-export function nothingYet(run: RslSetupRun, size: Size): RslBeginning {
-  for (const place of replicasOf(size).keys()) ask(run, size, place, CLIENT);
+/** A client has sent its requests to all replicas, and nothing else has happened. */
+export function requestsSent(run: RslSetupRun, size: InstanceSize): RslInitialState {
+  for (const index of replicasOf(size).keys()) sendRequests(run, size, index, CLIENT);
   return run.end(isRequest);
 }
 
@@ -348,11 +352,11 @@ export const readsAfterWrite = (states: readonly Replica[]): readonly Packet<Mes
  * All have promised the first leader, which has proposed nothing, and a client reads from it. The second
  * replica is in its own view, and has a request of another client.
  */
-export function leaderIsRead(run: RslSetupRun, size: Size): RslBeginning {
-  goThroughViews(run, size);
-  ask(run, size, 1, clientOf(1));
-  knowRequests(run, 1);
-  leadFirst(run, [...replicasOf(size).keys()]);
+export function leaderWithRead(run: RslSetupRun, size: InstanceSize): RslInitialState {
+  advanceThroughViews(run, size);
+  sendRequests(run, size, 1, clientOf(1));
+  receiveRequests(run, 1);
+  electFirstReplica(run, [...replicasOf(size).keys()]);
   run.send(read(replicasOf(size)[0], 1));
   return run.end(({ src }) => src === CLIENT);
 }

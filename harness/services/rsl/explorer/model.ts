@@ -1,8 +1,7 @@
 /**
- * # A replicated service, as a model
+ * # The explorer's model of the replicated service
  *
- * The model of a part of it, in a size. With a refinement of its own it is the model of a changed
- * protocol.
+ * Builds the model of one part at one size. Pass a different refinement to explore a mutated protocol.
  */
 
 import { type Ballot, isSame, NO_BALLOT, showBallot } from '../../../../protocol/rsl/ballot.ts';
@@ -24,35 +23,34 @@ import type { SystemState } from '../../../search/explorer/systemState.ts';
 import type { Transition } from '../../../search/explorer/transition.ts';
 import { votesGoToAll, votesGoToLeader } from '../voteRouting.ts';
 import {
+  type InstanceSize,
   isWithin,
   lastBallotOf,
   NOW,
   parametersOf,
   replicasOf,
-  type Size,
   showSize,
 } from './instance.ts';
-import type { Part } from './parts.ts';
+import type { RslPart } from './parts.ts';
 import { SetupRun } from './setupRun.ts';
 import { symmetryOf } from './symmetryCheck.ts';
 
-const isQuestion = (request: Bytes): boolean => request.startsWith('?');
+const isRead = (request: Bytes): boolean => request.startsWith('?');
 
 /**
- * The journal. The application of the explorer's instances: it writes down every request that it is asked, and
- * replies with all that it has written. So two replicas that have executed different requests, or the same in
- * different orders, or one of them twice, have different states and give different replies. A request that begins
- * with a question mark only reads what is written.
+ * The application of all explored instances. It appends each request to its state and replies with that state. So
+ * replicas that have executed different requests, a different order, or a duplicate differ in their states and replies.
+ * A request that starts with `?` is read-only.
  */
 export const journal: Application = application<string>({
   name: 'Journal',
   initial: '',
-  handle: (written, request) => {
-    const state = isQuestion(request) ? written : `${written}${request};`;
+  handle: (log, request) => {
+    const state = isRead(request) ? log : `${log}${request};`;
     return { state, reply: state };
   },
-  reads: isQuestion,
-  serialize: (written) => written,
+  reads: isRead,
+  serialize: (log) => log,
   deserialize: (bytes) => (bytes === '' || bytes.endsWith(';') ? bytes : undefined),
 });
 
@@ -61,22 +59,22 @@ export type RslModel = SystemModel<Replica, Message, Ghost, Service>;
 export type RslState = SystemState<Replica, Message, Ghost>;
 export type RslMove = Transition<Replica, Message, Ghost>;
 
-/** Of so many states, the laws that take long are asked of one. */
+/** Expensive invariants are checked in one of this many states. */
 export const SAMPLE_EVERY = 64;
 
 export interface RslModelOptions {
-  /** By default, the protocol as it is. */
+  /** Default: the unmutated protocol. */
   readonly refinement?: RslRefinement;
-  /** By whose rules it begins; by default, those of the refinement. */
+  /** The protocol of the setup run. Default: `refinement`. */
   readonly before?: RslRefinement;
-  /** Whether states that differ in names only are one; by default they are. */
+  /** Whether to merge states that differ only in names. Default: true. */
   readonly symmetry?: boolean;
-  /** Whether what a replica never looks at again is forgotten; by default it is. */
+  /** Whether to reduce replicas to their `normalForm`. Default: true. */
   readonly normal?: boolean;
   readonly separate?: boolean;
 }
 
-export function refinementOf(part: Part, size: Size): RslRefinement {
+export function refinementOf(part: RslPart, size: InstanceSize): RslRefinement {
   const { members, parameters, votesTo } = part;
   const refinement = rslRefinement(
     journal,
@@ -84,26 +82,32 @@ export function refinementOf(part: Part, size: Size): RslRefinement {
     parametersOf(size, parameters),
     members && { founders: size.replicas, administrators: [], ...members },
   );
-  const asks = votesTo === 'leader' ? votesGoToLeader : votesGoToAll;
-  return { ...refinement, protocol: asks(refinement.protocol) };
+  const routeVotes = votesTo === 'leader' ? votesGoToLeader : votesGoToAll;
+  return { ...refinement, protocol: routeVotes(refinement.protocol) };
 }
 
-export function rslModel(part: Part, size: Size, options: RslModelOptions = {}): RslModel {
+export function rslModel(
+  part: RslPart,
+  size: InstanceSize,
+  options: RslModelOptions = {},
+): RslModel {
   const { refinement = refinementOf(part, size), separate = false } = options;
   const { symmetry = true, normal = true, before = refinement } = options;
-  const beginning = part.begin(new SetupRun(before, NOW), size);
-  const nowhere = part.without.filter(({ except = () => [] }) => except(size).length === 0);
-  // To ignore a packet changes nothing, and is a step only where such steps are separate.
-  const without = separate ? nowhere : [...nowhere, { actions: [ignore.name] }];
+  const initial = part.begin(new SetupRun(before, NOW), size);
+  const omittedEverywhere = part.without.filter(
+    ({ except = () => [] }) => except(size).length === 0,
+  );
+  // Ignoring a packet is a stuttering step, which is modelled only with `separate`.
+  const without = separate ? omittedEverywhere : [...omittedEverywhere, { actions: [ignore.name] }];
   return new SystemModel(leavingOut(refinement, without), {
     name: nameOf(part, size),
-    beginning,
+    beginning: initial,
     restarts: size.restarts,
     clockReadings: [NOW],
-    allows: stepsOf(part, size),
-    // Where clients read, a leader looks at its promises to the end.
+    allows: stepFilter(part, size),
+    // With reads, a leader keeps using its promises, so the normal form does not apply.
     ...(normal && !part.later && { normal: (r) => normalForm(r, size) }),
-    ...(symmetry && { symmetry: symmetryOf(part, size, beginning) }),
+    ...(symmetry && { symmetry: symmetryOf(part, size, initial) }),
     clients: part.later && (({ states }) => part.later?.(states) ?? []),
     ghost: 'packets',
     countsIdle: false,
@@ -111,23 +115,26 @@ export function rslModel(part: Part, size: Size, options: RslModelOptions = {}):
     sampleEvery: SAMPLE_EVERY,
     showState: ({ hosts, ghost }, moved) =>
       [
-        // Where a client has sent something, no host has moved.
+        // If a client took the step, no host has moved.
         ...(moved?.value === undefined ? hosts : [moved]).map(({ value }) => showReplica(value)),
         ...(ghost ? [showChosen(ghost.value)] : []),
       ].join('; '),
   });
 }
 
-/** Whether an instance has a step. */
-export function stepsOf(part: Part, size: Size): (step: PossibleStep<Replica, Message>) => boolean {
+/** Returns a predicate for the steps that the instance allows. */
+export function stepFilter(
+  part: RslPart,
+  size: InstanceSize,
+): (step: PossibleStep<Replica, Message>) => boolean {
   const lastBallot = lastBallotOf(size);
-  const places = [...replicasOf(size).keys()];
+  const indexes = [...replicasOf(size).keys()];
   const stopped = new Set(part.stopped);
   const without = new Map<string, ReadonlySet<number>>();
   for (const { actions, except = () => [] } of part.without) {
-    const kept = except(size);
-    const lacking = new Set(places.filter((place) => !kept.includes(place)));
-    for (const action of actions) without.set(action, lacking);
+    const exempt = except(size);
+    const omittedAt = new Set(indexes.filter((index) => !exempt.includes(index)));
+    for (const action of actions) without.set(action, omittedAt);
   }
   return (step) =>
     !stopped.has(step.place)
@@ -135,22 +142,25 @@ export function stepsOf(part: Part, size: Size): (step: PossibleStep<Replica, Me
     && isWithin(step, size, lastBallot);
 }
 
-export const nameOf = ({ name }: Part, size: Size): string => `rsl, ${name}: ${showSize(size)}`;
+export const nameOf = ({ name }: RslPart, size: InstanceSize): string =>
+  `rsl, ${name}: ${showSize(size)}`;
 
-// What a replica will never look at again. Two states of a replica that differ only in such things do the same for
-// ever, and one stands for both; laws are asked of that one. It is so only in an instance, where clocks stand still
-// and what happens is bounded: - a time that has come has come, whichever it is; - of tries it counts only whether
-// the next is a first or a second one, and nothing if something has moved since then; - a proposer that leads no
-// more, or has proposed all operations there are, needs neither its promises nor to know what clients ask for, until
-// it leads again and begins anew.
-
-/** The state that stands for a given one. */
-export function normalForm(r: Replica, size: Size): Replica {
+/**
+ * Clears the data that a replica will never read again. States that differ only in such data behave identically, so one
+ * represents them all, and invariants are checked on that one. This is sound only in an instance, which is bounded and
+ * has fixed clocks:
+ *
+ * - All expired deadlines are equivalent.
+ * - Only the parity of the retry count matters, and not even that after progress.
+ * - A proposer that no longer leads, or has proposed all operations, does not need its promises or queued requests. It
+ *   starts afresh when it leads again.
+ */
+export function normalForm(r: Replica, size: InstanceSize): Replica {
   const retry = normalRetry(r);
   const proposer = normalProposer(r.proposer, size);
   const { election, nextHeartbeat } = r;
-  const isTimeless = election.epochEnd === 0 && nextHeartbeat === 0;
-  if (isTimeless && retry === r.retry && proposer === r.proposer) return r;
+  const hasNoDeadlines = election.epochEnd === 0 && nextHeartbeat === 0;
+  if (hasNoDeadlines && retry === r.retry && proposer === r.proposer) return r;
   return {
     ...r,
     nextHeartbeat: 0,
@@ -161,21 +171,21 @@ export function normalForm(r: Replica, size: Size): Replica {
 }
 
 function normalRetry({ retry, election, executor }: Replica): Retry {
-  const hasMoved =
+  const hasProgressed =
     !isSame(retry.view, election.view) || retry.operation !== executor.operationsComplete;
-  if (hasMoved) return isSame(retry.view, NO_BALLOT) ? retry : initRetry();
+  if (hasProgressed) return isSame(retry.view, NO_BALLOT) ? retry : initRetry();
   if (retry.time === 0 && retry.tries < 2) return retry;
   return { ...retry, time: 0, tries: retry.tries % 2 };
 }
 
-function normalProposer(p: Proposer, { operations }: Size): Proposer {
+function normalProposer(p: Proposer, { operations }: InstanceSize): Proposer {
   const isDone = p.phase === 0 || (p.phase === 2 && p.nextOperation >= operations);
   if (!isDone) return p;
   if (p.received1bs.size + p.highestRequested.size + p.requestQueue.length === 0) return p;
   return { ...p, received1bs: new Map(), highestRequested: new Map(), requestQueue: [] };
 }
 
-// States of a replicated service, for a reader.
+// Formatting of states for reports.
 
 const showBatch = (batch: Batch): string =>
   `[${batch.map(({ client, seqno }) => `${client}#${seqno}`).join(' ')}]`;
@@ -202,6 +212,6 @@ export function showReplica(r: Replica): string {
   ].join(', ');
 }
 
-/** What has taken effect. */
+/** Formats the requests that have taken effect. */
 export const showChosen = ({ history }: Ghost): string =>
   `effective ⟨${[...history.state.executed].map(({ client, seqno }) => `${client}#${seqno}`).join(' ')}⟩`;

@@ -8,12 +8,17 @@ import { withoutInvariants } from '../../../search/explorer/variant.ts';
 import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
 import { begins, lowestOf, proposes, votesToldTo } from '../mistakes/proposer.ts';
 import { MUTATIONS } from '../mistakes.ts';
-import { SHOWN } from './exploration.ts';
-import type { Size } from './instance.ts';
+import { KILLING_INSTANCES } from './exploration.ts';
+import type { InstanceSize } from './instance.ts';
 import { type RslRefinement, refinementOf, rslModel } from './model.ts';
-import { type Part, partOf } from './parts.ts';
+import { partOf, type RslPart } from './parts.ts';
 
-const size = (replicas: number, operations: number, ballots: number, restarts = 0): Size => ({
+const size = (
+  replicas: number,
+  operations: number,
+  ballots: number,
+  restarts = 0,
+): InstanceSize => ({
   replicas,
   operations,
   ballots,
@@ -25,53 +30,57 @@ const path = ({ failed, because = [] }: Violation): string[] => [
   ...(because[0] ? path(because[0]) : []),
 ];
 
-/** The shortest way to a refusal, and what it says, if there is one. */
-function hunt(name: string, size: Size, change: (right: RslRefinement) => RslRefinement) {
-  const part = partOf(name) as Part;
+/** Explores a mutant. Returns the violated clauses and the shortest counterexample, if any. */
+function findViolation(
+  name: string,
+  size: InstanceSize,
+  change: (correct: RslRefinement) => RslRefinement,
+) {
+  const part = partOf(name) as RslPart;
   const refinement = change(refinementOf(part, size));
   const model = rslModel(part, size, { refinement });
   const { counterexample, complete } = explore(model);
-  if (counterexample === undefined) return { complete, path: undefined, story: [] };
+  if (counterexample === undefined) return { complete, path: undefined, steps: [] };
   const { refusal, behaviour } = counterexample;
-  const story = behaviour.steps.map(({ label }) => model.showLabel(label));
-  return { complete, path: path(refusal), story };
+  const steps = behaviour.steps.map(({ label }) => model.showLabel(label));
+  return { complete, path: path(refusal), steps };
 }
 
-const inProtocol =
+const mutateProtocol =
   (change: ProtocolChange<Replica, Message>) =>
-  (right: RslRefinement): RslRefinement => ({ ...right, protocol: change(right.protocol) });
+  (correct: RslRefinement): RslRefinement => ({ ...correct, protocol: change(correct.protocol) });
 
-describe.each(SHOWN)(
-  'in the part "%s" a mistake is refused by the invariants',
-  (part, size_, names) => {
+describe.each(KILLING_INSTANCES)(
+  'the invariants kill mutants in part "%s"',
+  (part, instanceSize, names) => {
     test.each(mutationsNamed(MUTATIONS, names))('$name', ({ change }) => {
-      const found = hunt(part, size_, inProtocol(change));
-      expect(found.path).toBeDefined();
-      expect(found.story.length).toBeLessThanOrEqual(20);
+      const result = findViolation(part, instanceSize, mutateProtocol(change));
+      expect(result.path).toBeDefined();
+      expect(result.steps.length).toBeLessThanOrEqual(20);
     });
   },
 );
 
-/** A new leader proposes from where it has executed, which may be before what promises tell of. */
-const beginsWhereExecuted = inProtocol(begins(({ executor }) => executor.operationsComplete));
+/** A new leader starts at its own next operation to execute, which may be before the logs in its promises. */
+const beginsWhereExecuted = mutateProtocol(begins(({ executor }) => executor.operationsComplete));
 
-test('a leader that can propose nothing is refused, though it contradicts nobody', () => {
-  const found = hunt('takeover', size(3, 1, 3), beginsWhereExecuted);
-  expect([found.path?.[1], found.story.length]).toEqual(['R34', 7]);
-  const contradicts = hunt('takeover', size(3, 1, 3), (right) =>
-    withoutInvariants(beginsWhereExecuted(right)),
+test('a leader that cannot propose violates R34, but not the specification', () => {
+  const result = findViolation('takeover', size(3, 1, 3), beginsWhereExecuted);
+  expect([result.path?.[1], result.steps.length]).toEqual(['R34', 7]);
+  const specOnly = findViolation('takeover', size(3, 1, 3), (correct) =>
+    withoutInvariants(beginsWhereExecuted(correct)),
   );
-  expect(contradicts).toEqual({ complete: true, path: undefined, story: [] });
+  expect(specOnly).toEqual({ complete: true, path: undefined, steps: [] });
 });
 
-/** What disagreement looks like, whoever caused it. */
-const DISAGREES = [
+/** The violation that any disagreement causes. */
+const DISAGREEMENT = [
   'B3 (protocol system to specification)',
   'the specification allows the step',
   'what was executed is never rewritten',
 ];
 
-describe('a protocol with a mistake decides twice, as the specification alone can tell', () => {
+describe('a mutant decides two values for one operation', () => {
   const names = [
     'promises and does not raise its promise',
     'promises and tells no votes',
@@ -80,33 +89,33 @@ describe('a protocol with a mistake decides twice, as the specification alone ca
   ];
 
   test.each(mutationsNamed(MUTATIONS, names))('if it $name', ({ change }) => {
-    const found = hunt('agreement', size(3, 1, 2), (right) =>
-      withoutInvariants(inProtocol(change)(right)),
+    const result = findViolation('agreement', size(3, 1, 2), (correct) =>
+      withoutInvariants(mutateProtocol(change)(correct)),
     );
-    expect([found.path, found.story.length]).toEqual([DISAGREES, 18]);
+    expect([result.path, result.steps.length]).toEqual([DISAGREEMENT, 18]);
   });
 
   type Votes = readonly Vote[];
 
   /** Proposes the value of a vote that need not be the one of the highest ballot. */
   const adopts = (choose: (votes: Votes) => Vote | undefined) =>
-    inProtocol(proposes((r) => choose(votesToldTo(r))?.batch));
+    mutateProtocol(proposes((r) => choose(votesToldTo(r))?.batch));
 
   test('if it adopts the vote of the lowest ballot, which takes three ballots', () => {
-    const two = hunt('agreement', size(3, 1, 2), adopts(lowestOf));
-    expect(two).toEqual({ complete: true, path: undefined, story: [] });
-    const three = hunt('agreement', size(3, 1, 3), adopts(lowestOf));
+    const two = findViolation('agreement', size(3, 1, 2), adopts(lowestOf));
+    expect(two).toEqual({ complete: true, path: undefined, steps: [] });
+    const three = findViolation('agreement', size(3, 1, 3), adopts(lowestOf));
     expect(three.path?.[1]).toBe('R5');
-    expect(three.story.length).toBe(23);
-    expect(three.story.at(-1)).toMatch(/^c proposeVoted → all: 2a\(1\.2 0: \[c0#1\]\)$/);
+    expect(three.steps.length).toBe(23);
+    expect(three.steps.at(-1)).toMatch(/^c proposeVoted → all: 2a\(1\.2 0: \[c0#1\]\)$/);
   });
 
-  test('if it adopts the last vote that it reads, which no law need notice', () => {
-    const found = hunt('agreement', size(3, 1, 3), (right) =>
-      withoutInvariants(adopts((votes) => votes.at(-1))(right)),
+  test('if it adopts the last vote that it reads, even with invariants off', () => {
+    const result = findViolation('agreement', size(3, 1, 3), (correct) =>
+      withoutInvariants(adopts((votes) => votes.at(-1))(correct)),
     );
-    expect(found.path?.[0]).toMatch(/^proposeVoted does not depend on the order/);
-    // The order is changed in a sample of states only, and so may be noticed a step late.
-    expect([23, 24]).toContain(found.story.length);
+    expect(result.path?.[0]).toMatch(/^proposeVoted does not depend on the order/);
+    // Iteration order is permuted only in a sample of states, so the bug may be found one step late.
+    expect([23, 24]).toContain(result.steps.length);
   });
 });

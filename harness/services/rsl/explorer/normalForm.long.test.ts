@@ -5,41 +5,41 @@ import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
-import { NOW, type Size } from './instance.ts';
-import { normalForm, type RslState, refinementOf, rslModel, stepsOf } from './model.ts';
-import { PARTS, type Part, partOf } from './parts.ts';
+import { type InstanceSize, NOW } from './instance.ts';
+import { normalForm, type RslState, refinementOf, rslModel, stepFilter } from './model.ts';
+import { PARTS, partOf, type RslPart } from './parts.ts';
 
-/** Everything that a replica can do, with what it leads to in normal form. */
-function everythingPossible(
-  part: Part,
-  size: Size,
+/** All steps that a replica can take, each with its resulting state in normal form. */
+function possibleSteps(
+  part: RslPart,
+  size: InstanceSize,
   place: number,
   state: Replica,
   sent: Packet<Message>[],
 ) {
   const { protocol } = refinementOf(part, size);
-  const allows = stepsOf(part, size);
+  const allows = stepFilter(part, size);
   const received = sent.filter(({ dst }) => dst === state.constants.me);
-  const found: unknown[] = [];
+  const steps: unknown[] = [];
   for (const action of protocol.actions) {
     for (const packet of action.takes === 'nothing' ? [undefined] : received) {
       if (!allows({ place, action: action.name, state, packet })) continue;
-      const given = { packet, now: NOW };
-      for (const choice of choicesOf(action, state, given)) {
-        if (guardOf(action, state, given, choice) !== undefined) continue;
-        const { state: after, sends } = stepOf(action, state, given, choice);
-        found.push({ action: action.name, packet, choice, sends, after: normalForm(after, size) });
+      const input = { packet, now: NOW };
+      for (const choice of choicesOf(action, state, input)) {
+        if (guardOf(action, state, input, choice) !== undefined) continue;
+        const { state: after, sends } = stepOf(action, state, input, choice);
+        steps.push({ action: action.name, packet, choice, sends, after: normalForm(after, size) });
       }
     }
   }
   const restarted = protocol.restart?.(state);
-  return { found, restarted: restarted && normalForm(restarted, size) };
+  return { steps, restarted: restarted && normalForm(restarted, size) };
 }
 
 describe('the normal form of a replica', () => {
   const part = fc.constantFrom(...PARTS.filter(({ later }) => later === undefined));
 
-  test('does whatever the replica does', () => {
+  test('has the same steps as the replica', () => {
     let different = 0;
     fc.assert(
       fc.property(part, fc.array(fc.nat(), { minLength: 20, maxLength: 60 }), (part, choices) => {
@@ -52,13 +52,13 @@ describe('the normal form of a replica', () => {
           if (next.length === 0) break;
           s = next[choice % next.length] as RslState;
         }
-        for (const { place, value } of s.hosts) {
+        for (const { place: index, value } of s.hosts) {
           const normal = normalForm(value, size);
           if (normal !== value) different++;
           expect(normalForm(normal, size)).toBe(normal);
           const sent = model.sent(s);
-          expect(everythingPossible(part, size, place, normal, sent)).toEqual(
-            everythingPossible(part, size, place, value, sent),
+          expect(possibleSteps(part, size, index, normal, sent)).toEqual(
+            possibleSteps(part, size, index, value, sent),
           );
         }
       }),
@@ -67,12 +67,12 @@ describe('the normal form of a replica', () => {
     expect(different).toBeGreaterThan(15);
   });
 
-  test('saves states and hides no mistake that the others show', () => {
-    const part = partOf('agreement') as Part;
-    const size: Size = { replicas: 2, operations: 1, ballots: 3, restarts: 0 };
-    const all = explore(rslModel(part, size, { normal: false }));
-    const few = explore(rslModel(part, size));
-    expect([all.complete, few.complete]).toEqual([true, true]);
-    expect(few.distinctStates).toBeLessThan(all.distinctStates);
+  test('reduces the number of states', () => {
+    const part = partOf('agreement') as RslPart;
+    const size: InstanceSize = { replicas: 2, operations: 1, ballots: 3, restarts: 0 };
+    const full = explore(rslModel(part, size, { normal: false }));
+    const reduced = explore(rslModel(part, size));
+    expect([full.complete, reduced.complete]).toEqual([true, true]);
+    expect(reduced.distinctStates).toBeLessThan(full.distinctStates);
   });
 });

@@ -2,19 +2,19 @@ import { describe, expect, test } from 'vitest';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { refinementOf, rslModel } from './model.ts';
-import { type Part, partOf } from './parts.ts';
+import { partOf, type RslPart } from './parts.ts';
 
-const part = partOf('original') as Part;
+const part = partOf('original') as RslPart;
 const [size] = part.sizes;
 
-/** What is wrong, if it is claimed that no replica is ever like this. */
-function claimNever(isSo: (r: Replica) => boolean) {
-  const right = refinementOf(part, size);
+/** Explores with an invariant X1 that no replica satisfies the predicate. Returns the violated invariant, if any. */
+function claimNever(predicate: (r: Replica) => boolean) {
+  const correct = refinementOf(part, size);
   const refinement = {
-    ...right,
+    ...correct,
     systemInvariants: {
       X1: ({ states }: { readonly states: readonly Replica[] }) =>
-        states.some(isSo) ? { failed: 'no replica is so' } : undefined,
+        states.some(predicate) ? { failed: 'no replica satisfies the predicate' } : undefined,
     },
   };
   return explore(rslModel(part, size, { refinement })).counterexample?.refusal.because?.[0]?.failed;
@@ -24,7 +24,7 @@ const clients = ({ executor }: Replica): string => [...executor.replyCache.keys(
 
 const isLast = ({ constants }: Replica): boolean => constants.index === size.replicas - 1;
 
-describe('the original, explored', () => {
+describe('the protocol in compatible mode', () => {
   test('executes a request twice', () => {
     expect(claimNever(({ executor }) => (executor.app as string).split('c0#1;').length > 2)).toBe(
       'X1',
@@ -36,12 +36,12 @@ describe('the original, explored', () => {
     expect(claimNever((r) => hasExecuted(r) && !isLast(r) && clients(r) === client)).toBe('X1');
   });
 
-  test('takes over a state without the replies', () => {
+  test('adopts a state without the reply cache', () => {
     const isAhead = ({ executor }: Replica) => executor.operationsComplete > 0;
     expect(claimNever((r) => isLast(r) && isAhead(r) && clients(r) === '')).toBe('X1');
   });
 
-  test('never keeps more replies than it may', () => {
+  test('never exceeds the limit of the reply cache', () => {
     expect(claimNever(({ executor }) => executor.replyCache.size > 1)).toBeUndefined();
   });
 });

@@ -7,22 +7,27 @@ import {
   summary,
   systemReportJson,
 } from '../../../search/explorer/systemReport.ts';
-import { INSTANCES, misfit, rslInstance } from './exploration.ts';
-import { objectionsTo, type Size } from './instance.ts';
+import { INSTANCES, rslInstance, sizeProblem } from './exploration.ts';
+import { type InstanceSize, validateSize } from './instance.ts';
 import { refinementOf, rslModel } from './model.ts';
-import { PARTS, type Part, partOf } from './parts.ts';
+import { PARTS, partOf, type RslPart } from './parts.ts';
 
-const size = (replicas: number, operations: number, ballots: number, restarts = 0): Size => ({
+const size = (
+  replicas: number,
+  operations: number,
+  ballots: number,
+  restarts = 0,
+): InstanceSize => ({
   replicas,
   operations,
   ballots,
   restarts,
 });
 
-const named = (name: string): Part => partOf(name) as Part;
+const partNamed = (name: string): RslPart => partOf(name) as RslPart;
 
-/** Smaller than what is explored by default, so that their last actions are soon taken. */
-const SMALL: Readonly<Record<string, Size>> = {
+/** Smaller than the default sizes, so that all actions are reached quickly. */
+const SMALL: Readonly<Record<string, InstanceSize>> = {
   agreement: size(2, 1, 2),
   log: size(2, 2, 2),
   restart: size(2, 1, 2, 1),
@@ -33,9 +38,9 @@ const SMALL: Readonly<Record<string, Size>> = {
   service: size(1, 1, 1, 1),
 };
 
-// That they keep every invariant in every state is for `ironfleet explore rsl` to show.
+// The invariants are checked exhaustively by `ironfleet explore rsl`, not here.
 describe('the parts of a replicated service', () => {
-  test('take every action that changes something, restarts as well', () => {
+  test('together cover every action that changes state, including restart', () => {
     const taken = new Set<string>();
     for (const part of PARTS) {
       const instance = rslInstance({ part, size: SMALL[part.name] ?? part.sizes[0] });
@@ -50,14 +55,14 @@ describe('the parts of a replicated service', () => {
         if (times > 0) taken.add(action);
       }
     }
-    const names = refinementOf(named('service'), size(2, 1, 1)).protocol.actions;
+    const names = refinementOf(partNamed('service'), size(2, 1, 1)).protocol.actions;
     const all = [...names.map(({ name }) => name), RESTART, CLIENT_SENDS].filter(
       (name) => name !== 'ignore',
     );
     expect([...taken].sort()).toEqual(all.sort());
   });
 
-  test('leave out only actions that there are, and say why', () => {
+  test('omit only actions that exist, each with a reason', () => {
     for (const part of PARTS) {
       const [instance] = part.sizes;
       const names = refinementOf(part, instance).protocol.actions.map(({ name }) => name);
@@ -66,34 +71,37 @@ describe('the parts of a replicated service', () => {
       for (const { actions, because, except = () => [] } of part.without) {
         expect(possible).toEqual(expect.arrayContaining([...actions]));
         expect(because).not.toBe('');
-        for (const place of except(instance)) expect(place).toBeLessThan(instance.replicas);
+        for (const index of except(instance)) expect(index).toBeLessThan(instance.replicas);
       }
     }
   });
 
-  test('are of 2 and 3 replicas, 1 to 3 operations, and up to three ballots or more', () => {
+  test('cover 2 and 3 replicas, 1 to 3 operations, three or more ballots, and restarts', () => {
     for (const { part, size } of INSTANCES) {
-      expect(misfit(part, size)).toBeUndefined();
-      expect(objectionsTo(size)).toEqual([]);
+      expect(sizeProblem(part, size)).toBeUndefined();
+      expect(validateSize(size)).toEqual([]);
     }
-    const of = (what: keyof Size) => new Set(INSTANCES.map(({ size }) => size[what]));
-    expect(of('replicas')).toEqual(new Set([2, 3]));
-    expect(of('operations')).toEqual(new Set([1, 2, 3]));
-    expect(Math.max(...of('ballots'))).toBeGreaterThanOrEqual(3);
-    expect(Math.max(...of('restarts'))).toBeGreaterThanOrEqual(1);
+    const valuesOf = (dimension: keyof InstanceSize) =>
+      new Set(INSTANCES.map(({ size }) => size[dimension]));
+    expect(valuesOf('replicas')).toEqual(new Set([2, 3]));
+    expect(valuesOf('operations')).toEqual(new Set([1, 2, 3]));
+    expect(Math.max(...valuesOf('ballots'))).toBeGreaterThanOrEqual(3);
+    expect(Math.max(...valuesOf('restarts'))).toBeGreaterThanOrEqual(1);
   });
 
-  test('say why they cannot be so large or so small', () => {
-    expect(misfit(named('catch-up'), size(2, 1, 1))).toBe('catch-up needs at least 3 replicas');
-    expect(misfit(named('service'), size(2, 1, 2))).toBe('service has at most 1 ballot');
-    expect(objectionsTo(size(0, 1, 1))).toEqual(['there must be at least one replica']);
+  test('explain why a size is not supported', () => {
+    expect(sizeProblem(partNamed('catch-up'), size(2, 1, 1))).toBe(
+      'catch-up needs at least 3 replicas',
+    );
+    expect(sizeProblem(partNamed('service'), size(2, 1, 2))).toBe('service has at most 1 ballot');
+    expect(validateSize(size(0, 1, 1))).toEqual(['there must be at least one replica']);
   });
 
-  test('begin in a state that fits the specification, or not at all', () => {
-    const part = named('agreement');
-    const right = refinementOf(part, size(2, 1, 2));
-    const actions = right.protocol.actions.filter(({ name }) => name !== 'changeView');
-    const refinement = { ...right, protocol: { ...right.protocol, actions } };
+  test('fail if a step of the setup run is impossible', () => {
+    const part = partNamed('agreement');
+    const correct = refinementOf(part, size(2, 1, 2));
+    const actions = correct.protocol.actions.filter(({ name }) => name !== 'changeView');
+    const refinement = { ...correct, protocol: { ...correct.protocol, actions } };
     expect(() => rslModel(part, size(2, 1, 2), { refinement })).toThrow(
       'the setup run fails: changeView cannot',
     );
@@ -101,12 +109,14 @@ describe('the parts of a replicated service', () => {
 });
 
 describe('the report of a replicated service', () => {
-  const agreement = exploreInstance(rslInstance({ part: named('agreement'), size: size(2, 1, 2) }));
-  const cut = exploreInstance(rslInstance({ part: named('log'), size: size(2, 2, 2) }), {
+  const agreement = exploreInstance(
+    rslInstance({ part: partNamed('agreement'), size: size(2, 1, 2) }),
+  );
+  const truncated = exploreInstance(rslInstance({ part: partNamed('log'), size: size(2, 2, 2) }), {
     maxStates: 100,
   });
 
-  test('says what was left out and why, and what symmetry saved', () => {
+  test('lists the omitted actions and the effect of symmetry reduction', () => {
     const text = instanceReport(agreement);
     expect(text).toContain('agreement: 2 replicas, 1 operation, 2 ballots');
     expect(text).toContain('without learn, decide, execute (but at b): ');
@@ -114,40 +124,44 @@ describe('the report of a replicated service', () => {
     expect(text).toContain('This is all of it: nothing was cut.');
   });
 
-  test('says whether all of it is known', () => {
+  test('states whether the exploration was exhaustive', () => {
     expect(summary([agreement])).toContain('Nothing was refused, and nothing was cut');
-    expect(summary([agreement, cut])).toContain(
+    expect(summary([agreement, truncated])).toContain(
       'but this is not all of it: log: 2 replicas, 2 operations, 2 ballots was cut.',
     );
     expect(summary([agreement])).toContain('Never taken: ');
   });
 
-  test('is told to a program', () => {
-    const { instances, refused } = JSON.parse(JSON.stringify(systemReportJson([agreement, cut])));
+  test('is available as JSON', () => {
+    const { instances, refused } = JSON.parse(
+      JSON.stringify(systemReportJson([agreement, truncated])),
+    );
     expect(refused).toBe(false);
     expect(instances[0]).toMatchObject({ part: 'agreement', size: size(2, 1, 2), complete: true });
     expect(instances[0].standFor).toBeGreaterThan(instances[0].distinctStates);
     expect(instances[1].bounds[0].bound).toBe('maxStates');
   });
 
-  test('tells the story of what was refused', () => {
-    const part = named('agreement');
-    const right = refinementOf(part, size(2, 1, 1));
+  test('shows the counterexample of a violation', () => {
+    const part = partNamed('agreement');
+    const correct = refinementOf(part, size(2, 1, 1));
     const refinement = {
-      ...right,
+      ...correct,
       systemInvariants: {
         X1: ({ states }: { states: readonly { acceptor: { votes: { size: number } } }[] }) =>
           states.some(({ acceptor }) => acceptor.votes.size > 0)
-            ? { failed: 'nobody votes' }
+            ? { failed: 'no replica votes' }
             : undefined,
       },
     };
-    const wrong = exploreInstance(rslInstance({ part, size: size(2, 1, 1) }, { refinement }));
-    expect(isRefused(wrong)).toBe(true);
-    const lines = instanceReport(wrong).split('\n');
+    const violating = exploreInstance(rslInstance({ part, size: size(2, 1, 1) }, { refinement }));
+    expect(isRefused(violating)).toBe(true);
+    const lines = instanceReport(violating).split('\n');
     expect(lines).toContain('    ✗ X1');
     expect(lines.at(-2)).toMatch(/^ +8 {2}. vote ← a: 2a\(1\.0 0: \[c0#1\]\) → all: 2b/);
     expect(lines.at(-1)).toMatch(/voted \{0: 1\.0 \[c0#1\]\}; effective ⟨⟩$/);
-    expect(summary([wrong])).toContain('REFUSED in agreement: 2 replicas, 1 operation, 1 ballot.');
+    expect(summary([violating])).toContain(
+      'REFUSED in agreement: 2 replicas, 1 operation, 1 ballot.',
+    );
   });
 });

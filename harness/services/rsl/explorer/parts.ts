@@ -1,9 +1,9 @@
 /**
  * # The parts of a replicated service that are explored
  *
- * All of it at once is too much: too many things happen that have nothing to do with one another.
- * So there are several instances, each about one part, and each leaves out actions that do nothing
- * for that part. What is left out, and why, is said here and in every report.
+ * The full protocol has too many states, because many independent events interleave. So each instance covers one part
+ * of the protocol, and omits the actions that are irrelevant to it. The omissions and their reasons are listed here and
+ * in every report.
  */
 
 import type { Members, Parameters } from '../../../../protocol/rsl/configuration.ts';
@@ -11,97 +11,102 @@ import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Manner } from '../../../../protocol/rsl/proposal.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
-import type { RslBeginning, RslSetupRun } from './initialStates.ts';
+import type { RslInitialState, RslSetupRun } from './initialStates.ts';
 import * as initialStates from './initialStates.ts';
-import type { Size } from './instance.ts';
+import type { InstanceSize } from './instance.ts';
 
 /** Actions that an instance leaves out, and why. */
-export interface Omission {
+export interface OmittedActions {
   readonly actions: readonly string[];
   readonly because: string;
-  /** The places of the replicas that have them all the same. */
-  readonly except?: (size: Size) => readonly number[];
+  /** The indexes of the replicas that keep these actions. */
+  readonly except?: (size: InstanceSize) => readonly number[];
 }
 
-export interface Part {
+export interface RslPart {
   readonly name: string;
-  /** What happens in it, in a few words. */
+  /** A short description for help and reports. */
   readonly about: string;
-  /** The instances of it that are explored if nobody says otherwise. */
-  readonly sizes: readonly [Size, ...Size[]];
-  /** How small and how large it may be, where not everything goes. */
-  readonly least?: Partial<Size>;
-  readonly most?: Partial<Size>;
+  /** The sizes explored by default. */
+  readonly sizes: readonly [InstanceSize, ...InstanceSize[]];
+  /** The minimum and maximum supported sizes. */
+  readonly least?: Partial<InstanceSize>;
+  readonly most?: Partial<InstanceSize>;
   readonly parameters?: Partial<Parameters>;
   /** Where votes go; by default to all replicas. */
   readonly votesTo?: Manner['votesTo'];
-  /** How members may change, where they may; all replicas are founders, unless this says otherwise. */
+  /** Enables membership changes. By default all replicas are founders. */
   readonly members?: Partial<Members>;
-  readonly without: readonly Omission[];
-  /** The places of replicas that have stopped for good. */
+  readonly without: readonly OmittedActions[];
+  /** The indexes of permanently stopped replicas. */
   readonly stopped?: readonly number[];
-  /** What has happened before, in words and in fact. */
+  /** Describes the initial state that `begin` builds. */
   readonly before: string;
-  begin(run: RslSetupRun, size: Size): RslBeginning;
+  begin(run: RslSetupRun, size: InstanceSize): RslInitialState;
   /**
-   * Who is alike: all acceptors, the replicas that lead in no ballot, or all replicas; `symmetryCheck.ts`
-   * checks that they are.
+   * The symmetry group: all acceptors, the replicas that lead in no ballot, or all replicas. `symmetryCheck.ts` checks
+   * that it is sound.
    */
   readonly alike: 'acceptors' | 'followers' | 'replicas';
   /**
-   * What clients may send in a state besides. Each packet is sent only when the same operations are chosen,
-   * so that the ghost follows from the packets.
+   * Further packets that clients may send in a state. Each packet must be sent only when the same operations are
+   * chosen, so that the packets determine the ghost state.
    */
   later?(states: readonly Replica[]): readonly Packet<Message>[];
-  /** What is promised of the network, where it is checked that requests are executed in the end. */
-  readonly network?: Network;
+  /** If set, liveness is checked under this assumption. */
+  readonly network?: NetworkAssumption;
 }
 
 /**
- * A lossy network delivers what is sent again and again; a reliable one delivers whatever is sent,
- * and delivers it again and again.
+ * A lossy network eventually delivers a packet that is sent infinitely often. A reliable one delivers every packet,
+ * infinitely often.
  */
-export type Network = 'lossy' | 'reliable';
+export type NetworkAssumption = 'lossy' | 'reliable';
 
-const CHANGE_VIEWS = ['startEpoch', 'suspect', 'suspectEarly', 'changeView', 'handOver'];
+const VIEW_CHANGE_ACTIONS = ['startEpoch', 'suspect', 'suspectEarly', 'changeView', 'handOver'];
 
-const VIEWS_ARE_GIVEN: Omission = {
-  actions: [...CHANGE_VIEWS, 'sendHeartbeat'],
-  because: 'each leader is in its view from the beginning, and may be as slow as it likes',
+const FIXED_VIEWS: OmittedActions = {
+  actions: [...VIEW_CHANGE_ACTIONS, 'sendHeartbeat'],
+  because: 'each leader starts in its view, and may be arbitrarily slow',
 };
-const NOTHING_IS_REPEATED: Omission = {
+const NO_RETRIES: OmittedActions = {
   actions: ['noteProgress', 'repeat1a', 'repeat2a', 'askForVotes', 'askForState'],
-  because: 'whatever was sent may arrive at any time, so to repeat it adds nothing',
+  because: 'a sent packet may arrive at any time, so resending it adds nothing',
 };
-const NOBODY_STOPS: Omission = {
+const NO_CHECKPOINTS: OmittedActions = {
   actions: ['takeCheckpoint'],
-  because: 'nobody stops, so nobody needs a checkpoint',
+  because: 'no replica crashes, so checkpoints are not needed',
 };
-const LAST_LEARNS: Omission = {
+const LAST_LEARNS: OmittedActions = {
   actions: ['learn', 'decide', 'execute'],
-  because: 'what a replica executes does not reach the others here, so one that does is enough',
+  because: 'execution does not affect other replicas here, so one executor is enough',
   except: ({ replicas }) => [replicas - 1],
 };
-const FIRST_LEARNS: Omission = { ...LAST_LEARNS, except: () => [0] };
-const NOBODY_SUSPECTS: Omission = {
-  actions: CHANGE_VIEWS,
-  because: 'whoever leads may go on',
+const FIRST_LEARNS: OmittedActions = { ...LAST_LEARNS, except: () => [0] };
+const NO_VIEW_CHANGES: OmittedActions = {
+  actions: VIEW_CHANGE_ACTIONS,
+  because: 'the leader is never replaced',
 };
 
-const sizeOf = (replicas: number, operations: number, ballots: number, restarts = 0): Size => ({
+const sizeOf = (
+  replicas: number,
+  operations: number,
+  ballots: number,
+  restarts = 0,
+): InstanceSize => ({
   replicas,
   operations,
   ballots,
   restarts,
 });
 
-export const PARTS: readonly Part[] = [
+export const PARTS: readonly RslPart[] = [
   {
     name: 'agreement',
     about: 'leaders that know nothing of one another propose different values',
     sizes: [sizeOf(3, 1, 3), sizeOf(2, 1, 3)],
     most: { restarts: 0 },
-    without: [VIEWS_ARE_GIVEN, NOTHING_IS_REPEATED, NOBODY_STOPS, LAST_LEARNS],
+    without: [FIXED_VIEWS, NO_RETRIES, NO_CHECKPOINTS, LAST_LEARNS],
     before: 'each leader is in its first view and has requests of its own',
     begin: initialStates.leadersWithRequests,
     alike: 'acceptors',
@@ -112,16 +117,16 @@ export const PARTS: readonly Part[] = [
     sizes: [sizeOf(3, 2, 2), sizeOf(2, 2, 3)],
     most: { restarts: 0 },
     without: [
-      VIEWS_ARE_GIVEN,
-      NOTHING_IS_REPEATED,
-      NOBODY_STOPS,
+      FIXED_VIEWS,
+      NO_RETRIES,
+      NO_CHECKPOINTS,
       {
         actions: ['learn', 'decide', 'execute'],
-        because: 'what is chosen is chosen, whoever learns of it',
+        because: 'a value is chosen whether or not a replica learns it',
       },
     ],
     before:
-      'each leader is in its first view, and the first has requests; those to others may come late',
+      'each leader is in its first view, and the first has requests; others may receive theirs late',
     begin: initialStates.leadersWithLateRequests,
     alike: 'acceptors',
   },
@@ -130,76 +135,75 @@ export const PARTS: readonly Part[] = [
     about: 'a replica executes a log that two leaders have made, with a request in it twice',
     sizes: [sizeOf(3, 2, 2), sizeOf(2, 2, 3)],
     most: { restarts: 0 },
-    without: [VIEWS_ARE_GIVEN, NOTHING_IS_REPEATED, NOBODY_STOPS, LAST_LEARNS],
-    before: 'the first leader has proposed everything, and nobody has voted',
+    without: [FIXED_VIEWS, NO_RETRIES, NO_CHECKPOINTS, LAST_LEARNS],
+    before: 'the first leader has proposed everything, and no replica has voted',
     begin: initialStates.leaderHasProposed,
     alike: 'acceptors',
   },
   {
     name: 'restart',
-    about: 'replicas stop and start again while they agree',
+    about: 'replicas crash and restart during agreement',
     sizes: [sizeOf(3, 1, 2, 1), sizeOf(2, 1, 2, 2)],
-    without: [VIEWS_ARE_GIVEN, NOTHING_IS_REPEATED, FIRST_LEARNS],
+    without: [FIXED_VIEWS, NO_RETRIES, FIRST_LEARNS],
     before: 'each leader is in its first view and has requests of its own',
     begin: initialStates.leadersToRestart,
     alike: 'followers',
   },
   {
     name: 'told',
-    about:
-      'only leaders count votes and say what is chosen, while one takes the place of the other',
+    about: 'only leaders count votes and announce chosen operations, during a leader change',
     sizes: [sizeOf(3, 1, 2), sizeOf(3, 2, 1)],
     least: { replicas: 3 },
     most: { ballots: 2, restarts: 0 },
     parameters: { durable: false },
     votesTo: 'leader',
     without: [
-      VIEWS_ARE_GIVEN,
-      NOTHING_IS_REPEATED,
+      FIXED_VIEWS,
+      NO_RETRIES,
       {
         actions: ['learn', 'decide', 'execute'],
-        because: 'the last leader and one that is told are enough',
+        because: 'the last leader and one follower are enough',
         except: ({ replicas, ballots }) => [ballots - 1, replicas - 1],
       },
     ],
     before:
       'all have promised the first leader, which has requests; the next one, if any, is about to lead',
-    begin: initialStates.leaderIsFollowed,
+    begin: initialStates.leaderWithPromises,
     alike: 'followers',
   },
   {
     name: 'told-restart',
-    about: 'the same, where votes must be on disk and replicas stop and start again',
+    about: 'only leaders count votes, which must be on disk, and replicas crash and restart',
     sizes: [sizeOf(2, 1, 2, 1)],
     votesTo: 'leader',
-    without: [VIEWS_ARE_GIVEN, NOTHING_IS_REPEATED],
+    without: [FIXED_VIEWS, NO_RETRIES],
     before: 'each leader is in its first view and has requests of its own',
     begin: initialStates.leadersToRestart,
     alike: 'followers',
   },
   {
     name: 'catch-up',
-    about: 'logs are truncated, and a replica that was not there catches up',
+    about: 'logs are truncated, and a lagging replica catches up',
     sizes: [sizeOf(3, 2, 1)],
     least: { replicas: 3 },
     most: { ballots: 1, restarts: 0 },
     parameters: { maxLogLength: 1, durable: false },
     without: [
-      NOBODY_SUSPECTS,
-      NOTHING_IS_REPEATED,
+      NO_VIEW_CHANGES,
+      NO_RETRIES,
       {
         actions: ['sendHeartbeat'],
-        because: 'how far the last replica has come is needed by nobody',
+        because: 'no other replica needs the checkpoint of the last one',
         except: ({ replicas }) => [...Array(replicas - 1).keys()],
       },
       {
         actions: ['learn', 'decide', 'execute'],
-        because: 'one of those who are ahead and the one that is behind are enough',
+        because: 'one replica that is ahead and the lagging one are enough',
         except: ({ replicas }) => [0, replicas - 1],
       },
     ],
-    before: 'all but the last replica have executed operation 0, and the last has asked for it',
-    begin: initialStates.oneIsBehind,
+    before: 'all but the last replica have executed operation 0, and the last has requested it',
+    begin: initialStates.laggingReplica,
     alike: 'followers',
   },
   {
@@ -212,31 +216,32 @@ export const PARTS: readonly Part[] = [
     parameters: { maxLogLength: 1, durable: false },
     without: [
       {
-        ...VIEWS_ARE_GIVEN,
-        because: 'the new leader is in its view, and all know how far others are',
+        ...FIXED_VIEWS,
+        because: 'the new leader is in its view, and all checkpoints have been announced',
       },
-      { ...NOTHING_IS_REPEATED, actions: [...NOTHING_IS_REPEATED.actions, 'repeatPromise'] },
+      { ...NO_RETRIES, actions: [...NO_RETRIES.actions, 'repeatPromise'] },
       {
         actions: ['learn', 'decide', 'execute'],
-        because: 'it is enough that one replica goes further',
+        because: 'one executor is enough',
         except: () => [0],
       },
     ],
-    before: 'the same is so, and the replica of the last ballot is about to lead',
-    begin: initialStates.oneIsBehind,
+    before:
+      'all but the last replica have executed operation 0, and the last leader is about to start',
+    begin: initialStates.laggingReplica,
     alike: 'followers',
   },
   {
     name: 'original',
-    about: 'what only the original does: replies are forgotten at will, requests executed twice',
+    about: 'compatible mode: any reply may be evicted, and requests may be executed twice',
     sizes: [sizeOf(3, 2, 2)],
     least: { replicas: 3, operations: 2, ballots: 2 },
     most: { operations: 7, ballots: 2, restarts: 0 },
     parameters: { compatible: true, durable: false, maxCachedReplies: 1, maxBatchSize: 2 },
     without: [
       {
-        ...VIEWS_ARE_GIVEN,
-        because: 'the new leader is in its view, and all know how far others are',
+        ...FIXED_VIEWS,
+        because: 'the new leader is in its view, and all checkpoints have been announced',
       },
       {
         actions: ['learn', 'decide', 'execute'],
@@ -246,8 +251,8 @@ export const PARTS: readonly Part[] = [
     ],
     before:
       'all but the last replica have executed operation 0 and truncated their logs, and the second'
-      + ' is about to lead; whoever asked for that operation may ask again, and so does another client',
-    begin: initialStates.originalGoesOn,
+      + ' is about to lead; the client may repeat its request, and another client has one too',
+    begin: initialStates.compatibleAfterTruncation,
     alike: 'followers',
   },
   {
@@ -259,30 +264,30 @@ export const PARTS: readonly Part[] = [
     parameters: { maxLogLength: 1, durable: false },
     members: initialStates.MEMBERS,
     without: [
-      { ...VIEWS_ARE_GIVEN, actions: CHANGE_VIEWS },
+      { ...FIXED_VIEWS, actions: VIEW_CHANGE_ACTIONS },
       {
         actions: ['sendHeartbeat', 'learn', 'decide', 'execute'],
-        because: 'it is enough that those go further who count in the end',
+        because: 'only the final members need to make progress',
         except: () => [1, 2],
       },
-      { ...NOTHING_IS_REPEATED, actions: [...NOTHING_IS_REPEATED.actions, 'repeatPromise'] },
+      { ...NO_RETRIES, actions: [...NO_RETRIES.actions, 'repeatPromise'] },
     ],
     before:
-      'the third replica has joined and learned, and the others have voted that it takes the place of'
+      'the third replica has joined and learned, and the others have voted that it replaces'
       + ' the first; no replica knows it yet, and the second is about to lead',
-    begin: initialStates.oneIsReplaced,
+    begin: initialStates.pendingReplacement,
     alike: 'followers',
   },
   {
     name: 'reads',
-    about: 'a leader answers reads while another replica takes its place and writes',
+    about: 'a leader answers reads while another replica takes over and writes',
     sizes: [sizeOf(3, 1, 2), sizeOf(2, 1, 2)],
     least: { replicas: 2, ballots: 2 },
     most: { operations: 1, ballots: 2, restarts: 0 },
     without: [
-      VIEWS_ARE_GIVEN,
-      { ...NOTHING_IS_REPEATED, actions: [...NOTHING_IS_REPEATED.actions, 'repeatPromise'] },
-      NOBODY_STOPS,
+      FIXED_VIEWS,
+      { ...NO_RETRIES, actions: [...NO_RETRIES.actions, 'repeatPromise'] },
+      NO_CHECKPOINTS,
       {
         actions: ['receiveRequest', 'answerFromCache'],
         because: 'reads in the log are like other requests',
@@ -301,7 +306,7 @@ export const PARTS: readonly Part[] = [
     before:
       'the first replica leads and a client reads from it; the second is about to lead and has a request.'
       + ' Once that is chosen, the client reads from both',
-    begin: initialStates.leaderIsRead,
+    begin: initialStates.leaderWithRead,
     later: initialStates.readsAfterWrite,
     alike: 'acceptors',
   },
@@ -311,15 +316,15 @@ export const PARTS: readonly Part[] = [
     sizes: [sizeOf(3, 1, 2), sizeOf(2, 1, 4)],
     most: { restarts: 0 },
     without: [
-      NOTHING_IS_REPEATED,
-      NOBODY_STOPS,
+      NO_RETRIES,
+      NO_CHECKPOINTS,
       {
         actions: ['startPhase1'],
-        because: 'no leader does anything, and so all replicas are alike',
+        because: 'no leader acts, so all replicas are symmetric',
       },
     ],
     before: 'every replica has waited long for a request',
-    begin: initialStates.allWait,
+    begin: initialStates.allRequestsOverdue,
     alike: 'replicas',
   },
   {
@@ -328,9 +333,9 @@ export const PARTS: readonly Part[] = [
     sizes: [sizeOf(2, 1, 1)],
     most: { ballots: 1 },
     parameters: { maxBatchSize: 2 },
-    without: [NOBODY_SUSPECTS],
-    before: 'a client has asked all replicas, and asks again and again',
-    begin: initialStates.nothingYet,
+    without: [NO_VIEW_CHANGES],
+    before: 'a client has sent its requests to all replicas, and keeps repeating them',
+    begin: initialStates.requestsSent,
     alike: 'followers',
     network: 'lossy',
   },
@@ -341,12 +346,12 @@ export const PARTS: readonly Part[] = [
     least: { ballots: 2 },
     most: { ballots: 2, restarts: 0 },
     without: [
-      NOBODY_SUSPECTS,
-      NOBODY_STOPS,
+      NO_VIEW_CHANGES,
+      NO_CHECKPOINTS,
       { actions: ['sendHeartbeat'], because: 'all are in the new view' },
     ],
     before: 'the first leader’s first proposal is lost, its others are not, and it leads no more',
-    begin: initialStates.gapIsLeft,
+    begin: initialStates.logWithGap,
     alike: 'followers',
     network: 'lossy',
   },
@@ -356,16 +361,16 @@ export const PARTS: readonly Part[] = [
     sizes: [sizeOf(3, 1, 2)],
     least: { replicas: 3, ballots: 2 },
     most: { restarts: 0 },
-    // So requests are passed on to the leader at once, and may be lost with it.
+    // With this, requests are forwarded to the leader immediately, and may be lost with it.
     members: {},
     without: [
-      NOTHING_IS_REPEATED,
-      NOBODY_STOPS,
-      { actions: ['suspectEarly', 'handOver'], because: 'the service goes on without them' },
+      NO_RETRIES,
+      NO_CHECKPOINTS,
+      { actions: ['suspectEarly', 'handOver'], because: 'the service makes progress without them' },
     ],
     stopped: [0],
-    before: 'a client has asked all replicas, and asks again and again',
-    begin: initialStates.nothingYet,
+    before: 'a client has sent its requests to all replicas, and keeps repeating them',
+    begin: initialStates.requestsSent,
     alike: 'followers',
     network: 'reliable',
   },
@@ -376,15 +381,19 @@ export const PARTS: readonly Part[] = [
     least: { ballots: 2 },
     most: { restarts: 0 },
     without: [
-      NOTHING_IS_REPEATED,
-      NOBODY_STOPS,
-      { ...NOBODY_SUSPECTS, actions: CHANGE_VIEWS.filter((action) => action !== 'handOver') },
+      NO_RETRIES,
+      NO_CHECKPOINTS,
+      {
+        ...NO_VIEW_CHANGES,
+        actions: VIEW_CHANGE_ACTIONS.filter((action) => action !== 'handOver'),
+      },
     ],
-    before: 'a client has asked all replicas, and asks again and again',
-    begin: initialStates.nothingYet,
+    before: 'a client has sent its requests to all replicas, and keeps repeating them',
+    begin: initialStates.requestsSent,
     alike: 'followers',
     network: 'reliable',
   },
 ];
 
-export const partOf = (name: string): Part | undefined => PARTS.find((part) => part.name === name);
+export const partOf = (name: string): RslPart | undefined =>
+  PARTS.find((part) => part.name === name);

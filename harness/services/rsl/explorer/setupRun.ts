@@ -1,8 +1,8 @@
 /**
- * # What happens before an instance begins
+ * # Scripted steps that lead to an instance's initial state
  *
- * An instance need not begin in the protocol's initial state. The steps that lead to where it does begin
- * are taken here one after the other, and each must be possible. So every instance begins in a reachable state.
+ * An instance need not start in the protocol's initial state. Its setup run takes the preceding steps one by one, and
+ * each must be enabled. So every instance starts in a reachable state.
  */
 import { choicesOf } from '../../../../protocol/framework/steps.ts';
 import type {
@@ -21,65 +21,65 @@ import {
 export class SetupRun<State, Message extends object, Ghost, Spec> {
   readonly #refinement: SystemRefinement<State, Message, Ghost, Spec>;
   readonly #now: number;
-  #s: SystemState<State, Message>;
+  #system: SystemState<State, Message>;
 
   /** All clocks read `now`. */
   constructor(refinement: SystemRefinement<State, Message, Ghost, Spec>, now: number) {
     this.#refinement = refinement;
     this.#now = now;
-    this.#s = initialState(refinement.protocol);
+    this.#system = initialState(refinement.protocol);
   }
 
-  state(place: number): State {
-    return this.#s.hosts[place] as State;
+  state(index: number): State {
+    return this.#system.hosts[index] as State;
   }
 
   /** The packets sent so far. */
   get sent(): readonly Packet<Message>[] {
-    return this.#s.sent;
+    return this.#system.sent;
   }
 
   /** A client sends a packet. */
   send(packet: Packet<Message>): void {
-    this.#s = withPackets(this.#s, [packet]);
+    this.#system = withPackets(this.#system, [packet]);
   }
 
-  restart(place: number): void {
-    this.#follow(restart(this.#refinement.protocol, this.#s, place), 'restart');
+  restart(index: number): void {
+    this.#apply(restart(this.#refinement.protocol, this.#system, index), 'restart');
   }
 
-  /** A host takes actions of its own accord. */
-  act(place: number, ...names: readonly string[]): void {
-    for (const name of names) this.#act(place, name, undefined);
+  /** A host takes spontaneous actions, in order. */
+  act(index: number, ...names: readonly string[]): void {
+    for (const name of names) this.#act(index, name, undefined);
   }
 
-  /** A host takes an action on the packets sent to it that fit, one after the other. */
-  receive(place: number, name: string, fits: (packet: Packet<Message>) => boolean): void {
-    const host = this.#refinement.protocol.hosts[place];
+  /** A host takes the action once for each matching packet that was sent to it. */
+  receive(index: number, name: string, matches: (packet: Packet<Message>) => boolean): void {
+    const host = this.#refinement.protocol.hosts[index];
     for (const packet of this.sent) {
-      if (packet.dst === host && fits(packet)) this.#act(place, name, packet);
+      if (packet.dst === host && matches(packet)) this.#act(index, name, packet);
     }
   }
 
   /**
-   * Where all this leads, if only the packets that fit may still arrive. The ghost has been told of
-   * all packets, and of no step, so that laws look at everything.
+   * Returns the resulting state, with only the selected packets in flight. The ghost state has seen all packets but no
+   * steps, so the invariants check everything.
    */
-  end(arrives: (packet: Packet<Message>) => boolean): Beginning<State, Message, Ghost> {
+  end(mayArrive: (packet: Packet<Message>) => boolean): Beginning<State, Message, Ghost> {
     let ghost = this.#refinement.begin();
     for (const packet of this.sent) ghost = this.#refinement.hear(ghost, packet);
-    return { states: this.#s.hosts, packets: this.sent.filter(arrives), ghost };
+    return { states: this.#system.hosts, packets: this.sent.filter(mayArrive), ghost };
   }
 
-  #act(place: number, name: string, packet: Packet<Message> | undefined): void {
+  #act(index: number, name: string, packet: Packet<Message> | undefined): void {
     const action = this.#refinement.protocol.actions.find((other) => other.name === name);
-    const given = { packet, now: this.#now };
-    const [choice] = action ? choicesOf(action, this.state(place), given) : [];
-    this.#follow(action && take(this.#s, place, action, given, choice), name);
+    const input = { packet, now: this.#now };
+    const [choice] = action ? choicesOf(action, this.state(index), input) : [];
+    this.#apply(action && take(this.#system, index, action, input, choice), name);
   }
 
-  #follow(act: SystemStep<State, Message> | undefined, name: string): void {
-    if (act === undefined) throw new Error(`the setup run fails: ${name} cannot happen`);
-    this.#s = stateAfter(this.#s, act);
+  #apply(step: SystemStep<State, Message> | undefined, name: string): void {
+    if (step === undefined) throw new Error(`the setup run fails: ${name} cannot happen`);
+    this.#system = stateAfter(this.#system, step);
   }
 }

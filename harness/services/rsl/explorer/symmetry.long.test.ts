@@ -6,8 +6,8 @@ import { mutationsNamed } from '../../../search/campaign/mutation.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import type { Symmetry } from '../../../search/explorer/symmetry.ts';
 import { MUTATIONS } from '../mistakes.ts';
-import type { RslBeginning } from './initialStates.ts';
-import type { Size } from './instance.ts';
+import type { RslInitialState } from './initialStates.ts';
+import type { InstanceSize } from './instance.ts';
 import {
   type RslModel,
   type RslModelOptions,
@@ -15,24 +15,29 @@ import {
   refinementOf,
   rslModel,
 } from './model.ts';
-import { type Part, partOf } from './parts.ts';
+import { partOf, type RslPart } from './parts.ts';
 import { symmetryOf } from './symmetryCheck.ts';
 
-const named = (name: string): Part => partOf(name) as Part;
+const partNamed = (name: string): RslPart => partOf(name) as RslPart;
 
-const size = (replicas: number, operations: number, ballots: number, restarts = 0): Size => ({
+const size = (
+  replicas: number,
+  operations: number,
+  ballots: number,
+  restarts = 0,
+): InstanceSize => ({
   replicas,
   operations,
   ballots,
   restarts,
 });
 
-const run = (part: Part, size: Size, options: RslModelOptions) => {
+const run = (part: RslPart, size: InstanceSize, options: RslModelOptions) => {
   const model = rslModel(part, size, options);
   return { model, found: explore(model) };
 };
 
-const SMALL: readonly (readonly [name: string, size: Size, ratio: number])[] = [
+const SMALL: readonly (readonly [name: string, size: InstanceSize, ratio: number])[] = [
   ['agreement', size(3, 1, 2), 4.5],
   ['agreement', size(2, 1, 3), 1.7],
   ['agreement', size(4, 1, 1), 7],
@@ -42,28 +47,28 @@ const SMALL: readonly (readonly [name: string, size: Size, ratio: number])[] = [
   ['election', size(2, 1, 3), 1.5],
 ];
 
-describe('replicas that are alike', () => {
+describe('symmetry reduction', () => {
   test.each(SMALL)(
-    '%s with them taken for one: as many states as all of theirs: %o',
+    '%s: the reduced states represent exactly the unreduced ones: %o',
     (name, size, ratio) => {
-      const part = named(name);
-      const all = run(part, size, { symmetry: false });
-      const few = run(part, size, {});
-      expect(few.found.counterexample).toBeUndefined();
-      expect([few.found.complete, few.found.depth]).toEqual([true, all.found.depth]);
-      expect(few.model.standFor).toBe(all.found.distinctStates);
-      expect(all.found.distinctStates / few.found.distinctStates).toBeGreaterThan(ratio);
+      const part = partNamed(name);
+      const full = run(part, size, { symmetry: false });
+      const reduced = run(part, size, {});
+      expect(reduced.found.counterexample).toBeUndefined();
+      expect([reduced.found.complete, reduced.found.depth]).toEqual([true, full.found.depth]);
+      expect(reduced.model.standFor).toBe(full.found.distinctStates);
+      expect(full.found.distinctStates / reduced.found.distinctStates).toBeGreaterThan(ratio);
     },
   );
 
-  test('how many states there are is not known where they begin differently', () => {
-    const part = named('takeover');
+  test('cannot count the unreduced states if the initial state is asymmetric', () => {
+    const part = partNamed('takeover');
     expect(rslModel(part, size(4, 2, 2)).standFor).toBeUndefined();
     expect(rslModel(part, size(4, 2, 2), { symmetry: false }).standFor).toBe(0);
   });
 
-  /** Parts with several alike, and with some that are not. */
-  const LARGER: readonly (readonly [name: string, size: Size, renamings: number])[] = [
+  /** Larger instances, each with the size of its symmetry group. */
+  const LARGER: readonly (readonly [name: string, size: InstanceSize, renamings: number])[] = [
     ['agreement', size(3, 1, 3), 6],
     ['agreement', size(2, 1, 4), 2],
     ['log', size(3, 2, 2), 6],
@@ -78,36 +83,39 @@ describe('replicas that are alike', () => {
     ['succession', size(4, 1, 2), 2],
   ];
 
-  test.each(LARGER)('%s: what is alike does alike: %o', (name, size, renamings) => {
-    const part = named(name);
-    const symmetry = symmetryOf(part, size);
-    expect(symmetry.size).toBe(renamings);
-    let compared = 0;
-    fc.assert(
-      fc.property(fc.array(fc.nat(), { minLength: 5, maxLength: 60 }), (choices) => {
-        const model = rslModel(part, size);
-        let [s] = model.initial();
-        for (const choice of choices) {
-          const next = successorsOf(model, s);
-          if (next.length === 0) break;
-          s = next[choice % next.length] as RslState;
-        }
-        const expected = prints(successorsOf(model, s));
-        for (let renaming = 1; renaming < renamings; renaming++) {
-          const image = imageOf(model, s, symmetry, renaming);
-          const refinement = refinementOf(part, size);
-          const left = { ...size, restarts: s.restarts };
-          const renamed = rslModel({ ...part, begin: () => image }, left, { refinement });
-          const [t] = renamed.initial();
-          expect([t.hi, t.lo]).toEqual([s.hi, s.lo]);
-          expect(prints(successorsOf(renamed, t))).toEqual(expected);
-          compared += expected.length;
-        }
-      }),
-      { numRuns: 6 },
-    );
-    expect(compared > 0).toBe(renamings > 1);
-  });
+  test.each(LARGER)(
+    '%s: symmetric states have the same successors: %o',
+    (name, size, renamings) => {
+      const part = partNamed(name);
+      const symmetry = symmetryOf(part, size);
+      expect(symmetry.size).toBe(renamings);
+      let compared = 0;
+      fc.assert(
+        fc.property(fc.array(fc.nat(), { minLength: 5, maxLength: 60 }), (choices) => {
+          const model = rslModel(part, size);
+          let [s] = model.initial();
+          for (const choice of choices) {
+            const next = successorsOf(model, s);
+            if (next.length === 0) break;
+            s = next[choice % next.length] as RslState;
+          }
+          const expected = fingerprints(successorsOf(model, s));
+          for (let renaming = 1; renaming < renamings; renaming++) {
+            const image = imageOf(model, s, symmetry, renaming);
+            const refinement = refinementOf(part, size);
+            const remaining = { ...size, restarts: s.restarts };
+            const renamed = rslModel({ ...part, begin: () => image }, remaining, { refinement });
+            const [t] = renamed.initial();
+            expect([t.hi, t.lo]).toEqual([s.hi, s.lo]);
+            expect(fingerprints(successorsOf(renamed, t))).toEqual(expected);
+            compared += expected.length;
+          }
+        }),
+        { numRuns: 6 },
+      );
+      expect(compared > 0).toBe(renamings > 1);
+    },
+  );
 
   const names = [
     'promises and does not raise its promise',
@@ -118,26 +126,26 @@ describe('replicas that are alike', () => {
   ];
 
   test.each(mutationsNamed(MUTATIONS, names))(
-    'a protocol that $name is refused as early with them as without',
+    'does not change the length of the counterexample: $name',
     ({ change }) => {
-      const part = named('agreement');
+      const part = partNamed('agreement');
       const small = size(3, 1, 2);
-      const right = refinementOf(part, small);
-      const refinement = { ...right, protocol: change(right.protocol) };
-      const all = run(part, small, { refinement, symmetry: false }).found.counterexample;
-      const few = run(part, small, { refinement }).found.counterexample;
-      expect(few?.behaviour.steps.length).toBe(all?.behaviour.steps.length);
+      const correct = refinementOf(part, small);
+      const refinement = { ...correct, protocol: change(correct.protocol) };
+      const full = run(part, small, { refinement, symmetry: false }).found.counterexample;
+      const reduced = run(part, small, { refinement }).found.counterexample;
+      expect(reduced?.behaviour.steps.length).toBe(full?.behaviour.steps.length);
     },
   );
 });
 
 function successorsOf(model: RslModel, s: RslState): RslState[] {
-  const all: RslState[] = [];
-  model.successors(s, (_, next) => all.push(next));
-  return all;
+  const successors: RslState[] = [];
+  model.successors(s, (_, next) => successors.push(next));
+  return successors;
 }
 
-const prints = (states: readonly RslState[]): string[] =>
+const fingerprints = (states: readonly RslState[]): string[] =>
   states.map(({ hi, lo }) => `${hi} ${lo}`).sort();
 
 /** A state after a renaming. */
@@ -146,7 +154,7 @@ function imageOf(
   s: RslState,
   symmetry: Symmetry<Message>,
   renaming: number,
-): RslBeginning {
+): RslInitialState {
   const states = s.hosts.map((): Record<string, unknown> => ({}));
   for (const { place, value } of s.hosts) {
     for (const [name, field] of Object.entries(value)) {

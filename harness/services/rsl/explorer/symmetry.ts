@@ -1,20 +1,19 @@
 /**
- * # Which replicas are alike
+ * # Symmetry reduction for replicas
  *
- * Not all are: a ballot names its proposer, ballots are ordered, and replica 0 leads first. Two
- * kinds of renaming are sound, each for instances of a kind; `symmetryCheck.ts` checks that they are.
+ * Replicas are not fully symmetric: a ballot names its proposer, ballots are ordered, and replica 0 leads first. Two
+ * kinds of renaming are sound, each for certain instances. `symmetryCheck.ts` checks the conditions.
  *
- * **Acceptors.** As long as no log is truncated, no replica starts again and votes go to all, an acceptor
- * and the other roles at its replica know nothing of one another: a proposer asks all acceptors alike, its
- * own as well, and over the network. So the acceptors may change places while all else stays, and
- * with them their names, wherever an acceptor is meant: who made a promise, whose vote is counted,
- * to whom a 1a or a 2a goes and from whom a 1b or a 2b comes.
+ * **Acceptors.** If no log is truncated, no replica restarts and votes go to all, an acceptor is independent of the
+ * other roles of its replica: a proposer reaches all acceptors over the network, including its own. So acceptors can be
+ * permuted while the other roles stay. Every reference to an acceptor is renamed too: in collected promises and counted
+ * votes, as the destination of a 1a or 2a, and as the source of a 1b or 2b.
  *
- * **Followers.** Replicas that lead in none of an instance's ballots, and may all do the same in it,
- * may change places with everything that they have. So may all replicas where none leads.
+ * **Followers.** Replicas that lead in none of an instance's ballots, and have the same actions, can be permuted with
+ * their entire state. If no replica leads, this applies to all.
  *
- * Laws must be as blind as the protocol. Those of a replicated service are: they speak of any
- * acceptor or of any replica, and of particular ones only where a ballot names its proposer.
+ * The invariants must be symmetric too. Those of RSL are: they quantify over acceptors or replicas, and refer to a
+ * particular one only as the proposer of a ballot.
  */
 import type { Acceptor } from '../../../../protocol/rsl/acceptor.ts';
 import type { Ballot } from '../../../../protocol/rsl/ballot.ts';
@@ -27,25 +26,25 @@ import type { Reads } from '../../../../protocol/rsl/reads.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
 import { type Placed, permutations, type Symmetry } from '../../../search/explorer/symmetry.ts';
 
-/** Where each place goes. */
+/** Maps each replica index to its new index. */
 export type Renaming = readonly number[];
 
-/** Ways in which the places from one on may change; the first changes nothing. */
+/** All permutations of the indexes from `first` on, starting with the identity. */
 export function renamingsFrom(first: number, replicas: number): readonly Renaming[] {
-  const places = [...Array(replicas).keys()];
-  const fixed = places.slice(0, first);
-  return permutations(places.slice(first)).map((order) => [...fixed, ...order]);
+  const indexes = [...Array(replicas).keys()];
+  const fixed = indexes.slice(0, first);
+  return permutations(indexes.slice(first)).map((order) => [...fixed, ...order]);
 }
 
-/** Acceptors change places, and nothing else does. */
-export const acceptorsAlike = (
+/** Permutes only the acceptors. */
+export const acceptorSymmetry = (
   replicas: readonly EndPoint[],
   renamings: readonly Renaming[],
 ): Symmetry<Message> => ({
   size: renamings.length,
-  field: (renaming, place, name, value) => {
+  field: (renaming, index, name, value) => {
     const to = renamings[renaming] as Renaming;
-    const moved = name === 'acceptor' ? (to[place] as number) : place;
+    const moved = name === 'acceptor' ? (to[index] as number) : index;
     return { place: moved, value: renameRoles(name, value, to, replicas) };
   },
   packet: (renaming, packet) => {
@@ -67,14 +66,14 @@ export const acceptorsAlike = (
   },
 });
 
-/** Replicas change places, with all that they have. */
-export const replicasAlike = (
+/** Permutes entire replicas. */
+export const replicaSymmetry = (
   replicas: readonly EndPoint[],
   renamings: readonly Renaming[],
 ): Symmetry<Message> => ({
   size: renamings.length,
-  field: (renaming, place, name, value) =>
-    renameReplica(name, value, place, renamings[renaming] as Renaming, replicas),
+  field: (renaming, index, name, value) =>
+    renameReplica(name, value, index, renamings[renaming] as Renaming, replicas),
   packet: (renaming, { src, dst, msg }) => {
     const rename = renamer(replicas, renamings[renaming] as Renaming);
     return { src: rename(src), dst: rename(dst), msg };
@@ -86,7 +85,7 @@ const renamer =
   (name: EndPoint): EndPoint =>
     replicas[to[replicas.indexOf(name)] ?? -1] ?? name;
 
-/** The names of acceptors, where a proposer or a learner knows them. */
+/** Renames the references to acceptors in the state of a proposer, a learner or a read round. */
 function renameRoles(
   name: string,
   value: unknown,
@@ -96,37 +95,39 @@ function renameRoles(
   if (name === 'proposer') {
     const proposer = value as Proposer;
     const rename = renamer(replicas, to);
-    const received1bs = new Map([...proposer.received1bs].map(([who, msg]) => [rename(who), msg]));
+    const received1bs = new Map(
+      [...proposer.received1bs].map(([sender, msg]) => [rename(sender), msg]),
+    );
     return { ...proposer, received1bs };
   }
   if (name === 'learner') {
-    const { tallies, ...others } = value as Learner;
+    const { tallies, ...rest } = value as Learner;
     const renamed = [...tallies].map(([operation, { voters, batch }]) => {
       return [
         operation,
         { voters: new Set([...voters].map((voter) => to[voter])), batch },
       ] as const;
     });
-    return { ...others, tallies: new Map(renamed) };
+    return { ...rest, tallies: new Map(renamed) };
   }
   if (name === 'reads') {
-    const { round, ...others } = value as Reads;
+    const { round, ...rest } = value as Reads;
     if (round === undefined) return value;
-    const confirmedBy = new Set([...round.confirmedBy].map((place) => to[place]));
-    return { ...others, round: { ...round, confirmedBy } };
+    const confirmedBy = new Set([...round.confirmedBy].map((index) => to[index]));
+    return { ...rest, round: { ...round, confirmedBy } };
   }
   return value;
 }
 
-/** All that a replica has, at its new place. */
+/** Renames one field of a replica, and returns it with the replica's new index. */
 function renameReplica(
   name: string,
   value: unknown,
-  place: number,
+  from: number,
   to: Renaming,
   replicas: readonly EndPoint[],
 ): Placed {
-  const index = to[place] as number;
+  const index = to[from] as number;
   const renamed = (): unknown => {
     switch (name) {
       case 'constants':
@@ -134,14 +135,14 @@ function renameReplica(
       case 'acceptor': {
         const acceptor = value as Acceptor;
         const lastCheckpointed = acceptor.lastCheckpointed.slice();
-        for (const [at, checkpoint] of acceptor.lastCheckpointed.entries()) {
-          lastCheckpointed[to[at] as number] = checkpoint;
+        for (const [replica, checkpoint] of acceptor.lastCheckpointed.entries()) {
+          lastCheckpointed[to[replica] as number] = checkpoint;
         }
         return { ...acceptor, lastCheckpointed };
       }
       case 'election': {
         const election = value as Election;
-        const suspectors = new Set([...election.suspectors].map((who) => to[who]));
+        const suspectors = new Set([...election.suspectors].map((suspector) => to[suspector]));
         return { ...election, suspectors };
       }
       case 'proposer': {
@@ -155,7 +156,7 @@ function renameReplica(
   return { place: index, value: renamed() };
 }
 
-/** A replica that has attempted nothing yet names itself all the same. */
+/** Even a replica that has never led has its own index in its ballot. */
 const renameBallot = ({ seqno, proposer }: Ballot, to: Renaming): Ballot => ({
   seqno,
   proposer: to[proposer] as number,

@@ -1,9 +1,8 @@
 /**
- * # Who is alike in a part
+ * # Checking the symmetry that a part declares
  *
- * A part says which of its replicas are alike. Whether that is sound depends on which actions it
- * has, where it begins, and how large it is; all of which is checked here, since a part that was
- * wrong about it would be explored in too few states and nobody would notice.
+ * Whether a symmetry is sound depends on the part's actions, initial state and size. All three are checked here,
+ * because an unsound symmetry would silently skip states.
  */
 import type { Acceptor } from '../../../../protocol/rsl/acceptor.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
@@ -17,93 +16,97 @@ import {
   repeat2a,
 } from '../../../../protocol/rsl/retry.ts';
 import { NO_SYMMETRY, type Symmetry } from '../../../search/explorer/symmetry.ts';
-import type { RslBeginning } from './initialStates.ts';
-import { parametersOf, replicasOf, type Size } from './instance.ts';
-import type { Part } from './parts.ts';
-import { acceptorsAlike, type Renaming, renamingsFrom, replicasAlike } from './symmetry.ts';
+import type { RslInitialState } from './initialStates.ts';
+import { type InstanceSize, parametersOf, replicasOf } from './instance.ts';
+import type { RslPart } from './parts.ts';
+import { acceptorSymmetry, type Renaming, renamingsFrom, replicaSymmetry } from './symmetry.ts';
 
-/** Actions by which a replica's acceptor and its other roles learn of one another, and how. */
-const COUPLING: ReadonlyMap<string, string> = new Map([
-  [sendHeartbeat.name, 'what it tells of checkpoints truncates the logs of acceptors'],
+/** Actions that couple a replica's acceptor to its other roles, each with the reason. */
+const COUPLING_ACTIONS: ReadonlyMap<string, string> = new Map([
+  [sendHeartbeat.name, 'the checkpoints that it reports truncate the logs of acceptors'],
   ...[noteProgress, repeat1a, repeat2a, askForVotes, askForState].map(
-    ({ name }) => [name, 'whether it is time for it depends on the votes of its acceptor'] as const,
+    ({ name }) => [name, 'its guard depends on the votes of the local acceptor'] as const,
   ),
 ]);
 
-/** What only an acceptor does; if some of them may not, they are not alike. */
-const OF_ACCEPTORS = ['promise', 'repeatPromise', 'vote', 'repeatVotes', 'truncateLog'];
+/** Acceptors are not symmetric if only some of them have one of these actions. */
+const ACCEPTOR_ACTIONS = ['promise', 'repeatPromise', 'vote', 'repeatVotes', 'truncateLog'];
 
 /**
- * Who is alike in a part, and may do the same in it; nobody, where a changed protocol begins in a
- * state in which they are not. Throws an Error if they never are, with such actions or in that size.
+ * Returns the part's symmetry, or none if a mutated protocol starts in a state where it is unsound. Throws if the
+ * part's actions or size rule the symmetry out.
  */
-export function symmetryOf(part: Part, size: Size, beginning?: RslBeginning): Symmetry<Message> {
-  const objection = whyNotAlike(part, size);
-  if (objection !== undefined) throw new Error(`${part.name}: ${objection}`);
+export function symmetryOf(
+  part: RslPart,
+  size: InstanceSize,
+  initial?: RslInitialState,
+): Symmetry<Message> {
+  const problem = whyNotSymmetric(part, size);
+  if (problem !== undefined) throw new Error(`${part.name}: ${problem}`);
   const replicas = replicasOf(size);
   const { alike } = part;
   if (alike === 'acceptors') {
-    if (beginning !== undefined && !areLogsWhole(beginning))
-      return NO_SYMMETRY as Symmetry<Message>;
-    return acceptorsAlike(replicas, renamingsFrom(0, size.replicas));
+    if (initial !== undefined && !areLogsComplete(initial)) return NO_SYMMETRY as Symmetry<Message>;
+    return acceptorSymmetry(replicas, renamingsFrom(0, size.replicas));
   }
   const privileged = part.without.map(({ except = () => [] }) => except(size));
-  const keeps = (to: Renaming): boolean =>
-    [...privileged, part.stopped ?? []].every((places) =>
-      places.every((place) => places.includes(to[place] as number)),
+  const preservesRoles = (to: Renaming): boolean =>
+    [...privileged, part.stopped ?? []].every((indexes) =>
+      indexes.every((index) => indexes.includes(to[index] as number)),
     );
   const first = alike === 'followers' ? Math.min(size.ballots, size.replicas) : 0;
-  return replicasAlike(replicas, renamingsFrom(first, size.replicas).filter(keeps));
+  return replicaSymmetry(replicas, renamingsFrom(first, size.replicas).filter(preservesRoles));
 }
 
-/** Why those whom a part calls alike are not, if they are not. */
-function whyNotAlike(part: Part, size: Size): string | undefined {
+/** Returns why the declared symmetry is unsound, or `undefined`. */
+function whyNotSymmetric(part: RslPart, size: InstanceSize): string | undefined {
   switch (part.alike) {
     case 'acceptors':
-      return whyNotAcceptors(part, size);
+      return whyAcceptorsDiffer(part, size);
     case 'replicas':
-      return isNowhere(part, size, startPhase1.name)
+      return isOmittedEverywhere(part, size, startPhase1.name)
         ? undefined
-        : 'replicas are not alike where some of them may lead';
+        : 'replicas are not symmetric if some of them may lead';
     default:
       return undefined;
   }
 }
 
-function whyNotAcceptors(part: Part, size: Size): string | undefined {
+function whyAcceptorsDiffer(part: RslPart, size: InstanceSize): string | undefined {
   const { parameters, stopped = [], votesTo, without } = part;
-  if (votesTo === 'leader') return 'a replica that is told what is chosen looks at its own votes';
-  if (size.restarts > 0) return 'a replica that starts again does so with all its roles';
+  if (votesTo === 'leader') return 'a follower decides from the votes of its own acceptor';
+  if (size.restarts > 0) return 'a replica restarts with all its roles';
   if (stopped.length > 0) return 'a replica that has stopped has stopped with all its roles';
   if (parametersOf(size, parameters).maxLogLength < size.operations) {
     return 'a log that is shorter than the operations is truncated';
   }
-  for (const [action, why] of COUPLING) {
-    if (!isNowhere(part, size, action)) return `acceptors are not alike with ${action}: ${why}`;
+  for (const [action, reason] of COUPLING_ACTIONS) {
+    if (!isOmittedEverywhere(part, size, action))
+      return `acceptors are not symmetric with ${action}: ${reason}`;
   }
-  const partly = without.find(
+  const partialOmission = without.find(
     ({ actions, except = () => [] }) =>
-      except(size).length > 0 && actions.some((action) => OF_ACCEPTORS.includes(action)),
+      except(size).length > 0 && actions.some((action) => ACCEPTOR_ACTIONS.includes(action)),
   );
-  return partly && `only some acceptors may ${partly.actions.join(', ')}`;
+  return partialOmission && `only some acceptors may ${partialOmission.actions.join(', ')}`;
 }
 
-/** Whether no replica of an instance has an action. */
-const isNowhere = ({ without }: Part, size: Size, action: string): boolean =>
+const isOmittedEverywhere = ({ without }: RslPart, size: InstanceSize, action: string): boolean =>
   without.some(
     ({ actions, except = () => [] }) => actions.includes(action) && except(size).length === 0,
   );
 
-/** Whether nothing is truncated, nor will be when what was sent arrives. */
-const areLogsWhole = ({ states, packets }: RslBeginning): boolean =>
-  states.every(({ acceptor }) => isWhole(acceptor)) && !packets.some(({ msg }) => isBeyond(msg));
+/** True if no log is truncated, and no packet in flight can truncate one. */
+const areLogsComplete = ({ states, packets }: RslInitialState): boolean =>
+  states.every(({ acceptor }) => hasCompleteLog(acceptor))
+  && !packets.some(({ msg }) => reportsCheckpoint(msg));
 
-/** Whether an acceptor's log has lost nothing, nor will as far as the acceptor knows. */
-export const isWhole = ({ logTruncationPoint, lastCheckpointed }: Acceptor): boolean =>
+/** True if the acceptor has not truncated its log, and knows of no checkpoint that would. */
+export const hasCompleteLog = ({ logTruncationPoint, lastCheckpointed }: Acceptor): boolean =>
   logTruncationPoint === 0 && lastCheckpointed.every((checkpoint) => checkpoint === 0);
 
-/** Whether a message tells of anything that has been executed for good. */
-function isBeyond(msg: Message): boolean {
+/** True if a message implies that some operation has been checkpointed. */
+function reportsCheckpoint(msg: Message): boolean {
   switch (msg.type) {
     case 'heartbeat':
       return msg.checkpoint > 0;

@@ -1,33 +1,35 @@
 import { describe, expect, test } from 'vitest';
 import { type Exploration, explore } from '../../../search/explorer/breadthFirst.ts';
 import { textbookModel } from '../../../search/explorer/textbookModel.ts';
-import { NOW, type Size } from './instance.ts';
-import { type RslModelOptions, refinementOf, rslModel, stepsOf } from './model.ts';
-import { type Part, partOf } from './parts.ts';
+import { type InstanceSize, NOW } from './instance.ts';
+import { type RslModelOptions, refinementOf, rslModel, stepFilter } from './model.ts';
+import { partOf, type RslPart } from './parts.ts';
 import { SetupRun } from './setupRun.ts';
 
-const named = (name: string): Part => partOf(name) as Part;
+const partNamed = (name: string): RslPart => partOf(name) as RslPart;
 
-/** As the definition of a distributed system has it: every event of it that the instance has. */
-function textbook(part: Part, size: Size) {
+/**
+ * The unoptimised model, taken directly from the definition of a distributed system, limited to the instance's steps.
+ */
+function textbook(part: RslPart, size: InstanceSize) {
   const refinement = refinementOf(part, size);
   const { hosts } = refinement.protocol;
-  const has = stepsOf(part, size);
+  const allows = stepFilter(part, size);
   return textbookModel(refinement, [], {
     beginning: part.begin(new SetupRun(refinement, NOW), size),
     now: NOW,
     has: (s, event) => {
       if (event.type !== 'act') return false;
-      const place = hosts.indexOf(event.host);
-      const state = s.hosts[place];
+      const index = hosts.indexOf(event.host);
+      const state = s.hosts[index];
       if (state === undefined) return false;
-      return has({ place, action: event.action.name, state, packet: event.packet });
+      return allows({ place: index, action: event.action.name, state, packet: event.packet });
     },
   });
 }
 
-/** Without the arrivals of packets with which a host does nothing: the textbook has no such steps. */
-const figures = ({
+/** Excludes the deliveries of packets that a host does nothing with, because the textbook model has no such steps. */
+const statistics = ({
   distinctStates,
   transitions,
   depth,
@@ -41,17 +43,17 @@ const figures = ({
   coverage: Object.fromEntries(Object.entries(coverage).filter(([, times]) => times > 0)),
 });
 
-const fast = (part: Part, size: Size, options: RslModelOptions) =>
+const exploreOptimised = (part: RslPart, size: InstanceSize, options: RslModelOptions) =>
   explore(rslModel(part, size, { symmetry: false, normal: false, ...options }));
 
-const size = (replicas: number, operations: number, ballots: number): Size => ({
+const size = (replicas: number, operations: number, ballots: number): InstanceSize => ({
   replicas,
   operations,
   ballots,
   restarts: 0,
 });
 
-const SMALL: readonly (readonly [name: string, size: Size])[] = [
+const SMALL: readonly (readonly [name: string, size: InstanceSize])[] = [
   ['agreement', size(1, 1, 2)],
   ['agreement', size(2, 1, 1)],
   ['agreement', size(2, 1, 2)],
@@ -62,21 +64,21 @@ const SMALL: readonly (readonly [name: string, size: Size])[] = [
 
 describe('a part of a replicated service', () => {
   test.each(SMALL)(
-    '%s is the textbook’s system, state by state and step by step: %o',
+    '%s has the same states and transitions as the textbook model: %o',
     (name, size) => {
-      const part = named(name);
-      const found = fast(part, size, { separate: true });
+      const part = partNamed(name);
+      const actual = exploreOptimised(part, size, { separate: true });
       const expected = explore(textbook(part, size));
-      expect(found.distinctStates).toBeGreaterThan(1);
-      expect(figures(found as never)).toEqual(figures(expected as never));
+      expect(actual.distinctStates).toBeGreaterThan(1);
+      expect(statistics(actual as never)).toEqual(statistics(expected as never));
     },
   );
 
-  test.each(SMALL)('%s loses no state without the steps that change nothing: %o', (name, size) => {
-    const part = named(name);
-    const all = fast(part, size, { separate: true });
-    const few = fast(part, size, {});
-    expect(few.distinctStates).toBe(all.distinctStates);
-    expect(few.transitions).toBeLessThanOrEqual(all.transitions);
+  test.each(SMALL)('%s loses no state without stuttering steps: %o', (name, size) => {
+    const part = partNamed(name);
+    const full = exploreOptimised(part, size, { separate: true });
+    const reduced = exploreOptimised(part, size, {});
+    expect(reduced.distinctStates).toBe(full.distinctStates);
+    expect(reduced.transitions).toBeLessThanOrEqual(full.transitions);
   });
 });

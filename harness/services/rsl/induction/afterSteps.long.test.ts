@@ -15,61 +15,61 @@ import { MUTATIONS } from '../mistakes.ts';
 import type { RslRefinement } from './model.ts';
 import { rslModel, SMALL_CONFIGS, type SmallConfig } from './model.ts';
 
-/** What is asked of a step as a monitor asks it, which looks only at what the step can have broken. */
-function askedAfter(
-  laws: RslRefinement,
+/** Checks a step as a monitor does, evaluating only the invariants that the step can have broken. */
+function checkIncrementally(
+  refinement: RslRefinement,
   before: View<Replica, Message, Ghost>,
-  act: SystemStep<Replica, Message>,
+  systemStep: SystemStep<Replica, Message>,
 ): Verdict {
-  const { host, action, step } = act;
-  const ghost = laws.act(laws.copy(before.ghost), act);
-  const whole = { states: stateAfter(before, act).hosts, ghost };
-  const [s, t] = [laws.spec(before.ghost), laws.spec(ghost)];
-  const hosts = invariantCheck(laws.hostInvariants);
-  const packets = invariantCheck(laws.packetInvariants);
+  const { host, action, step } = systemStep;
+  const ghost = refinement.act(refinement.copy(before.ghost), systemStep);
+  const globalState = { states: stateAfter(before, systemStep).hosts, ghost };
+  const [s, t] = [refinement.spec(before.ghost), refinement.spec(ghost)];
+  const hosts = invariantCheck(refinement.hostInvariants);
+  const packets = invariantCheck(refinement.packetInvariants);
   return (
-    (s === t ? undefined : laws.next(s, t))
+    (s === t ? undefined : refinement.next(s, t))
     ?? (action === RESTART
       ? undefined
-      : firstBroken(invariantCheck(laws.stepInvariants), act.before, step.state))
-    ?? firstOf(s === t ? [host] : whole.states.keys(), (place) =>
-      firstBroken(hosts, whole.states[place] as Replica, whole, place),
+      : firstBroken(invariantCheck(refinement.stepInvariants), systemStep.before, step.state))
+    ?? firstViolation(s === t ? [host] : globalState.states.keys(), (index) =>
+      firstBroken(hosts, globalState.states[index] as Replica, globalState, index),
     )
-    ?? firstBroken(invariantCheck(laws.systemInvariants), whole)
-    ?? firstOf(
+    ?? firstBroken(invariantCheck(refinement.systemInvariants), globalState)
+    ?? firstViolation(
       newPackets(before.sent, step.sends),
-      (sent) => laws.correspondence(sent, ghost) ?? firstBroken(packets, sent, whole),
+      (sent) => refinement.correspondence(sent, ghost) ?? firstBroken(packets, sent, globalState),
     )
   );
 }
 
-function firstOf<T>(items: Iterable<T>, check: (item: T) => Verdict): Verdict {
+function firstViolation<T>(items: Iterable<T>, check: (item: T) => Verdict): Verdict {
   for (const item of items) {
-    const refusal = check(item);
-    if (refusal !== undefined) return refusal;
+    const violation = check(item);
+    if (violation !== undefined) return violation;
   }
   return undefined;
 }
 
-test('what a step breaks is found where it is looked for after a step, and nothing else is', () => {
+test('the incremental check after a step agrees with the full check', () => {
   const seen = { sound: 0, broken: 0 };
-  const mistakes = MUTATIONS.filter(({ name }) =>
+  const mutations = MUTATIONS.filter(({ name }) =>
     /^(promises|votes|keeps|proposes|adopts|counts|restart:|executes) /.test(name),
   );
-  // States are drawn with the right protocol: it takes long to learn what those of another can be.
+  // States are generated with the correct protocol, because learning a mutant's state space is slow.
   const walks = SMALL_CONFIGS.map((config) => walk(new Induction(rslModel(config)), new Random(1)));
-  for (const [place, { name, change }] of mistakes.entries()) {
-    const config = SMALL_CONFIGS[place % SMALL_CONFIGS.length] as SmallConfig;
+  for (const [index, { name, change }] of mutations.entries()) {
+    const config = SMALL_CONFIGS[index % SMALL_CONFIGS.length] as SmallConfig;
     const model = rslModel(config, (sound) => ({ ...sound, protocol: change(sound.protocol) }));
     const induction = new Induction(model);
-    const states = walks[place % walks.length] as (typeof walks)[number];
+    const states = walks[index % walks.length] as (typeof walks)[number];
     for (let left = 10; left > 0; left--) {
       const view = induction.view(states.next().value);
-      for (const act of actsIn(model.refinement.protocol, view, model.times)) {
-        const broken = induction.broken(view, act);
-        const found = askedAfter(model.refinement, view, act);
-        if ((broken === undefined) !== (found === undefined)) {
-          expect([name, act.action, found]).toEqual([name, act.action, broken]);
+      for (const systemStep of actsIn(model.refinement.protocol, view, model.times)) {
+        const broken = induction.broken(view, systemStep);
+        const incremental = checkIncrementally(model.refinement, view, systemStep);
+        if ((broken === undefined) !== (incremental === undefined)) {
+          expect([name, systemStep.action, incremental]).toEqual([name, systemStep.action, broken]);
         }
         seen[broken === undefined ? 'sound' : 'broken']++;
       }

@@ -12,16 +12,20 @@ import { shrink } from '../../../search/induction/shrink.ts';
 import { supportingInvariants } from '../../../search/induction/supportingInvariants.ts';
 import { breaksInvariant } from '../../../testing/drawnStates.ts';
 import { MUTATIONS } from '../mistakes.ts';
-import { CHANGING, type RslModel, rslModel, SMALL_CONFIGS } from './model.ts';
+import { MEMBERSHIP_CONFIG, type RslInductionModel, rslModel, SMALL_CONFIGS } from './model.ts';
 
 const MODELS = SMALL_CONFIGS.map((config) => rslModel(config));
 
-const look = (models: readonly RslModel[], claim: typeof everything, states: number, seed = 1) =>
-  search(models, claim, { seed, states, enough: 1, strange: 2 });
+const searchModels = (
+  models: readonly RslInductionModel[],
+  claim: typeof everything,
+  states: number,
+  seed = 1,
+) => search(models, claim, { seed, states, enough: 1, strange: 2 });
 
 describe('the invariants of the replicated service', () => {
-  test('are inductive, as far as is seen here', () => {
-    const found = look(MODELS, everything, 120);
+  test('are inductive in the sampled states', () => {
+    const found = searchModels(MODELS, everything, 120);
     expect(found.counterexamples).toEqual([]);
     expect(found.states).toBe(120);
     expect(found.distinct).toBeGreaterThan(110);
@@ -29,29 +33,29 @@ describe('the invariants of the replicated service', () => {
     expect(taken.length).toBeGreaterThan(25);
   });
 
-  test('are inductive where members change, as far as is seen here', () => {
-    const known: number[] = [];
-    const model = rslModel(CHANGING);
+  test('are inductive in sampled states with membership changes', () => {
+    const configurationNumbers: number[] = [];
+    const model = rslModel(MEMBERSHIP_CONFIG);
     const { ghostOf } = model;
-    const watched = {
+    const instrumented = {
       ...model,
-      ghostOf: (...scene: Parameters<typeof ghostOf>) => {
-        const ghost = ghostOf(...scene);
-        known.push(ghost.history.configurationOf(ghost.history.length)?.number ?? 0);
+      ghostOf: (...args: Parameters<typeof ghostOf>) => {
+        const ghost = ghostOf(...args);
+        configurationNumbers.push(ghost.history.configurationOf(ghost.history.length)?.number ?? 0);
         return ghost;
       },
     };
-    expect(look([watched], everything, 150).counterexamples).toEqual([]);
-    expect(Math.max(...known)).toBeGreaterThan(0);
+    expect(searchModels([instrumented], everything, 150).counterexamples).toEqual([]);
+    expect(Math.max(...configurationNumbers)).toBeGreaterThan(0);
   });
 
-  test('are tried the same from the same seed, and otherwise not', () => {
-    const figures = (seed: number) => {
-      const { steps, changing, actions } = look(MODELS, everything, 12, seed);
+  test('are checked in states that the seed determines', () => {
+    const statistics = (seed: number) => {
+      const { steps, changing, actions } = searchModels(MODELS, everything, 12, seed);
       return { steps, changing, actions };
     };
-    expect(figures(3)).toEqual(figures(3));
-    expect(figures(4)).not.toEqual(figures(3));
+    expect(statistics(3)).toEqual(statistics(3));
+    expect(statistics(4)).not.toEqual(statistics(3));
   });
 
   test.each([
@@ -62,7 +66,7 @@ describe('the invariants of the replicated service', () => {
     ['R23', 'R24', 'decide'],
     ['R24', 'R22', 'execute'],
     ['R25', 'B4', 'answerFromCache'],
-  ])('are not without %s: then %s is broken by %s', (missing, broken, action) => {
+  ])('are not inductive without %s: %s is then broken by %s', (missing, broken, action) => {
     const others = (all: readonly string[]) => all.filter((other) => other !== missing);
     const claim: Claim = (all) => ({ hypothesis: others(all), conclusion: others(all) });
     const options = { seed: 1, states: 400, enough: 1, strange: 0 };
@@ -75,47 +79,47 @@ describe('the invariants of the replicated service', () => {
 });
 
 describe('a counterexample', () => {
-  test('is made simple, and stays one', () => {
+  test('remains a counterexample after shrinking', () => {
     const claim = aloneWith('R24');
-    const [found] = look(MODELS, claim, 500).counterexamples;
-    if (found === undefined) throw new Error('there is one');
-    const model = MODELS[found.model] as RslModel;
+    const [found] = searchModels(MODELS, claim, 500).counterexamples;
+    if (found === undefined) throw new Error('expected a counterexample');
+    const model = MODELS[found.model] as RslInductionModel;
     const induction = new Induction(model, claim);
-    const simple = shrink(induction, found.counterexample);
-    expect(simple.state.sent.length).toBeLessThan(2);
-    expect(induction.distance(simple.state)).toBe(0);
-    expect(induction.broken(induction.view(simple.state), simple.event)?.law).toBe('R24');
-    const told = tellFound(MODELS, { ...found, counterexample: simple }).join('\n');
-    expect(told).toMatch(/as at the beginning[\s\S]* takes .*, and R24 no longer holds:/);
+    const shrunk = shrink(induction, found.counterexample);
+    expect(shrunk.state.sent.length).toBeLessThan(2);
+    expect(induction.distance(shrunk.state)).toBe(0);
+    expect(induction.broken(induction.view(shrunk.state), shrunk.event)?.law).toBe('R24');
+    const report = tellFound(MODELS, { ...found, counterexample: shrunk }).join('\n');
+    expect(report).toMatch(/as at the beginning[\s\S]* takes .*, and R24 no longer holds:/);
   });
 });
 
-describe('what a law needs', () => {
-  const { numbers } = new Induction(MODELS[0] as RslModel).laws;
+describe('supportingInvariants', () => {
+  const { numbers } = new Induction(MODELS[0] as RslInductionModel).laws;
   const options = { seed: 2, states: 600, strange: 1, enough: 1 };
 
-  test('is nothing, for one that is inductive on its own', () => {
+  test('finds none for an invariant that is inductive on its own', () => {
     expect(supportingInvariants(MODELS, 'R17', numbers, { ...options, states: 60 })).toMatchObject({
       needs: [],
       remaining: undefined,
     });
   });
 
-  test('is found, each with a counterexample that only it excludes', () => {
+  test('finds each with a counterexample that only it excludes', () => {
     const { needs, because, remaining } = supportingInvariants(MODELS, 'R24', numbers, options);
     expect(needs).toEqual(expect.arrayContaining(['R23', 'R38']));
     expect([[...because.keys()], remaining]).toEqual([needs, undefined]);
   });
 
-  test('is not to be had, where nothing excludes a counterexample', () => {
+  test('returns the counterexample that no invariant excludes', () => {
     const rest = numbers.filter((number) => number !== 'R31');
     const { remaining } = supportingInvariants(MODELS, 'R29', rest, options);
     expect(remaining?.counterexample.law).toBe('R29');
   });
 });
 
-/** One for most invariants, of those that few states show. */
-const SHOWN_SOON = [
+/** Mutations that a few states expose, roughly one per invariant. */
+const QUICKLY_KILLED = [
   'votes and does not raise its promise',
   'keeps no votes',
   'says that it has voted for nothing',
@@ -133,10 +137,10 @@ const SHOWN_SOON = [
   'restart: a proposer forgets which ballots it has led',
 ];
 
-describe('from a state that is drawn, a wrong service breaks an invariant: it', () => {
+describe('a mutant breaks an invariant from a generated state', () => {
   const isBroken = breaksInvariant(MODELS, 400);
 
-  test.each(mutationsNamed(MUTATIONS, SHOWN_SOON))('$name', ({ change }) => {
+  test.each(mutationsNamed(MUTATIONS, QUICKLY_KILLED))('$name', ({ change }) => {
     expect(isBroken(change)).toBe(true);
   });
 });

@@ -1,6 +1,4 @@
-/**
- * # The replicated service, to be searched for counterexamples to induction
- */
+/** # RSL's models for the search for counterexamples to induction */
 
 import type { Protocol } from '../../../../protocol/framework/action.ts';
 import { compareBallots } from '../../../../protocol/rsl/ballot.ts';
@@ -31,9 +29,8 @@ import {
 } from '../../../search/induction/systemState.ts';
 import type { Random } from '../../../simulation/random.ts';
 
-// Small instances of the replicated service. An instance so small that chance brings its parts together: two or three
-// replicas, a window of two operations, a few ballots, clients and requests. And the domains of everything that a
-// replica may have in its state and say on the network there.
+// The instances are so small that random values often fit together: two or three replicas, a window of two operations,
+// and a few ballots, clients and requests.
 
 export type RslProtocol = Protocol<Replica, Message>;
 
@@ -42,13 +39,12 @@ export interface SmallConfig {
   readonly application: Application;
   readonly replicas: readonly EndPoint[];
   readonly parameters: Parameters;
-  /** How members may change, where they may. */
+  /** Enables membership changes. */
   readonly members?: Members;
-  /** What the administrator orders then, who is client x. */
+  /** The membership commands of the administrator, which is client x. */
   readonly orders?: readonly [Request, Request];
 }
 
-/** Who asks. */
 export const CLIENTS: readonly [EndPoint, EndPoint] = ['x', 'y'];
 export const STRANGER: EndPoint = 'mallory';
 
@@ -61,17 +57,17 @@ const SMALL = {
   retryPeriod: 1,
 } as const satisfies Partial<Parameters>;
 
-/** What clocks may read: the beginning of time, and so late that everything is due. */
+/** Clocks read either zero or this time, at which every timer has expired. */
 export const LATE = 1_000;
 export const TIMES: readonly number[] = [0, LATE];
 
-const ask = (client: EndPoint, seqno: number, request = INCREMENT): Request => ({
+const requestOf = (client: EndPoint, seqno: number, request = INCREMENT): Request => ({
   client,
   seqno,
   request,
 });
 
-/** Has c learn, and then take the place of a. */
+/** Commands that add c as a learner, and then replace a with c. */
 const LEARN: Order = { after: 0, voters: [0, 1], learners: [2], file: '' };
 const REPLACE: Order = { after: 1, voters: [1, 2], learners: [], file: '' };
 
@@ -82,7 +78,7 @@ const configOf = (name: string, replicas: string, parameters: Parameters): Small
   parameters,
 });
 
-/** Sizes in which counters stay within their bounds, and sizes in which they meet them. */
+/** Configurations in which counters stay below `maxInteger`, and others in which they reach it. */
 export const SMALL_CONFIGS: readonly SmallConfig[] = [
   configOf('three replicas', 'abc', {
     ...DEFAULT,
@@ -112,8 +108,8 @@ export const SMALL_CONFIGS: readonly SmallConfig[] = [
   }),
 ];
 
-/** One whose members change. */
-export const CHANGING: SmallConfig = {
+/** A configuration with membership changes. */
+export const MEMBERSHIP_CONFIG: SmallConfig = {
   ...configOf('two replicas, and one that joins', 'abc', {
     ...DEFAULT,
     ...SMALL,
@@ -122,29 +118,32 @@ export const CHANGING: SmallConfig = {
     maxCachedReplies: 2,
   }),
   members: { founders: 2, administrators: [CLIENTS[0]] },
-  orders: [ask(CLIENTS[0], 1, writeOrder(LEARN)), ask(CLIENTS[0], 2, writeOrder(REPLACE))],
+  orders: [
+    requestOf(CLIENTS[0], 1, writeOrder(LEARN)),
+    requestOf(CLIENTS[0], 2, writeOrder(REPLACE)),
+  ],
 };
 
-/** Requests of two clients; of one number there are two. */
+/** Requests of two clients. Two different requests share a client and a sequence number. */
 export const REQUESTS = [
-  ask(CLIENTS[0], 1),
-  ask(CLIENTS[1], 1),
-  ask(CLIENTS[0], 2),
-  ask(CLIENTS[0], 1, ''),
+  requestOf(CLIENTS[0], 1),
+  requestOf(CLIENTS[1], 1),
+  requestOf(CLIENTS[0], 2),
+  requestOf(CLIENTS[0], 1, ''),
 ] as const;
 
-export type RslModel = Model<Replica, Message, Ghost, State>;
+export type RslInductionModel = Model<Replica, Message, Ghost, State>;
 type RslSystemState = SystemState<Replica, Message>;
 export type RslRefinement = SystemRefinement<Replica, Message, Ghost, State>;
 
-/** How likely a client's request is before each step of a behaviour. */
-const ASKING = 0.1;
+/** The probability of a client request before each step. */
+const REQUEST_RATE = 0.1;
 
-/** A small service with its invariants, or with other invariants and another protocol. */
+/** Builds the model of a configuration. `change` can replace its protocol or invariants. */
 export function rslModel(
   config: SmallConfig,
-  change: (refinement: RslRefinement) => RslRefinement = (same) => same,
-): RslModel {
+  change: (refinement: RslRefinement) => RslRefinement = (refinement) => refinement,
+): RslInductionModel {
   const { name, application, replicas, parameters, members } = config;
   const refinement = change(rslRefinement(application, replicas, parameters, members));
   const { protocol } = refinement;
@@ -158,48 +157,52 @@ export function rslModel(
     ghostOf: (sent) => ghostOf(sent, { application, replicas, parameters, members }),
     times: TIMES,
     others: [...CLIENTS, STRANGER],
-    request: (_, random) => (random.happens(ASKING) ? request(random) : undefined),
+    request: (_, random) => (random.happens(REQUEST_RATE) ? request(random) : undefined),
     start(random) {
-      const asked = Array.from({ length: 6 }, () => request(random));
-      const from = withPackets(initialState(protocol), asked);
-      const draw = () => severalBallots(protocol, from, random);
-      let s = draw();
-      for (let tries = random.pick([0, 40]); tries > 0 && !s.hosts.some(mustChoose); tries--) {
-        s = draw();
+      const requests = Array.from({ length: 6 }, () => request(random));
+      const from = withPackets(initialState(protocol), requests);
+      const generate = () => runSeveralBallots(protocol, from, random);
+      let s = generate();
+      for (
+        let tries = random.pick([0, 40]);
+        tries > 0 && !s.hosts.some(hasConflictingVotes);
+        tries--
+      ) {
+        s = generate();
       }
       return s;
     },
   };
 }
 
-/** Whether a leader was told of votes for different values of its next operation. */
-function mustChoose({ proposer: { phase, received1bs, nextOperation } }: Replica): boolean {
+/** True if a leader's promises report votes for different values of its next operation. */
+function hasConflictingVotes({
+  proposer: { phase, received1bs, nextOperation },
+}: Replica): boolean {
   const [first, ...others] = [...received1bs.values()].flatMap(({ votes }) =>
     votes.has(nextOperation) ? [votes.get(nextOperation)?.batch] : [],
   );
   return phase === 2 && others.some((other) => !equal(other, first));
 }
 
-/** What replicas do in a ballot, and what comes of it. */
-const IN_BALLOTS =
+const BALLOT_ACTIONS =
   'receiveRequest startPhase1 promise collectPromise startPhase2 proposeVoted proposeBatch fillGap vote'.split(
     ' ',
   );
-const AFTERWARDS = 'learn learnAccepted tellChosen hearChosen decide execute takeCheckpoint'.split(
-  ' ',
-);
+const LEARNING_ACTIONS =
+  'learn learnAccepted tellChosen hearChosen decide execute takeCheckpoint'.split(' ');
 
 /**
- * Some ballots, in each of which only some replicas take part; and no elections in between. So a leader may be
- * told of votes for different values, of which it must propose that of the highest ballot.
+ * Runs several ballots without elections, each with a random subset of the replicas. A leader may then receive votes
+ * for different values, and must propose the value of the highest ballot.
  */
-function severalBallots(
+function runSeveralBallots(
   { actions, ...protocol }: RslProtocol,
   from: RslSystemState,
   random: Random,
 ): RslSystemState {
-  const names = random.happens(0.5) ? IN_BALLOTS : [...IN_BALLOTS, ...AFTERWARDS];
-  const some = { ...protocol, actions: actions.filter(({ name }) => names.includes(name)) };
+  const names = random.happens(0.5) ? BALLOT_ACTIONS : [...BALLOT_ACTIONS, ...LEARNING_ACTIONS];
+  const restricted = { ...protocol, actions: actions.filter(({ name }) => names.includes(name)) };
   const views = Array.from({ length: 4 }, () => ({
     seqno: 1 + random.below(2),
     proposer: random.below(from.hosts.length),
@@ -208,17 +211,17 @@ function severalBallots(
   for (const view of views) {
     const leader = s.hosts[view.proposer] as Replica;
     s = withHost(s, view.proposer, { ...leader, election: { ...leader.election, view } });
-    const awake = [...s.hosts.keys()].filter(
-      (place) => place === view.proposer || random.happens(0.6),
+    const active = [...s.hosts.keys()].filter(
+      (index) => index === view.proposer || random.happens(0.6),
     );
     for (let left = 10 + random.below(40); left > 0; left--) {
-      const act = someAct(some, s, LATE, random, awake);
-      if (act !== undefined) s = stateAfter(s, act);
+      const step = someAct(restricted, s, LATE, random, active);
+      if (step !== undefined) s = stateAfter(s, step);
     }
   }
   return s;
 }
 
 export const induction: AnyInduction = anyInduction(
-  [...SMALL_CONFIGS, CHANGING].map((config) => rslModel(config)),
+  [...SMALL_CONFIGS, MEMBERSHIP_CONFIG].map((config) => rslModel(config)),
 );
