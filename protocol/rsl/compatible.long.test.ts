@@ -2,7 +2,10 @@ import { describe, expect, test } from 'vitest';
 import type { RslConfig } from '../../harness/services/rsl/configuration.ts';
 import { rslProtocol } from '../../harness/services/rsl/hosts.ts';
 import { serviceOf } from '../../harness/services/rsl/testing/services.ts';
-import { type Situation, situations } from '../../harness/services/rsl/testing/situations.ts';
+import {
+  type ReplicaSituation,
+  situations,
+} from '../../harness/services/rsl/testing/situations.ts';
 import { ORIGINAL_ACTIONS, received } from '../../harness/testing/originalRsl.ts';
 import { simulate } from '../../harness/testing/simulate.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
@@ -47,7 +50,7 @@ function* situationsOf(config: RslConfig, seed: number) {
 }
 
 /** As a replica may never be, but as it could be that leads: much can be proposed, or nearly. */
-function proposing(r: Replica, random: Situation['random']): Replica {
+function proposing(r: Replica, random: ReplicaSituation['random']): Replica {
   const { replicas, parameters } = r.constants;
   const ballot = { seqno: 1 + random.below(3), proposer: r.constants.index };
   const from = Math.max(0, r.acceptor.logTruncationPoint - 1);

@@ -19,12 +19,12 @@ const stable = (service: FairService, view = '1.0'): void =>
 
 /** A client asks, and asks again, until there is an answer. */
 function answered(service: FairService, client: EndPoint, seqno: number, within = SOON): void {
-  service.ask(client, seqno);
+  service.sendRequest(client, seqno);
   let asked = service.time;
   service.runUntil(
     `${client}#${seqno} is answered`,
     () => {
-      if (service.time >= asked + 100) service.ask(client, seqno);
+      if (service.time >= asked + 100) service.sendRequest(client, seqno);
       if (service.time >= asked + 100) asked = service.time;
       return service.hasAnswered(client, seqno);
     },
@@ -83,8 +83,8 @@ describe.each([1, 2, 3, 5])('of %i replicas', (count) => {
   test('nothing at all heard for a while costs no view', () => {
     const service = new FairService(count, PARAMETERS);
     answered(service, 'client', 1);
-    service.ask('client', 2);
-    service.ask('other', 1);
+    service.sendRequest('client', 2);
+    service.sendRequest('other', 1);
     service.loses = () => true;
     service.runFor(200);
     service.loses = () => false;
@@ -153,7 +153,7 @@ describe.each([3, 5])('of %i replicas', (count) => {
     const service = new FairService(count, PARAMETERS);
     service.runFor(100);
     service.loses = ({ src, msg }) => msg.type === '2b' || (src === 'a' && msg.type !== '2a');
-    service.ask('client', 1, ['a']);
+    service.sendRequest('client', 1, ['a']);
     service.runFor(50);
     expect(service.states[1]?.acceptor.votes.size).toBe(1);
     service.loses = ({ src, dst }) => src === 'a' || dst === 'a';
@@ -166,8 +166,8 @@ describe.each([3, 5])('of %i replicas', (count) => {
     const service = new FairService(count, { ...PARAMETERS, maxBatchSize: 1 });
     service.runFor(100);
     service.loses = ({ msg }) => msg.type === '2b' || (msg.type === '2a' && msg.operation === 0);
-    service.ask('client', 1, ['a']);
-    service.ask('other', 1, ['a']);
+    service.sendRequest('client', 1, ['a']);
+    service.sendRequest('other', 1, ['a']);
     service.runFor(30);
     expect([...(service.states[1]?.acceptor.votes.keys() ?? [])]).toEqual([1]);
     service.loses = () => false;

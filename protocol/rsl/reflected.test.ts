@@ -21,8 +21,8 @@ test('who takes over a state of a high ballot goes on with votes of a low one, a
   service.runFor(100);
   // In the first ballot all know that operation 1 is chosen, but not what operation 0 is.
   service.loses = (packet) => isVote(packet, 0, '1.0');
-  service.ask('x', 1, ['a']);
-  service.ask('y', 1, ['a']);
+  service.sendRequest('x', 1, ['a']);
+  service.sendRequest('y', 1, ['a']);
   service.runFor(40);
   expect(last().learner.tallies.get(1)?.voters.size).toBe(3);
   expect(last().executor.operationsComplete).toBe(0);

@@ -6,14 +6,14 @@
  */
 import { never } from '../../simulation/protocolChanges.ts';
 import { acceptor, learner } from './mistakes/acceptor.ts';
+import type { RslChange, RslMutation } from './mistakes/builders.ts';
 import { chosen } from './mistakes/chosen.ts';
-import { lacking } from './mistakes/clauses.ts';
+import { clauseMutations } from './mistakes/clauses.ts';
 import { election, limits } from './mistakes/election.ts';
 import { executor } from './mistakes/executor.ts';
 import { membership } from './mistakes/membership.ts';
 import { proposer } from './mistakes/proposer.ts';
 import { reads } from './mistakes/reads.ts';
-import type { RslChange, RslMistake } from './mistakes/terms.ts';
 import { transfer } from './mistakes/transfer.ts';
 import { votesGoToAll, votesGoToLeader } from './voteRouting.ts';
 
@@ -27,8 +27,8 @@ export const SAFE_VARIANTS: readonly (readonly [name: string, change: RslChange]
   ['announces chosen operations only in proposals', never('tellChosen')],
 ];
 
-export const MUTATIONS: readonly RslMistake[] = [
-  ...lacking,
+export const MUTATIONS: readonly RslMutation[] = [
+  ...clauseMutations,
   ...acceptor,
   ...proposer,
   ...learner,

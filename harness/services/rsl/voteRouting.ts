@@ -4,7 +4,7 @@ import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Manner } from '../../../protocol/rsl/proposal.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { both, never } from '../../simulation/protocolChanges.ts';
-import type { RslChange } from './mistakes/terms.ts';
+import type { RslChange } from './mistakes/builders.ts';
 
 /** The actions that request votes. */
 export const PROPOSE = 'proposeVoted proposeBatch fillGap';

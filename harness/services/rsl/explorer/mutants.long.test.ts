@@ -6,7 +6,7 @@ import { mutationsNamed } from '../../../search/campaign/mutation.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { withoutInvariants } from '../../../search/explorer/variant.ts';
 import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
-import { begins, lowestOf, proposes, votesToldTo } from '../mistakes/proposer.ts';
+import { lowestOf, proposes, reportedVotes, startsPhase2At } from '../mistakes/proposer.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { KILLING_INSTANCES } from './exploration.ts';
 import type { InstanceSize } from './instance.ts';
@@ -62,7 +62,9 @@ describe.each(KILLING_INSTANCES)(
 );
 
 /** A new leader starts at its own next operation to execute, which may be before the logs in its promises. */
-const beginsWhereExecuted = mutateProtocol(begins(({ executor }) => executor.operationsComplete));
+const beginsWhereExecuted = mutateProtocol(
+  startsPhase2At(({ executor }) => executor.operationsComplete),
+);
 
 test('a leader that cannot propose violates R34, but not the specification', () => {
   const result = findViolation('takeover', size(3, 1, 3), beginsWhereExecuted);
@@ -99,7 +101,7 @@ describe('a mutant decides two values for one operation', () => {
 
   /** Proposes the value of a vote that need not be the one of the highest ballot. */
   const adopts = (choose: (votes: Votes) => Vote | undefined) =>
-    mutateProtocol(proposes((r) => choose(votesToldTo(r))?.batch));
+    mutateProtocol(proposes((r) => choose(reportedVotes(r))?.batch));
 
   test('if it adopts the vote of the lowest ballot, which takes three ballots', () => {
     const two = findViolation('agreement', size(3, 1, 2), adopts(lowestOf));

@@ -1,4 +1,4 @@
-/** # Mistakes of the acceptor and the learner: promises, votes, the log, and what is chosen. */
+/** # Mutations of the acceptor and the learner: promises, votes, log truncation and decisions */
 import { noteCheckpoint, truncateLog } from '../../../../protocol/rsl/acceptor.ts';
 import { type Ballot, higherOf, isBelow, NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
@@ -13,10 +13,18 @@ import {
   never,
   sends,
 } from '../../../simulation/protocolChanges.ts';
-import { by, CHANGING, type RslChange, STUCK, withParameters, withQuorum, wrong } from './terms.ts';
+import {
+  killedBy,
+  LEADER_CHANGES,
+  mutationGroup,
+  type RslChange,
+  STUCK,
+  withParameters,
+  withQuorum,
+} from './builders.ts';
 
-/** The promise that is made is another. */
-const promises = (change: (promise: Message & { type: '1b' }) => object): RslChange =>
+/** Alters the 1b messages that the acceptor sends. */
+const mutatePromise = (change: (promise: Message & { type: '1b' }) => object): RslChange =>
   sends('promise repeatPromise', (msg) => (msg.type === '1b' ? { ...msg, ...change(msg) } : msg));
 
 const acceptorWith = (
@@ -27,32 +35,32 @@ const acceptorWith = (
     acceptor: { ...acceptor, ...change(acceptor, before, packet?.msg) },
   }));
 
-/** The vote that a proposal asks for. */
+/** The log entry for a vote on this proposal. */
 const votesFor = (msg: Message | undefined) =>
   msg?.type === '2a' ? ([[msg.operation, msg]] as const) : [];
 
-const promising = [
-  ...wrong(by('R9'), {
+const promiseMutations = [
+  ...mutationGroup(killedBy('R9'), {
     'promises and does not raise its promise': keeps('promise', 'acceptor', 'maxBallot'),
   }),
-  ...wrong(by('R9 R10'), {
-    'promises and tells no votes': promises(() => ({ votes: new Map() })),
-    'promises and tells only its latest vote': promises(({ votes }) => ({
+  ...mutationGroup(killedBy('R9 R10'), {
+    'promises and tells no votes': mutatePromise(() => ({ votes: new Map() })),
+    'promises and tells only its latest vote': mutatePromise(({ votes }) => ({
       votes: new Map([...votes].slice(-1)),
     })),
   }),
-  ...wrong(by('R15'), {
-    'promises and says that its log is truncated further than it is': promises(
+  ...mutationGroup(killedBy('R15'), {
+    'promises and says that its log is truncated further than it is': mutatePromise(
       ({ logTruncationPoint }) => ({ logTruncationPoint: logTruncationPoint + 1 }),
     ),
   }),
 ];
 
-const voting = [
-  ...wrong(by('R8 R13'), {
+const voteMutations = [
+  ...mutationGroup(killedBy('R8 R13'), {
     'votes and does not raise its promise': keeps('vote', 'acceptor', 'maxBallot'),
   }),
-  ...wrong(by(['R8', 'R9', 'R10', 'the specification allows the step']), {
+  ...mutationGroup(killedBy(['R8', 'R9', 'R10', 'the specification allows the step']), {
     'votes below its promise and keeps it': both(
       lacks('vote', 'its ballot is not below the promise'),
       acceptorWith('vote', ({ maxBallot }, before) => ({
@@ -60,7 +68,7 @@ const voting = [
       })),
     ),
   }),
-  ...wrong(by('R7 R8'), {
+  ...mutationGroup(killedBy('R7 R8'), {
     'says that it has voted for nothing': sends('vote', (msg) =>
       msg.type === '2b' ? { ...msg, batch: [] } : msg,
     ),
@@ -69,16 +77,18 @@ const voting = [
       (msg, { acceptor }) => (msg.type === '2b' ? { ...msg, ballot: acceptor.maxBallot } : msg),
     ),
   }),
-  ...wrong(by('R8'), {
+  ...mutationGroup(killedBy('R8'), {
     'keeps its first vote for an operation': acceptorWith('vote', ({ votes }, { acceptor }) => ({
-      votes: new Map([...votes].map(([at, cast]) => [at, acceptor.votes.get(at) ?? cast])),
+      votes: new Map(
+        [...votes].map(([operation, vote]) => [operation, acceptor.votes.get(operation) ?? vote]),
+      ),
     })),
     'keeps no votes': keeps('vote', 'acceptor', 'votes'),
   }),
 ];
 
-const truncating = [
-  ...wrong(by('R8'), {
+const truncationMutations = [
+  ...mutationGroup(killedBy('R8'), {
     'loses the vote at which its log is truncated': acceptorWith(
       'truncateLog',
       ({ votes, logTruncationPoint }) => ({
@@ -86,7 +96,7 @@ const truncating = [
       }),
     ),
   }),
-  ...wrong(by('R15'), {
+  ...mutationGroup(killedBy('R15'), {
     'truncates its log where the furthest replica is': asIf('truncateLog', (r) =>
       withQuorum(r, () => 1),
     ),
@@ -97,7 +107,7 @@ const truncating = [
       truncateLog(acceptor, acceptor.logTruncationPoint + 1),
     ),
   }),
-  ...wrong(by('R14 R15 R30'), {
+  ...mutationGroup(killedBy('R14 R15 R30'), {
     'forgets one operation too many when it votes beyond the window': asIf('vote', (r) =>
       withParameters(r, ({ maxLogLength }) => ({ maxLogLength: maxLogLength - 1 })),
     ),
@@ -108,7 +118,7 @@ const truncating = [
       votes: new Map([...votes, ...votesFor(msg)]),
     })),
   }),
-  ...wrong(by('R17'), {
+  ...mutationGroup(killedBy('R17'), {
     'takes what another says of its progress for its own as well': acceptorWith(
       'hearHeartbeat',
       (acceptor, { constants }, msg) =>
@@ -117,16 +127,18 @@ const truncating = [
           : acceptor,
     ),
   }),
-  ...wrong(STUCK, { 'never truncates its log': never('truncateLog') }),
+  ...mutationGroup(STUCK, { 'never truncates its log': never('truncateLog') }),
 ];
 
-/** The learner takes a vote for another. */
-const learns = (change: (vote: Message & { type: '2b' }, r: Replica) => object): RslChange =>
+/** Alters each 2b message before the learner counts it. */
+const mutateReceivedVote = (
+  change: (vote: Message & { type: '2b' }, r: Replica) => object,
+): RslChange =>
   misreads('learn', ({ msg }, r) =>
     msg.type === '2b' ? { msg: { ...msg, ...change(msg, r) } } : {},
   );
 
-const decides = (change: object): RslChange =>
+const mutateDecision = (change: object): RslChange =>
   leaves('decide', ({ executor }) => ({
     executor: {
       ...executor,
@@ -137,20 +149,20 @@ const decides = (change: object): RslChange =>
 const highest = (ballot: Ballot, { learner }: Replica): Ballot =>
   isBelow(ballot, learner.maxBallotSeen) ? learner.maxBallotSeen : ballot;
 
-const learning = [
-  ...wrong(by('R23'), {
+const learnerMutations = [
+  ...mutationGroup(killedBy('R23'), {
     'counts votes of different ballots together': leaves('learn', ({ learner }, before) => ({
       learner: { ...learner, tallies: new Map([...before.learner.tallies, ...learner.tallies]) },
     })),
-    'counts a vote for the operation after': learns(({ operation }) => ({
+    'counts a vote for the operation after': mutateReceivedVote(({ operation }) => ({
       operation: operation + 1,
     })),
     'counts the same voter twice': both(
       lacks('learn learnAccepted', 'the vote is not yet counted'),
       misreads('learn learnAccepted', ({ src, msg }, { learner, constants: { replicas } }) => {
         const { voters } = ('operation' in msg && learner.tallies.get(msg.operation)) || {};
-        const place = replicas.indexOf(src);
-        return { src: (voters?.has(place) && replicas[(place + 1) % replicas.length]) || src };
+        const index = replicas.indexOf(src);
+        return { src: (voters?.has(index) && replicas[(index + 1) % replicas.length]) || src };
       }),
     ),
     'counts a vote for each replica': leaves('learn', ({ learner, constants }) => ({
@@ -165,23 +177,25 @@ const learning = [
       },
     })),
   }),
-  ...wrong(by('R23', CHANGING), {
-    'counts votes of a lower ballot as if they were of the highest': learns(({ ballot }, r) => ({
-      ballot: highest(ballot, r),
-    })),
+  ...mutationGroup(killedBy('R23', LEADER_CHANGES), {
+    'counts votes of a lower ballot as if they were of the highest': mutateReceivedVote(
+      ({ ballot }, r) => ({
+        ballot: highest(ballot, r),
+      }),
+    ),
   }),
-  ...wrong(by('R24'), {
+  ...mutationGroup(killedBy('R24'), {
     'decides when one fewer than a quorum has voted': asIf('decide', (r) =>
       withQuorum(r, (quorum) => quorum - 1),
     ),
     'decides the operation after before the one before it': asIf('decide', ({ executor }) => ({
       executor: { ...executor, operationsComplete: executor.operationsComplete + 1 },
     })),
-    'decides in no ballot': decides({ ballot: NO_BALLOT }),
-    'decides on nothing': decides({ batch: [] }),
+    'decides in no ballot': mutateDecision({ ballot: NO_BALLOT }),
+    'decides on nothing': mutateDecision({ batch: [] }),
   }),
-  ...wrong(STUCK, { 'waits for the votes of more than all': never('decide') }),
+  ...mutationGroup(STUCK, { 'waits for the votes of more than all': never('decide') }),
 ];
 
-export const acceptor = [...promising, ...voting, ...truncating];
-export const learner = learning;
+export const acceptor = [...promiseMutations, ...voteMutations, ...truncationMutations];
+export const learner = learnerMutations;

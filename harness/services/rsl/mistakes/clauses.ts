@@ -1,24 +1,31 @@
-/** # Protocols whose guards lack a clause. */
+/** # Mutations that delete one clause of a guard */
 import { clauseDeletions } from '../../../search/campaign/mutation.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
 import { type Exemption, falsifiableClauses } from '../../../simulation/guardClauses.ts';
 import { CLAUSES, EXEMPT } from '../clauses.ts';
 import type { RslConfig } from '../configuration.ts';
-import { HASTY } from './chosen.ts';
-import { RESTLESS_MEMBERS } from './membership.ts';
-import { READING } from './reads.ts';
-import { LONELY, OUT_OF_DATE, type RslMistake, STUCK, VARIED, WRONG_REPLY } from './terms.ts';
+import {
+  type RslMutation,
+  STALE_READ,
+  STUCK,
+  TWO_REPLICAS,
+  VARIED,
+  WRONG_REPLY,
+} from './builders.ts';
+import { RAPID_ELECTIONS } from './chosen.ts';
+import { UNSTABLE_MEMBERSHIP } from './membership.ts';
+import { READ_CAMPAIGN } from './reads.ts';
 
-/** What refuses some protocol without any of its clauses. */
-const ALWAYS = [
+/** Violations that the deletion of any clause may cause. */
+const COMMON_VIOLATIONS = [
   ...STUCK.clauses,
   ...WRONG_REPLY.clauses,
   'a step ends without an exception',
-  OUT_OF_DATE,
+  STALE_READ,
 ];
 
-/** The invariants that refuse an action without one of its clauses. */
-const REFUSED_BY: Readonly<Record<string, string>> = {
+/** The invariants that may be violated when an action lacks one of its clauses. */
+const INVARIANTS_BY_ACTION: Readonly<Record<string, string>> = {
   promise: 'R11 R19 R28',
   repeatPromise: 'R11',
   vote: 'R7 R8 R9 R12 R19 R28',
@@ -50,17 +57,17 @@ const REFUSED_BY: Readonly<Record<string, string>> = {
   answerReads: 'R37',
 };
 
-/** Actions for reads. */
-const READS = /^(receiveRead|startRound|confirm|collectConfirmation|answerReads|giveUpReads)$/;
+const READ_ACTIONS =
+  /^(receiveRead|startRound|confirm|collectConfirmation|answerReads|giveUpReads)$/;
 
 /** Without some clauses a leader proposes until its log is full, so a long log would take minutes. */
 const SHORT_LOG: CampaignOptions = { settings: { window: 7 } };
 
-/** Where the lack of a clause shows that seldom does elsewhere, or where it costs little to see that it does not. */
-const SHOWN: Readonly<Record<string, CampaignOptions>> = {
-  'collectPromise the sender is a replica': LONELY,
-  'proposeVoted a quorum has promised': RESTLESS_MEMBERS,
-  'proposeBatch a quorum has promised': RESTLESS_MEMBERS,
+/** Campaign options that expose a deletion which is otherwise rarely seen, or that cheaply confirm a survivor. */
+const OPTIONS_BY_CLAUSE: Readonly<Record<string, CampaignOptions>> = {
+  'collectPromise the sender is a replica': TWO_REPLICAS,
+  'proposeVoted a quorum has promised': UNSTABLE_MEMBERSHIP,
+  'proposeBatch a quorum has promised': UNSTABLE_MEMBERSHIP,
   'proposeBatch requests are queued': SHORT_LOG,
   'fillGap a later operation waits': SHORT_LOG,
   'learnAccepted the sender is a replica': {
@@ -68,7 +75,7 @@ const SHOWN: Readonly<Record<string, CampaignOptions>> = {
     compatible: false,
     settings: { members: false, viewTimeout: 1_000, clients: 6, window: 7, batch: 1 },
   },
-  'learnAccepted its ballot is not below the highest seen': HASTY,
+  'learnAccepted its ballot is not below the highest seen': RAPID_ELECTIONS,
   'handOver there is a next view': {
     hosts: 2,
     compatible: false,
@@ -76,16 +83,16 @@ const SHOWN: Readonly<Record<string, CampaignOptions>> = {
   },
 };
 
-/** Actions that only repeat what was said, or ask for it: no invariant says how often they may. */
-const ASKING =
+/** Actions that only resend a message or request one. No invariant limits how often they happen. */
+const RETRY_ACTIONS =
   /^(repeatVotes|startBatchTimer|requestState|supplyState|repeat1a|repeat2a|askForVotes|askForState)$/;
 
-/** Clauses without which nothing is refused. */
-const SPARED: readonly Exemption<RslConfig>[] = [
+/** Clauses whose deletion causes no violation. */
+const SURVIVORS: readonly Exemption<RslConfig>[] = [
   {
     clause: 'the sender is a replica',
     action: 'repeatPromise',
-    because: 'a promise that was made may be told to anyone',
+    because: 'an existing promise may be sent to anyone',
   },
   { clause: 'its ballot is the one promised', because: 'it repeats the promise that it has made' },
   {
@@ -96,7 +103,7 @@ const SPARED: readonly Exemption<RslConfig>[] = [
   ...['proposeVoted', 'fillGap'].map((action) => ({
     clause: 'the operation is in the window',
     action,
-    because: 'the votes that promises tell of are in the window',
+    because: 'the votes reported in promises are in the window',
   })),
   ...[
     { clause: 'requests are queued', action: 'proposeBatch' },
@@ -111,7 +118,7 @@ const SPARED: readonly Exemption<RslConfig>[] = [
   {
     clause: 'it is the first promise from its sender',
     action: 'collectPromise',
-    because: 'a repeated promise tells of all votes that still matter',
+    because: 'a repeated promise reports all votes that still matter',
   },
   {
     clause: 'the proposer is in phase 1',
@@ -130,10 +137,10 @@ const SPARED: readonly Exemption<RslConfig>[] = [
   },
   {
     clause: 'it does not suspect the leader yet',
-    because: 'it only tells the others once more',
+    because: 'it only announces its suspicion again',
   },
   { clause: 'the previous operation is executed', because: 'it decides the same again' },
-  { clause: 'more is chosen than this replica knows', because: 'it notes only what is more' },
+  { clause: 'more is chosen than this replica knows', because: 'it records only increases' },
   { clause: 'its operation is undecided', because: 'it forgets the count when it executes' },
   { clause: 'the vote is not yet counted', because: 'it counts the same voter once' },
   {
@@ -146,11 +153,11 @@ const SPARED: readonly Exemption<RslConfig>[] = [
     action: 'startRound',
     because: 'reads seldom wait where a replica begins to lead',
   },
-  { clause: 'no other round is under way', because: 'clients ask again for what is lost' },
+  { clause: 'no other round is under way', because: 'clients retry lost reads' },
   {
     clause: 'the sender is a replica',
     action: 'confirm',
-    because: 'a promise may be told to anyone',
+    because: 'a confirmation may be sent to anyone',
   },
   {
     clause: 'the sender is a replica',
@@ -160,7 +167,7 @@ const SPARED: readonly Exemption<RslConfig>[] = [
   {
     clause: 'a round is under way',
     action: 'collectConfirmation',
-    because: 'no ballot is that of a round that is not under way',
+    because: 'without a round, no ballot matches',
   },
   { clause: 'it is not yet counted', because: 'it counts the same member once' },
   {
@@ -188,19 +195,21 @@ const SPARED: readonly Exemption<RslConfig>[] = [
 ];
 
 const needed = Object.fromEntries(
-  Object.entries(falsifiableClauses(CLAUSES, EXEMPT)).filter(([action]) => !ASKING.test(action)),
+  Object.entries(falsifiableClauses(CLAUSES, EXEMPT)).filter(
+    ([action]) => !RETRY_ACTIONS.test(action),
+  ),
 );
 
-export const lacking: readonly RslMistake[] = clauseDeletions(needed, (action, clause) => {
-  const spared = SPARED.find(
+export const clauseMutations: readonly RslMutation[] = clauseDeletions(needed, (action, clause) => {
+  const survivor = SURVIVORS.find(
     (each) => each.clause === clause && (each.action ?? action) === action,
   );
-  const shown = SHOWN[`${action} ${clause}`];
-  if (spared !== undefined) {
-    const survives = { class: 'masked', reason: spared.because } as const;
-    return { clauses: [], options: shown ?? VARIED, survives };
+  const tuned = OPTIONS_BY_CLAUSE[`${action} ${clause}`];
+  if (survivor !== undefined) {
+    const survives = { class: 'masked', reason: survivor.because } as const;
+    return { clauses: [], options: tuned ?? VARIED, survives };
   }
-  const invariants = REFUSED_BY[action]?.split(' ') ?? [];
-  const options = shown ?? (READS.test(action) ? READING : VARIED);
-  return { clauses: [...invariants, ...ALWAYS], options };
+  const invariants = INVARIANTS_BY_ACTION[action]?.split(' ') ?? [];
+  const options = tuned ?? (READ_ACTIONS.test(action) ? READ_CAMPAIGN : VARIED);
+  return { clauses: [...invariants, ...COMMON_VIOLATIONS], options };
 });

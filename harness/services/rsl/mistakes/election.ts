@@ -1,4 +1,4 @@
-/** # Mistakes of the election, of heartbeats and of retries. */
+/** # Mutations of elections, heartbeats and retries */
 import { noteCheckpoint } from '../../../../protocol/rsl/acceptor.ts';
 import { isBelow, isSame, NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
@@ -17,17 +17,17 @@ import {
 } from '../../../simulation/protocolChanges.ts';
 import type { RslSettings } from '../campaign.ts';
 import {
-  by,
+  ANSWERED_VIA_ANY,
   CATCHING_UP,
   CAUGHT_UP,
-  REACHED,
+  killedBy,
+  mutationGroup,
   type RslChange,
   STUCK,
-  within,
+  withCampaign,
   withParameters,
   withQuorum,
-  wrong,
-} from './terms.ts';
+} from './builders.ts';
 
 const compatible = false;
 
@@ -40,7 +40,7 @@ const electionWith = (
   }));
 
 const views = [
-  ...wrong(by('R29'), {
+  ...mutationGroup(killedBy('R29'), {
     'counts a suspicion each time that it hears of it': electionWith(
       'hearHeartbeat',
       ({ view, suspectors }, { constants, election }, msg) =>
@@ -59,21 +59,21 @@ const views = [
       constants: { ...constants, replicas: [...constants.replicas, 'another'] },
     })),
   }),
-  ...wrong(by('R28 R29'), {
+  ...mutationGroup(killedBy('R28 R29'), {
     'goes back to an earlier view': asIf('hearHeartbeat', ({ election }, packet) =>
       packet?.msg.type === 'heartbeat' && isBelow(packet.msg.view, election.view)
         ? { election: { ...election, view: NO_BALLOT } }
         : {},
     ),
   }),
-  ...wrong(STUCK, {
+  ...mutationGroup(STUCK, {
     'lets only the first replica lead': asIf('changeView', ({ constants }) => ({
       constants: { ...constants, replicas: constants.replicas.slice(0, 1) },
     })),
   }),
 ];
 
-const early = wrong(by('R29', { compatible }), {
+const earlySuspicion = mutationGroup(killedBy('R29', { compatible }), {
   'says that another replica suspects the leader': electionWith(
     'suspectEarly',
     ({ suspectors }, { constants: { index, replicas } }) => ({
@@ -87,7 +87,7 @@ const early = wrong(by('R29', { compatible }), {
 });
 
 const epochs = [
-  ...wrong(by('R29'), {
+  ...mutationGroup(killedBy('R29'), {
     'never makes an epoch short again': keeps('startEpoch', 'election', 'epochLength'),
     'has epochs of no length': electionWith('startEpoch', () => ({ epochLength: 0 })),
     'doubles an epoch each time that it suspects a leader': electionWith(
@@ -95,12 +95,12 @@ const epochs = [
       ({ epochLength }) => ({ epochLength: 2 * epochLength }),
     ),
   }),
-  ...wrong(within(STUCK, { settings: { viewTimeout: 5, heartbeat: 20 } }), {
+  ...mutationGroup(withCampaign(STUCK, { settings: { viewTimeout: 5, heartbeat: 20 } }), {
     'never doubles an epoch': asIf('changeView hearHeartbeat', ({ election }) => ({
       election: { ...election, epochLength: election.epochLength / 2 },
     })),
   }),
-  ...wrong(STUCK, {
+  ...mutationGroup(STUCK, {
     'never suspects': never('suspect'),
     'forgets at the end of an epoch who is waiting': electionWith('startEpoch', () => ({
       receivedEarlier: [],
@@ -108,7 +108,7 @@ const epochs = [
   }),
 ];
 
-const tellsOnlyTheLeader: RslChange = does(
+const forwardsOnlyToLeader: RslChange = does(
   'suspect',
   ({ state, sends: sent }, { constants, election }) => ({
     state,
@@ -116,7 +116,7 @@ const tellsOnlyTheLeader: RslChange = does(
   }),
 );
 
-const waitsForWhatOthersHave: RslChange = does(
+const forwardsNothingWhileBehind: RslChange = does(
   'suspect',
   ({ state, sends: sent }, { acceptor, executor }) => {
     const isAhead = (checkpoint: number): boolean => checkpoint > executor.operationsComplete;
@@ -124,12 +124,12 @@ const waitsForWhatOthersHave: RslChange = does(
   },
 );
 
-const waiting = [
-  ...wrong(by('R33', { compatible }), {
+const pendingRequests = [
+  ...mutationGroup(killedBy('R33', { compatible }), {
     'waits on for what it has executed': keeps('execute', 'election'),
     'remembers for ever what it has queued': keeps('execute', 'proposer', 'highestRequested'),
   }),
-  ...wrong(by('R33', CATCHING_UP), {
+  ...mutationGroup(killedBy('R33', CATCHING_UP), {
     'waits on for what a state that it takes over has settled': keeps('adoptState', 'election'),
     'remembers what it has queued when a state settles it': keeps(
       'adoptState',
@@ -137,27 +137,28 @@ const waiting = [
       'highestRequested',
     ),
   }),
-  ...wrong(
-    { ...STUCK, clauses: [REACHED], options: { hosts: 3, compatible } },
+  ...mutationGroup(
+    { ...STUCK, clauses: [ANSWERED_VIA_ANY], options: { hosts: 3, compatible } },
     {
       'passes no requests on': silent('startEpoch suspect'),
-      'tells only the leader of a request that waits too long': tellsOnlyTheLeader,
-      'passes no requests on while it is behind a replica that has failed': waitsForWhatOthersHave,
+      'tells only the leader of a request that waits too long': forwardsOnlyToLeader,
+      'passes no requests on while it is behind a replica that has failed':
+        forwardsNothingWhileBehind,
     },
   ),
-  ...wrong(
+  ...mutationGroup(
     {
       ...STUCK,
-      clauses: [REACHED],
-      // Nothing else may wait, or the others suspect the leader for that.
+      clauses: [ANSWERED_VIA_ANY],
+      // No other request may be pending, or it would make the other replicas suspect the leader.
       options: { hosts: 3, steps: 200, compatible, settings: { members: true, clients: 1 } },
     },
-    { 'members: tells only the leader of a request that waits too long': tellsOnlyTheLeader },
+    { 'members: tells only the leader of a request that waits too long': forwardsOnlyToLeader },
   ),
 ];
 
 const heartbeats = [
-  ...wrong(STUCK, {
+  ...mutationGroup(STUCK, {
     'sends no heartbeats': never('sendHeartbeat'),
     'keeps its suspicions to itself': sends('sendHeartbeat', (msg) => ({
       ...msg,
@@ -165,11 +166,11 @@ const heartbeats = [
     })),
     'pays no heed to heartbeats': does('hearHeartbeat', (_, state) => ({ state, sends: [] })),
   }),
-  ...wrong(within(STUCK, { compatible }), {
+  ...mutationGroup(withCampaign(STUCK, { compatible }), {
     'tells its news again and again': keeps('sendHeartbeat', 'acceptor'),
     'always has news': allows('sendHeartbeat', () => true),
   }),
-  ...wrong(by('R15 R17', { compatible, settings: { durable: true } }), {
+  ...mutationGroup(killedBy('R15 R17', { compatible, settings: { durable: true } }), {
     'notes as its own checkpoint how far it has executed': leaves(
       'sendHeartbeat',
       ({ acceptor, constants, executor }) => ({
@@ -179,26 +180,26 @@ const heartbeats = [
   }),
 ];
 
-const retries = wrong(
-  { ...STUCK, clauses: [CAUGHT_UP, REACHED] },
+const retries = mutationGroup(
+  { ...STUCK, clauses: [CAUGHT_UP, ANSWERED_VIA_ANY] },
   {
     'never tries again': never('repeat1a repeat2a askForVotes askForState'),
     'never asks for a state': never('askForState'),
   },
 );
 
-/** How far ahead votes are counted. */
-const counting = [
-  ...wrong(by('R30', CATCHING_UP), {
+/** Mutations of the range of operations for which votes are counted. */
+const tallyWindow = [
+  ...mutationGroup(killedBy('R30', CATCHING_UP), {
     'counts votes for one operation too many': asIf('learn', (r) =>
       withParameters(r, ({ maxLogLength }) => ({ maxLogLength: maxLogLength + 0.5 })),
     ),
   }),
-  ...wrong(within(STUCK, { compatible }), {
+  ...mutationGroup(withCampaign(STUCK, { compatible }), {
     'counts no votes for what comes next': allows(
       'learn',
-      ({ executor }, packet, rightly) =>
-        rightly
+      ({ executor }, packet, isEnabled) =>
+        isEnabled
         && packet?.msg.type === '2b'
         && packet.msg.operation !== executor.operationsComplete,
     ),
@@ -207,8 +208,8 @@ const counting = [
 
 const UNBOUNDED = { maxInteger: Number.POSITIVE_INFINITY };
 
-/** Actions that count, and where they come to the greatest integer soon. */
-const COUNTING: readonly (readonly [actions: string, settings?: RslSettings])[] = [
+/** Actions that increase a counter, with settings under which it quickly reaches `maxInteger`. */
+const COUNTER_ACTIONS: readonly (readonly [actions: string, settings?: RslSettings])[] = [
   ['changeView', { viewTimeout: 5 }],
   ['hearHeartbeat', { viewTimeout: 5 }],
   [`proposeVoted proposeBatch fillGap`, { window: 5 }],
@@ -222,20 +223,20 @@ const COUNTING: readonly (readonly [actions: string, settings?: RslSettings])[] 
   ['receiveRequest', { clients: 6 }],
 ];
 
-const beyond = (name: string, change: RslChange, settings: RslSettings = {}) =>
-  wrong(by('R30', { settings: { maxInteger: 3, ...settings } }), {
+const overflowMutation = (name: string, change: RslChange, settings: RslSettings = {}) =>
+  mutationGroup(killedBy('R30', { settings: { maxInteger: 3, ...settings } }), {
     [`counts beyond the greatest integer: ${name}`]: change,
   });
 
-const unbounded = [
-  ...COUNTING.flatMap(([actions, settings]) =>
-    beyond(
+const overflows = [
+  ...COUNTER_ACTIONS.flatMap(([actions, settings]) =>
+    overflowMutation(
       actions,
       asIf(actions, (r) => withParameters(r, () => UNBOUNDED)),
       settings,
     ),
   ),
-  ...beyond(
+  ...overflowMutation(
     'the view after a restart',
     restarts(({ election }, { constants, proposer }) => ({
       election: {
@@ -251,5 +252,5 @@ const unbounded = [
   ),
 ];
 
-export const election = [...views, ...early, ...epochs, ...waiting, ...heartbeats];
-export const limits = [...retries, ...counting, ...unbounded];
+export const election = [...views, ...earlySuspicion, ...epochs, ...pendingRequests, ...heartbeats];
+export const limits = [...retries, ...tallyWindow, ...overflows];

@@ -1,26 +1,26 @@
-/** # Mistakes of the executor: what it executes, the replies, and the reply cache. */
+/** # Mutations of the executor: execution, replies and the reply cache */
 import { NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Batch, CachedReply, Message, ReplyCache } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { asIf, does, keeps, leaves, sends, silent } from '../../../simulation/protocolChanges.ts';
 import {
-  by,
   CAUGHT_UP,
+  killedBy,
+  mutationGroup,
   type RslChange,
   STUCK,
   WRONG_REPLY,
-  within,
+  withCampaign,
   withParameters,
-  wrong,
-} from './terms.ts';
+} from './builders.ts';
 
 const compatible = false;
 
 /** Two replies do not fit. */
-const LITTLE_ROOM = { compatible, settings: { application: 'counter', cachedBytes: 12 } } as const;
+const SMALL_CACHE = { compatible, settings: { application: 'counter', cachedBytes: 12 } } as const;
 
-/** Executes other requests than were decided. */
-const executes = (change: (batch: Batch) => Batch): RslChange =>
+/** Alters the decided batch before it is executed. */
+const mutateBatch = (change: (batch: Batch) => Batch): RslChange =>
   asIf('execute', ({ executor }) => ({
     executor: {
       ...executor,
@@ -28,18 +28,18 @@ const executes = (change: (batch: Batch) => Batch): RslChange =>
     },
   }));
 
-/** Has forgotten some of the replies to clients whose requests it executes. */
-const forgetsBefore = (isForgotten: (reply: CachedReply) => boolean): RslChange =>
+/** Evicts matching cached replies of the batch's clients, just before the batch is executed. */
+const evictBeforeExecute = (isEvicted: (reply: CachedReply) => boolean): RslChange =>
   asIf('execute', ({ executor }) => {
     const batch = executor.decided?.batch ?? [];
-    const known = [...executor.replyCache].filter(
-      ([client, reply]) => !isForgotten(reply) || !batch.some((each) => each.client === client),
+    const remaining = [...executor.replyCache].filter(
+      ([client, reply]) => !isEvicted(reply) || !batch.some((each) => each.client === client),
     );
-    return { executor: { ...executor, replyCache: new Map(known) } };
+    return { executor: { ...executor, replyCache: new Map(remaining) } };
   });
 
 const execution = [
-  ...wrong(
+  ...mutationGroup(
     {
       clauses: [],
       survives: {
@@ -59,12 +59,12 @@ const execution = [
       ),
     },
   ),
-  ...wrong(by('R22 R25', { compatible }), {
-    'executes a batch from its end': executes((batch) => batch.toReversed()),
+  ...mutationGroup(killedBy('R22 R25', { compatible }), {
+    'executes a batch from its end': mutateBatch((batch) => batch.toReversed()),
   }),
-  ...wrong(by('R22'), {
-    'executes only the first request of a batch': executes((batch) => batch.slice(0, 1)),
-    'executes requests again': forgetsBefore(() => true),
+  ...mutationGroup(killedBy('R22'), {
+    'executes only the first request of a batch': mutateBatch((batch) => batch.slice(0, 1)),
+    'executes requests again': evictBeforeExecute(() => true),
     'does not keep what the application has become': keeps('execute', 'executor', 'app'),
     'counts two operations for one': leaves('execute', ({ executor }) => ({
       executor: { ...executor, operationsComplete: executor.operationsComplete + 1 },
@@ -75,13 +75,13 @@ const execution = [
       'maxBallotReflected',
     ),
   }),
-  ...wrong(by('R22 R24'), {
+  ...mutationGroup(killedBy('R22 R24'), {
     'keeps a decision when it has executed it': keeps('execute', 'executor', 'decided'),
   }),
 ];
 
-/** Leaves another reply cache. */
-const caches = (
+/** Alters the reply cache after each execution. */
+const mutateCache = (
   change: (
     after: readonly (readonly [string, CachedReply])[],
     before: ReplyCache,
@@ -94,71 +94,72 @@ const caches = (
     },
   }));
 
-const cachesAsIf = (change: Parameters<typeof withParameters>[1]): RslChange =>
+const mutateCacheLimits = (change: Parameters<typeof withParameters>[1]): RslChange =>
   asIf('execute', (r) => withParameters(r, change));
 
 const TWO_CLIENTS = { compatible, settings: { cachedReplies: 2 } };
 
 const cache = [
-  ...wrong(by('R22 R30', TWO_CLIENTS), {
-    'forgets the client that was served last': caches((after, before) => {
-      const forgotten = [...before].filter(
-        ([client]) => !after.some(([other]) => other === client),
-      );
-      return forgotten.length === 0 ? after : [...forgotten, ...after.slice(0, -forgotten.length)];
+  ...mutationGroup(killedBy('R22 R30', TWO_CLIENTS), {
+    'forgets the client that was served last': mutateCache((after, before) => {
+      const evicted = [...before].filter(([client]) => !after.some(([other]) => other === client));
+      return evicted.length === 0 ? after : [...evicted, ...after.slice(0, -evicted.length)];
     }),
-    'remembers one client more than it may': cachesAsIf(({ maxCachedReplies }) => ({
+    'remembers one client more than it may': mutateCacheLimits(({ maxCachedReplies }) => ({
       maxCachedReplies: maxCachedReplies + 1,
     })),
   }),
-  ...wrong(by('R22'), {
-    'forgets the client that was served first': caches((after, before) => [
+  ...mutationGroup(killedBy('R22'), {
+    'forgets the client that was served first': mutateCache((after, before) => [
       ...new Map([...[...before].filter(([client]) => new Map(after).has(client)), ...after]),
     ]),
-    'remembers a client’s first reply': caches((after, before) =>
+    'remembers a client’s first reply': mutateCache((after, before) =>
       after.map(([client, reply]) => [client, before.get(client) ?? reply]),
     ),
   }),
-  ...wrong(by('R22 R30', LITTLE_ROOM), {
-    'keeps more bytes of replies than it may': cachesAsIf(({ maxCachedBytes }) => ({
+  ...mutationGroup(killedBy('R22 R30', SMALL_CACHE), {
+    'keeps more bytes of replies than it may': mutateCacheLimits(({ maxCachedBytes }) => ({
       maxCachedBytes: maxCachedBytes + 9,
     })),
-    'forgets a client when only the length of its reply is kept': caches((after) =>
+    'forgets a client when only the length of its reply is kept': mutateCache((after) =>
       after.filter(([, { reply }]) => typeof reply !== 'number'),
     ),
-    'executes a request again of whose reply only the length is kept': forgetsBefore(
+    'executes a request again of whose reply only the length is kept': evictBeforeExecute(
       ({ reply }) => typeof reply === 'number',
     ),
   }),
-  ...wrong(by('R22 R30', { compatible, settings: { cachedBytes: 3 } }), {
-    'keeps a reply that alone is longer than may be kept': cachesAsIf(() => ({
+  ...mutationGroup(killedBy('R22 R30', { compatible, settings: { cachedBytes: 3 } }), {
+    'keeps a reply that alone is longer than may be kept': mutateCacheLimits(() => ({
       maxCachedBytes: Number.POSITIVE_INFINITY,
     })),
   }),
-  ...wrong(by('R22', { compatible, settings: { application: 'kv', cachedBytes: 8 } }), {
-    'keeps no replies when one is too long alone': caches((after) =>
-      after.some(([, { reply }]) => typeof reply === 'number')
-        ? after.map(([client, { seqno, reply }]) => [
-            client,
-            { seqno, reply: typeof reply === 'number' ? reply : reply.length },
-          ])
-        : after,
-    ),
-  }),
+  ...mutationGroup(
+    killedBy('R22', { compatible, settings: { application: 'kv', cachedBytes: 8 } }),
+    {
+      'keeps no replies when one is too long alone': mutateCache((after) =>
+        after.some(([, { reply }]) => typeof reply === 'number')
+          ? after.map(([client, { seqno, reply }]) => [
+              client,
+              { seqno, reply: typeof reply === 'number' ? reply : reply.length },
+            ])
+          : after,
+      ),
+    },
+  ),
 ];
 
 type Reply = Message & { type: 'reply' };
 
-const answers = (
+const mutateReply = (
   names: string,
-  change: (reply: Reply, before: Replica, asked: Message | undefined) => object,
+  change: (reply: Reply, before: Replica, request: Message | undefined) => object,
 ): RslChange =>
   sends(names, (msg, before, packet) =>
     msg.type === 'reply' ? { ...msg, ...change(msg, before, packet?.msg) } : msg,
   );
 
 const replies = [
-  ...wrong(WRONG_REPLY, {
+  ...mutationGroup(WRONG_REPLY, {
     'tells the client of the first request of a batch what others are answered': does(
       'execute',
       ({ state, sends: sent }, { executor }) => {
@@ -167,13 +168,15 @@ const replies = [
         return { state, sends: [...sent, ...copies] };
       },
     ),
-    'answers under the next number': answers('execute', ({ seqno }) => ({ seqno: seqno + 1 })),
-    'answers with one byte too many': answers('execute', ({ reply }) => ({ reply: `${reply}!` })),
-    'answers an older request with the reply to a newer one': answers(
+    'answers under the next number': mutateReply('execute', ({ seqno }) => ({ seqno: seqno + 1 })),
+    'answers with one byte too many': mutateReply('execute', ({ reply }) => ({
+      reply: `${reply}!`,
+    })),
+    'answers an older request with the reply to a newer one': mutateReply(
       'answerFromCache',
-      (_, __, asked) => (asked?.type === 'request' ? { seqno: asked.seqno } : {}),
+      (_, __, request) => (request?.type === 'request' ? { seqno: request.seqno } : {}),
     ),
-    'answers with the reply that it has kept longest': answers(
+    'answers with the reply that it has kept longest': mutateReply(
       'answerFromCache',
       (_, { executor }) => [...executor.replyCache.values()][0] ?? {},
     ),
@@ -191,19 +194,19 @@ const replies = [
           : [],
     })),
   }),
-  ...wrong(within(WRONG_REPLY, LITTLE_ROOM), {
-    'tells a wrong length of a reply that it does not keep': answers(
+  ...mutationGroup(withCampaign(WRONG_REPLY, SMALL_CACHE), {
+    'tells a wrong length of a reply that it does not keep': mutateReply(
       'answerFromCache',
       ({ reply }) => ({ reply: typeof reply === 'number' ? 0 : reply }),
     ),
   }),
-  ...wrong(
+  ...mutationGroup(
     { ...STUCK, clauses: [CAUGHT_UP], options: { compatible } },
     {
       'does not answer repeated requests': silent('answerFromCache'),
     },
   ),
-  ...wrong(by('R32'), {
+  ...mutationGroup(killedBy('R32'), {
     'answers for the proposals of others': asIf('execute', ({ constants, executor }) => ({
       constants: { ...constants, index: executor.decided?.ballot.proposer ?? constants.index },
     })),
@@ -213,7 +216,7 @@ const replies = [
       sends: sent.slice(0, 1),
     })),
   }),
-  ...wrong(by('R32', { hosts: 3, compatible: true }), {
+  ...mutationGroup(killedBy('R32', { hosts: 3, compatible: true }), {
     'answers for its own proposals only, in the original as well': does(
       'execute',
       ({ state, sends: sent }, { constants, executor }) => ({

@@ -1,8 +1,8 @@
 /**
- * # Mistakes in changes of members
+ * # Mutations of membership changes
  *
- * The rules that `harness/search/explorer/models/membership.ts` shows to be wrong, as far as this protocol
- * can have them, and others.
+ * Includes the rules that `harness/search/explorer/models/membership.ts` shows to be unsafe, where they apply to this
+ * protocol.
  */
 import type { Configuration } from '../../../../protocol/rsl/membership.ts';
 import { havePromised } from '../../../../protocol/rsl/proposer.ts';
@@ -17,20 +17,20 @@ import {
   never,
 } from '../../../simulation/protocolChanges.ts';
 import { PROPOSE } from '../voteRouting.ts';
-import { by, type RslChange, wrong } from './terms.ts';
+import { killedBy, mutationGroup, type RslChange } from './builders.ts';
 
-const JOINING = { compatible: false, settings: { members: true } };
+const CHANGING_MEMBERS = { compatible: false, settings: { members: true } };
 
-/** Leaders often come and go, and little is under way at once. */
-export const RESTLESS_MEMBERS = {
+/** Membership changes, frequent leader changes and a small window. */
+export const UNSTABLE_MEMBERSHIP = {
   compatible: false,
   settings: { members: true, viewTimeout: 5, heartbeat: 20, window: 2 },
 };
 
-/** The actions that ask for a quorum. */
-const COUNT = `${PROPOSE} startPhase2 leadAnew changeView decide truncateLog`;
+/** The actions that require a quorum. */
+const QUORUM_ACTIONS = `${PROPOSE} startPhase2 leadAnew changeView decide truncateLog`;
 
-/** The members are taken to be others. */
+/** Runs the actions with altered configurations. */
 const membersAsIf = (
   names: string,
   change: (known: readonly Configuration[], r: Replica) => readonly Configuration[],
@@ -42,10 +42,10 @@ const membersAsIf = (
     };
   });
 
-/** A quorum is any set of replicas of this size. */
-export const countsAny = (
+/** Accepts any set of replicas of this size as a quorum, whether or not they are voters. */
+export const countsAnyReplica = (
   quorumOf: (voters: Configuration | undefined) => number | undefined,
-  names = COUNT,
+  names = QUORUM_ACTIONS,
 ): RslChange =>
   asIf(names, ({ executor, constants }) => {
     const quorum = executor.configurations && quorumOf(executor.configurations.at(-1));
@@ -56,8 +56,10 @@ export const countsAny = (
     };
   });
 
-/** An order leads to other members. */
-const configures = (change: (changed: Configuration, before: Replica) => object): RslChange =>
+/** Alters the configuration that a membership command produces. */
+const mutateConfiguration = (
+  change: (changed: Configuration, before: Replica) => object,
+): RslChange =>
   leaves('execute', ({ executor }, before) => {
     const { configurations } = executor;
     const last = configurations?.at(-1);
@@ -67,38 +69,41 @@ const configures = (change: (changed: Configuration, before: Replica) => object)
   });
 
 export const membership = [
-  ...wrong(by('R5 R15 R24 R29 R34 R35', RESTLESS_MEMBERS), {
+  ...mutationGroup(killedBy('R5 R15 R24 R29 R34 R35', UNSTABLE_MEMBERSHIP), {
     'members: the old quorum counts too long, since a leader goes by where it is': both(
       never('leadAnew'),
       both(
         lacks(PROPOSE, 'a quorum has promised'),
         allows(
           PROPOSE,
-          (r, _, rightly) => rightly && havePromised(r, r.executor.operationsComplete),
+          (r, _, isEnabled) => isEnabled && havePromised(r, r.executor.operationsComplete),
         ),
       ),
     ),
-    'members: the newest configuration counts for the whole log': membersAsIf(COUNT, (known) =>
-      known.slice(-1).map((last) => ({ ...last, from: 0 })),
+    'members: the newest configuration counts for the whole log': membersAsIf(
+      QUORUM_ACTIONS,
+      (known) => known.slice(-1).map((last) => ({ ...last, from: 0 })),
     ),
-    'members: the votes of others than voters are counted': countsAny(
+    'members: the votes of others than voters are counted': countsAnyReplica(
       (last) => last && Math.floor(last.voters.length / 2) + 1,
     ),
     'members: the old voters say how far logs are truncated': membersAsIf('truncateLog', (known) =>
       known.map((each) => ({ ...each, from: each.from && each.from + 1 })),
     ),
   }),
-  ...wrong(by('R24 R29', JOINING), {
-    'members: who does not know the voters takes anybody for a quorum': countsAny((last) =>
+  ...mutationGroup(killedBy('R24 R29', CHANGING_MEMBERS), {
+    'members: who does not know the voters takes anybody for a quorum': countsAnyReplica((last) =>
       last === undefined ? 0 : undefined,
     ),
   }),
-  ...wrong(by('R22', JOINING), {
-    'members: a change counts from the next operation on': configures((_, { executor }) => ({
-      from: executor.operationsComplete + 1,
-    })),
-    'members: a place is given again': configures(({ learners }) => ({
-      next: Math.max(0, ...learners.map((place) => place + 1)),
+  ...mutationGroup(killedBy('R22', CHANGING_MEMBERS), {
+    'members: a change counts from the next operation on': mutateConfiguration(
+      (_, { executor }) => ({
+        from: executor.operationsComplete + 1,
+      }),
+    ),
+    'members: a place is given again': mutateConfiguration(({ learners }) => ({
+      next: Math.max(0, ...learners.map((index) => index + 1)),
     })),
     'members: a second change takes the place of one that does not count yet': membersAsIf(
       'execute',
@@ -118,7 +123,7 @@ export const membership = [
       init: (me) => {
         const r = protocol.init(me);
         const { index } = r.constants;
-        const own = {
+        const onlySelf = {
           number: 0,
           from: 0,
           voters: [index],
@@ -128,7 +133,7 @@ export const membership = [
         };
         const { configurations } = r.executor;
         return configurations?.length === 0
-          ? { ...r, executor: { ...r.executor, configurations: [own] } }
+          ? { ...r, executor: { ...r.executor, configurations: [onlySelf] } }
           : r;
       },
     }),

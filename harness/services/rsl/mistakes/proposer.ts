@@ -1,4 +1,4 @@
-/** # Mistakes of the proposer: how it leads, what it proposes, and how it fills a batch. */
+/** # Mutations of the proposer: leadership, proposals and batching */
 
 import { compareBallots } from '../../../../protocol/rsl/ballot.ts';
 import type { Batch, Message, Promise1b, Vote } from '../../../../protocol/rsl/messages.ts';
@@ -19,15 +19,15 @@ import {
 import { hasLaterVote } from '../goals.ts';
 import { PROPOSE } from '../voteRouting.ts';
 import {
-  by,
-  RESTLESS,
+  killedBy,
+  mutationGroup,
   type RslChange,
   STUCK,
-  within,
+  UNSTABLE_LEADERS,
+  withCampaign,
   withParameters,
   withQuorum,
-  wrong,
-} from './terms.ts';
+} from './builders.ts';
 
 const proposerWith = (
   names: string,
@@ -37,11 +37,11 @@ const proposerWith = (
     proposer: { ...proposer, ...change(proposer, before) },
   }));
 
-export const begins = (place: (r: Replica) => number): RslChange =>
-  proposerWith('startPhase2', (_, before) => ({ nextOperation: place(before) }));
+export const startsPhase2At = (operation: (r: Replica) => number): RslChange =>
+  proposerWith('startPhase2', (_, before) => ({ nextOperation: operation(before) }));
 
-/** The votes that promises tell of, for the next operation. */
-export const votesToldTo = ({
+/** The votes for the next operation that the leader's promises report. */
+export const reportedVotes = ({
   proposer: { received1bs, nextOperation },
 }: Replica): readonly Vote[] =>
   [...received1bs.values()].flatMap(({ votes }) => votes.get(nextOperation) ?? []);
@@ -64,26 +64,26 @@ export const proposes = (value: (r: Replica) => Batch | undefined): RslChange =>
     },
   });
 
-/** Of the promises that tell of a vote for the next operation, only one is listened to. */
+/** Considers only one of the promises that report a vote for the next operation. */
 const adopts = (
-  choose: (telling: readonly (readonly [string, Promise1b])[]) => number,
+  choose: (withVote: readonly (readonly [string, Promise1b])[]) => number,
 ): RslChange =>
   takenAsIf('proposeVoted', ({ proposer }) => {
     const { received1bs, nextOperation } = proposer;
-    const telling = [...received1bs].filter(([, { votes }]) => votes.has(nextOperation));
-    const chosen = telling.at(choose(telling));
+    const withVote = [...received1bs].filter(([, { votes }]) => votes.has(nextOperation));
+    const chosen = withVote.at(choose(withVote));
     return { proposer: { ...proposer, received1bs: new Map(chosen && [chosen]) } };
   });
 
 const INVENTED: Batch = [{ client: 'client9', seqno: 9, request: 'x' }];
 
-const leading = [
-  ...wrong(by('R5'), {
+const leadershipMutations = [
+  ...mutationGroup(killedBy('R5'), {
     'proposes when one fewer than a quorum has promised': asIf(`startPhase2 ${PROPOSE}`, (r) =>
       withQuorum(r, (quorum) => quorum - 1),
     ),
   }),
-  ...wrong(by('R21'), {
+  ...mutationGroup(killedBy('R21'), {
     'counts the promises of an earlier ballot of its own': keeps(
       'startPhase1',
       'proposer',
@@ -95,21 +95,24 @@ const leading = [
         const { received1bs } = before.proposer;
         const [src = '', promise] = [packet?.src, packet && proposer.received1bs.get(packet.src)];
         if (promise === undefined || !received1bs.has(src)) return {};
-        const again = new Map(received1bs).set(`${src}${received1bs.size}`, promise);
-        return { proposer: { ...proposer, received1bs: again } };
+        const duplicated = new Map(received1bs).set(`${src}${received1bs.size}`, promise);
+        return { proposer: { ...proposer, received1bs: duplicated } };
       }),
     ),
   }),
-  ...wrong(by('R16'), {
+  ...mutationGroup(killedBy('R16'), {
     'does not truncate its log as those who promise have': keeps('collectPromise', 'acceptor'),
   }),
-  ...wrong(within(STUCK, { hosts: 3, compatible: false, settings: { viewTimeout: 25 } }), {
-    'goes on leading when its view is over': both(
-      keeps('changeView hearHeartbeat', 'proposer', 'phase', 'requestQueue'),
-      lacks(PROPOSE, 'its view is the current view'),
-    ),
-  }),
-  ...wrong(within(STUCK, { hosts: 1, compatible: false }), {
+  ...mutationGroup(
+    withCampaign(STUCK, { hosts: 3, compatible: false, settings: { viewTimeout: 25 } }),
+    {
+      'goes on leading when its view is over': both(
+        keeps('changeView hearHeartbeat', 'proposer', 'phase', 'requestQueue'),
+        lacks(PROPOSE, 'its view is the current view'),
+      ),
+    },
+  ),
+  ...mutationGroup(withCampaign(STUCK, { hosts: 1, compatible: false }), {
     'proposes only what it is asked while it leads, not what has waited': proposerWith(
       'startPhase1',
       () => ({ requestQueue: [] }),
@@ -117,44 +120,47 @@ const leading = [
   }),
 ];
 
-const proposing = [
-  ...wrong(by('R5', RESTLESS), {
-    'adopts the vote of the lowest ballot': proposes((r) => lowestOf(votesToldTo(r))?.batch),
+const proposalMutations = [
+  ...mutationGroup(killedBy('R5', UNSTABLE_LEADERS), {
+    'adopts the vote of the lowest ballot': proposes((r) => lowestOf(reportedVotes(r))?.batch),
     'adopts the first vote that it finds': adopts(() => 0),
     'adopts the last vote that it finds': adopts(() => -1),
   }),
-  ...wrong(by('R5'), {
+  ...mutationGroup(killedBy('R5'), {
     'proposes nothing where a promise tells of a vote': proposes((r) =>
-      votesToldTo(r).length > 0 ? [] : undefined,
+      reportedVotes(r).length > 0 ? [] : undefined,
     ),
   }),
-  ...wrong(by('R27'), {
-    'proposes an invented request': proposes((r) => lowestOf(votesToldTo(r))?.batch ?? INVENTED),
+  ...mutationGroup(killedBy('R27'), {
+    'proposes an invented request': proposes((r) => lowestOf(reportedVotes(r))?.batch ?? INVENTED),
   }),
-  ...wrong(by('R5 R34'), {
+  ...mutationGroup(killedBy('R5 R34'), {
     'begins at the first operation, whatever promises are silent about': both(
-      begins(() => 0),
+      startsPhase2At(() => 0),
       lacks(PROPOSE, 'every promise covers the operation'),
     ),
-    'begins at the first operation': begins(() => 0),
+    'begins at the first operation': startsPhase2At(() => 0),
     // Such a leader may be unable to propose anything, though no reply is ever wrong.
-    'a new leader begins where it has executed': begins(
+    'a new leader begins where it has executed': startsPhase2At(
       ({ executor }) => executor.operationsComplete,
     ),
-    'a new leader that is behind begins where it has executed': begins(({ acceptor, executor }) =>
-      Math.min(acceptor.logTruncationPoint, executor.operationsComplete),
+    'a new leader that is behind begins where it has executed': startsPhase2At(
+      ({ acceptor, executor }) =>
+        Math.min(acceptor.logTruncationPoint, executor.operationsComplete),
     ),
-    'begins one operation too late': begins(({ acceptor }) => acceptor.logTruncationPoint + 1),
+    'begins one operation too late': startsPhase2At(
+      ({ acceptor }) => acceptor.logTruncationPoint + 1,
+    ),
     'leaves out every other operation': proposerWith(PROPOSE, ({ nextOperation }) => ({
       nextOperation: nextOperation + 1,
     })),
   }),
-  ...wrong(by('R15'), {
+  ...mutationGroup(killedBy('R15'), {
     'proposes one operation beyond the window': asIf(PROPOSE, (r) =>
       withParameters(r, ({ maxLogLength }) => ({ maxLogLength: maxLogLength + 1 })),
     ),
   }),
-  ...wrong(by('R3 R4 R5'), {
+  ...mutationGroup(killedBy('R3 R4 R5'), {
     'proposes twice for an operation': keeps(PROPOSE, 'proposer', 'nextOperation'),
     'proposes again, this time nothing': sends('repeat2a', (msg) =>
       msg.type === '2a' ? { ...msg, batch: [] } : msg,
@@ -165,14 +171,14 @@ const proposing = [
       'proposed',
     ),
   }),
-  ...wrong(by('R18'), {
+  ...mutationGroup(killedBy('R18'), {
     'asks again for promises, of the next ballot': sends('repeat1a', (msg) =>
       msg.type === '1a' ? { ...msg, ballot: { ...msg.ballot, seqno: msg.ballot.seqno + 1 } } : msg,
     ),
   }),
-  ...wrong(STUCK, { 'waits for a full batch': never('startBatchTimer') }),
-  ...wrong(
-    within(STUCK, {
+  ...mutationGroup(STUCK, { 'waits for a full batch': never('startBatchTimer') }),
+  ...mutationGroup(
+    withCampaign(STUCK, {
       hosts: 4,
       compatible: true,
       settings: { batch: 8, batchDelay: 0, window: 7, viewTimeout: 100, clients: 3 },
@@ -180,7 +186,7 @@ const proposing = [
     {
       'never fills a gap': both(
         never('fillGap'),
-        allows('proposeBatch', (r, _, rightly) => rightly && !hasLaterVote(r)),
+        allows('proposeBatch', (r, _, isEnabled) => isEnabled && !hasLaterVote(r)),
       ),
     },
   ),
@@ -192,13 +198,13 @@ const FEW_BYTES = { compatible, settings: { batchBytes: 20 } };
 const batchAsIf = (change: Parameters<typeof withParameters>[1]): RslChange =>
   asIf('proposeBatch', (r) => withParameters(r, change));
 
-const batches = [
-  ...wrong(by('R30'), {
+const batchMutations = [
+  ...mutationGroup(killedBy('R30'), {
     'batch: has more requests than it may': batchAsIf(({ maxBatchSize }) => ({
       maxBatchSize: maxBatchSize + 1,
     })),
   }),
-  ...wrong(by('R30', FEW_BYTES), {
+  ...mutationGroup(killedBy('R30', FEW_BYTES), {
     'batch: may have any number of bytes': batchAsIf(() => ({
       maxBatchBytes: Number.POSITIVE_INFINITY,
     })),
@@ -209,25 +215,31 @@ const batches = [
       })),
     ),
   }),
-  ...wrong(
-    by('R30', { compatible, settings: { application: 'counter', batchBytes: 15, clients: 6 } }),
+  ...mutationGroup(
+    killedBy('R30', {
+      compatible,
+      settings: { application: 'counter', batchBytes: 15, clients: 6 },
+    }),
     {
       'batch: has one byte too many': batchAsIf(({ maxBatchBytes }) => ({
         maxBatchBytes: maxBatchBytes + 1,
       })),
     },
   ),
-  ...wrong(within(STUCK, { compatible, settings: { application: 'counter', batchBytes: 7 } }), {
-    'batch: never has a request that is too long alone': allows(
-      'proposeBatch',
-      ({ proposer, constants }, _, rightly) =>
-        rightly
-        && (proposer.requestQueue[0]?.request.length ?? 0) <= constants.parameters.maxBatchBytes,
-    ),
-  }),
+  ...mutationGroup(
+    withCampaign(STUCK, { compatible, settings: { application: 'counter', batchBytes: 7 } }),
+    {
+      'batch: never has a request that is too long alone': allows(
+        'proposeBatch',
+        ({ proposer, constants }, _, isEnabled) =>
+          isEnabled
+          && (proposer.requestQueue[0]?.request.length ?? 0) <= constants.parameters.maxBatchBytes,
+      ),
+    },
+  ),
 ];
 
-const queueing = wrong(by('R27'), {
+const queueMutations = mutationGroup(killedBy('R27'), {
   'queues a request under another number': misreads('receiveRequest', ({ msg }) =>
     msg.type === 'request' ? { msg: { ...msg, seqno: msg.seqno + 1 } } : {},
   ),
@@ -242,4 +254,9 @@ const queueing = wrong(by('R27'), {
   })),
 });
 
-export const proposer = [...leading, ...proposing, ...batches, ...queueing];
+export const proposer = [
+  ...leadershipMutations,
+  ...proposalMutations,
+  ...batchMutations,
+  ...queueMutations,
+];

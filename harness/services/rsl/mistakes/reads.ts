@@ -1,12 +1,12 @@
-/** # Mistakes in reads: each answers from a state that is out of date. */
+/** # Mutations that cause stale reads */
 import type { Reads, Round } from '../../../../protocol/rsl/reads.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
 import { asIf, leaves } from '../../../simulation/protocolChanges.ts';
-import { countsAny } from './membership.ts';
-import { OUT_OF_DATE, type RslChange, withQuorum, wrong } from './terms.ts';
+import { mutationGroup, type RslChange, STALE_READ, withQuorum } from './builders.ts';
+import { countsAnyReplica } from './membership.ts';
 
-/** Leaders often come and go while clients read, and those that are replaced learn of it late. */
-export const READING: CampaignOptions = {
+/** Leaders change often while clients read, and a deposed leader finds out late. */
+export const READ_CAMPAIGN: CampaignOptions = {
   hosts: 3,
   compatible: false,
   settings: {
@@ -19,14 +19,14 @@ export const READING: CampaignOptions = {
   },
 };
 
-const READING_MEMBERS: CampaignOptions = {
+const READ_MEMBERSHIP_CAMPAIGN: CampaignOptions = {
   compatible: false,
-  settings: { ...READING.settings, members: true, window: 2 },
+  settings: { ...READ_CAMPAIGN.settings, members: true, window: 2 },
 };
 
-const refused = { clauses: ['R37', OUT_OF_DATE], options: READING };
+const staleRead = { clauses: ['R37', STALE_READ], options: READ_CAMPAIGN };
 
-/** The round is another after these actions. */
+/** Alters the confirmation round after these actions. */
 const roundWith = (
   names: string,
   change: (round: Round, reads: Reads, executed: number) => Partial<Round>,
@@ -39,7 +39,7 @@ const roundWith = (
   });
 
 export const reads = [
-  ...wrong(refused, {
+  ...mutationGroup(staleRead, {
     'answers reads when one fewer than a quorum has confirmed': asIf('answerReads', (r) =>
       withQuorum(r, (quorum) => quorum - 1),
     ),
@@ -51,18 +51,18 @@ export const reads = [
     ),
     'answers reads that came after members had confirmed': leaves(
       'receiveRead',
-      ({ reads: all }) => {
-        const { round, waiting, rounds } = all;
+      ({ reads: current }) => {
+        const { round, waiting, rounds } = current;
         if (round === undefined) return {};
-        const together = { ...round, reads: [...round.reads, ...waiting] };
-        return { reads: { waiting: [], rounds, round: together } };
+        const merged = { ...round, reads: [...round.reads, ...waiting] };
+        return { reads: { waiting: [], rounds, round: merged } };
       },
     ),
   }),
-  ...wrong(
-    { ...refused, options: READING_MEMBERS },
+  ...mutationGroup(
+    { ...staleRead, options: READ_MEMBERSHIP_CAMPAIGN },
     {
-      'answers reads when others than voters have confirmed': countsAny(
+      'answers reads when others than voters have confirmed': countsAnyReplica(
         (last) => last && Math.floor(last.voters.length / 2) + 1,
         'answerReads',
       ),

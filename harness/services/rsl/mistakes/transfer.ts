@@ -1,22 +1,22 @@
-/** # Mistakes of state transfer, restarts and checkpoints, and of changes of members. */
+/** # Mutations of state transfer, restarts and checkpoints */
 import { NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { keeps, leaves, never, restarts, sends } from '../../../simulation/protocolChanges.ts';
-import { by, type RslChange, STUCK, within, wrong } from './terms.ts';
+import { killedBy, mutationGroup, type RslChange, STUCK, withCampaign } from './builders.ts';
 
-/** What refuses a restart that keeps more than actions declare. */
+/** Violated if a restart keeps state that the actions do not declare as durable. */
 const DECLARED = 'an action that changes what a restart keeps declares it';
 
-const supplies = (
-  change: (state: Message & { type: 'appStateSupply' }, asked: Message | undefined) => object,
+const mutateSupply = (
+  change: (state: Message & { type: 'appStateSupply' }, request: Message | undefined) => object,
 ): RslChange =>
   sends('supplyState', (msg, _, packet) =>
     msg.type === 'appStateSupply' ? { ...msg, ...change(msg, packet?.msg) } : msg,
   );
 
 const transfers = [
-  ...wrong(by('R22 R24'), {
+  ...mutationGroup(killedBy('R22 R24'), {
     'adopts a state and keeps its own decision': keeps('adoptState', 'executor', 'decided'),
     'adopts a state and keeps its own replies': keeps('adoptState', 'executor', 'replyCache'),
     'adopts a state and keeps its own ballot': keeps(
@@ -27,35 +27,35 @@ const transfers = [
     'adopts a state as if it were one operation further': leaves('adoptState', ({ executor }) => ({
       executor: { ...executor, operationsComplete: executor.operationsComplete + 1 },
     })),
-    'supplies its state as if it were one operation further': supplies(({ operation }) => ({
+    'supplies its state as if it were one operation further': mutateSupply(({ operation }) => ({
       operation: operation + 1,
     })),
-    'supplies its state without its replies': supplies(() => ({ replyCache: [] })),
+    'supplies its state without its replies': mutateSupply(() => ({ replyCache: [] })),
   }),
-  ...wrong(by('R20'), {
-    'supplies its state under the ballot in which it was asked': supplies((_, asked) =>
-      asked?.type === 'appStateRequest' ? { ballot: asked.ballot } : {},
+  ...mutationGroup(killedBy('R20'), {
+    'supplies its state under the ballot in which it was asked': mutateSupply((_, request) =>
+      request?.type === 'appStateRequest' ? { ballot: request.ballot } : {},
     ),
   }),
 ];
 
-const acceptorKeeps = (change: Partial<Replica['acceptor']>): RslChange =>
+const acceptorAfterRestart = (change: Partial<Replica['acceptor']>): RslChange =>
   restarts(({ acceptor }) => ({ acceptor: { ...acceptor, ...change } }));
 
-const executorKeeps = (change: (executor: Replica['executor']) => object): RslChange =>
+const executorAfterRestart = (change: (executor: Replica['executor']) => object): RslChange =>
   restarts(({ executor }, before) => ({ executor: { ...executor, ...change(before.executor) } }));
 
 const DURABLE = { settings: { durable: true } };
 
-const restarting = [
-  ...wrong(by('R8 R9 R13 R14', DURABLE), {
-    'restart: an acceptor forgets its promise': acceptorKeeps({ maxBallot: NO_BALLOT }),
-    'restart: an acceptor forgets its votes': acceptorKeeps({ votes: new Map() }),
-    'restart: an acceptor forgets where its log was truncated': acceptorKeeps({
+const restartMutations = [
+  ...mutationGroup(killedBy('R8 R9 R13 R14', DURABLE), {
+    'restart: an acceptor forgets its promise': acceptorAfterRestart({ maxBallot: NO_BALLOT }),
+    'restart: an acceptor forgets its votes': acceptorAfterRestart({ votes: new Map() }),
+    'restart: an acceptor forgets where its log was truncated': acceptorAfterRestart({
       logTruncationPoint: 0,
     }),
   }),
-  ...wrong(by(['R4', 'R18', 'R19', 'R20', DECLARED], DURABLE), {
+  ...mutationGroup(killedBy(['R4', 'R18', 'R19', 'R20', DECLARED], DURABLE), {
     'restart: a proposer forgets which ballots it has led': restarts(({ proposer, constants }) => ({
       proposer: { ...proposer, maxBallotSent1a: { seqno: 0, proposer: constants.index } },
     })),
@@ -65,35 +65,36 @@ const restarting = [
       }),
     ),
   }),
-  ...wrong(by(['R15', 'R17', 'R22', 'R24', DECLARED], { hosts: 3, ...DURABLE }), {
-    'restart: an executor executes the last operation of its checkpoint again': executorKeeps(
-      ({ checkpoint }) => ({
+  ...mutationGroup(killedBy(['R15', 'R17', 'R22', 'R24', DECLARED], { hosts: 3, ...DURABLE }), {
+    'restart: an executor executes the last operation of its checkpoint again':
+      executorAfterRestart(({ checkpoint }) => ({
         operationsComplete: Math.max(0, (checkpoint?.operationsComplete ?? 0) - 1),
-      }),
-    ),
-    'restart: an executor forgets what it executed last, but not that it did': executorKeeps(
+      })),
+    'restart: an executor forgets what it executed last, but not that it did': executorAfterRestart(
       ({ operationsComplete }) => ({ operationsComplete }),
     ),
-    'restart: an executor goes on with the decision that it had': executorKeeps(({ decided }) => ({
-      decided,
-    })),
+    'restart: an executor goes on with the decision that it had': executorAfterRestart(
+      ({ decided }) => ({
+        decided,
+      }),
+    ),
   }),
 ];
 
-const reports = (checkpoint: (executor: Replica['executor']) => number): RslChange =>
+const reportsCheckpoint = (checkpoint: (executor: Replica['executor']) => number): RslChange =>
   sends('sendHeartbeat', (msg, { executor }) => ({ ...msg, checkpoint: checkpoint(executor) }));
 
 const checkpoints = [
-  ...wrong(by('R17', DURABLE), {
-    'says how far it is before a crash cannot undo it': reports(
+  ...mutationGroup(killedBy('R17', DURABLE), {
+    'says how far it is before a crash cannot undo it': reportsCheckpoint(
       ({ operationsComplete }) => operationsComplete,
     ),
-    'says that it is one operation further': reports(
+    'says that it is one operation further': reportsCheckpoint(
       ({ operationsComplete, checkpoint }) =>
         (checkpoint?.operationsComplete ?? operationsComplete) + 1,
     ),
   }),
-  ...wrong(by('R22', DURABLE), {
+  ...mutationGroup(killedBy('R22', DURABLE), {
     'writes down its state with the replies of the checkpoint before': leaves(
       'takeCheckpoint',
       ({ executor }, before) => ({
@@ -107,7 +108,9 @@ const checkpoints = [
       }),
     ),
   }),
-  ...wrong(within(STUCK, DURABLE), { 'never takes a checkpoint': never('takeCheckpoint') }),
+  ...mutationGroup(withCampaign(STUCK, DURABLE), {
+    'never takes a checkpoint': never('takeCheckpoint'),
+  }),
 ];
 
-export const transfer = [...transfers, ...restarting, ...checkpoints];
+export const transfer = [...transfers, ...restartMutations, ...checkpoints];

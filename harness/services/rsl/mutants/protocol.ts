@@ -1,13 +1,13 @@
 /**
  * # Mutants of definitions
  *
- * Wrong definitions that all roles share, which no change of an action expresses; wrong abstractions,
- * which another law must notice although the protocol is right; and a wrong network.
+ * Bugs that cannot be expressed as a mutation of one action: in definitions that all roles share, in the abstraction
+ * (another invariant must catch these, although the protocol is correct), and in the simulated network.
  */
 import { followed } from '../../../testing/mutants/bothLevels.ts';
 import { patch, type ServiceMutant } from '../../../testing/mutants/mutant.ts';
 import { MUTATIONS } from '../mistakes.ts';
-import { ELECTION, PROPOSER as RUNNING } from './impl/terms.ts';
+import { ELECTION, PROPOSER as RUNNING } from './impl/sourcePaths.ts';
 
 const MEMBERSHIP = 'protocol/rsl/membership.ts';
 const FOLD = 'refinement/rsl/history.ts';
@@ -40,7 +40,7 @@ export const protocol: readonly ServiceMutant[] = [
     ],
   },
   {
-    name: 'members: a leader proposes what it cannot know who decides',
+    name: 'members: a leader proposes an operation whose voters are unknown',
     refusedBy: 'B3',
     clauses: ['R5', 'R15', 'R35'],
     options: {
@@ -56,7 +56,7 @@ export const protocol: readonly ServiceMutant[] = [
     ],
   },
   {
-    name: 'members: who has never learned may vote',
+    name: 'members: a replica becomes a voter without being a learner',
     refusedBy: 'B3',
     clauses: ['R22'],
     options: { compatible: false, settings: { ...members.settings, window: 1, clients: 1 } },
@@ -69,7 +69,7 @@ export const protocol: readonly ServiceMutant[] = [
     ],
   },
   {
-    name: 'members: an order for earlier members is obeyed',
+    name: 'members: a command for an outdated configuration is accepted',
     refusedBy: 'B3',
     clauses: ['R22'],
     options: members,
@@ -112,7 +112,7 @@ export const protocol: readonly ServiceMutant[] = [
     ],
   },
   {
-    name: 'speaks to all under the name of the first replica',
+    name: 'broadcasts under the name of the first replica',
     refusedBy: 'B4',
     clauses: ['a host sends under its own name'],
     patches: [
@@ -138,16 +138,18 @@ export const protocol: readonly ServiceMutant[] = [
   },
 ];
 
-const begins = (place: string) => [patch(RUNNING, 'Math.max(logTruncationPoint, from)', place)];
+const startsPhase2At = (expression: string) => [
+  patch(RUNNING, 'Math.max(logTruncationPoint, from)', expression),
+];
 
 const ONLY_THE_LEADER = [
   patch(ELECTION, 'const old = earlierCount > 0 ? all.slice(0, 1) : [];', 'const old = [];'),
 ];
 
-/** Mistakes of the protocol that running replicas follow. */
+/** Protocol mutations that are applied to the implementation too. */
 export const bothLevels = followed(MUTATIONS, {
-  'a new leader begins where it has executed': begins('r.executor.operationsComplete'),
-  'a new leader that is behind begins where it has executed': begins(
+  'a new leader begins where it has executed': startsPhase2At('r.executor.operationsComplete'),
+  'a new leader that is behind begins where it has executed': startsPhase2At(
     'Math.min(logTruncationPoint, r.executor.operationsComplete)',
   ),
   'tells only the leader of a request that waits too long': ONLY_THE_LEADER,

@@ -1,4 +1,4 @@
-/** # Where mutants of the replicated service show sooner than in behaviours. */
+/** # Test drivers that kill some RSL mutants faster than full behaviours do */
 import { CounterService } from '../../../../impl/apps/counter.ts';
 import { counter } from '../../../../spec/apps/counter.ts';
 import { checkArbitraryStates } from '../../../simulation/arbitraryStates.ts';
@@ -12,10 +12,10 @@ import { rslHostCampaign } from '../campaign.ts';
 import { rslHosts } from '../hosts.ts';
 import { APPLICATIONS } from '../requests.ts';
 
-/** How many sequences of requests an application is asked at a time. */
+/** The number of request sequences per application in one run. */
 const SEQUENCES = 5;
 
-function askApplications(seed: number): number {
+function checkApplications(seed: number): number {
   const random = new Random(seed);
   for (let run = 0; run < SEQUENCES; run++)
     for (const name of APPLICATIONS) checkApplication(name, random);
@@ -28,7 +28,7 @@ export const testDrivers: SystemMutants['testDrivers'] = {
       arbitraryReplicas({ service: CounterService, application: counter }, new Random(seed)),
     ),
   ),
-  'applications alone': once(askApplications),
+  'applications alone': once(checkApplications),
   'messages alone': messagesAlone(rslHostCampaign, rslHosts),
   'messages in pieces': once(checkChunkedTransfer),
 };

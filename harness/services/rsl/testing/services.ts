@@ -2,7 +2,7 @@
 import { DEFAULT, type Parameters } from '../../../../protocol/rsl/configuration.ts';
 import type { RslConfig } from '../configuration.ts';
 
-/** Much happens in few steps. */
+/** Small limits, so that short behaviours reach them. */
 const SMALL: Parameters = {
   ...DEFAULT,
   maxLogLength: 3,

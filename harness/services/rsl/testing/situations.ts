@@ -1,8 +1,8 @@
 /**
  * # Replicas about to take a step
  *
- * What a replica may find itself in: a state that it has in some random behaviour, packets that may
- * reach it there, and what its clock may say.
+ * Samples inputs for tests of actions: a replica's state from a random behaviour, packets that may reach it, and a
+ * clock reading.
  */
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
@@ -12,28 +12,32 @@ import { simulate } from '../../../testing/simulate.ts';
 import type { RslConfig } from '../configuration.ts';
 import { rslProtocol } from '../hosts.ts';
 
-export interface Situation {
+export interface ReplicaSituation {
   readonly r: Replica;
   readonly packets: readonly Packet<Message>[];
   readonly now: number;
-  /** For whatever else is left to chance. */
+  /** For any further random choices. */
   readonly random: Random;
 }
 
 /** One situation for every fifth step of a behaviour. */
-export function situations(config: RslConfig, seed: number, steps: number): readonly Situation[] {
+export function situations(
+  config: RslConfig,
+  seed: number,
+  steps: number,
+): readonly ReplicaSituation[] {
   const random = new Random(seed);
-  const found: Situation[] = [];
+  const samples: ReplicaSituation[] = [];
   const sent: Packet<Message>[] = [{ src: 'mallory', dst: 'a', msg: { type: 'invalid' } }];
   const service = rslProtocol(config);
   const senders = [...service.refinement.protocol.hosts, 'mallory', 'client1'];
-  let taken = 0;
+  let stepCount = 0;
   simulate(service, seed, steps, {
     hear: (packet) => sent.push(packet),
     act({ step: { state, sends } }) {
       sent.push(...sends);
-      if (taken++ % 5 !== 0) return;
-      // From the latest of what was sent, sometimes under another name.
+      if (stepCount++ % 5 !== 0) return;
+      // Recently sent messages, sometimes with a different sender.
       const packets = Array.from({ length: 4 }, () => {
         const recent = Math.max(0, sent.length - 1 - random.below(random.pick([10, 300])));
         const { src, msg } = sent[recent] as Packet<Message>;
@@ -43,8 +47,8 @@ export function situations(config: RslConfig, seed: number, steps: number): read
           msg,
         };
       });
-      found.push({ r: state, packets, now: random.below(6_000), random });
+      samples.push({ r: state, packets, now: random.below(6_000), random });
     },
   });
-  return found;
+  return samples;
 }

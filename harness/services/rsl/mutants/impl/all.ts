@@ -1,23 +1,23 @@
-/** # The mutants of the running replica, by what is wrong with them. */
+/** # Mutants of the replica implementation, grouped by the boundary that must kill them */
 
 import type { Mutant, ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import { blackBox } from './blackBox.ts';
 import { durable } from './durable.ts';
 import { library } from './library.ts';
-import { clocks, liveness, membership, order, readingMembers } from './order.ts';
+import { clocks, liveness, membership, membershipDecoding, order } from './order.ts';
 import { steps } from './steps.ts';
-import { view } from './view.ts';
-import { pieces, reading, saying, writing } from './wire.ts';
+import { chunking, decoding, encoding, wrongContents } from './wire.ts';
 
-const by = (
+const killedAt = (
   refusedBy: Mutant['refusedBy'],
   ...mutants: readonly (readonly ServiceMutant[])[]
 ): readonly ServiceMutant[] => mutants.flat().map((mutant) => ({ refusedBy, ...mutant }));
 
-export const runningReplica: readonly ServiceMutant[] = [
-  ...by('B0', reading, writing, pieces, readingMembers),
-  ...by('B1', saying, steps, clocks, membership),
-  ...by('B2', order),
-  ...by('B5', durable),
-  ...by('B7', view, library),
-  ...by('liveness', liveness),
+export const replicaMutants: readonly ServiceMutant[] = [
+  ...killedAt('B0', decoding, encoding, chunking, membershipDecoding),
+  ...killedAt('B1', wrongContents, steps, clocks, membership),
+  ...killedAt('B2', order),
+  ...killedAt('B5', durable),
+  ...killedAt('B7', blackBox, library),
+  ...killedAt('liveness', liveness),
 ];

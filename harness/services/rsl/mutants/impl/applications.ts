@@ -1,4 +1,4 @@
-/** # Mutants of the applications that run: B6, unless B0 comes first. */
+/** # Mutants of the application implementations, killed at B6 unless B0 fails first */
 import { bugsIn, by, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 
 const COUNTER = 'impl/apps/counter.ts';
@@ -8,18 +8,18 @@ const FIELDS = 'impl/apps/fields.ts';
 const SPEC = 'spec/apps/keyValue.ts';
 
 const REPLY = 'the reply is that of the application';
-const AT_REST = 'the state is that of the application';
+const STATE = 'the state is that of the application';
 const RESTORED = 'the deserialized state is the serialized one';
 /** Some sequences begin in a restored state. */
 const INITIAL = 'the initial state is that of the application';
 const SNAPSHOT = 'a snapshot is the state at the time of the call';
 const RESTORABLE = 'every valid state can be deserialized';
-const NO_STATE = 'deserialize refuses bytes that are not a state';
+const REJECTS_INVALID = 'deserialize refuses bytes that are not a state';
 
-/** Without the replicas of a behaviour, which take most of a campaign's time. */
+/** The test driver without replicas, which dominate a campaign's running time. */
 const ALONE = 'applications alone';
 
-/** Stores that are often full, and clients who are all remembered, so that B7 is asked. */
+/** A small byte budget, and a reply cache that holds all clients, so that B7 is checked. */
 const FULL = {
   compatible: false,
   settings: { application: 'kv', storeBytes: 304, cachedReplies: 255, clients: 6 },
@@ -29,7 +29,7 @@ type AppMutant = ServiceMutant & Partial<Pick<ServiceMutant, 'refusedBy'>>;
 
 const counter: readonly AppMutant[] = [
   ...bugsIn(COUNTER, by(REPLY), {
-    'replies with the count as it was': [
+    'replies with the previous count': [
       [
         '    if (isIncrement(request)) {\n',
         '    const before = this.serialize();\n    if (isIncrement(request)) {\n',
@@ -47,22 +47,19 @@ const counter: readonly AppMutant[] = [
 
 const keyValue: readonly AppMutant[] = [
   ...bugsIn(KEY_VALUE, by(REPLY), {
-    'says that a key was set when it was deleted': [
+    'replies to a delete as if it were a set': [
       '? DELETE_FOUND : DELETE_UNFOUND',
       '? SET_SUCCESS : DELETE_UNFOUND',
     ],
   }),
-  ...bugsIn(ENTRIES, by([REPLY, AT_REST]), {
+  ...bugsIn(ENTRIES, by([REPLY, STATE]), {
     'keeps the value that was set first': [
       'const before = values.get(key);\n',
       'const before = values.get(key);\n    if (before !== undefined) return true;\n',
     ],
   }),
-  ...bugsIn(ENTRIES, by([AT_REST, RESTORED]), {
-    'writes its entries in the order in which they came': [
-      '[...values.keys()].sort()',
-      '[...values.keys()]',
-    ],
+  ...bugsIn(ENTRIES, by([STATE, RESTORED]), {
+    'serialises entries in insertion order': ['[...values.keys()].sort()', '[...values.keys()]'],
   }),
   ...bugsIn(KEY_VALUE, by(REPLY, {}, ALONE), {
     'measures values in bytes': [
@@ -70,36 +67,39 @@ const keyValue: readonly AppMutant[] = [
       'value.length > valueLength',
     ],
   }),
-  ...bugsIn(KEY_VALUE, by([REPLY, AT_REST, RESTORED], {}, ALONE), {
-    'takes the bytes of a key for characters': [
+  ...bugsIn(KEY_VALUE, by([REPLY, STATE, RESTORED], {}, ALONE), {
+    'decodes keys as Latin-1': [
       `    const key = bytes.toString('utf8', 2 * LENGTH, keyEnd);
     const value =`,
       `    const key = bytes.toString('latin1', 2 * LENGTH, keyEnd);
     const value =`,
     ],
-    'loses the mark of a byte order before a value': [
+    'drops the byte order mark of a value': [
       'const value = readUtf8(bytes, keyEnd + LENGTH);',
       "const value = readUtf8(bytes, keyEnd + LENGTH).replace(/^\\xef\\xbb\\xbf/, '');",
     ],
   }),
 ];
 
-/** What may become full, and how that is said. */
-const full: readonly AppMutant[] = [
+/** Bugs in the byte budget. */
+const budget: readonly AppMutant[] = [
   ...bugsIn(ENTRIES, by([REPLY, RESTORABLE], {}, ALONE), {
-    'refuses what just fits': ['+ growth > this.#stateBytes', '+ growth >= this.#stateBytes'],
+    'rejects an entry that fits exactly': [
+      '+ growth > this.#stateBytes',
+      '+ growth >= this.#stateBytes',
+    ],
   }),
-  ...bugsIn(ENTRIES, by([REPLY, NO_STATE], {}, ALONE), {
-    'forgets that entries take more than their texts': [
+  ...bugsIn(ENTRIES, by([REPLY, REJECTS_INVALID], {}, ALONE), {
+    'ignores the overhead of an entry': [
       '+ growth > this.#stateBytes',
       '+ growth - ENTRY_BYTES > this.#stateBytes',
     ],
-    'is restored to a store that has room again': [
+    'loses its budget when it is restored': [
       'deserialize: (state) => finish(create()',
       'deserialize: (state) => finish(create(Number.POSITIVE_INFINITY)',
     ],
   }),
-  ...bugsIn(SPEC, by([REPLY, AT_REST, RESTORABLE, NO_STATE], {}, ALONE), {
+  ...bugsIn(SPEC, by([REPLY, STATE, RESTORABLE, REJECTS_INVALID], {}, ALONE), {
     'is specified to count keys only': [
       '+ ofUtf8(key).length + ofUtf8(value).length',
       '+ ofUtf8(key).length',
@@ -113,7 +113,7 @@ const full: readonly AppMutant[] = [
   }),
 ];
 
-/** States that are handed out in pieces while requests go on. */
+/** Bugs in states that are transferred incrementally. */
 const snapshots: readonly AppMutant[] = [
   ...bugsIn(ENTRIES, by([RESTORED, INITIAL], {}, ALONE), {
     'restores only what it reads in the first step': [
@@ -123,8 +123,8 @@ const snapshots: readonly AppMutant[] = [
   }),
 ];
 
-/** What is wrong at both levels, so that only clients can see it (B7). */
-const agreed: readonly AppMutant[] = [
+/** Bugs in both the implementation and the specification, which only the clients' history exposes (B7). */
+const sharedWithSpec: readonly AppMutant[] = [
   {
     name: 'seems full with a single key in it, and is specified so',
     clauses: ['a store is not full that held more before or after'],
@@ -145,7 +145,10 @@ const agreed: readonly AppMutant[] = [
   },
 ];
 
-const of = (application: string, mutants: readonly AppMutant[]): readonly ServiceMutant[] =>
+const forApplication = (
+  application: string,
+  mutants: readonly AppMutant[],
+): readonly ServiceMutant[] =>
   mutants.map((mutant) => ({
     refusedBy: 'B6',
     options: { settings: { application } },
@@ -162,7 +165,7 @@ const SETTINGS = { settings: { application: 'store' } };
 
 export const store: readonly ServiceMutant[] = [
   ...bugsIn(KEYS, by(REPLY, SETTINGS), {
-    'store: lists keys in the order in which they came': [
+    'store: lists keys in insertion order': [
       'const at = firstFrom(block, key);\n    block.splice(at',
       'const at = block.length;\n    block.splice(at',
     ],
@@ -174,23 +177,20 @@ export const store: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn(STORE, by(REPLY, {}, ALONE), {
-    'store: lists one entry more than was asked for': [
+    'store: lists one entry more than requested': [
       'entries.length >= Math.min(limit, rangeEntries)',
       'entries.length > Math.min(limit, rangeEntries)',
     ],
-    'store: says that there is more where a range ends': [
+    'store: reports more entries at the end of a range': [
       "if (to !== '' && key >= to) break;",
       "if (to !== '' && key >= to) more = true;\n      if (more) break;",
     ],
   }),
-  ...bugsIn(STORE, by([REPLY, AT_REST], {}, ALONE), {
+  ...bugsIn(STORE, by([REPLY, STATE], {}, ALONE), {
     'store: leaves a part of a failed transaction behind': ['        this.#undo(before);\n', ''],
-    'store: undoes the first change of a key last, and so not all': [
-      'before.toReversed()',
-      'before',
-    ],
+    'store: rolls changes back in the wrong order': ['before.toReversed()', 'before'],
   }),
-  ...bugsIn(STORE, by([REPLY, AT_REST], SETTINGS), {
+  ...bugsIn(STORE, by([REPLY, STATE], SETTINGS), {
     'store: executes a new request before the upgrade': [
       'decodeRequest(bytes, this.version)',
       'decodeRequest(bytes)',
@@ -200,7 +200,7 @@ export const store: readonly ServiceMutant[] = [
       '!isAllowed(user, { ...request.request, otherwise: [] })',
     ],
   }),
-  ...bugsIn(STORE, by([REPLY, AT_REST, SNAPSHOT], {}, ALONE), {
+  ...bugsIn(STORE, by([REPLY, STATE, SNAPSHOT], {}, ALONE), {
     'store: forgets timers in a snapshot': [
       'this.#recordPieces(iterable(timers))',
       'this.#recordPieces([])',
@@ -209,7 +209,7 @@ export const store: readonly ServiceMutant[] = [
       'return this.#overwrite(key, operation.value);',
       'return this.#write(key, operation.value, STORED);',
     ],
-    'store: tells watchers of the writes of a failed transaction': [
+    'store: notifies watchers of the writes of a failed transaction': [
       'if (this.#uncommitted !== undefined) this.#uncommitted.push([key, value]);\n    else if',
       'if',
     ],
@@ -223,7 +223,7 @@ export const store: readonly ServiceMutant[] = [
       'holds ? operations : otherwise)',
       'holds ? operations : otherwise.slice(0, 1))',
     ],
-    'store: says of every failed transaction that its conditions held': [
+    'store: reports for every failed transaction that its conditions held': [
       "{ type: 'aborted', holds, index",
       "{ type: 'aborted', holds: true, index",
     ],
@@ -241,12 +241,12 @@ export const store: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn(FIELDS, by(REPLY, {}, ALONE), {
-    'store: takes equal values of a megabyte for different': [
+    'store: treats equal values of a megabyte as different': [
       "(typeof a !== 'string' || typeof b !== 'string')",
       'typeof a !== typeof b',
     ],
   }),
-  ...bugsIn(TIME, by([REPLY, AT_REST, RESTORED], {}, ALONE), {
+  ...bugsIn(TIME, by([REPLY, STATE, RESTORED], {}, ALONE), {
     'store: counts a stale tick': ['from !== this.now || ', ''],
     'store: starts a timer at the time before the tick': ['to + ttl', 'from + ttl'],
     'store: starts timers that a tick has not seen': ['if (number <= seen) ', ''],
@@ -254,8 +254,12 @@ export const store: readonly ServiceMutant[] = [
 ].map((mutant) => ({ refusedBy: 'B6', ...mutant }));
 
 export const applications: readonly ServiceMutant[] = [
-  ...of('counter', counter),
-  ...of('kv', [...keyValue, ...full, ...snapshots]),
+  ...forApplication('counter', counter),
+  ...forApplication('kv', [...keyValue, ...budget, ...snapshots]),
   ...store,
-  ...of('kv', agreed).map((mutant) => ({ ...mutant, refusedBy: 'B7' as const, options: FULL })),
+  ...forApplication('kv', sharedWithSpec).map((mutant) => ({
+    ...mutant,
+    refusedBy: 'B7' as const,
+    options: FULL,
+  })),
 ];

@@ -1,76 +1,76 @@
 /**
- * # Mutants of the running replica that crashes betray
+ * # Durability mutants of the replica implementation
  *
- * B5: what a replica recovers is not what the protocol's restart step keeps, or others learn of
- * something that it can still forget.
+ * B5: the recovered state differs from the result of the protocol's restart step, or the replica reveals state that is
+ * not yet durable.
  */
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
 import { RECOVERS } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, by, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
-import { EXECUTOR, JOURNAL, RECOVERY, WHOLE_STATE } from './terms.ts';
+import { EXECUTOR, JOURNAL, RECOVERY, SNAPSHOT } from './sourcePaths.ts';
 
 const CAN_RECOVER = 'a host can recover from what its disk has kept';
 
 const PEERS = 'impl/storage/peerStores.ts';
 
 const DURABLE: CampaignOptions = { settings: { durable: true } };
-/** A replica alone often starts again. */
-const ALONE: CampaignOptions = { hosts: 1, settings: { durable: true } };
+/** A single replica restarts often. */
+const SINGLE_REPLICA: CampaignOptions = { hosts: 1, settings: { durable: true } };
 
-const FORGETS = by([RECOVERS, CAN_RECOVER], DURABLE);
-const FORGETS_ALONE = by([RECOVERS, CAN_RECOVER], ALONE);
+const BAD_RECOVERY = by([RECOVERS, CAN_RECOVER], DURABLE);
+const BAD_RECOVERY_ALONE = by([RECOVERS, CAN_RECOVER], SINGLE_REPLICA);
 
 export const durable: readonly ServiceMutant[] = [
-  ...bugsIn(PEERS, FORGETS, {
+  ...bugsIn(PEERS, BAD_RECOVERY, {
     'a server with an empty disk needs no other server to begin': [
       '2 * confirming.length > others.length',
       'others.length > 0',
     ],
-    'which stores others have is forgotten when the power goes': [
+    'loses the store identities of its peers in a power cut': [
       'takeNow(replaceCheckedFile(this.#disk, FILE, remembered));',
       'for (const _ of replaceCheckedFile(this.#disk, FILE, remembered));',
     ],
   }),
-  ...bugsIn(RECOVERY, FORGETS_ALONE, {
-    'does not write down what it promises': [
+  ...bugsIn(RECOVERY, BAD_RECOVERY_ALONE, {
+    'does not persist its promises': [
       'return isForAcceptor(bytes)',
       'return isForAcceptor(bytes) && bytes[7] === 3',
     ],
-    'does not write down its votes': [
+    'does not persist its votes': [
       'return isForAcceptor(bytes)',
       'return isForAcceptor(bytes) && bytes[7] === 1',
     ],
   }),
-  ...bugsIn(RECOVERY, FORGETS, {
-    'does not write down the state that it adopts': [
+  ...bugsIn(RECOVERY, BAD_RECOVERY, {
+    'does not persist the state that it adopts': [
       '> r.executor.operationsComplete;',
       '> Number.MAX_VALUE;',
     ],
   }),
   ...bugsIn(RECOVERY, by([RECOVERS, CAN_RECOVER]), {
-    'recovers from the latest state that it was handed, though it had ignored that': [
+    'recovers from the latest state that it received, though it ignored that one': [
       '[...this.#beyond(msg.operation), msg]',
       '[msg]',
     ],
-    'recovers from the first state that it was handed, though a later one has replaced it': [
+    'recovers from the first state that it received, though a later one has replaced it': [
       'this.#supplies = [...this.#beyond(msg.operation), msg];',
       'if (this.#supplies.length === 0) this.#supplies = [msg];',
     ],
   }),
-  ...bugsIn(JOURNAL, FORGETS, {
-    'takes it that it has voted for all that was executed': [
+  ...bugsIn(JOURNAL, BAD_RECOVERY, {
+    'assumes that it has voted for every executed batch': [
       '=> !isSameBatch(',
       '=> batch.bytes.length === 0 && !isSameBatch(',
     ],
   }),
-  ...bugsIn(EXECUTOR, FORGETS, {
+  ...bugsIn(EXECUTOR, BAD_RECOVERY, {
     'forgets what it has executed since it began a checkpoint': [
       '  r.journal?.noteExecuted(operation, batch);\n',
       '',
     ],
   }),
-  ...bugsIn(WHOLE_STATE, FORGETS_ALONE, {
-    'saves the replies as they are when it is asked for them': [
+  ...bugsIn(SNAPSHOT, BAD_RECOVERY_ALONE, {
+    'saves the live reply cache instead of a copy': [
       'const replies = [...executor.replyCache];',
       'const replies = { *[Symbol.iterator]() { yield* executor.replyCache; } };',
     ],

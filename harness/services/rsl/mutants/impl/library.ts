@@ -1,7 +1,7 @@
 /**
  * # Mutants of the client library of replicated services
  *
- * The service is right, and only callers see what is wrong.
+ * The service is correct, so only callers can observe these bugs.
  */
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
 import {
@@ -24,24 +24,24 @@ const ERRORS = 'impl/client/errors.ts';
 const REQUESTS = 'impl/rsl/client/requests.ts';
 const SESSION = 'impl/rsl/client/session.ts';
 
-/** The laws of B7 that a wrong client library breaks. */
-const ONE_ORDER = 'the history is linearizable';
-const COUNTS = [
+/** The B7 clauses that a buggy client library violates. */
+const LINEARIZABLE = 'the history is linearizable';
+const COUNTER_CLAUSES = [
   ONCE,
   NEVER,
-  ONE_ORDER,
+  LINEARIZABLE,
   'no two increments come to the same count',
   'some increment comes to each count before more is counted',
   'the count never goes back, and an increment raises it',
 ];
 
-/** Of a counter nothing is overwritten, and a single replica makes short stories. */
+/** A counter never overwrites an effect, and a single replica keeps counterexamples short. */
 const SMALL: CampaignOptions = { hosts: 1, settings: { application: 'counter', clients: 2 } };
 
 export const library: readonly ServiceMutant[] = [
   {
     name: 'client library: sends a request again under a new number',
-    clauses: COUNTS,
+    clauses: COUNTER_CLAUSES,
     options: SMALL,
     patches: [
       patch(
@@ -67,8 +67,8 @@ export const library: readonly ServiceMutant[] = [
       ),
     ],
   },
-  ...bugsIn(SESSION, by(COUNTS, SMALL), {
-    'client library: takes an old reply for that to the newest request': [
+  ...bugsIn(SESSION, by(COUNTER_CLAUSES, SMALL), {
+    'client library: matches an old reply to the newest request': [
       'read && requests.get(read.seqno);',
       'read && (requests.get(read.seqno) ?? requests.get(requests.next - 1));',
     ],
@@ -80,7 +80,7 @@ export const library: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn(SESSION, by(ONLY_MEMBERS, { settings: { members: true } }), {
-    'client library: asks servers that are no members any more': [
+    'client library: sends to servers that are no longer members': [
       'link.member = members.includes(server);',
       'link.member ||= members.includes(server);',
     ],
@@ -92,7 +92,7 @@ export const library: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn(SESSION, by([IN_ORDER, SENDS_PROMPTLY], SMALL), {
-    'client library: goes on where it was when a server is back': [
+    'client library: does not resend requests after a reconnection': [
       'link.next = this.#requests.oldest;\n      link.wanted',
       'link.next = Math.max(link.next, this.#requests.oldest);\n      link.wanted',
     ],
@@ -103,18 +103,18 @@ export const library: readonly ServiceMutant[] = [
       'this.#session.takesReads ||=\n',
     ],
   }),
-  ...bugsIn(CALL, by(COUNTS, SMALL), {
-    'client library: says never sent of a request that was sent and timed out': [
+  ...bugsIn(CALL, by(COUNTER_CLAUSES, SMALL), {
+    'client library: reports never sent for a request that was sent and timed out': [
       'const asked = this.request?.asked ?? [];',
       'const asked = [];',
     ],
-    'client library: says never sent of a request that was sent and aborted': [
+    'client library: reports never sent for a request that was sent and aborted': [
       'this.request.asked.length > 0',
       'this.request.asked.length > 9',
     ],
   }),
-  ...bugsIn(ERRORS, by(COUNTS, SMALL), {
-    'client library: says not executed of a request that it has given up': [
+  ...bugsIn(ERRORS, by(COUNTER_CLAUSES, SMALL), {
+    'client library: reports not executed for an abandoned request': [
       "(sent ? 'unknown' : 'never sent')",
       "(sent ? 'not executed' : 'never sent')",
     ],

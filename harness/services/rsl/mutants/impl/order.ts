@@ -1,9 +1,9 @@
-/** # Mutants of running replicas: the order of what a step does, when it is taken, and changes of members */
+/** # Mutants of the replica implementation: I/O order, scheduling and membership */
 
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
 import { ENDS, READS, SENDS, STATE } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, by, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
-import { PROGRESS, QUIET } from '../../mistakes/terms.ts';
+import { PROGRESS, QUIESCENT } from '../../mistakes/builders.ts';
 import {
   ACCEPTOR,
   CONFIGURATION,
@@ -15,13 +15,13 @@ import {
   PROPOSER,
   RECEIVING,
   REPLICA,
-} from './terms.ts';
+} from './sourcePaths.ts';
 
 const ORDER = 'a step receives, then reads the clock at most once, then sends: R* (C|T)? S*';
 
-const DID = `${ORDER}: this one did`;
+const OBSERVED_ORDER = `${ORDER}: this one did`;
 
-/** B2. */
+/** B2: a step performs its I/O in the wrong order. */
 export const order: readonly ServiceMutant[] = [
   ...bugsIn(RECEIVING, by(ORDER), {
     'sends before it receives': [
@@ -29,7 +29,7 @@ export const order: readonly ServiceMutant[] = [
       '  io.send(r.constants.me, Uint8Array.of());\n  const packet = io.receive();\n',
     ],
   }),
-  ...bugsIn(REPLICA, by(`${DID} C C S S S`, { hosts: 3 }), {
+  ...bugsIn(REPLICA, by(`${OBSERVED_ORDER} C C S S S`, { hosts: 3 }), {
     'reads the clock a second time for a batch': [
       'return proposeBatch(this, io, now);',
       'return proposeBatch(this, io);',
@@ -45,13 +45,13 @@ export const order: readonly ServiceMutant[] = [
       "if (wake === 'packet' && io.readClock() >= 0) return receive(this, io);",
     ],
   }),
-  ...bugsIn(PROPOSER, by(`${DID} S S S C`, { hosts: 3 }), {
-    'reads the clock after it has asked for promises': [
+  ...bugsIn(PROPOSER, by(`${OBSERVED_ORDER} S S S C`, { hosts: 3 }), {
+    'reads the clock after it has sent its 1a messages': [
       "  return 'startPhase1';\n",
       "  io.readClock();\n  return 'startPhase1';\n",
     ],
   }),
-  ...bugsIn(HEARTBEAT, by(`${DID} C S S S C`, { hosts: 3 }), {
+  ...bugsIn(HEARTBEAT, by(`${OBSERVED_ORDER} C S S S C`, { hosts: 3 }), {
     'reads the clock after its heartbeat': [
       "  return 'sendHeartbeat';\n",
       "  r.nextHeartbeat = io.readClock() + parameters.heartbeatPeriod;\n  return 'sendHeartbeat';\n",
@@ -59,7 +59,7 @@ export const order: readonly ServiceMutant[] = [
   }),
 ];
 
-/** B1, for the order is legal. */
+/** B1: the I/O order is legal, but the step does not match its action. */
 export const clocks: readonly ServiceMutant[] = [
   ...bugsIn(RECEIVING, by('only an idle step finds no packet'), {
     'receives again in the same step': [
@@ -86,18 +86,18 @@ export const clocks: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn(LEARNER, by('the protocol has this action'), {
-    'calls votes that it has counted by another name': ["? 'learn'", "? 'learnt'"],
+    'reports a wrong action name for a counted vote': ["? 'learn'", "? 'learnt'"],
   }),
 ];
 
 const DEFAULT = { compatible: false } as const;
 
-/** A log that has few bytes, as one of large requests would have. */
+/** Lowers the log's byte limit, to imitate large requests. */
 const SHORT_LOG = patch(PROPOSER, 'MAX_LOG_BYTES = 64 * 1024 * 1024', 'MAX_LOG_BYTES = 400');
 
 /**
- * Each step of theirs is one of the protocol, for that leaves open when an action is taken. Only
- * who waits for something notices.
+ * Every step of these mutants refines the protocol, which does not specify when an action is taken. Only the liveness
+ * check kills them.
  */
 export const liveness: readonly ServiceMutant[] = [
   ...bugsIn(REPLICA, by(PROGRESS), {
@@ -108,12 +108,12 @@ export const liveness: readonly ServiceMutant[] = [
   }),
   {
     name: 'counts bytes of votes that it has forgotten all at once',
-    clauses: [...PROGRESS, QUIET],
+    clauses: [...PROGRESS, QUIESCENT],
     patches: [SHORT_LOG, patch(ACCEPTOR, '      this.voteBytes = 0;\n', '')],
   },
   {
     name: 'counts bytes of the proposals of a view that is over',
-    clauses: [...PROGRESS, QUIET],
+    clauses: [...PROGRESS, QUIESCENT],
     options: DEFAULT,
     patches: [
       SHORT_LOG,
@@ -135,23 +135,25 @@ export const liveness: readonly ServiceMutant[] = [
   }),
 ];
 
-/** Members change all the while. */
-const JOINING: CampaignOptions = { compatible: false, settings: { members: true, durable: false } };
-/** Leaders often come and go, and little is under way at once. */
-const RESTLESS: CampaignOptions = {
+const CHANGING_MEMBERS: CampaignOptions = {
+  compatible: false,
+  settings: { members: true, durable: false },
+};
+/** Membership changes, frequent leader changes and a small window. */
+const UNSTABLE_MEMBERSHIP: CampaignOptions = {
   compatible: false,
   settings: { members: true, durable: false, viewTimeout: 5, heartbeat: 20, window: 2 },
 };
 
-/** B1 refuses these. */
+/** B1: membership is handled differently from the protocol. */
 export const membership: readonly ServiceMutant[] = [
-  ...bugsIn(CONFIGURATION, by([STATE, SENDS], JOINING), {
-    'running members: an order is read with learners for voters': [
+  ...bugsIn(CONFIGURATION, by([STATE, SENDS], CHANGING_MEMBERS), {
+    'running members: a command is decoded with learners and voters swapped': [
       'LISTS = tuple({ after: u64, voters: PLACES, learners: PLACES })',
       'LISTS = tuple({ after: u64, learners: PLACES, voters: PLACES })',
     ],
   }),
-  ...bugsIn(MEMBERSHIP, by(STATE, RESTLESS), {
+  ...bugsIn(MEMBERSHIP, by(STATE, UNSTABLE_MEMBERSHIP), {
     'running members: the next view may be that of a learner': [
       'const later = inForce.voters',
       'const later = [...inForce.voters, ...inForce.learners]',
@@ -159,10 +161,10 @@ export const membership: readonly ServiceMutant[] = [
   }),
 ];
 
-/** B0. */
-export const readingMembers: readonly ServiceMutant[] = [
-  ...bugsIn(CONFIGURATION, by(READS, JOINING), {
-    'running members: places and operations are read the wrong way round': [
+/** B0: a configuration is decoded wrongly. */
+export const membershipDecoding: readonly ServiceMutant[] = [
+  ...bugsIn(CONFIGURATION, by(READS, CHANGING_MEMBERS), {
+    'running members: the number and start of a configuration are swapped': [
       '  number: u64,\n  from: u64,\n',
       '  from: u64,\n  number: u64,\n',
     ],

@@ -1,12 +1,12 @@
 /**
- * # Wrong steps of the running replica that are no ordinary mistakes
+ * # Hand-written mutants of a replica's steps
  *
- * They insert code, or put other code in its place; a program makes all others: see `harness/testing/mutants/ordinary.ts`.
+ * These insert or replace code in ways that no mutation operator does. All other mutants of steps are generated.
  */
 import { BEGINS, SENDS, STATE, unless } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, by, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { HANDS_OVER, ONE_IN_FLIGHT } from '../../leaderRules.ts';
-import { READING } from '../../mistakes/reads.ts';
+import { READ_CAMPAIGN } from '../../mistakes/reads.ts';
 import {
   ACCEPTOR,
   BALLOT,
@@ -17,7 +17,7 @@ import {
   READS,
   RETRY,
   TRANSFER,
-} from './terms.ts';
+} from './sourcePaths.ts';
 
 export const steps: readonly ServiceMutant[] = [
   ...bugsIn(ACCEPTOR, by(unless('its ballot is above the promise')), {
@@ -31,7 +31,7 @@ export const steps: readonly ServiceMutant[] = [
       'operation = logTruncationPoint; operation < from;',
       'operation = logTruncationPoint + 1; operation < from;',
     ],
-    'changes a vote when it hears an old checkpoint': [
+    'changes a vote when it receives an old checkpoint': [
       '    if (checkpoint <= (this.lastCheckpointed[place] ?? 0)) return;\n',
       `    if (checkpoint <= (this.lastCheckpointed[place] ?? 0)) {
       const [vote] = this.votes;
@@ -44,7 +44,7 @@ export const steps: readonly ServiceMutant[] = [
     PROPOSER,
     by([STATE, SENDS, unless('more is chosen than it has told')], {}, 'arbitrary states'),
     {
-      'says that its proposals are chosen where a higher ballot decided': [
+      'announces its proposals as chosen though a higher ballot decided': [
         'isBelow(proposer.maxBallotSent1a, executor.maxBallotReflected) ? 0 : executor',
         'executor',
       ],
@@ -58,7 +58,7 @@ export const steps: readonly ServiceMutant[] = [
       'arbitrary states',
     ),
     {
-      // Only a forged message shows this, and too seldom for an ordinary mistake.
+      // Only a forged message exposes this, too rarely for a generated mutant.
       'takes over a state without replies': [
         "  if (!compatible && msg.replyCache === undefined) return 'ignore';\n",
         '',
@@ -72,7 +72,7 @@ export const steps: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn(ELECTION, by(STATE), {
-    'enters anew the view that it is in': [
+    're-enters its current view': [
       'const isLater = isBelow(this.view, view);',
       'const isLater = !isBelow(view, this.view);',
     ],
@@ -90,7 +90,7 @@ export const steps: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn(HEARTBEAT, by(SENDS), {
-    'says that the view is the ballot that it has attempted': [
+    'reports its own last ballot as the view': [
       'const { view } = election;',
       'const view = r.proposer.maxBallotSent1a;',
     ],
@@ -102,12 +102,12 @@ export const steps: readonly ServiceMutant[] = [
       survives: {
         class: 'masked',
         reason:
-          'most replicas vote for what they count votes for, and others tell it that they are ahead',
+          'replicas normally vote for the operations that they tally, and others report being ahead',
       },
     },
     { 'sees nothing outstanding in its own votes': ['    || acceptor.hasVotedFrom(next)\n', ''] },
   ),
-  ...bugsIn(READS, by(STATE, READING), {
+  ...bugsIn(READS, by(STATE, READ_CAMPAIGN), {
     'loses the reads that it gives up': [
       '    return [...this.takeRound(), ...waiting];',
       '    return waiting;',

@@ -1,4 +1,4 @@
-/** # Mutants of what running replicas read and write. */
+/** # Mutants of the replica's message encoding and decoding */
 
 import { MEANS, READS, SENDS, STATE } from '../../../../testing/mutants/clauses.ts';
 import {
@@ -8,12 +8,12 @@ import {
   patch,
   type ServiceMutant,
 } from '../../../../testing/mutants/mutant.ts';
-import { BATCH, END_POINTS, MESSAGES } from './terms.ts';
+import { BATCH, END_POINTS, MESSAGES } from './sourcePaths.ts';
 
 const BALLOT = 'tuple({ seqno: u64, proposer: u64 });\nexport type Ballot';
 const SWAPPED_BALLOT = 'tuple({ proposer: u64, seqno: u64 });\nexport type Ballot';
 
-/** One direction of a ballot's codec is that of a ballot with its fields swapped. */
+/** Swaps a ballot's fields in one direction of its codec. */
 const swapsBallot = (direction: 'read' | 'write'): Edit => [
   BALLOT,
   `{
@@ -23,29 +23,30 @@ const swapsBallot = (direction: 'read' | 'write'): Edit => [
 export type Ballot`,
 ];
 
-const READING = "  switch (msg.type) {\n    case '1b':";
-/** A message of this type is taken for another, which an expression makes of it. */
-const reads = (type: string, other: string): Edit => [
-  READING,
-  `  switch (msg.type) {\n    case '${type}':\n      return ${other};\n    case '1b':`,
+const DECODER_SWITCH = "  switch (msg.type) {\n    case '1b':";
+/** Decodes messages of this type as the given expression. */
+const reads = (type: string, expression: string): Edit => [
+  DECODER_SWITCH,
+  `  switch (msg.type) {\n    case '${type}':\n      return ${expression};\n    case '1b':`,
 ];
 
-const WRITING = "  if (msg.type !== 'appStateSupply') return write(MESSAGE, msg);";
-/** Other bytes are written for a message of this type. */
+const ENCODER_START = "  if (msg.type !== 'appStateSupply') return write(MESSAGE, msg);";
+/** Encodes messages of this type as the given bytes. */
 const writesBytes = (type: string, bytes: string): Edit => [
-  WRITING,
-  `  if (msg.type === '${type}') return ${bytes};\n${WRITING}`,
+  ENCODER_START,
+  `  if (msg.type === '${type}') return ${bytes};\n${ENCODER_START}`,
 ];
-/** Another message is written for one of this type. */
-const writes = (type: string, other: string): Edit => writesBytes(type, `write(MESSAGE, ${other})`);
+/** Encodes the given expression instead of a message of this type. */
+const writes = (type: string, expression: string): Edit =>
+  writesBytes(type, `write(MESSAGE, ${expression})`);
 
 const SWAPPED_HEARTBEAT =
   '{ ...msg, suspicious: msg.checkpoint !== 0, checkpoint: msg.suspicious ? 1 : 0 }';
 
 const MISREAD = by(READS, {}, 'messages alone');
 
-/** B0: bytes mean something else to a replica than they do. */
-export const reading: readonly ServiceMutant[] = [
+/** B0: the replica decodes bytes differently from the wire format. */
+export const decoding: readonly ServiceMutant[] = [
   ...bugsIn(MESSAGES, MISREAD, {
     'swaps a ballot’s number and proposer': [BALLOT, SWAPPED_BALLOT],
     'swaps a heartbeat’s suspicion and checkpoint': [
@@ -69,8 +70,8 @@ export const reading: readonly ServiceMutant[] = [
           ]),
         )`,
     ],
-    'takes only a 1 for suspicious': ['undefined : value !== 0', 'undefined : value === 1'],
-    'reads messages with something after them': [
+    'decodes only 1 as suspicious': ['undefined : value !== 0', 'undefined : value === 1'],
+    'accepts messages with trailing bytes': [
       'msg === undefined || input.at !== bytes.length',
       'msg === undefined',
     ],
@@ -78,7 +79,7 @@ export const reading: readonly ServiceMutant[] = [
       "return { ...msg, type: 'reply' };",
       "return { type: 'reply', seqno: msg.reply, reply: msg.seqno };",
     ],
-    'of two votes for one operation takes the last': [
+    'keeps the last of two votes for one operation': [
       'if (!first.has(operation)) first.set',
       'first.set',
     ],
@@ -86,7 +87,7 @@ export const reading: readonly ServiceMutant[] = [
       'request',
       '{ ...msg, request: msg.request.subarray(1) }',
     ),
-    'has state requests and startingPhase2 swapped, for itself and all others like it': [
+    'swaps the case numbers of state requests and startingPhase2': [
       [
         '  appStateRequest: { ballot: BALLOT, operation: u64 },\n  appStateSupply: STATE,\n',
         '  startingPhase2: { ballot: BALLOT, logTruncationPoint: u64 },\n  appStateSupply: STATE,\n',
@@ -105,7 +106,7 @@ export const reading: readonly ServiceMutant[] = [
       'compatible && msg.votes.length',
       'msg.votes.length',
     ],
-    'reads replies that are neither whole nor a length': [
+    'accepts cached replies with an unknown tag': [
       '[REPLY, REPLY_LENGTH][u64.read(input) ?? -1]?.read(input)',
       '(u64.read(input) === 0 ? REPLY : REPLY_LENGTH).read(input)',
     ],
@@ -119,17 +120,14 @@ export const reading: readonly ServiceMutant[] = [
     'reads batches of less than 100': ['MAX_BATCH_SIZE = 100', 'MAX_BATCH_SIZE = 99'],
   }),
   ...bugsIn('impl/framework/marshal.ts', MISREAD, {
-    'reads numbers that are no exact ones': [
-      '    if (high > MAX_SAFE_HIGH) return undefined;\n',
-      '',
-    ],
+    'accepts unsafe integers': ['    if (high > MAX_SAFE_HIGH) return undefined;\n', ''],
   }),
   ...bugsIn(END_POINTS, MISREAD, {
     'cuts names of clients': [
       'const id = toHex(bytes, from, to);',
       'const id = toHex(bytes, from, from + 1);',
     ],
-    'takes names for one another that lie in the same place': [
+    'confuses names that share a cache slot': [
       'if (known[index] !== bytes[from + index]) return false;',
       'if (known[index] === undefined) return false;',
     ],
@@ -141,24 +139,24 @@ const RECEIVER = 'impl/framework/pieces.ts';
 
 const LOST = by('a message in pieces arrives as it was sent', {}, 'messages in pieces');
 
-/** B0: the transport loses a part of a message in pieces, or adds one. */
-export const pieces: readonly ServiceMutant[] = [
+/** B0: the transport loses or duplicates part of a chunked message. */
+export const chunking: readonly ServiceMutant[] = [
   ...bugsIn(SENDER, LOST, {
-    'does not send again what was on its way when a connection broke': [
+    'does not resend unconfirmed chunks after a connection breaks': [
       '      channel.writeFrames(this.#unconfirmed);\n',
       '',
     ],
-    'goes on after what it has written, not after what was confirmed': [
+    'resumes after the last written chunk, not the last confirmed one': [
       'this.#unconfirmed.splice(0, news)',
       'this.#unconfirmed.splice(0)',
     ],
-    'loses what does not fit into the frame in which a piece begins': [
+    'drops the part of a chunk that overflows its frame': [
       'next.length > room ? next.subarray(room) : undefined',
       'undefined',
     ],
   }),
   ...bugsIn(RECEIVER, LOST, {
-    'takes a piece that comes again for the next one': [
+    'treats a duplicate chunk as the next one': [
       'if (place === pieces.length &&',
       'if (place <= pieces.length &&',
     ],
@@ -168,7 +166,7 @@ export const pieces: readonly ServiceMutant[] = [
     ],
   }),
   {
-    name: 'takes a piece for the next one though one before it is missing',
+    name: 'accepts a chunk although an earlier one is missing',
     ...LOST,
     patches: [
       patch(SENDER, '      channel.writeFrames(this.#unconfirmed);\n', ''),
@@ -177,27 +175,30 @@ export const pieces: readonly ServiceMutant[] = [
   },
 ];
 
-const IN_PIECES = 'a message in pieces is that of the step in which it was sent';
+const CHUNKED_IS_STABLE = 'a message in pieces is that of the step in which it was sent';
 
-/** Writes something with a count, of which this is the last byte, and says one less. */
-const oneLess = (written: string, place: number): string =>
-  `write(${written}).map((byte, at) => (at === ${place} && byte > 0 ? byte - 1 : byte))`;
+/** Source code that encodes a value, then decrements the count whose last byte is at `offset`. */
+const withCountDecremented = (args: string, offset: number): string =>
+  `write(${args}).map((byte, at) => (at === ${offset} && byte > 0 ? byte - 1 : byte))`;
 
-/** B0: a replica writes what nobody can read. */
-export const writing: readonly ServiceMutant[] = [
+/** B0: the replica sends invalid messages. */
+export const encoding: readonly ServiceMutant[] = [
   ...bugsIn(MESSAGES, by(MEANS, { compatible: false, settings: { cachedBytes: 8 } }), {
-    'writes lengths where whole replies must be': [
+    'writes lengths where complete replies are required': [
       'type: formOf(told), ballot',
       "type: formOf(told).replace('WithReplies', 'WithWholeReplies'), ballot",
     ],
   }),
   ...bugsIn(MESSAGES, by(MEANS), {
-    'says one vote fewer than it writes': writesBytes('1b', oneLess('MESSAGE, msg', 39)),
+    'declares one vote fewer than it writes': writesBytes(
+      '1b',
+      withCountDecremented('MESSAGE, msg', 39),
+    ),
   }),
   ...bugsIn(BATCH, by(MEANS), {
-    'says one request fewer than it writes': [
+    'declares one request fewer than it writes': [
       'return write(REQUESTS, requests);',
-      `return ${oneLess('REQUESTS, requests', 7)};`,
+      `return ${withCountDecremented('REQUESTS, requests', 7)};`,
     ],
   }),
   ...bugsIn(END_POINTS, by(MEANS), {
@@ -212,14 +213,14 @@ export const writing: readonly ServiceMutant[] = [
       'const replyCache = [',
     ],
   }),
-  ...bugsIn('impl/rsl/stateTransfer.ts', by(IN_PIECES), {
-    'has the replies of now in a state in pieces that was sent before': [
+  ...bugsIn('impl/rsl/stateTransfer.ts', by(CHUNKED_IS_STABLE), {
+    'puts newer replies into a chunked state': [
       'operation, replyCache, configurations };',
       `operation, configurations,
         get replyCache() { return compatible ? undefined : [...r.executor.replyCache]; },
       };`,
     ],
-    'says of a state in pieces how far it has come since': [
+    'labels a chunked state with a newer operation number': [
       'marshalSupplyHeader(this.#told, ',
       `marshalSupplyHeader(
       { ...this.#told, operation: this.#replica.executor.operationsComplete },
@@ -227,15 +228,15 @@ export const writing: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn('impl/rsl/stateTransfer.ts', by(MEANS), {
-    'writes a state in pieces without the length of its first piece': [
+    'omits chunk lengths from the size of a chunked state': [
       '    this.#appBytes += value.length;\n',
       '',
     ],
   }),
 ];
 
-/** B1: what a replica writes means something, but not what it is to say. */
-export const saying: readonly ServiceMutant[] = [
+/** B1: the replica sends valid messages with the wrong contents. */
+export const wrongContents: readonly ServiceMutant[] = [
   ...bugsIn(MESSAGES, by(SENDS), {
     'writes a ballot the wrong way round': swapsBallot('write'),
     'writes a heartbeat the wrong way round': writes('heartbeat', SWAPPED_HEARTBEAT),
@@ -245,7 +246,7 @@ export const saying: readonly ServiceMutant[] = [
     ),
   }),
   ...bugsIn(MESSAGES, by([SENDS, STATE]), {
-    'takes any batch for the one that it knows': [
+    'treats any batch as the one that it knows': [
       '  if (!isRest(input, batch)) return undefined;\n',
       '',
     ],
@@ -253,7 +254,7 @@ export const saying: readonly ServiceMutant[] = [
   // Any message may be wrong then.
   ...bugsIn(
     'impl/framework/allocate.ts',
-    { ...by([READS, MEANS, IN_PIECES, SENDS, STATE]), refusedBy: undefined },
+    { ...by([READS, MEANS, CHUNKED_IS_STABLE, SENDS, STATE]), refusedBy: undefined },
     {
       'writes the next messages over the last ones': [
         'slab = new ArrayBuffer(SLAB);\n    used = 0;',
@@ -262,6 +263,6 @@ export const saying: readonly ServiceMutant[] = [
     },
   ),
   ...bugsIn('impl/rsl/clients.ts', by(STATE, { settings: { application: 'kv' } }), {
-    'keeps room for a request, and not the request': ['  copy.set(request);\n', ''],
+    'allocates a copy of a request, but does not fill it': ['  copy.set(request);\n', ''],
   }),
 ];

@@ -59,7 +59,7 @@ export const library: readonly ServiceMutant[] = [
     ],
   },
   {
-    name: 'client library: takes an old reply for that to the newest request',
+    name: 'client library: matches an old reply to the newest request',
     clauses: ITS_ANSWER,
     options: BUSY,
     patches: [
@@ -117,13 +117,13 @@ export const library: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn(CALL, by(ONE_ORDER), {
-    'client library: says never sent of a request that was sent and timed out': [
+    'client library: reports never sent for a request that was sent and timed out': [
       'const asked = this.#isInFlight ?',
       'const asked = false ?',
     ],
   }),
   ...bugsIn(ERRORS, by(ONE_ORDER), {
-    'client library: says not executed of a request that it has given up': [
+    'client library: reports not executed for an abandoned request': [
       "(sent ? 'unknown' : 'never sent')",
       "(sent ? 'not executed' : 'never sent')",
     ],

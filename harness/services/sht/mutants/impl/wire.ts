@@ -71,7 +71,7 @@ export const reading: readonly ServiceMutant[] = [
       "return place === 1 ? { type: 'set', key, value: MAYBE_VALUE.read(input) } : undefined;",
       "return { type: 'set', key, value: MAYBE_VALUE.read(input) };",
     ],
-    'reads messages with something after them': [
+    'accepts messages with trailing bytes': [
       'return input.at === bytes.length ? value : undefined;',
       'return value;',
     ],

@@ -1,93 +1,96 @@
-/** # What mistakes of the replicated service have in common. */
+/** # Builders, expected violations and campaign options shared by the RSL mutations */
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { type Mutation, mutations } from '../../../search/campaign/mutation.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
 import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
 
-export type RslMistake = Mutation<Replica, Message>;
+export type RslMutation = Mutation<Replica, Message>;
 export type RslChange = ProtocolChange<Replica, Message>;
 
-/** Where members change, a behaviour takes many steps. */
-const FIXED = { settings: { members: false } };
+/** The default, because behaviours with membership changes are long. */
+const FIXED_MEMBERS = { settings: { members: false } };
 
-type Refused = Omit<RslMistake, 'name' | 'change'>;
+type ExpectedViolation = Omit<RslMutation, 'name' | 'change'>;
 
-/** Refused at B3 by one of these invariants, of which a string has the numbers. */
-export const by = (
+/** Expects a B3 violation of one of these invariants. A string is a space-separated list of their numbers. */
+export const killedBy = (
   clauses: string | readonly string[],
-  options: CampaignOptions = FIXED,
-): Refused => ({ clauses: typeof clauses === 'string' ? clauses.split(' ') : clauses, options });
-
-export const within = (refused: Refused, options: CampaignOptions): Refused => ({
-  ...refused,
+  options: CampaignOptions = FIXED_MEMBERS,
+): ExpectedViolation => ({
+  clauses: typeof clauses === 'string' ? clauses.split(' ') : clauses,
   options,
 });
 
-/** Mistakes that the same refuses. */
-export const wrong = (
-  refused: Refused,
-  changes: Readonly<Record<string, RslChange>>,
-): readonly RslMistake[] => mutations({ options: FIXED, ...refused }, changes);
+export const withCampaign = (
+  expected: ExpectedViolation,
+  options: CampaignOptions,
+): ExpectedViolation => ({
+  ...expected,
+  options,
+});
 
-/** The laws of liveness. */
+/** Builds mutations that share an expected violation. */
+export const mutationGroup = (
+  expected: ExpectedViolation,
+  changes: Readonly<Record<string, RslChange>>,
+): readonly RslMutation[] => mutations({ options: FIXED_MEMBERS, ...expected }, changes);
+
+/** The clauses of the liveness checks. */
 const ANSWERED = 'once a quorum lives and the network delivers, a request is answered in time';
 export const CAUGHT_UP =
   'once a quorum lives and the network delivers, every live replica answers in time';
-export const REACHED =
+export const ANSWERED_VIA_ANY =
   'once a quorum lives and the network delivers, any live replica has a request answered in time';
-export const QUIET =
+export const QUIESCENT =
   'once nobody asks for more, nothing waits anywhere and views end no more, in time';
 
 /** Which of them applies depends on the configuration. */
-export const PROGRESS: readonly string[] = [ANSWERED, CAUGHT_UP, REACHED];
+export const PROGRESS: readonly string[] = [ANSWERED, CAUGHT_UP, ANSWERED_VIA_ANY];
 
-/** What refuses a protocol that stands still. */
-export const STUCK = { refusedBy: 'liveness', clauses: [...PROGRESS, QUIET] } as const;
+/** The violation of a protocol that makes no progress. */
+export const STUCK = { refusedBy: 'liveness', clauses: [...PROGRESS, QUIESCENT] } as const;
 
-/** What refuses a wrong reply. */
 export const WRONG_REPLY = {
   refusedBy: 'B4',
   clauses: ['what a server replies was executed'],
 } as const;
 
-/** What refuses a reply to a read from a state that is out of date. */
-export const OUT_OF_DATE = 'a reply to a read is right in a state since the read was sent';
+export const STALE_READ = 'a reply to a read is right in a state since the read was sent';
 
-/** Leaders often come and go, and clients keep them busy. */
-export const RESTLESS: CampaignOptions = {
+/** Frequent leader changes under load. */
+export const UNSTABLE_LEADERS: CampaignOptions = {
   hosts: 3,
   compatible: true,
   settings: { viewTimeout: 5, heartbeat: 20, batch: 1, clients: 6 },
 };
 
-/** All sorts of configurations. */
+/** A broad mix of configurations. */
 export const VARIED: readonly CampaignOptions[] = [
-  FIXED,
-  RESTLESS,
+  FIXED_MEMBERS,
+  UNSTABLE_LEADERS,
   { compatible: false, settings: { members: true, viewTimeout: 5, heartbeat: 20, window: 2 } },
   { settings: { members: false, maxInteger: 3, viewTimeout: 5 } },
   { hosts: 3, compatible: false, settings: { members: false, window: 1, viewTimeout: 25 } },
 ];
 
-/** The only leader waits long for the promise of the other replica. */
-export const LONELY: CampaignOptions = {
+/** A stable leader that waits a long time for the other replica's promise. */
+export const TWO_REPLICAS: CampaignOptions = {
   hosts: 2,
   compatible: true,
   settings: { viewTimeout: 1_000, clients: 1 },
 };
 
-/** One leader follows the other. */
-export const CHANGING: CampaignOptions = { hosts: 3, settings: { viewTimeout: 25 } };
+export const LEADER_CHANGES: CampaignOptions = { hosts: 3, settings: { viewTimeout: 25 } };
 
-/** Replicas may go on where others are not. */
+/** A small window, so that a quorum can leave a replica behind. */
 export const CATCHING_UP: CampaignOptions = {
   hosts: 3,
   compatible: false,
   settings: { members: false, window: 1, viewTimeout: 25 },
 };
 
-/** What a replica takes for its parameters, or for the size of a quorum. */
+/** Overrides a replica's parameters. */
 export const withParameters = (
   { constants }: Replica,
   change: (parameters: Replica['constants']['parameters']) => object,

@@ -1,8 +1,7 @@
 /**
- * # Mutants of which only the clients' view is asked
+ * # Mutants that the clients' history alone must kill
  *
- * Nobody looks inside of these: neither at steps nor at packets between replicas. What is left is
- * what clients saw (B7), and that alone must refuse them.
+ * The checks of steps and of packets between replicas are disabled, which leaves only B7.
  */
 import {
   bugsIn,
@@ -20,16 +19,16 @@ import {
   PROPOSER,
   REPLY_CACHE,
   TRANSFER,
-} from './terms.ts';
+} from './sourcePaths.ts';
 
-/** The laws of B7. */
-const ONE_ORDER = 'the history is linearizable';
+/** The clauses of B7. */
+const LINEARIZABLE = 'the history is linearizable';
 const ONE_ANSWER = 'a request has one answer';
-const WAS_ASKED = 'every reply answers a request';
+const WAS_REQUESTED = 'every reply answers a request';
 const ONE_COUNT = 'no two increments come to the same count';
 
-/** No step is checked, and none from arbitrary states. */
-const UNSEEN: readonly Patch[] = [
+/** Disables the checks of all steps, including those from arbitrary states. */
+const DISABLE_STEP_CHECKS: readonly Patch[] = [
   patch(
     'harness/simulation/cluster.ts',
     '    this.#checkStep({ host, action, io: io.done, time: this.time }, impl, place);\n',
@@ -44,53 +43,53 @@ const UNSEEN: readonly Patch[] = [
 ];
 
 /**
- * Every client is remembered, no progress is promised, and no replica starts again: what it recovers
- * would be checked.
+ * The reply cache holds every client, and liveness is not checked. No replica restarts, because its recovery would be
+ * checked.
  */
 const OPTIONS = {
   hosts: 3,
   compatible: false,
   settings: { maxInteger: 1_000_000_000, cachedReplies: 255, clients: 6, durable: false },
 } as const;
-/** Leaders come and go, too. */
-const RESTLESS = {
+/** Adds frequent leader changes. */
+const UNSTABLE_LEADERS = {
   ...OPTIONS,
   settings: { ...OPTIONS.settings, batch: 1, viewTimeout: 5, heartbeat: 20 },
 } as const;
 
 const paxos: readonly ServiceMutant[] = [
-  ...bugsIn(CONSTANTS, by([ONE_ANSWER, ONE_ORDER], RESTLESS), {
-    'unseen: takes one replica for a quorum': ['Math.floor(replicas.length / 2) + 1', '1'],
+  ...bugsIn(CONSTANTS, by([ONE_ANSWER, LINEARIZABLE], UNSTABLE_LEADERS), {
+    'unseen: treats one replica as a quorum': ['Math.floor(replicas.length / 2) + 1', '1'],
   }),
-  ...bugsIn(ACCEPTOR, by([ONE_ANSWER, ONE_ORDER], RESTLESS), {
-    'unseen: promises without telling of its votes': [
+  ...bugsIn(ACCEPTOR, by([ONE_ANSWER, LINEARIZABLE], UNSTABLE_LEADERS), {
+    'unseen: omits its votes from promises': [
       'const votes = acceptor.votesFrom(logTruncationPoint);',
       'const votes: [] = [];',
     ],
   }),
-  ...bugsIn(PROPOSER, by([ONE_ANSWER, ONE_ORDER, ONE_COUNT], RESTLESS), {
+  ...bugsIn(PROPOSER, by([ONE_ANSWER, LINEARIZABLE, ONE_COUNT], UNSTABLE_LEADERS), {
     'unseen: proposes something new where there was a vote': [
       '        this.votes.set(operation, vote);\n',
       '',
     ],
   }),
-  ...bugsIn(LEARNER, by([ONE_ANSWER, ONE_ORDER, ONE_COUNT], RESTLESS), {
+  ...bugsIn(LEARNER, by([ONE_ANSWER, LINEARIZABLE, ONE_COUNT], UNSTABLE_LEADERS), {
     'unseen: counts votes of different ballots together': ['      this.tallies.clear();\n', ''],
   }),
 ];
 
 const service: readonly ServiceMutant[] = [
-  ...bugsIn(EXECUTOR, by([ONE_ANSWER, ONE_ORDER], OPTIONS), {
-    'unseen: executes again what comes again': ['latest.seqno < seqno', 'latest.seqno <= seqno'],
+  ...bugsIn(EXECUTOR, by([ONE_ANSWER, LINEARIZABLE], OPTIONS), {
+    'unseen: executes a duplicate request': ['latest.seqno < seqno', 'latest.seqno <= seqno'],
   }),
   ...bugsIn(
     CLIENTS,
-    by([ONE_ANSWER, ONE_ORDER], {
+    by([ONE_ANSWER, LINEARIZABLE], {
       ...OPTIONS,
       settings: { ...OPTIONS.settings, application: 'kv' },
     }),
     {
-      'unseen: answers a get at once, without asking anyone': [
+      'unseen: answers a get locally, without a quorum': [
         [
           "import { allocate, keepOnly } from '../framework/allocate.ts';",
           "import { allocate, keepOnly } from '../framework/allocate.ts';\nimport { marshalReply } from './messages.ts';",
@@ -108,7 +107,7 @@ const service: readonly ServiceMutant[] = [
   ),
   ...bugsIn(
     EXECUTOR,
-    by([WAS_ASKED, ONE_ANSWER], { ...OPTIONS, settings: { ...OPTIONS.settings, batch: 16 } }),
+    by([WAS_REQUESTED, ONE_ANSWER], { ...OPTIONS, settings: { ...OPTIONS.settings, batch: 16 } }),
     {
       'unseen: answers all of a batch to its first client': [
         'continue;\n    io.send(client, latest.message);',
@@ -116,10 +115,13 @@ const service: readonly ServiceMutant[] = [
       ],
     },
   ),
-  ...bugsIn(TRANSFER, by([ONE_ANSWER, ONE_ORDER, ONE_COUNT], RESTLESS), {
-    'unseen: takes over how far a state is, and not the state': ['  executor.app = app;\n', ''],
+  ...bugsIn(TRANSFER, by([ONE_ANSWER, LINEARIZABLE, ONE_COUNT], UNSTABLE_LEADERS), {
+    'unseen: adopts the operation number of a state, but not the state': [
+      '  executor.app = app;\n',
+      '',
+    ],
   }),
-  ...bugsIn(REPLY_CACHE, by([ONE_ANSWER, ONE_ORDER], OPTIONS), {
+  ...bugsIn(REPLY_CACHE, by([ONE_ANSWER, LINEARIZABLE], OPTIONS), {
     'unseen: remembers only the client that it has served last': [
       'cache.size > maxCachedReplies',
       'cache.size > 1',
@@ -127,7 +129,7 @@ const service: readonly ServiceMutant[] = [
   }),
 ];
 
-export const view: readonly ServiceMutant[] = [...paxos, ...service].map((mutant) => ({
+export const blackBox: readonly ServiceMutant[] = [...paxos, ...service].map((mutant) => ({
   ...mutant,
-  patches: [...UNSEEN, ...mutant.patches],
+  patches: [...DISABLE_STEP_CHECKS, ...mutant.patches],
 }));

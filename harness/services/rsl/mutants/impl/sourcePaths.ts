@@ -1,4 +1,4 @@
-/** # What mutants of the running replica have in common. */
+/** # The source files that the replica's mutants patch */
 
 export const ACCEPTOR = 'impl/rsl/acceptor.ts';
 export const BALLOT = 'impl/rsl/ballot.ts';
@@ -23,4 +23,4 @@ export const REPLY_CACHE = 'impl/rsl/replyCache.ts';
 export const RETRY = 'impl/rsl/retry.ts';
 export const TRANSFER = 'impl/rsl/stateTransfer.ts';
 export const IN_FLIGHT = 'impl/rsl/requestQueue.ts';
-export const WHOLE_STATE = 'impl/rsl/wholeState.ts';
+export const SNAPSHOT = 'impl/rsl/wholeState.ts';
