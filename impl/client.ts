@@ -5,8 +5,8 @@
  *
  *     import { StoreClient } from 'ironfleet/client';
  *
- * It loads no server and no tool that writes key files or service files, as `RslAdministrator` does. `ironfleet` has
- * those as well, and exports the same classes as this module.
+ * This module loads no server code, and no tool that writes key files or service files, such as `RslAdministrator`.
+ * `ironfleet` exports those too, along with the same classes as this module.
  */
 export {
   ClientClosedError,

@@ -1,8 +1,8 @@
 /**
  * # The package
  *
- * All of `ironfleet/client`, and what it takes to run a service of your own, to create keys and to change the members
- * of a service:
+ * Exports all of `ironfleet/client`, and the API to run your own service, create keys and change the members of a
+ * service:
  *
  *     import { defineServer } from 'ironfleet';
  *

@@ -28,7 +28,10 @@ test.each([
   ['000000020000000500000000', [5], false],
 ])('the list %s is read as %j', (hex, elements, isRead) => {
   const input = new Input(Buffer.from(hex, 'hex'));
-  expect([input.list(() => input.i32() || undefined), input.isRead]).toEqual([elements, isRead]);
+  expect([input.list(() => input.i32() || undefined), input.isConsumed]).toEqual([
+    elements,
+    isRead,
+  ]);
 });
 
 test('a map of options has the effect of the table of parameters', () => {

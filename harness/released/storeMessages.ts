@@ -1,5 +1,5 @@
 /** # Released names of a store's messages, which follow from one row for each message now */
-import { Input as CurrentInput, LONGEST_LIST } from '../../impl/apps/messages.ts';
+import { MessageReader as CurrentInput, MAX_LIST_LENGTH } from '../../impl/apps/messages.ts';
 import { CONDITIONS, REPLIES, REQUESTS, type StoreRequest } from '../../impl/apps/storeMessages.ts';
 
 export type Range = StoreRequest & { readonly type: 'range' };
@@ -19,7 +19,7 @@ export class Input extends CurrentInput {
   /** `read` returns undefined for a malformed element. */
   list<Element>(read: () => Element | undefined): Element[] {
     const length = this.i32();
-    if (length < 0 || length > LONGEST_LIST) this.fail();
+    if (length < 0 || length > MAX_LIST_LENGTH) this.fail();
     const elements: Element[] = [];
     while (elements.length < length && !this.hasFailed) {
       const element = read();

@@ -1,6 +1,6 @@
 /** A port for Redis clients over a store in this process, without replicas. Its time moves only when a test says so. */
 import { EventEmitter, once } from 'node:events';
-import { type Store, StoreService } from '../../impl/apps/store.ts';
+import { StoreService, type StoreStateMachine } from '../../impl/apps/store.ts';
 import {
   decodeReply,
   encodeRequest,
@@ -19,7 +19,7 @@ export class LocalStore implements StoreFeatures {
   readonly login: StoreFeatures['login'];
   port = 0;
   #server: RespServer | undefined;
-  readonly #store = StoreService.initialize() as Store;
+  readonly #store = StoreService.initialize() as StoreStateMachine;
   readonly #executed = new EventEmitter();
 
   private constructor(login: StoreFeatures['login']) {

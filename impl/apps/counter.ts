@@ -1,21 +1,21 @@
 /**
- * # The counter that runs
+ * # Counter service
  *
- * Eight zero bytes count one further; whatever else it is asked, it counts nothing. It always
- * replies with the count, as eight bytes, which goes back to 0 after 2⁶⁴−1.
+ * A request of eight zero bytes increments the count; any other request leaves it unchanged. The reply is always the
+ * count as eight bytes. It wraps to 0 after 2⁶⁴−1.
  *
- * Follows src/IronRSLCounterServer/Service.cs of IronFleet; departs from it in that it cannot be
- * restored from what no counter wrote, where the original begins again at 0.
+ * Follows src/IronRSLCounterServer/Service.cs of IronFleet, except that deserialising an invalid state throws, whereas
+ * the original restarts at 0.
  */
 import type { Service } from './service.ts';
 
-/** The length of a request that counts, of a reply, and of the state at rest. */
+/** The length of an increment request, of a reply, and of the serialised state. */
 const BYTES = 8;
 
 export class CounterService implements Service {
   static readonly serviceName = 'Counter';
 
-  /** The count, in two halves of 32 bits: a number would stop counting at 2⁵³. */
+  /** The count as two 32-bit halves, because a `number` loses precision at 2⁵³. */
   #high = 0;
   #low = 0;
 
@@ -53,6 +53,6 @@ export class CounterService implements Service {
 
 function isIncrement(request: Uint8Array): boolean {
   if (request.length !== BYTES) return false;
-  for (let at = 0; at < BYTES; at++) if (request[at] !== 0) return false;
+  for (let i = 0; i < BYTES; i++) if (request[i] !== 0) return false;
   return true;
 }

@@ -1,24 +1,24 @@
 /**
- * # Keys and values as fields
+ * # Length-prefixed fields
  *
- * A field is a length and that many bytes, in a message and in the state of a store alike. `entries.ts` explains why
- * keys and values are kept as strings.
+ * A field is a length followed by that many bytes, both in messages and in a store's serialised state. `entryMap.ts`
+ * explains why keys and values are stored as strings.
  */
 import { LONG_BYTES } from '../framework/allocate.ts';
 
-/** A character for each byte. */
+/** A string with one character per byte. */
 export type ByteString = string;
 
-/** A long value may also be the bytes themselves. */
-export type Value = ByteString | Buffer;
+/** A long value may be stored as a buffer instead of a string. */
+export type StoredValue = ByteString | Buffer;
 
-/** The value that a request has in these bytes. */
-export function valueIn(bytes: Buffer): Value {
-  const isMost = bytes.length >= LONG_BYTES && bytes.buffer.byteLength <= 2 * bytes.length;
-  return isMost ? bytes : bytes.toString('latin1');
+/** Keeps the view if the value is long and fills at least half of its buffer; otherwise copies it to a string. */
+export function toStoredValue(bytes: Buffer): StoredValue {
+  const canShareBuffer = bytes.length >= LONG_BYTES && bytes.buffer.byteLength <= 2 * bytes.length;
+  return canShareBuffer ? bytes : bytes.toString('latin1');
 }
 
-export const isSameValue = (a: Value | undefined, b: Value | undefined): boolean =>
+export const isSameValue = (a: StoredValue | undefined, b: StoredValue | undefined): boolean =>
   a === b
   || (a !== undefined
     && b !== undefined
@@ -26,34 +26,34 @@ export const isSameValue = (a: Value | undefined, b: Value | undefined): boolean
     && (typeof a !== 'string' || typeof b !== 'string')
     && bytesOf(a).equals(bytesOf(b)));
 
-export const bytesOf = (value: Value): Buffer =>
+export const bytesOf = (value: StoredValue): Buffer =>
   typeof value === 'string' ? Buffer.from(value, 'latin1') : value;
 
-/** What a field has before its bytes. */
-export const LENGTH = 4;
+/** The size of a field's length prefix. */
+export const LENGTH_BYTES = 4;
 
 export const bufferOf = (bytes: Uint8Array): Buffer =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
-/** Where the field ends that begins at `at`; undefined if it has no length, or a wrong one. */
-export function endOfField(bytes: Buffer, at: number): number | undefined {
-  if (bytes.length < at + LENGTH) return undefined;
-  const length = bytes.readInt32BE(at);
-  const end = at + LENGTH + length;
+/** Returns the end of the field at `offset`, or `undefined` if its length is missing or invalid. */
+export function endOfField(bytes: Buffer, offset: number): number | undefined {
+  if (bytes.length < offset + LENGTH_BYTES) return undefined;
+  const length = bytes.readInt32BE(offset);
+  const end = offset + LENGTH_BYTES + length;
   return length >= 0 && end <= bytes.length ? end : undefined;
 }
 
-/** Writes a text or bytes as a field at `at`, which must have space for it, and returns where it ends. */
+/** Writes a field at `offset` and returns its end offset. The buffer must be large enough. */
 export function writeField(
   text: string | Uint8Array,
   encoding: 'utf8' | 'latin1',
   bytes: Buffer,
-  at: number,
+  offset: number,
 ): number {
-  const start = at + LENGTH;
+  const start = offset + LENGTH_BYTES;
   let size = text.length;
   if (typeof text === 'string') size = bytes.write(text, start, encoding);
   else bytes.set(text, start);
-  bytes.writeInt32BE(size, at);
+  bytes.writeInt32BE(size, offset);
   return start + size;
 }

@@ -1,49 +1,47 @@
 /**
- * # The key-value store that runs
+ * # Key-value service
  *
- * A map from texts to texts, which gets, sets and deletes. Anything else that it is asked, and a
- * key or a value that is too long, is an invalid request and changes nothing. At rest it is its
- * entries, in the order of the keys' UTF-16 code units.
+ * A map from strings to strings with get, set and delete. Any other request, or one whose key or value is too long, is
+ * invalid and changes nothing. The state is serialised as its entries, ordered by the keys' UTF-16 code units.
  *
- * Follows src/IronRSLKVServer/{Service,KVMessages}.cs of IronFleet; departs from it in that it
- * survives requests that end within a length, answers none with more than a reply may have, and
- * cannot be restored from a part of a state.
+ * Follows src/IronRSLKVServer/{Service,KVMessages}.cs of IronFleet, except that it survives requests truncated within a
+ * length field, never exceeds the maximum reply size, and rejects a truncated state.
  */
 import { isUtf8 } from 'node:buffer';
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { KeyValueLimits } from '../../spec/apps/keyValue.ts';
 import { allocatePadded } from '../framework/allocate.ts';
-import { Entries, PIECE_BYTES, servicesOf } from './entries.ts';
+import { CHUNK_BYTES, defineServiceClass, EntryMap } from './entryMap.ts';
 import {
   bufferOf,
   bytesOf,
   endOfField,
-  LENGTH,
-  type Value,
-  valueIn,
+  LENGTH_BYTES,
+  type StoredValue,
+  toStoredValue,
   writeField,
 } from './fields.ts';
 import type { Service, ServiceClass } from './service.ts';
-import { finish } from './snapshots.ts';
+import { runToCompletion } from './snapshots.ts';
 
 const REQUEST = { get: 1, set: 2, delete: 3 } as const;
 
 const emptyReply = (type: number): Uint8Array => Uint8Array.of(0, 0, 0, type);
 
-/** Replies of four bytes. Nobody changes a reply that he was given, so each is made once. */
-const GET_UNFOUND = emptyReply(2);
+/** Four-byte replies. Callers never modify a reply, so these are shared. */
+const GET_NOT_FOUND = emptyReply(2);
 const SET_SUCCESS = emptyReply(3);
 const SET_FAILURE = emptyReply(4);
 const DELETE_FOUND = emptyReply(5);
-const DELETE_UNFOUND = emptyReply(6);
+const DELETE_NOT_FOUND = emptyReply(6);
 const INVALID_REQUEST = emptyReply(7);
 
 const GET_FOUND = 1;
 
-/** What a reply has before a value. */
+/** The number of bytes before the value in a reply. */
 const GET_FOUND_HEADER = 8;
 
-/** Texts are measured in UTF-16 code units, of which UTF-8 has never more than bytes. */
+/** Strings are measured in UTF-16 code units. A string never has more code units than UTF-8 bytes. */
 const ORIGINAL_LIMITS: KeyValueLimits = {
   keys: 100_000_000,
   keyLength: 0x10_0000,
@@ -55,12 +53,12 @@ export class KeyValueService implements Service {
   static readonly serviceName = 'KV';
 
   readonly #limits: KeyValueLimits;
-  readonly #entries: Entries;
+  readonly #entries: EntryMap;
 
-  constructor(limits: KeyValueLimits = ORIGINAL_LIMITS, pieceBytes = PIECE_BYTES) {
+  constructor(limits: KeyValueLimits = ORIGINAL_LIMITS, pieceBytes = CHUNK_BYTES) {
     this.#limits = limits;
     const { keys, stateBytes } = limits;
-    this.#entries = new Entries({ keysAs: 'utf8', keys, stateBytes, pieceBytes });
+    this.#entries = new EntryMap({ keysAs: 'utf8', keys, stateBytes, pieceBytes });
   }
 
   static initialize(): KeyValueService {
@@ -75,23 +73,23 @@ export class KeyValueService implements Service {
     return new KeyValueService().restoreInSteps([state]);
   }
 
-  static restore(pieces: Iterable<Uint8Array>): KeyValueService {
-    return finish(new KeyValueService().restoreInSteps(pieces));
+  static restore(chunks: Iterable<Uint8Array>): KeyValueService {
+    return runToCompletion(new KeyValueService().restoreInSteps(chunks));
   }
 
-  /** Key-value stores with other limits than the original's, and snapshots in such pieces. */
-  static within(limits = ORIGINAL_LIMITS, pieceBytes = PIECE_BYTES): ServiceClass<KeyValueService> {
-    return servicesOf(
+  /** Returns a service class with custom limits and snapshot chunk size. */
+  static within(limits = ORIGINAL_LIMITS, chunkBytes = CHUNK_BYTES): ServiceClass<KeyValueService> {
+    return defineServiceClass(
       KeyValueService.serviceName,
       (stateBytes) =>
         new KeyValueService(
           stateBytes === undefined ? limits : { ...limits, stateBytes },
-          pieceBytes,
+          chunkBytes,
         ),
     );
   }
 
-  /** Key-value stores with a budget in bytes. */
+  /** Returns a service class with a budget in bytes. */
   static limitedTo(stateBytes: number): ServiceClass<KeyValueService> {
     return KeyValueService.within({ ...ORIGINAL_LIMITS, stateBytes });
   }
@@ -101,7 +99,7 @@ export class KeyValueService implements Service {
   }
 
   get requestsRefused(): number {
-    return this.#entries.refused;
+    return this.#entries.rejected;
   }
 
   serialize(): Uint8Array {
@@ -112,12 +110,12 @@ export class KeyValueService implements Service {
     return this.#entries.snapshot();
   }
 
-  /** Becomes the store of exactly these entries. Throws where they are no store's. */
-  *restoreInSteps(pieces: Iterable<Uint8Array>): Generator<void, this> {
+  /** Loads a serialised state. Throws if it is malformed. */
+  *restoreInSteps(chunks: Iterable<Uint8Array>): Generator<void, this> {
     const { keyLength, valueLength } = this.#limits;
-    yield* this.#entries.restore(pieces, (key, value) => {
+    yield* this.#entries.restore(chunks, (key, value) => {
       if (!isUtf8(key) || !isUtf8(value)) return 'is not UTF-8';
-      const isTooLong = isLonger(key, keyLength) || isLonger(value, valueLength);
+      const isTooLong = exceedsLength(key, keyLength) || exceedsLength(value, valueLength);
       return isTooLong ? 'is too long' : undefined;
     });
     return this;
@@ -125,55 +123,55 @@ export class KeyValueService implements Service {
 
   handleRequest(request: Uint8Array): Uint8Array {
     const bytes = bufferOf(request);
-    const keyEnd = endOfField(bytes, LENGTH);
+    const keyEnd = endOfField(bytes, LENGTH_BYTES);
     if (keyEnd === undefined) return INVALID_REQUEST;
     const type = bytes.readInt32BE(0);
     if (type === REQUEST.set) return this.#set(bytes, keyEnd);
     if (keyEnd !== bytes.length) return INVALID_REQUEST;
-    const key = bytes.toString('utf8', 2 * LENGTH, keyEnd);
+    const key = bytes.toString('utf8', 2 * LENGTH_BYTES, keyEnd);
     if (key.length > this.#limits.keyLength) return INVALID_REQUEST;
     if (type === REQUEST.get) return this.#get(key);
     if (type !== REQUEST.delete) return INVALID_REQUEST;
-    return this.#entries.delete(key) ? DELETE_FOUND : DELETE_UNFOUND;
+    return this.#entries.delete(key) ? DELETE_FOUND : DELETE_NOT_FOUND;
   }
 
   reads(request: Uint8Array): boolean {
     const bytes = bufferOf(request);
-    return endOfField(bytes, LENGTH) === bytes.length && bytes.readInt32BE(0) === REQUEST.get;
+    return endOfField(bytes, LENGTH_BYTES) === bytes.length && bytes.readInt32BE(0) === REQUEST.get;
   }
 
   #get(key: string): Uint8Array {
     const value = this.#entries.get(key);
-    if (value === undefined) return GET_UNFOUND;
+    if (value === undefined) return GET_NOT_FOUND;
     const size = GET_FOUND_HEADER + value.length;
-    // A value that was no UTF-8 has grown when it was read.
+    // A value with invalid UTF-8 grew when it was decoded.
     if (size > this.#limits.reply) return INVALID_REQUEST;
     const reply = allocatePadded(size);
     reply.writeInt32BE(GET_FOUND, 0);
-    writeField(value, 'latin1', reply, LENGTH);
+    writeField(value, 'latin1', reply, LENGTH_BYTES);
     return reply;
   }
 
-  /** A set whose key ends here. */
+  /** Handles a set request whose key ends at offset `keyEnd`. */
   #set(bytes: Buffer, keyEnd: number): Uint8Array {
     if (endOfField(bytes, keyEnd) !== bytes.length) return INVALID_REQUEST;
-    const key = bytes.toString('utf8', 2 * LENGTH, keyEnd);
-    const value = readUtf8(bytes, keyEnd + LENGTH);
+    const key = bytes.toString('utf8', 2 * LENGTH_BYTES, keyEnd);
+    const value = readUtf8(bytes, keyEnd + LENGTH_BYTES);
     const { keyLength, valueLength } = this.#limits;
     const isTooLong =
       key.length > keyLength
-      || (value.length > valueLength && isLonger(bytesOf(value), valueLength));
+      || (value.length > valueLength && exceedsLength(bytesOf(value), valueLength));
     if (isTooLong) return INVALID_REQUEST;
     return this.#entries.put(key, value) ? SET_SUCCESS : SET_FAILURE;
   }
 }
 
-/** The text at the end of these bytes, as its UTF-8. What is not UTF-8 is read as U+FFFD. */
-function readUtf8(bytes: Buffer, start: number): Value {
-  const written = bytes.subarray(start);
-  return valueIn(isUtf8(written) ? written : Buffer.from(written.toString('utf8')));
+/** Returns the bytes from `start` as valid UTF-8. Invalid sequences become U+FFFD. */
+function readUtf8(bytes: Buffer, start: number): StoredValue {
+  const raw = bytes.subarray(start);
+  return toStoredValue(isUtf8(raw) ? raw : Buffer.from(raw.toString('utf8')));
 }
 
-/** Whether a text in UTF-8 has more UTF-16 code units. It has never more of them than bytes. */
-const isLonger = (text: Buffer, units: number): boolean =>
-  text.length > units && text.toString('utf8').length > units;
+/** True if the UTF-8 text has more than `maxUnits` UTF-16 code units. Its byte length is an upper bound. */
+const exceedsLength = (text: Buffer, maxUnits: number): boolean =>
+  text.length > maxUnits && text.toString('utf8').length > maxUnits;

@@ -1,134 +1,136 @@
 /**
- * # Messages of applications
+ * # Application messages
  *
- * A table has a row for each message of an application: its number, and its fields in their order. Its types and its
- * bytes follow from that. A message begins with its number, and nothing follows its fields. What it says about lengths
- * and counts is not believed before the bytes are there.
+ * A table has one row for each message of an application, with its number and its fields in order. Both the types and
+ * the encoding are derived from it. A message is encoded as its number followed by its fields, with no trailing bytes.
+ * Lengths and counts in the input are not trusted: they are checked against the available bytes.
  */
 import { requireBytes } from '../client/caller.ts';
 import { allocatePadded } from '../framework/allocate.ts';
 import { type ByteString, bufferOf, writeField } from './fields.ts';
 
-/** How what a sender gives is written, and how the receiver reads it. */
-export interface Codec<Given, Read> {
-  /** How many bytes it takes. Throws a TypeError for what cannot be written. */
-  readonly size: (given: Given) => number;
-  /** Writes it at `at`, where there is room for it, and returns where it ends. */
-  readonly write: (given: Given, bytes: Buffer, at: number) => number;
-  /** Gives nothing, or anything, where there is no such thing; then the input has failed. */
-  readonly read: (input: Input) => Read | undefined;
+/** Encodes a value of type `Written` and decodes it as type `Read`. */
+export interface FieldCodec<Written, Read> {
+  /** Returns the encoded size in bytes. Throws a TypeError if the value cannot be encoded. */
+  readonly size: (value: Written) => number;
+  /** Writes the value at `offset` and returns the end offset. The buffer must be large enough. */
+  readonly write: (value: Written, bytes: Buffer, offset: number) => number;
+  /** Reads a value. On malformed input it marks the reader as failed, and the result is meaningless. */
+  readonly read: (input: MessageReader) => Read | undefined;
 }
 
-type Fields = Readonly<Record<string, Codec<never, unknown>>>;
+type Fields = Readonly<Record<string, FieldCodec<never, unknown>>>;
 
-/** The number is never given to another message: programs of all releases read it. */
-export interface Row {
+/** A message's number is never reused, because programs of all releases read it. */
+export interface MessageSchema {
   readonly number: number;
   readonly fields: Fields;
-  /** The first version of the application that can read it, if that is not 1. */
+  /** The first version of the application that can read the message. Defaults to 1. */
   readonly since?: number;
 }
 
-/** Messages by their types. */
-export type Messages = Readonly<Record<string, Row>>;
+/** Message schemas by type. */
+export type MessageTable = Readonly<Record<string, MessageSchema>>;
 
-type Given<Field> = Field extends Codec<infer Value, unknown> ? Value : never;
-type Read<Field> = Field extends Codec<never, infer Value> ? Value : never;
+type Written<Field> = Field extends FieldCodec<infer Value, unknown> ? Value : never;
+type Read<Field> = Field extends FieldCodec<never, infer Value> ? Value : never;
 
-/** One of these messages, as its sender gives it. */
-export type Sent<Table extends Messages> = {
+/** A message of the table, as passed to the encoder. */
+export type OutgoingMessage<Table extends MessageTable> = {
   [Type in keyof Table]: { readonly type: Type } & {
-    readonly [Name in keyof Table[Type]['fields']]: Given<Table[Type]['fields'][Name]>;
+    readonly [Name in keyof Table[Type]['fields']]: Written<Table[Type]['fields'][Name]>;
   };
 }[keyof Table];
 
-/** One of these messages, as its receiver reads it. */
-export type Received<Table extends Messages> = {
+/** A message of the table, as returned by the decoder. */
+export type IncomingMessage<Table extends MessageTable> = {
   [Type in keyof Table]: { readonly type: Type } & {
     readonly [Name in keyof Table[Type]['fields']]: Read<Table[Type]['fields'][Name]>;
   };
 }[keyof Table];
 
-/** Bytes, after their length. `encoding` says what the characters of a string stand for. */
-export const field = <Given extends string | Uint8Array, Read>(
+/** Length-prefixed bytes. Strings are written in the given encoding. */
+export const field = <Written extends string | Uint8Array, Read>(
   encoding: 'utf8' | 'latin1',
-  read: (input: Input) => Read,
-): Codec<Given, Read> => ({
-  size: (given) =>
+  read: (input: MessageReader) => Read,
+): FieldCodec<Written, Read> => ({
+  size: (value) =>
     4
-    + (encoding === 'utf8' && typeof given === 'string' ? Buffer.byteLength(given) : given.length),
-  write: (given, bytes, at) => writeField(given, encoding, bytes, at),
+    + (encoding === 'utf8' && typeof value === 'string' ? Buffer.byteLength(value) : value.length),
+  write: (value, bytes, offset) => writeField(value, encoding, bytes, offset),
   read,
 });
 
-/** Bytes, or a text that stands for its UTF-8. */
+/** Bytes, or a string to be encoded as UTF-8. */
 export type Text = string | Uint8Array;
 
-/** Such a text, which a client gives. */
-export const text = <Read>(read: (input: Input) => Read): Codec<Text, Read> => {
+/** A field of {@link Text} supplied by a client, which is validated before it is encoded. */
+export const text = <Read>(read: (input: MessageReader) => Read): FieldCodec<Text, Read> => {
   const { size, ...others } = field<Text, Read>('utf8', read);
-  return { ...others, size: (given) => size(requireText(given)) };
+  return { ...others, size: (value) => size(requireText(value)) };
 };
 
-function requireText(given: Text): Text {
-  if (typeof given !== 'string') requireBytes('A key or a value that is no string', given);
-  // In UTF-8 it would become another character, and so perhaps another key.
-  else if (LONE_SURROGATE.test(given)) throw new TypeError('half of a surrogate pair is no text');
-  return given;
+function requireText(value: Text): Text {
+  if (typeof value !== 'string') requireBytes('A key or a value that is not a string', value);
+  // UTF-8 would replace a lone surrogate with another character, which could turn one key into another.
+  else if (LONE_SURROGATE.test(value))
+    throw new TypeError('a string must not contain a lone surrogate');
+  return value;
 }
 
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
-export const INTEGER: Codec<bigint, bigint> = {
+export const INTEGER: FieldCodec<bigint, bigint> = {
   size: () => 8,
-  write: (given, bytes, at) => bytes.writeBigInt64BE(BigInt(given), at),
+  write: (value, bytes, offset) => bytes.writeBigInt64BE(BigInt(value), offset),
   read: (input) => input.i64(),
 };
 
 /** From 0 to 2⁵³ − 1, in eight bytes. */
-export const NATURAL: Codec<number, number> = {
-  size(given) {
-    if (Number.isSafeInteger(given) && given >= 0) return 8;
-    throw new TypeError(`${given} is no whole number from 0 to ${Number.MAX_SAFE_INTEGER}`);
+export const NATURAL: FieldCodec<number, number> = {
+  size(value) {
+    if (Number.isSafeInteger(value) && value >= 0) return 8;
+    throw new TypeError(`${value} is not a whole number from 0 to ${Number.MAX_SAFE_INTEGER}`);
   },
-  write: (given, bytes, at) =>
-    bytes.writeUInt32BE(given % 2 ** 32, bytes.writeUInt32BE(Math.floor(given / 2 ** 32), at)),
+  write: (value, bytes, offset) =>
+    bytes.writeUInt32BE(value % 2 ** 32, bytes.writeUInt32BE(Math.floor(value / 2 ** 32), offset)),
   read(input) {
     const number = input.i32() * 2 ** 32 + (input.i32() >>> 0);
     return Number.isSafeInteger(number) && number >= 0 ? number : input.fail();
   },
 };
 
-export const COUNT: Codec<number, number> = {
+export const COUNT: FieldCodec<number, number> = {
   size: () => 4,
-  write: (given, bytes, at) => bytes.writeInt32BE(given, at),
+  write: (value, bytes, offset) => bytes.writeInt32BE(value, offset),
   read: (input) => input.i32(),
 };
 
-export const YES_OR_NO: Codec<boolean, boolean> = {
+export const BOOLEAN: FieldCodec<boolean, boolean> = {
   size: () => 4,
-  write: (given, bytes, at) => bytes.writeInt32BE(given ? 1 : 0, at),
+  write: (value, bytes, offset) => bytes.writeInt32BE(value ? 1 : 0, offset),
   read: (input) => input.i32() !== 0,
 };
 
-/** How many elements there may be in one list of a message. */
-export const LONGEST_LIST = 10_000;
+/** The maximum number of elements in one list of a message. */
+export const MAX_LIST_LENGTH = 10_000;
 
-/** And in all of its lists. */
-const MOST_ELEMENTS = 3 * LONGEST_LIST;
+/** The maximum number of elements in all lists of a message together. */
+const MAX_ELEMENTS = 3 * MAX_LIST_LENGTH;
 
-export const list = <Given, Read>({
+export const list = <Written, Read>({
   size,
   write,
   read,
-}: Codec<Given, Read>): Codec<readonly Given[], readonly Read[]> => ({
-  size: (given) => given.reduce((sum, each) => sum + size(each), 4),
-  write: (given, bytes, at) =>
-    given.reduce((end, each) => write(each, bytes, end), bytes.writeInt32BE(given.length, at)),
+}: FieldCodec<Written, Read>): FieldCodec<readonly Written[], readonly Read[]> => ({
+  size: (value) => value.reduce((sum, each) => sum + size(each), 4),
+  write: (value, bytes, offset) =>
+    value.reduce((end, each) => write(each, bytes, end), bytes.writeInt32BE(value.length, offset)),
   read(input) {
     const length = input.i32();
     input.elements += length;
-    if (length < 0 || length > LONGEST_LIST || input.elements > MOST_ELEMENTS) return input.fail();
+    if (length < 0 || length > MAX_LIST_LENGTH || input.elements > MAX_ELEMENTS)
+      return input.fail();
     const elements: Read[] = [];
     while (elements.length < length) {
       const element = read(input);
@@ -139,30 +141,32 @@ export const list = <Given, Read>({
   },
 });
 
-/** A message of one of these types: its number and its fields. */
-export function oneOf<Table extends Messages>(table: Table): Codec<Sent<Table>, Received<Table>> {
+/** A codec for any message of the table: its number, then its fields. */
+export function oneOf<Table extends MessageTable>(
+  table: Table,
+): FieldCodec<OutgoingMessage<Table>, IncomingMessage<Table>> {
   const rows = Object.entries(table).map(([type, { number, since = 1, fields }]) => ({
     type,
     number,
     since,
     fields: Object.entries(fields).map(([name, codec]) => ({
       name,
-      codec: codec as Codec<unknown, unknown>,
+      codec: codec as FieldCodec<unknown, unknown>,
     })),
   }));
-  type Row = (typeof rows)[number];
-  const byType = new Map<keyof Table, Row>(rows.map((row) => [row.type, row]));
+  type TableRow = (typeof rows)[number];
+  const byType = new Map<keyof Table, TableRow>(rows.map((row) => [row.type, row]));
   const byNumber = new Map(rows.map((row) => [row.number, row]));
   return {
-    size(message: Readonly<Record<string, unknown>> & Sent<Table>) {
+    size(message: Readonly<Record<string, unknown>> & OutgoingMessage<Table>) {
       let size = 4;
-      for (const { name, codec } of (byType.get(message.type) as Row).fields)
+      for (const { name, codec } of (byType.get(message.type) as TableRow).fields)
         size += codec.size(message[name]);
       return size;
     },
-    write(message: Readonly<Record<string, unknown>> & Sent<Table>, bytes, at) {
-      const { number, fields } = byType.get(message.type) as Row;
-      let end = bytes.writeInt32BE(number, at);
+    write(message: Readonly<Record<string, unknown>> & OutgoingMessage<Table>, bytes, offset) {
+      const { number, fields } = byType.get(message.type) as TableRow;
+      let end = bytes.writeInt32BE(number, offset);
       for (const { name, codec } of fields) end = codec.write(message[name], bytes, end);
       return end;
     },
@@ -171,86 +175,89 @@ export function oneOf<Table extends Messages>(table: Table): Codec<Sent<Table>, 
       if (row === undefined || row.since > input.version) return input.fail();
       const message: Record<string, unknown> = { type: row.type };
       for (const { name, codec } of row.fields) message[name] = codec.read(input);
-      return message as Received<Table>;
+      return message as IncomingMessage<Table>;
     },
   };
 }
 
-/** The value in bytes. Throws what `size` throws. */
-export function encode<Given>({ size, write }: Codec<Given, unknown>, given: Given): Buffer {
-  const bytes = allocatePadded(size(given));
-  write(given, bytes, 0);
+/** Encodes a value. Throws if `size` does. */
+export function encode<Written>(
+  { size, write }: FieldCodec<Written, unknown>,
+  value: Written,
+): Buffer {
+  const bytes = allocatePadded(size(value));
+  write(value, bytes, 0);
   return bytes;
 }
 
-/** What is written in these bytes, all of them; nothing if there is none that this version can read. */
+/** Decodes all of `bytes`. Returns `undefined` if they are not a message that this version can read. */
 export function decode<Read>(
-  { read }: Codec<never, Read>,
+  { read }: FieldCodec<never, Read>,
   bytes: Uint8Array,
   version?: number,
 ): Read | undefined {
-  const input = new Input(bytes, version);
+  const input = new MessageReader(bytes, version);
   const value = read(input);
-  return input.isRead ? value : undefined;
+  return input.isConsumed ? value : undefined;
 }
 
-/** Reads one thing after the other. Once something is missing, it has failed, and nothing more can be read. */
-export class Input {
+/** Reads values in sequence. Once a read has failed, all later reads fail too. */
+export class MessageReader {
   readonly version: number;
-  /** How many elements its lists have had so far. */
+  /** The number of list elements seen so far. */
   elements = 0;
   readonly #bytes: Buffer;
-  #at = 0;
+  #offset = 0;
 
   constructor(bytes: Uint8Array, version = 0x3fff_ffff) {
     this.version = version;
     this.#bytes = bufferOf(bytes);
   }
 
-  /** Whether nothing was missing, and nothing is left. */
-  get isRead(): boolean {
-    return this.#at === this.#bytes.length;
+  /** True if no read failed and no bytes remain. */
+  get isConsumed(): boolean {
+    return this.#offset === this.#bytes.length;
   }
 
   get hasFailed(): boolean {
-    return this.#at === FAILED;
+    return this.#offset === FAILED;
   }
 
   fail(): undefined {
-    this.#at = FAILED;
+    this.#offset = FAILED;
   }
 
   i32(): number {
-    const start = this.#take(4);
+    const start = this.#advance(4);
     return start === undefined ? 0 : this.#bytes.readInt32BE(start);
   }
 
   i64(): bigint {
-    const start = this.#take(8);
+    const start = this.#advance(8);
     return start === undefined ? 0n : this.#bytes.readBigInt64BE(start);
   }
 
   field(): Buffer {
-    const start = this.#take(this.i32());
-    return start === undefined ? NOTHING : this.#bytes.subarray(start, this.#at);
+    const start = this.#advance(this.i32());
+    return start === undefined ? EMPTY : this.#bytes.subarray(start, this.#offset);
   }
 
-  /** The field, with a character for each byte. */
+  /** Reads a field as a string with one character per byte. */
   string(): ByteString {
-    const start = this.#take(this.i32());
-    return start === undefined ? '' : this.#bytes.toString('latin1', start, this.#at);
+    const start = this.#advance(this.i32());
+    return start === undefined ? '' : this.#bytes.toString('latin1', start, this.#offset);
   }
 
-  /** Where the next bytes begin, if there are as many. */
-  #take(length: number): number | undefined {
-    const start = this.#at;
-    const isThere = length >= 0 && start + length <= this.#bytes.length;
-    this.#at = isThere ? start + length : FAILED;
-    return isThere ? start : undefined;
+  /** Consumes `length` bytes and returns their start offset, or fails if too few remain. */
+  #advance(length: number): number | undefined {
+    const start = this.#offset;
+    const isAvailable = length >= 0 && start + length <= this.#bytes.length;
+    this.#offset = isAvailable ? start + length : FAILED;
+    return isAvailable ? start : undefined;
   }
 }
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 
-/** A place after all bytes. */
+/** An offset past the end of any input. */
 const FAILED = Number.POSITIVE_INFINITY;

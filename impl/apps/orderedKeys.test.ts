@@ -4,20 +4,20 @@ import { OrderedKeys } from './orderedKeys.ts';
 
 const KEY = fc.string({ unit: fc.constantFrom('a', 'b', '\xff'), maxLength: 3 });
 
-test('keys are in order, however they came and went, and however small the blocks', () => {
-  const acts = fc.array(KEY, { maxLength: 200, size: 'max' });
+test('keys stay sorted under any additions and deletions, for any block size', () => {
+  const toggledKeys = fc.array(KEY, { maxLength: 200, size: 'max' });
   fc.assert(
-    fc.property(acts, fc.constantFrom(2, 4, 8), KEY, (keys, most, from) => {
-      const ordered = new OrderedKeys(most);
-      const there = new Set<string>();
+    fc.property(toggledKeys, fc.constantFrom(2, 4, 8), KEY, (keys, blockSize, from) => {
+      const ordered = new OrderedKeys(blockSize);
+      const model = new Set<string>();
       for (const key of keys) {
-        if (there.delete(key)) ordered.delete(key);
+        if (model.delete(key)) ordered.delete(key);
         else {
-          there.add(key);
+          model.add(key);
           ordered.add(key);
         }
       }
-      expect([...ordered.from(from)]).toEqual([...there].filter((key) => key >= from).sort());
+      expect([...ordered.from(from)]).toEqual([...model].filter((key) => key >= from).sort());
     }),
   );
 });

@@ -1,69 +1,70 @@
 /**
- * # Keys in order
+ * # Ordered keys
  *
- * The keys of a store in the order of their characters, for ranges. They are in blocks, so that a key moves only a
- * few others. A store that already has them in a map needs about 12 bytes more for each.
+ * A store's keys in lexicographic order, for range queries. They are split into blocks, so that an insertion or
+ * deletion moves only a few keys. This costs about 12 bytes per key on top of the store's map.
  */
 
-/** How many keys a block has, at most: an even number. */
-const MOST = 512;
+/** The maximum number of keys per block. Must be even. */
+const MAX_BLOCK_SIZE = 512;
 
 export class OrderedKeys {
-  readonly #most: number;
-  /** None is empty. */
+  readonly #maxBlockSize: number;
+  /** No block is empty. */
   readonly #blocks: string[][] = [];
 
-  constructor(most = MOST) {
-    this.#most = most;
+  constructor(maxBlockSize = MAX_BLOCK_SIZE) {
+    this.#maxBlockSize = maxBlockSize;
   }
 
   get first(): string | undefined {
     return this.#blocks[0]?.[0];
   }
 
-  /** Adds a key that is not there. */
+  /** Adds a key, which must not be present. */
   add(key: string): void {
-    const [blocks, most] = [this.#blocks, this.#most];
-    const index = this.#blockOf(key);
+    const [blocks, maxBlockSize] = [this.#blocks, this.#maxBlockSize];
+    const index = this.#findBlock(key);
     const block = blocks[index];
     if (block === undefined) {
       blocks.push([key]);
       return;
     }
-    const at = firstFrom(block, key);
-    block.splice(at, 0, key);
-    if (block.length <= most) return;
-    // Where keys come in order, blocks stay full.
-    const isLast = at === most && index === blocks.length - 1;
-    blocks.splice(index + 1, 0, block.splice(isLast ? most : most / 2));
+    const position = lowerBound(block, key);
+    block.splice(position, 0, key);
+    if (block.length <= maxBlockSize) return;
+    // Keep blocks full when keys are added in ascending order.
+    const isLast = position === maxBlockSize && index === blocks.length - 1;
+    blocks.splice(index + 1, 0, block.splice(isLast ? maxBlockSize : maxBlockSize / 2));
   }
 
-  /** Removes a key that is there. */
+  /** Removes a key, which must be present. */
   delete(key: string): void {
     const blocks = this.#blocks;
-    const index = this.#blockOf(key);
+    const index = this.#findBlock(key);
     const block = blocks[index] as string[];
-    block.splice(firstFrom(block, key), 1);
+    block.splice(lowerBound(block, key), 1);
     const next = blocks[index + 1];
-    if (next !== undefined && block.length + next.length <= this.#most / 2) {
+    if (next !== undefined && block.length + next.length <= this.#maxBlockSize / 2) {
       block.push(...next);
       blocks.splice(index + 1, 1);
     }
     if (block.length === 0) blocks.splice(index, 1);
   }
 
-  /** All keys from this one on, in order. They must not change meanwhile. */
+  /** Yields all keys ≥ `key` in order. The set must not change during iteration. */
   *from(key: string): Generator<string, void> {
-    const first = this.#blockOf(key);
+    const first = this.#findBlock(key);
     for (let index = first; index < this.#blocks.length; index++) {
       const block = this.#blocks[index] as string[];
-      const start = index === first ? firstFrom(block, key) : 0;
-      for (let at = start; at < block.length; at++) yield block[at] as string;
+      const start = index === first ? lowerBound(block, key) : 0;
+      for (let position = start; position < block.length; position++)
+        yield block[position] as string;
     }
   }
 
-  /** The block in which a key is or would be: the last one that begins with it or before. */
-  #blockOf(key: string): number {
+  /** Returns the index of the block that holds or would hold the key: the last one whose first key is ≤ `key`. */
+  #findBlock(key: string): number {
     const blocks = this.#blocks;
     let [low, high] = [0, blocks.length - 1];
     while (low < high) {
@@ -75,8 +76,8 @@ export class OrderedKeys {
   }
 }
 
-/** The index of the first key that is not before this one. */
-function firstFrom(keys: readonly string[], key: string): number {
+/** Returns the index of the first key ≥ `key`. */
+function lowerBound(keys: readonly string[], key: string): number {
   let [low, high] = [0, keys.length];
   while (low < high) {
     const middle = (low + high) >> 1;

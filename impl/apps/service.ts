@@ -1,85 +1,83 @@
 /**
  * # Services
  *
- * What a replicated service does, in one class: whoever fills it in gets it replicated. All replicas
- * run it on the same requests in the same order, and must come to the same replies and states; so it
- * is deterministic: no clock, no random numbers, nothing from outside but the requests.
+ * Implement these interfaces to have a service replicated. All replicas execute the same requests in the same order and
+ * must reach the same replies and states. A service must therefore be deterministic: no clock, no random numbers, and
+ * no input other than the requests.
  *
  * Follows Services/RSL/AppStateMachine.s.dfy of IronFleet and the Service class of its servers.
  */
 
-/** A service that runs. */
+/** An instance of a replicated state machine. */
 export interface Service {
-  /** The whole state, in bytes that do not change later. Equal states should give equal bytes. */
+  /** Returns the complete state, in bytes that are not modified later. Equal states should produce equal bytes. */
   serialize(): Uint8Array;
   /**
-   * The whole state as it is when this is called, in pieces: one after the other they are bytes that
-   * `deserialize` reads. For a large state, which would take long to write in one go. The first piece
-   * is asked for at once and the others later, between requests, which must not change them. All are
-   * asked for, or `return` is called. Several snapshots may be read at the same time.
+   * Returns the current state in chunks, whose concatenation `deserialize` can read. Useful for a state that is too
+   * large to serialise in one go. The first chunk is read immediately and the others later, between requests, which
+   * must not affect them. The caller reads all chunks or calls `return`. Several snapshots may be read concurrently.
    */
   snapshot?(): Iterator<Uint8Array>;
   /**
-   * Does what a client asks, of any bytes, and answers at once: at most 128 MiB.
+   * Executes a request of arbitrary bytes and returns the reply, which may be at most 128 MiB.
    *
-   * It must not throw, whatever the bytes: all replicas execute the request, so all would end. It
-   * must not change `request`, nor keep a part of it without copying unless that is most of it: it
-   * belongs to a message that was voted for. It must not be async: the next request comes when this
-   * one is answered.
+   * It must never throw: all replicas execute the request, so all would crash. `request` is part of a message that was
+   * voted for, so it must not be modified, and any part that is retained must be copied unless it is the bulk of the
+   * request. The method must be synchronous: the next request is executed as soon as it returns.
    */
   handleRequest(request: Uint8Array): Uint8Array;
   /**
-   * Whether a request only reads: `handleRequest` changes nothing for it. The leader may then answer
-   * it from its own state, without the other replicas executing it. The answer depends on the
-   * request alone. Without this method all replicas execute all requests.
+   * Returns true if the request is read-only: `handleRequest` does not change the state. The leader may then answer it
+   * from its own state, without the other replicas executing it. The result must depend only on the request. Without
+   * this method, all replicas execute all requests.
    */
   reads?(request: Uint8Array): boolean;
   /**
-   * How much of the budget its state takes, as `limitedTo` counts it, and how many requests it has refused so
-   * far because they needed more. Servers tell operators both, and warn them when the state is nearly full.
+   * The bytes of the `limitedTo` budget in use, and the number of requests rejected so far for exceeding it. Servers
+   * report both to operators, and warn when the state is nearly full.
    */
   readonly usedBytes?: number;
   readonly requestsRefused?: number;
 }
 
-/** The name by which servers tell each other, and clients, their {@link ServiceClass.requestsVersion}. */
+/** The name under which servers announce their {@link ServiceClass.requestsVersion} to peers and clients. */
 export const REQUESTS_VERSION = 'requestsversion';
 
-/** A class of services, which knows how they begin and how they are restored. */
+/** Creates and restores the instances of a service. */
 export interface ServiceClass<S extends Service = Service> {
-  /** It stands in the type of the service: `IronRSL`, then this. */
+  /** The service type is `IronRSL` followed by this name. */
   readonly serviceName: string;
   /**
-   * Which requests the class knows: 1 if absent, and one more in each release that adds some. Servers that differ in
-   * it refuse each other, since only some of them would execute a new request. Clients name the version that a new
-   * request needs; see `SubmitOptions`. Earlier requests must go on doing the same: a server that restarts executes
-   * its log again.
+   * The version of the set of supported requests. Defaults to 1; increment it in each release that adds requests.
+   * Servers with different versions reject each other, since only some of them would execute a new request. Clients
+   * specify the version that a new request needs; see `SubmitOptions`. Existing requests must keep their behaviour,
+   * because a restarted server replays its log.
    */
   readonly requestsVersion?: number;
   initialize(): S;
   /**
-   * The service whose state was serialized. Throws where it was none. `state` may be a part of a
-   * message, which is kept as long as any part of it is: what is to stay should be copied.
+   * Restores a service from its serialised state. Throws if the state is malformed. `state` may be a view into a
+   * message, and retaining any part of it retains the entire message, so copy the data that you keep.
    */
   deserialize(state: Uint8Array): S;
   /**
-   * The same in steps, of which the last gives the service. For a large state: a replica that takes it
-   * over goes on with its work between them.
+   * Like `deserialize`, but incremental: the last step returns the service. A replica that receives a large state can
+   * continue its work between the steps.
    */
   deserializeInSteps?(state: Uint8Array): Iterator<unknown, S>;
   /**
-   * The service whose `snapshot` gave exactly these pieces, in this order. Throws where none did.
-   * Without this method the pieces are put together and given to `deserialize`.
+   * Restores a service from exactly the chunks that `snapshot` produced, in the same order. Throws if they are
+   * malformed. Without this method, the chunks are concatenated and passed to `deserialize`.
    */
-  restore?(pieces: Iterable<Uint8Array>): S;
+  restore?(chunks: Iterable<Uint8Array>): S;
   /**
-   * The same class with a budget: its state never takes more than `stateBytes`. The service replies
-   * to a request that would need more that it is full, and goes on executing others. Servers call
-   * this with `storebytes=`, which is the same at all replicas. How bytes are counted is the
-   * service's own rule, but all replicas must count alike, so free memory cannot decide.
+   * Returns a variant of this class whose state never exceeds `stateBytes`. If a request would need more, the service
+   * replies that it is full and continues with other requests. Servers pass the value of `storebytes=`, which is the
+   * same on all replicas. The service decides how to count bytes, but all replicas must count identically, so the count
+   * cannot depend on free memory.
    *
-   * A class may leave this out. Then clients can fill the memory of all replicas, which end within
-   * seconds of each other, and the state is lost.
+   * Without this method, clients can exhaust the memory of all replicas. These then crash within seconds of each other,
+   * and the state is lost.
    */
   limitedTo?(stateBytes: number): ServiceClass<S>;
 }

@@ -15,25 +15,25 @@ const SET_K = '00000002 00000001 6b 00000002 7631';
 const GET_K = '00000001 00000001 6b';
 const DELETE_K = '00000003 00000001 6b';
 
-describe('the key-value store that runs', () => {
+describe('KeyValueService', () => {
   test.each<[string, readonly string[], string]>([
-    ['gets what was set', [SET_K, GET_K], '00000001000000027631'],
-    ['says that it set', [SET_K], '00000003'],
-    ['finds nothing that was never set', [GET_K], '00000002'],
-    ['deletes what is there', [SET_K, DELETE_K], '00000005'],
-    ['deletes nothing twice', [SET_K, DELETE_K, DELETE_K], '00000006'],
-    ['survives no bytes at all', [''], '00000007'],
-    ['survives a type without a length', ['00000001'], '00000007'],
-    ['survives a part of a length', ['000000010000'], '00000007'],
-    ['survives a part of the length of a value', ['00000002 00000001 6b 0000'], '00000007'],
-    ['survives a length below 0', ['00000001 ffffffff'], '00000007'],
-    ['survives a length of nearly everything', ['00000001 7fffffff 6b'], '00000007'],
-    ['survives a byte too many', [`${GET_K}00`], '00000007'],
-    ['survives a type that nobody knows', ['00000009 00000001 6b'], '00000007'],
-  ])('%s', (_, requests, last) => {
+    ['returns a value that was set', [SET_K, GET_K], '00000001000000027631'],
+    ['acknowledges a set', [SET_K], '00000003'],
+    ['does not find a key that was never set', [GET_K], '00000002'],
+    ['deletes an existing key', [SET_K, DELETE_K], '00000005'],
+    ['does not delete a key twice', [SET_K, DELETE_K, DELETE_K], '00000006'],
+    ['rejects an empty request', [''], '00000007'],
+    ['rejects a type without a length', ['00000001'], '00000007'],
+    ['rejects a truncated key length', ['000000010000'], '00000007'],
+    ['rejects a truncated value length', ['00000002 00000001 6b 0000'], '00000007'],
+    ['rejects a negative length', ['00000001 ffffffff'], '00000007'],
+    ['rejects a huge length', ['00000001 7fffffff 6b'], '00000007'],
+    ['rejects a trailing byte', [`${GET_K}00`], '00000007'],
+    ['rejects an unknown type', ['00000009 00000001 6b'], '00000007'],
+  ])('%s', (_, requests, lastReply) => {
     const service = KeyValueService.initialize();
     const replies = requests.map((request) => hex(service.handleRequest(bytes(request))));
-    expect(replies.at(-1)).toBe(last);
+    expect(replies.at(-1)).toBe(lastReply);
   });
 
   test.each([
@@ -43,13 +43,13 @@ describe('the key-value store that runs', () => {
     [`${GET_K}00`, false],
     ['00000001', false],
     ['', false],
-  ])('knows whether a request only reads: %s', (request, reads) => {
+  ])('detects whether a request is read-only: %s', (request, reads) => {
     const service = KeyValueService.initialize();
     expect(service.reads(bytes(request))).toBe(reads);
     expect(keyValue.reads?.(String.fromCharCode(...bytes(request)))).toBe(reads);
   });
 
-  test('keeps nothing of the bytes that it was given', () => {
+  test('does not retain its input buffers', () => {
     const service = KeyValueService.initialize();
     const chunk = new Uint8Array(65_536);
     const request = bytes(SET_K);
@@ -59,9 +59,9 @@ describe('the key-value store that runs', () => {
     chunk.fill(0xff);
     expect(hex(service.serialize())).toBe(state);
     const restored = bytes(state);
-    const another = KeyValueService.deserialize(restored);
+    const copy = KeyValueService.deserialize(restored);
     restored.fill(0xff);
-    expect(hex(another.serialize())).toBe(state);
+    expect(hex(copy.serialize())).toBe(state);
   });
 });
 
@@ -69,45 +69,49 @@ describe.each<[string, ServiceClass, string, readonly string[]]>([
   ['KV', KeyValueService, '000000016b000000027631', ['00', '000000016b', '00000001ff00000000']],
   ['Store', StoreService, '000000016b000000027631', ['00', '000000016b', '00000001ff00000001']],
   ['Counter', CounterService, '0000000000000029', ['', '00', '000000000000000029']],
-])('the class of %s', (name, services, state, noStates) => {
-  test('has the name that stands in the type of its service', () => {
-    expect(services.serviceName).toBe(name);
+])('the %s service class', (name, serviceClass, state, invalidStates) => {
+  test('has the name used in its service type', () => {
+    expect(serviceClass.serviceName).toBe(name);
   });
 
-  test('restores what was at rest, and nothing else', () => {
-    expect(hex(services.deserialize(bytes(state)).serialize())).toBe(state);
-    for (const no of noStates) expect(() => services.deserialize(bytes(no))).toThrow(RangeError);
+  test('restores a serialised state and rejects malformed ones', () => {
+    expect(hex(serviceClass.deserialize(bytes(state)).serialize())).toBe(state);
+    for (const invalid of invalidStates)
+      expect(() => serviceClass.deserialize(bytes(invalid))).toThrow(RangeError);
   });
 
-  test('restores from a part of a larger array', () => {
-    const within = Buffer.concat([Buffer.alloc(7, 1), bytes(state), Buffer.alloc(7, 1)]);
-    const part = within.subarray(7, within.length - 7);
-    expect(hex(services.deserialize(part).serialize())).toBe(state);
+  test('restores from a view into a larger array', () => {
+    const padded = Buffer.concat([Buffer.alloc(7, 1), bytes(state), Buffer.alloc(7, 1)]);
+    const part = padded.subarray(7, padded.length - 7);
+    expect(hex(serviceClass.deserialize(part).serialize())).toBe(state);
   });
 });
 
-test('a serialized key-value store is a store, though keys may have another order there', () => {
-  const texts = KeyValueService.initialize();
+test('StoreService loads the state of KeyValueService, although their key order differs', () => {
+  const keyValueStore = KeyValueService.initialize();
   const store = StoreService.initialize();
   for (const key of ['\u{1f512}', '\uff21']) {
     const set = encodeRequest({ type: 'set', key, value: 'value' });
-    for (const service of [texts, store]) service.handleRequest(set);
+    for (const service of [keyValueStore, store]) service.handleRequest(set);
   }
-  expect(hex(texts.serialize())).not.toBe(hex(store.serialize()));
-  expect(hex(StoreService.deserialize(texts.serialize()).serialize())).toBe(hex(store.serialize()));
+  expect(hex(keyValueStore.serialize())).not.toBe(hex(store.serialize()));
+  expect(hex(StoreService.deserialize(keyValueStore.serialize()).serialize())).toBe(
+    hex(store.serialize()),
+  );
 });
 
 test.each<[string, ServiceClass]>([
   ['key-value store', KeyValueService],
   ['store', StoreService],
-])('a %s that is too large for its budget says how much it needs', (_, services) => {
-  const service = services.initialize();
+])('a %s that exceeds its budget reports the size it needs', (_, serviceClass) => {
+  const service = serviceClass.initialize();
   for (const key of ['a', 'b', 'c']) {
     service.handleRequest(encodeRequest({ type: 'set', key, value: 'value' }));
   }
   const state = service.serialize();
   const bytes = 3 * (100 + 'a'.length + 'value'.length);
-  const restored = (budget: number) => services.limitedTo?.(budget).deserialize(state).serialize();
+  const restored = (budget: number) =>
+    serviceClass.limitedTo?.(budget).deserialize(state).serialize();
   expect(restored(bytes)).toEqual(state);
   for (const budget of [bytes - 1, 1]) {
     expect(() => restored(budget)).toThrow(new StateTooLargeError(bytes));
@@ -117,12 +121,14 @@ test.each<[string, ServiceClass]>([
 test.each<[string, ServiceClass]>([
   ['key-value store', KeyValueService],
   ['store', StoreService],
-])('a snapshot of a %s does not copy a long value', (_, services) => {
-  const service = services.initialize();
+])('a snapshot of a %s does not copy a long value', (_, serviceClass) => {
+  const service = serviceClass.initialize();
   const request = encodeRequest({ type: 'set', key: 'long', value: Buffer.alloc(2 ** 20, 'x') });
   service.handleRequest(encodeRequest({ type: 'set', key: 'short', value: 'y' }));
   service.handleRequest(request);
-  const pieces = [...{ [Symbol.iterator]: () => service.snapshot?.() as Iterator<Uint8Array> }];
-  expect(pieces.filter(({ buffer }) => buffer === request.buffer)).toHaveLength(1);
-  expect(hex(services.restore?.(pieces).serialize() as Uint8Array)).toBe(hex(service.serialize()));
+  const chunks = [...{ [Symbol.iterator]: () => service.snapshot?.() as Iterator<Uint8Array> }];
+  expect(chunks.filter(({ buffer }) => buffer === request.buffer)).toHaveLength(1);
+  expect(hex(serviceClass.restore?.(chunks).serialize() as Uint8Array)).toBe(
+    hex(service.serialize()),
+  );
 });

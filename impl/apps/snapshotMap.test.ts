@@ -4,8 +4,8 @@ import { LargeMap, SnapshotMap } from './snapshotMap.ts';
 
 const KEY = fc.nat(20);
 
-/** What is done to a map: snapshots are begun, read further and given up meanwhile. */
-const ACTS = fc.array(
+/** Writes, interleaved with opening, reading and abandoning snapshots. */
+const OPERATIONS = fc.array(
   fc.oneof(
     { weight: 6, arbitrary: fc.record({ type: fc.constant('set' as const), at: KEY }) },
     { weight: 4, arbitrary: fc.record({ type: fc.constant('delete' as const), at: KEY }) },
@@ -19,44 +19,44 @@ const ACTS = fc.array(
 const sorted = (entries: Iterable<readonly [number, number]>) =>
   [...entries].sort(([a], [b]) => a - b);
 
-interface Reading {
+interface OpenSnapshot {
   readonly expected: readonly (readonly [number, number])[];
-  readonly rest: Iterator<readonly [number, number]>;
+  readonly iterator: Iterator<readonly [number, number]>;
   readonly read: (readonly [number, number])[];
 }
 
-describe('a map with snapshots', () => {
-  test('has what a map has, and each snapshot what the map had when it began', () => {
+describe('SnapshotMap', () => {
+  test('behaves like a Map, and snapshots are unaffected by later writes', () => {
     fc.assert(
-      fc.property(ACTS, (acts) => {
-        const [map, tried] = [new Map<number, number>(), new SnapshotMap<number, number>()];
-        const readings: Reading[] = [];
-        const readFurther = (place: number) => {
-          const reading = readings[place];
-          if (reading === undefined) return;
-          const { done, value } = reading.rest.next();
-          if (!done) reading.read.push(value);
+      fc.property(OPERATIONS, (operations) => {
+        const [model, actual] = [new Map<number, number>(), new SnapshotMap<number, number>()];
+        const snapshots: OpenSnapshot[] = [];
+        const readNext = (index: number) => {
+          const snapshot = snapshots[index];
+          if (snapshot === undefined) return;
+          const { done, value } = snapshot.iterator.next();
+          if (!done) snapshot.read.push(value);
           else {
-            readings.splice(place, 1);
-            expect(sorted(reading.read)).toEqual(reading.expected);
+            snapshots.splice(index, 1);
+            expect(sorted(snapshot.read)).toEqual(snapshot.expected);
           }
         };
-        acts.forEach(({ type, at }, value) => {
-          const place = at % Math.max(1, readings.length);
+        operations.forEach(({ type, at: key }, value) => {
+          const index = key % Math.max(1, snapshots.length);
           if (type === 'set') {
-            map.set(at, value);
-            tried.set(at, value);
-          } else if (type === 'delete') expect(tried.delete(at)).toBe(map.delete(at));
+            model.set(key, value);
+            actual.set(key, value);
+          } else if (type === 'delete') expect(actual.delete(key)).toBe(model.delete(key));
           else if (type === 'begin') {
-            readings.push({ expected: sorted(map), rest: tried.snapshot(), read: [] });
-          } else if (type === 'read') readFurther(place);
-          else readings.splice(place, 1)[0]?.rest.return?.();
-          expect(tried.size).toBe(map.size);
-          expect([tried.get(at), tried.has(at)]).toEqual([map.get(at), map.has(at)]);
+            snapshots.push({ expected: sorted(model), iterator: actual.snapshot(), read: [] });
+          } else if (type === 'read') readNext(index);
+          else snapshots.splice(index, 1)[0]?.iterator.return?.();
+          expect(actual.size).toBe(model.size);
+          expect([actual.get(key), actual.has(key)]).toEqual([model.get(key), model.has(key)]);
         });
-        while (readings.length > 0) readFurther(0);
-        expect([...tried.keys()].sort((a, b) => a - b)).toEqual(sorted(map).map(([key]) => key));
-        for (let key = 0; key <= 20; key++) expect(tried.get(key)).toBe(map.get(key));
+        while (snapshots.length > 0) readNext(0);
+        expect([...actual.keys()].sort((a, b) => a - b)).toEqual(sorted(model).map(([key]) => key));
+        for (let key = 0; key <= 20; key++) expect(actual.get(key)).toBe(model.get(key));
       }),
       { numRuns: 100 },
     );
@@ -71,29 +71,29 @@ const CHANGES = fc.array(
   { maxLength: 100 },
 );
 
-describe('a large map', () => {
-  test('has what a map of one part has, however small its parts', () => {
+describe('LargeMap', () => {
+  test('behaves like a Map for any part size', () => {
     fc.assert(
-      fc.property(CHANGES, fc.integer({ min: 1, max: 8 }), (acts, part) => {
-        const map = new Map<number, number>();
-        const large = new LargeMap<number, number>(part);
-        for (const { type, key, value } of acts) {
-          if (type === 'delete') expect(large.delete(key)).toBe(map.delete(key));
+      fc.property(CHANGES, fc.integer({ min: 1, max: 8 }), (operations, partSize) => {
+        const model = new Map<number, number>();
+        const large = new LargeMap<number, number>(partSize);
+        for (const { type, key, value } of operations) {
+          if (type === 'delete') expect(large.delete(key)).toBe(model.delete(key));
           else {
-            map.set(key, value);
+            model.set(key, value);
             large.set(key, value);
           }
-          expect(large.size).toBe(map.size);
+          expect(large.size).toBe(model.size);
         }
-        expect([...large.keys()].sort()).toEqual([...map.keys()].sort());
+        expect([...large.keys()].sort()).toEqual([...model.keys()].sort());
         for (let key = 0; key <= 20; key++) {
-          expect([large.get(key), large.has(key)]).toEqual([map.get(key), map.has(key)]);
+          expect([large.get(key), large.has(key)]).toEqual([model.get(key), model.has(key)]);
         }
       }),
     );
   });
 
-  test('has a value that is falsy, too', () => {
+  test('stores falsy values', () => {
     const map = new LargeMap<string, string>(1);
     map.set('a', '');
     map.set('b', '1');

@@ -1,21 +1,20 @@
 /**
  * # Maps with snapshots
  *
- * A map whose entries, as they are at one moment, can be read bit by bit while the map goes on
- * changing. Nothing is copied: while a snapshot is read, changes go to a new layer above the entries
- * that it reads. Once no snapshot needs the layers below any more, each change moves a few entries
- * down, until there is one layer again.
+ * A map whose point-in-time snapshots can be read incrementally while the map keeps changing. Nothing is copied: while
+ * a snapshot is open, writes go to a new layer above the ones that it reads. Once no snapshot needs the lower layers,
+ * each write moves a few entries down, until a single layer remains.
  */
 
-/** Stands in a layer for an entry that only layers below still have. */
+/** A tombstone, which hides an entry of a lower layer. */
 const DELETED = Symbol('deleted');
 
-/** How many entries move down with each change: more than one, so that the upper layer empties. */
-const MOVED = 8;
+/** Entries moved down per write. Must exceed 1, so that the upper layer empties. */
+const MOVES_PER_WRITE = 8;
 
 interface Layer<K, V> {
   readonly entries: LargeMap<K, V | typeof DELETED>;
-  /** How many snapshots that are being read begin with this layer, and go on with those below. */
+  /** The number of open snapshots that have this as their top layer. */
   readers: number;
 }
 
@@ -24,11 +23,11 @@ const newLayer = <K, V>(): Layer<K, V> => ({ entries: new LargeMap(), readers: 0
 export class SnapshotMap<K, V extends {}> {
   /** Oldest first. The entries of a layer replace those of older ones. */
   readonly #layers: Layer<K, V>[] = [newLayer()];
-  /** The oldest layer that no snapshot reads. Changes go there. */
-  #open = 0;
+  /** The index of the oldest layer that no snapshot reads. */
+  #writableLayer = 0;
   /** The entries of the newest layer that have not moved down yet. */
   #moving: Iterator<[K, V | typeof DELETED]> | undefined;
-  /** How many entries there are, while there are several layers. */
+  /** The number of entries. Only maintained while there are several layers. */
   #size = 0;
 
   get size(): number {
@@ -62,14 +61,14 @@ export class SnapshotMap<K, V extends {}> {
   }
 
   /**
-   * Adds an entry to a map of which there was no snapshot yet; says whether there was none with this
-   * key. If there was, it may be replaced.
+   * Adds an entry; only valid before the first snapshot. Returns false if the key already existed, in which case its
+   * value may have been replaced.
    */
   add(key: K, value: V): boolean {
     return this.#base.add(key, value);
   }
 
-  /** Says whether there was such an entry. */
+  /** Returns true if the key existed. */
   delete(key: K): boolean {
     if (this.#layers.length === 1) return this.#base.delete(key);
     if (!this.has(key)) return false;
@@ -84,25 +83,25 @@ export class SnapshotMap<K, V extends {}> {
   }
 
   /**
-   * The entries as they are now, however the map changes while they are read. They must be read to
-   * the end, or `return` must be called.
+   * Returns an iterator over the current entries that is unaffected by later writes. The caller must exhaust it or call
+   * `return`.
    */
   snapshot(): Iterator<[K, V]> {
     const layers = this.#layers;
     this.#size = this.size;
-    // An upper layer without entries adds nothing to the snapshot, and stays where changes go.
+    // An empty top layer adds nothing to the snapshot, so it can keep receiving writes.
     if (layers.length === 1 || layers.at(-1)?.entries.size !== 0) layers.push(newLayer());
     const top = layers.length - 2;
     const layer = layers[top] as Layer<K, V>;
     layer.readers++;
-    this.#update();
+    this.#onLayersChanged();
     const entries = this.#entriesFrom(top);
-    let isRead = false;
+    let isReleased = false;
     const release = () => {
-      if (isRead) return;
-      isRead = true;
+      if (isReleased) return;
+      isReleased = true;
       layer.readers--;
-      this.#update();
+      this.#onLayersChanged();
     };
     return {
       next() {
@@ -117,31 +116,31 @@ export class SnapshotMap<K, V extends {}> {
     };
   }
 
-  /** The layers have changed, or who reads them. */
-  #update(): void {
-    this.#open = this.#layers.findLastIndex(({ readers }) => readers > 0) + 1;
+  /** Called when the layers or their readers change. */
+  #onLayersChanged(): void {
+    this.#writableLayer = this.#layers.findLastIndex(({ readers }) => readers > 0) + 1;
     this.#moving = undefined;
   }
 
   #change(key: K, value: V | typeof DELETED): void {
     this.#write(key, value);
-    if (this.#open < this.#layers.length - 1) this.#move();
+    if (this.#writableLayer < this.#layers.length - 1) this.#moveDown();
   }
 
   #write(key: K, value: V | typeof DELETED): void {
     const layers = this.#layers;
-    for (let index = layers.length - 1; index > this.#open; index--) {
+    for (let index = layers.length - 1; index > this.#writableLayer; index--) {
       layers[index]?.entries.delete(key);
     }
-    const { entries } = layers[this.#open] as Layer<K, V>;
-    if (value === DELETED && this.#open === 0) entries.delete(key);
+    const { entries } = layers[this.#writableLayer] as Layer<K, V>;
+    if (value === DELETED && this.#writableLayer === 0) entries.delete(key);
     else entries.set(key, value);
   }
 
   /** Moves some entries of the newest layer down, and removes the layer when it has none left. */
-  #move(): void {
+  #moveDown(): void {
     this.#moving ??= (this.#layers.at(-1) as Layer<K, V>).entries.entries();
-    for (let count = 0; count < MOVED; count++) {
+    for (let count = 0; count < MOVES_PER_WRITE; count++) {
       const { done, value } = this.#moving.next();
       if (done) {
         this.#layers.pop();
@@ -164,21 +163,21 @@ export class SnapshotMap<K, V extends {}> {
   }
 }
 
-/** How many entries one of the maps takes. Doubling up to here takes about a tenth of a second. */
-const PART = 2 ** 20;
+/** The maximum number of entries per part. Doubling a map to this size takes about 0.1 s. */
+const MAX_PART_SIZE = 2 ** 20;
 
 /**
- * Large maps. A map of the platform holds at most 2²⁴ entries, and whenever it doubles it stands still: about a
- * second for four million of them, in which a replica would seem dead. So this one is made of several, of which none
- * becomes large. The order of its entries is not defined.
+ * A map split into several built-in maps of bounded size. A built-in map holds at most 2²⁴ entries and blocks whenever
+ * it doubles: for about a second at four million entries, during which a replica would appear dead. Iteration order is
+ * unspecified.
  */
 export class LargeMap<K, V> {
-  readonly #part: number;
+  readonly #maxPartSize: number;
   readonly #parts: Map<K, V>[] = [new Map()];
   #size = 0;
 
-  constructor(part = PART) {
-    this.#part = part;
+  constructor(maxPartSize = MAX_PART_SIZE) {
+    this.#maxPartSize = maxPartSize;
   }
 
   get size(): number {
@@ -203,13 +202,13 @@ export class LargeMap<K, V> {
       part.set(key, value);
       return;
     }
-    this.#vacant().set(key, value);
+    this.#partWithSpace().set(key, value);
     this.#size++;
   }
 
-  /** Adds an entry; says whether there was none with this key. If there was, it may be replaced. */
+  /** Adds an entry. Returns false if the key already existed, in which case its value may have been replaced. */
   add(key: K, value: V & {}): boolean {
-    const part = this.#vacant();
+    const part = this.#partWithSpace();
     for (const other of this.#parts) if (other !== part && other.has(key)) return false;
     const { size } = part;
     part.set(key, value);
@@ -218,7 +217,7 @@ export class LargeMap<K, V> {
     return true;
   }
 
-  /** Says whether there was such an entry. */
+  /** Returns true if the key existed. */
   delete(key: K): boolean {
     const deleted = this.#partOf(key)?.delete(key) ?? false;
     if (deleted) this.#size--;
@@ -233,15 +232,14 @@ export class LargeMap<K, V> {
     for (const part of this.#parts) yield* part.entries();
   }
 
-  /** The map that has the key. */
   #partOf(key: K): Map<K, V> | undefined {
     for (const part of this.#parts) if (part.has(key)) return part;
     return undefined;
   }
 
-  /** A map that has room. */
-  #vacant(): Map<K, V> {
-    for (const part of this.#parts) if (part.size < this.#part) return part;
+  /** Returns a part that is not full, adding one if necessary. */
+  #partWithSpace(): Map<K, V> {
+    for (const part of this.#parts) if (part.size < this.#maxPartSize) return part;
     const part = new Map<K, V>();
     this.#parts.push(part);
     return part;

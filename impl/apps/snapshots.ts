@@ -1,11 +1,11 @@
 /**
- * # States in pieces
+ * # Chunked snapshots
  *
- * The snapshots of any service: one that cannot hand out its state in pieces makes one piece of it.
+ * Takes and restores snapshots of any service. A service without a `snapshot` method produces a single chunk.
  */
 import type { Service, ServiceClass } from './service.ts';
 
-/** A state takes more bytes than the budget of the service that is to be restored from it. */
+/** The state being restored exceeds the service's budget. */
 export class StateTooLargeError extends RangeError {
   readonly bytes: number;
 
@@ -15,11 +15,11 @@ export class StateTooLargeError extends RangeError {
   }
 }
 
-/** The state as it is now. The pieces are read to the end, or `return` is called. */
+/** Returns a snapshot of the current state. The caller must exhaust it or call `return`. */
 export function snapshotOf(app: Service): Iterator<Uint8Array> {
   if (app.snapshot === undefined) return [app.serialize()].values();
   const rest = app.snapshot();
-  // What a generator does before its first piece is done now.
+  // Generators are lazy, so run this one up to its first chunk now.
   let first: IteratorResult<Uint8Array> | undefined = rest.next();
   return {
     next() {
@@ -33,13 +33,13 @@ export function snapshotOf(app: Service): Iterator<Uint8Array> {
   };
 }
 
-/** Restores a service that was serialized, in steps. Throws where it was none. */
+/** Restores a serialised service incrementally. Throws if the state is malformed. */
 export function* deserializeInSteps<S extends Service>(
-  services: ServiceClass<S>,
+  serviceClass: ServiceClass<S>,
   state: Uint8Array,
 ): Generator<unknown, S> {
-  const steps = services.deserializeInSteps?.(state);
-  if (steps === undefined) return services.deserialize(state);
+  const steps = serviceClass.deserializeInSteps?.(state);
+  if (steps === undefined) return serviceClass.deserialize(state);
   for (;;) {
     const { done, value } = steps.next();
     if (done) return value;
@@ -47,21 +47,21 @@ export function* deserializeInSteps<S extends Service>(
   }
 }
 
-/** Takes all steps at once; gives what the last one gives. */
-export function finish<T>(steps: Iterator<unknown, T>): T {
+/** Runs all steps and returns the final result. */
+export function runToCompletion<T>(steps: Iterator<unknown, T>): T {
   for (;;) {
     const { done, value } = steps.next();
     if (done) return value;
   }
 }
 
-/** The service whose snapshot these pieces are. Throws where they are none. */
+/** Restores a service from snapshot chunks. Throws if they are malformed. */
 export function restoreFrom<S extends Service>(
-  services: ServiceClass<S>,
-  pieces: Iterable<Uint8Array>,
+  serviceClass: ServiceClass<S>,
+  chunks: Iterable<Uint8Array>,
 ): S {
-  if (services.restore !== undefined) return services.restore(pieces);
-  const all = [...pieces];
+  if (serviceClass.restore !== undefined) return serviceClass.restore(chunks);
+  const all = [...chunks];
   const [only = new Uint8Array(0)] = all;
-  return services.deserialize(all.length <= 1 ? only : Buffer.concat(all));
+  return serviceClass.deserialize(all.length <= 1 ? only : Buffer.concat(all));
 }

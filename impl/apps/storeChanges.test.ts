@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ENTRY_BYTES } from './entries.ts';
+import { ENTRY_BYTES } from './entryMap.ts';
 import { StoreChanges } from './storeChanges.ts';
 
 const LIMITS = {
@@ -9,10 +9,10 @@ const LIMITS = {
   rangeBytes: 1000,
 };
 
-test('a snapshot stays as it is while the buffer is used again', () => {
+test('a snapshot is unaffected when the buffer is reused', () => {
   const changes = new StoreChanges(LIMITS);
-  const snapshots = Array.from({ length: 50 }, (_, at) => {
-    changes.note('k', `${at}`);
+  const snapshots = Array.from({ length: 50 }, (_, index) => {
+    changes.note('k', `${index}`);
     return changes.snapshot();
   });
   expect([...(snapshots[20] ?? [])]).toEqual([
@@ -21,7 +21,7 @@ test('a snapshot stays as it is while the buffer is used again', () => {
   ]);
 });
 
-test('a prefix does not reach from the key into the value', () => {
+test('a prefix does not match past the end of the key', () => {
   const changes = new StoreChanges(LIMITS);
   changes.note('a', 'b');
   expect(changes.read('ab', 0)).toEqual({ type: 'changed', revision: 1, changes: [] });
@@ -42,7 +42,7 @@ test('forgotten changes are skipped only while their keys are known to lack the 
   expect(changes.forgottenEvents(0)).toEqual([]);
 });
 
-test('a truncated key counts for every prefix that it may have had', () => {
+test('a truncated key matches every prefix that the full key could have', () => {
   const changes = new StoreChanges({ ...LIMITS, changesBytes: 1000 });
   changes.note('k'.repeat(2000), '');
   const prefixes = ['k'.repeat(1000), `${'k'.repeat(200)}x`];

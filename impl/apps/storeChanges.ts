@@ -1,8 +1,8 @@
 /**
- * # The changes of the store that runs
+ * # The store's change log
  *
- * They are kept as `spec/apps/storeChanges.ts` says, one after the other in a buffer. As objects they would live long
- * enough for the garbage collector to move them, which makes every write a quarter more expensive. Each change is
+ * Implements `spec/apps/storeChanges.ts`. Changes are packed into one buffer. As objects they would live long enough
+ * for the garbage collector to move them, which makes every write 25% more expensive. Each change is
  *
  *     its type (1 byte), the length of its key (4), the key, the value if it has one
  *
@@ -11,22 +11,22 @@
  */
 import type { ChangeLimits } from '../../spec/apps/storeChanges.ts';
 import type { StoreChange } from '../../spec/apps/storeMessages.ts';
-import { ENTRY_BYTES } from './entries.ts';
-import { type ByteString, bytesOf, type Value } from './fields.ts';
+import { ENTRY_BYTES } from './entryMap.ts';
+import { type ByteString, bytesOf, type StoredValue } from './fields.ts';
 import type { SentReply } from './storeMessages.ts';
 
 const TYPES = ['set', 'setLong', 'deleted', 'expired'] as const;
-const HEAD = 5;
+const HEADER_BYTES = 5;
 
 /** The key of a forgotten change is truncated to this length. */
 const MAX_FORGOTTEN_KEY_BYTES = 256;
 
 export class StoreChanges {
-  /** That of the latest change. */
+  /** The revision of the latest change. */
   revision = 0;
   readonly #limits: ChangeLimits;
   #buffer = Buffer.alloc(0);
-  /** Where each change starts, oldest first, and where the next one will. Those before `#first` are forgotten. */
+  /** The offset of each change, oldest first, and of the next one. Changes before `#first` are forgotten. */
   #starts = [0];
   #first = 0;
   /** How much of the budget is used. */
@@ -50,8 +50,8 @@ export class StoreChanges {
     return this.#starts.length - 1;
   }
 
-  /** A key has got a value, or has been deleted. */
-  note(key: ByteString, value: Value | undefined): void {
+  /** Records that a key was set, or deleted if `value` is undefined. */
+  note(key: ByteString, value: StoredValue | undefined): void {
     const revision = this.revision + 1;
     if (value === undefined) this.keep({ type: 'deleted', revision, key });
     else if (value.length > this.#limits.changedValueBytes)
@@ -66,17 +66,17 @@ export class StoreChanges {
     this.#bytes = 0;
   }
 
-  /** Keeps the next change. */
+  /** Appends the next change. */
   keep(change: StoreChange): void {
     const { type, key } = change;
     const value = type === 'set' ? change.value : '';
-    const length = HEAD + key.length + value.length;
-    if (this.#start(this.#end) + length > this.#buffer.length) this.#makeRoom(length);
+    const length = HEADER_BYTES + key.length + value.length;
+    if (this.#start(this.#end) + length > this.#buffer.length) this.#ensureCapacity(length);
     const [buffer, start] = [this.#buffer, this.#start(this.#end)];
     buffer[start] = TYPES.indexOf(type);
     buffer.writeUInt32BE(key.length, start + 1);
-    buffer.write(key, start + HEAD, 'latin1');
-    buffer.write(value, start + HEAD + key.length, 'latin1');
+    buffer.write(key, start + HEADER_BYTES, 'latin1');
+    buffer.write(value, start + HEADER_BYTES + key.length, 'latin1');
     this.#starts.push(start + length);
     this.revision = change.revision;
     this.#bytes += this.#bytesOf(this.#end - 1);
@@ -87,8 +87,8 @@ export class StoreChanges {
     if (this.#keepsForgottenKeys) {
       const [buffer, start, { forgotten }] = [this.#buffer, this.#start(this.#first), this];
       const keys = this.#forgottenKeysAfter(forgotten) ?? new StoreChanges(this.#limits, false);
-      const type = typeIn(buffer, start);
-      const key = keyIn(buffer, start, MAX_FORGOTTEN_KEY_BYTES);
+      const type = readType(buffer, start);
+      const key = readKey(buffer, start, MAX_FORGOTTEN_KEY_BYTES);
       keys.keep({ type: type === 'set' ? 'setLong' : type, revision: forgotten + 1, key });
       this.#forgottenKeys = keys;
     }
@@ -106,8 +106,8 @@ export class StoreChanges {
     const keys = since < this.forgotten ? this.#forgottenKeysAfter(since) : undefined;
     if (keys === undefined) return since;
     const truncated = prefix.slice(0, MAX_FORGOTTEN_KEY_BYTES);
-    for (let at = keys.#indexAfter(since); at < keys.#end; at++)
-      if (hasPrefix(keys.#buffer, keys.#start(at), truncated)) return since;
+    for (let index = keys.#indexAfter(since); index < keys.#end; index++)
+      if (hasPrefix(keys.#buffer, keys.#start(index), truncated)) return since;
     return this.forgotten;
   }
 
@@ -124,25 +124,25 @@ export class StoreChanges {
   }
 
   /** Moves the kept changes to the front of the buffer, or of a larger one if little would be free. */
-  #makeRoom(length: number): void {
+  #ensureCapacity(length: number): void {
     const from = this.#start(this.#first);
-    const kept = this.#buffer.subarray(from, this.#start(this.#end));
-    const needed = kept.length + length;
+    const retained = this.#buffer.subarray(from, this.#start(this.#end));
+    const needed = retained.length + length;
     if (1.5 * needed > this.#buffer.length) this.#buffer = Buffer.alloc(2 * needed);
-    kept.copy(this.#buffer);
+    retained.copy(this.#buffer);
     this.#starts = this.#starts.slice(this.#first).map((start) => start - from);
     this.#first = 0;
   }
 
-  /** All changes that are kept now, in order, whatever changes while they are read. */
+  /** Returns the retained changes in order, unaffected by later writes. */
   snapshot(): Iterable<StoreChange> {
     const [starts, { forgotten }] = [this.#starts.slice(this.#first), this];
     const from = this.#start(this.#first);
     const copy = Buffer.from(this.#buffer.subarray(from, this.#start(this.#end)));
     return (function* () {
-      for (let at = 1; at < starts.length; at++) {
-        const [start, end] = [starts[at - 1] as number, starts[at] as number];
-        yield changeIn(copy, start - from, end - from, forgotten + at);
+      for (let index = 1; index < starts.length; index++) {
+        const [start, end] = [starts[index - 1] as number, starts[index] as number];
+        yield readChange(copy, start - from, end - from, forgotten + index);
       }
     })();
   }
@@ -150,7 +150,7 @@ export class StoreChanges {
   /** The keys of the changes after a revision, in order. They must not be forgotten. */
   keysAfter(since: number): readonly ByteString[] {
     const starts = this.#starts.slice(this.#indexAfter(since), -1);
-    return starts.map((start) => keyIn(this.#buffer, start));
+    return starts.map((start) => readKey(this.#buffer, start));
   }
 
   read(prefix: ByteString, since: number): SentReply {
@@ -158,14 +158,14 @@ export class StoreChanges {
     const { rangeEntries, rangeBytes } = this.#limits;
     const changes: StoreChange[] = [];
     let bytes = 0;
-    for (let at = this.#indexAfter(since); at < this.#end; at++) {
-      if (!hasPrefix(this.#buffer, this.#start(at), prefix)) continue;
-      const revision = this.revision - (this.#end - 1 - at);
-      bytes += this.#bytesOf(at);
+    for (let index = this.#indexAfter(since); index < this.#end; index++) {
+      if (!hasPrefix(this.#buffer, this.#start(index), prefix)) continue;
+      const revision = this.revision - (this.#end - 1 - index);
+      bytes += this.#bytesOf(index);
       if (changes.length >= rangeEntries || (changes.length > 0 && bytes > rangeBytes)) {
         return { type: 'changed', revision: revision - 1, changes };
       }
-      changes.push(changeIn(this.#buffer, this.#start(at), this.#start(at + 1), revision));
+      changes.push(readChange(this.#buffer, this.#start(index), this.#start(index + 1), revision));
     }
     return { type: 'changed', revision: Math.max(since, this.revision), changes };
   }
@@ -178,8 +178,8 @@ export class StoreChanges {
       earliest.set(key, Math.min(since, earliest.get(key) ?? since));
       first = Math.min(first, since);
     }
-    const isAllowed = (key: ByteString, at: number) =>
-      first + at < (earliest.get(key) ?? this.revision);
+    const isAllowed = (key: ByteString, index: number) =>
+      first + index < (earliest.get(key) ?? this.revision);
     return first >= this.forgotten && this.keysAfter(first).every(isAllowed);
   }
 
@@ -191,28 +191,33 @@ export class StoreChanges {
     return this.#starts[index] as number;
   }
 
-  /** What a change takes of the budget. */
+  /** The bytes charged to the budget for a change. */
   #bytesOf(index: number): number {
-    return ENTRY_BYTES + this.#start(index + 1) - this.#start(index) - HEAD;
+    return ENTRY_BYTES + this.#start(index + 1) - this.#start(index) - HEADER_BYTES;
   }
 }
 
-const typeIn = (buffer: Buffer, start: number) =>
+const readType = (buffer: Buffer, start: number) =>
   TYPES[buffer.readUInt8(start)] as StoreChange['type'];
 
-function keyIn(buffer: Buffer, start: number, maxBytes = buffer.length): ByteString {
+function readKey(buffer: Buffer, start: number, maxBytes = buffer.length): ByteString {
   const length = Math.min(buffer.readUInt32BE(start + 1), maxBytes);
-  return buffer.toString('latin1', start + HEAD, start + HEAD + length);
+  return buffer.toString('latin1', start + HEADER_BYTES, start + HEADER_BYTES + length);
 }
 
 function hasPrefix(buffer: Buffer, start: number, prefix: ByteString): boolean {
-  for (let at = 0; at < prefix.length; at++)
-    if (buffer[start + HEAD + at] !== prefix.charCodeAt(at)) return false;
+  for (let index = 0; index < prefix.length; index++)
+    if (buffer[start + HEADER_BYTES + index] !== prefix.charCodeAt(index)) return false;
   return prefix.length <= buffer.readUInt32BE(start + 1);
 }
 
-function changeIn(buffer: Buffer, start: number, end: number, revision: number): StoreChange {
-  const [type, key] = [typeIn(buffer, start), keyIn(buffer, start)];
+function readChange(buffer: Buffer, start: number, end: number, revision: number): StoreChange {
+  const [type, key] = [readType(buffer, start), readKey(buffer, start)];
   if (type !== 'set') return { type, revision, key };
-  return { type, revision, key, value: buffer.toString('latin1', start + HEAD + key.length, end) };
+  return {
+    type,
+    revision,
+    key,
+    value: buffer.toString('latin1', start + HEADER_BYTES + key.length, end),
+  };
 }

@@ -19,7 +19,7 @@ const { request: REQUEST, reply: REPLY } = storeMessages(
   9,
 );
 
-/** The same, with bytes in place of strings that stand for bytes. */
+/** Recursively converts byte strings to buffers. */
 const withBytes = (value: unknown): unknown => {
   if (typeof value === 'string') return toBytes(value);
   if (Array.isArray(value)) return value.map(withBytes);
@@ -35,7 +35,7 @@ const K = { key: 'k' };
 const KEY = '00000001 6b';
 const VALUE = '00000002 7631';
 
-/** Every request that a release has, in hexadecimal. */
+/** Every released request, with its encoding in hexadecimal. */
 const REQUESTS: [spec.StoreRequest, string][] = [
   [{ type: 'get', ...K }, `00000001 ${KEY}`],
   [{ type: 'set', ...K, value: 'v1' }, `00000002 ${KEY} ${VALUE}`],
@@ -63,7 +63,7 @@ const REQUESTS: [spec.StoreRequest, string][] = [
   ],
 ];
 
-/** Every reply that a release has. */
+/** Every released reply. */
 const REPLIES: [spec.StoreReply, string][] = [
   [{ type: 'found', value: 'v1' }, `00000001 ${VALUE}`],
   [{ type: 'notFound' }, '00000002'],
@@ -89,67 +89,67 @@ const REPLIES: [spec.StoreReply, string][] = [
   ],
 ];
 
-const ofHex = (hex: string): Buffer => Buffer.from(hex.replaceAll(/\s/g, ''), 'hex');
+const fromHex = (hex: string): Buffer => Buffer.from(hex.replaceAll(/\s/g, ''), 'hex');
 
-describe('messages of the store', () => {
-  test.each(REQUESTS)('have the bytes of released requests: %o', (request, hex) => {
-    expect(toBytes(spec.encodeRequest(request))).toEqual(ofHex(hex));
-    expect(encodeRequest(withBytes(request) as never)).toEqual(ofHex(hex));
+describe('store messages', () => {
+  test.each(REQUESTS)('keep the encoding of released requests: %o', (request, hex) => {
+    expect(toBytes(spec.encodeRequest(request))).toEqual(fromHex(hex));
+    expect(encodeRequest(withBytes(request) as never)).toEqual(fromHex(hex));
   });
 
-  test.each(REPLIES)('have the bytes of released replies: %o', (reply, hex) => {
-    expect(toBytes(spec.encodeReply(reply))).toEqual(ofHex(hex));
-    expect(decodeReply(ofHex(hex))).toEqual(withBytes(reply));
+  test.each(REPLIES)('keep the encoding of released replies: %o', (reply, hex) => {
+    expect(toBytes(spec.encodeReply(reply))).toEqual(fromHex(hex));
+    expect(decodeReply(fromHex(hex))).toEqual(withBytes(reply));
   });
 
-  test('of a released version stay as they are: a new one needs a new version', () => {
+  test('are never added to a released version', () => {
     const tables = [spec.REQUESTS, spec.CONDITIONS, spec.MANAGEMENT].flatMap(Object.entries);
-    const of = (version) =>
+    const addedIn = (version) =>
       tables.flatMap(([type, { since }]) => (since === version ? [type] : [])).join(' ');
-    expect(of(1)).toBe(
+    expect(addedIn(1)).toBe(
       'get set delete length append add transaction range is exists missing upgrade',
     );
-    expect(of(2)).toBe(
+    expect(addedIn(2)).toBe(
       'replace expire persist ttl status changes batch as expiresWithin outlasts '
         + 'tick enrol users addUser removeUser setPassword grant revoke',
     );
-    expect(of(3)).toBe('bumpRevision');
+    expect(addedIn(3)).toBe('bumpRevision');
   });
 
-  test('can be read from their version on, and no earlier', () => {
+  test('can be decoded from their version on, but not earlier', () => {
     fc.assert(
       fc.property(REQUEST, (request) => {
         const version = versionOf(withBytes(request) as never);
-        const written = spec.encodeRequest(request);
-        expect(spec.decodeRequest(written, version)).toEqual(request);
-        expect(spec.decodeRequest(written, version - 1)).toBe(undefined);
+        const encoded = spec.encodeRequest(request);
+        expect(spec.decodeRequest(encoded, version)).toEqual(request);
+        expect(spec.decodeRequest(encoded, version - 1)).toBe(undefined);
       }),
     );
   });
 
-  test('are written as the specification writes them, which reads them again', () => {
+  test('encode requests as the specification does', () => {
     fc.assert(
       fc.property(REQUEST, (request) => {
-        const written = spec.encodeRequest(request);
-        expect(encodeRequest(withBytes(request) as never)).toEqual(toBytes(written));
-        expect(spec.decodeRequest(written)).toEqual(request);
+        const encoded = spec.encodeRequest(request);
+        expect(encodeRequest(withBytes(request) as never)).toEqual(toBytes(encoded));
+        expect(spec.decodeRequest(encoded)).toEqual(request);
       }),
     );
   });
 
-  test('are read as the specification writes them, and no part of them is a reply', () => {
+  test('decode replies from the specification, and reject truncated or padded ones', () => {
     fc.assert(
       fc.property(REPLY, (reply) => {
-        const written = toBytes(spec.encodeReply(reply));
-        expect(decodeReply(written)).toEqual(withBytes(reply));
+        const encoded = toBytes(spec.encodeReply(reply));
+        expect(decodeReply(encoded)).toEqual(withBytes(reply));
         expect(spec.decodeReply(spec.encodeReply(reply))).toEqual(reply);
-        expect(decodeReply(written.subarray(0, -1))).toBe(undefined);
-        expect(decodeReply(Buffer.concat([written, Buffer.of(0)]))).toBe(undefined);
+        expect(decodeReply(encoded.subarray(0, -1))).toBe(undefined);
+        expect(decodeReply(Buffer.concat([encoded, Buffer.of(0)]))).toBe(undefined);
       }),
     );
   });
 
-  test('have texts as UTF-8, and no half characters', () => {
+  test('encode strings as UTF-8 and reject lone surrogates', () => {
     expect(encodeRequest({ type: 'get', key: 'é' })).toEqual(
       encodeRequest({ type: 'get', key: Buffer.of(0xc3, 0xa9) }),
     );

@@ -1,8 +1,8 @@
 /**
- * # The timers of the store that runs
+ * # The store's timers
  *
- * They do what `spec/apps/storeTime.ts` says. Those that run are also kept in the order of their deadlines, so a tick
- * looks only at the timers that it starts or ends.
+ * Implements `spec/apps/storeTime.ts`. Running timers are also indexed by deadline, so a tick visits only the timers
+ * that it starts or expires.
  */
 import type { StoreRecord, Tick } from '../../spec/apps/storeMessages.ts';
 import { MAX_TIME, type Timer } from '../../spec/apps/storeTime.ts';
@@ -10,65 +10,65 @@ import type { ByteString } from './fields.ts';
 import { OrderedKeys } from './orderedKeys.ts';
 import { SnapshotMap } from './snapshotMap.ts';
 
-type Starting = Timer & { readonly type: 'starting' };
+type StartingTimer = Timer & { readonly type: 'starting' };
 
-/** A timer that runs is its deadline. */
-export type KeptTimer = Starting | number;
+/** A running timer is stored as its deadline. */
+export type StoredTimer = StartingTimer | number;
 
 export class StoreTime {
   now = 0;
   /** The number of the timer that was set last. */
   timersSet = 0;
-  readonly #starting = new Map<ByteString, Starting>();
+  readonly #starting = new Map<ByteString, StartingTimer>();
   readonly #deadlines = new SnapshotMap<ByteString, number>();
-  /** Each is a deadline and a key. */
-  readonly #order = new OrderedKeys();
+  /** Each element is a deadline followed by a key. */
+  readonly #byDeadline = new OrderedKeys();
 
-  /** How many timers there are. */
+  /** The number of timers. */
   get size(): number {
     return this.#starting.size + this.#deadlines.size;
   }
 
-  /** Whether a timer waits for a tick that starts it. */
+  /** True if a timer is waiting for a tick to start it. */
   get isStarting(): boolean {
     return this.#starting.size > 0;
   }
 
   get firstDeadline(): number {
-    const { first } = this.#order;
-    return first === undefined ? Number.POSITIVE_INFINITY : deadlineIn(first);
+    const { first } = this.#byDeadline;
+    return first === undefined ? Number.POSITIVE_INFINITY : readDeadline(first);
   }
 
-  get(key: ByteString): KeptTimer | undefined {
+  get(key: ByteString): StoredTimer | undefined {
     return this.size === 0 ? undefined : (this.#starting.get(key) ?? this.#deadlines.get(key));
   }
 
-  /** What is left of a key's time to live, if it has one. */
+  /** Returns a key's remaining time to live, if it has one. */
   left(key: ByteString): number | undefined {
     const timer = this.get(key);
     return typeof timer === 'number' ? Math.max(0, timer - this.now) : timer?.ttl;
   }
 
-  /** A timer that has yet to start. */
-  next(ttl: number): Starting {
+  /** Creates a timer that has not started yet. */
+  next(ttl: number): StartingTimer {
     return { type: 'starting', ttl, number: ++this.timersSet };
   }
 
-  set(key: ByteString, timer: KeptTimer | undefined): void {
+  set(key: ByteString, timer: StoredTimer | undefined): void {
     const deadline = this.#deadlines.get(key);
     if (deadline === undefined) this.#starting.delete(key);
     else {
       this.#deadlines.delete(key);
-      this.#order.delete(sortable(deadline, key));
+      this.#byDeadline.delete(toSortKey(deadline, key));
     }
     if (typeof timer === 'object') this.#starting.set(key, timer);
     else if (timer !== undefined) {
       this.#deadlines.set(key, timer);
-      this.#order.add(sortable(timer, key));
+      this.#byDeadline.add(toSortKey(timer, key));
     }
   }
 
-  /** Says whether the tick counts. */
+  /** Applies a tick. Returns false if it is stale or invalid. */
   tick({ from, to, seen }: Tick): boolean {
     if (from !== this.now || to <= from || to > MAX_TIME || seen > this.timersSet) return false;
     this.now = to;
@@ -77,12 +77,14 @@ export class StoreTime {
     return true;
   }
 
-  /** The key whose time was over first, if there is one. */
+  /** The expired key with the earliest deadline, if any. */
   get due(): ByteString | undefined {
-    return this.firstDeadline < this.now ? this.#order.first?.slice(DIGITS) : undefined;
+    return this.firstDeadline < this.now
+      ? this.#byDeadline.first?.slice(DEADLINE_BYTES)
+      : undefined;
   }
 
-  /** The timers as they are now, in any order. All are read, or `return` is called. */
+  /** Returns the current timers in any order. The caller must exhaust the iterator or call `return`. */
   snapshot(): Iterator<StoreRecord & { readonly key: ByteString }, undefined> {
     const [starting, running] = [[...this.#starting], this.#deadlines.snapshot()];
     return {
@@ -100,19 +102,19 @@ export class StoreTime {
   }
 }
 
-/** How many bytes a deadline has before its key. */
-const DIGITS = 7;
+/** The size of the deadline at the start of a sort key. */
+const DEADLINE_BYTES = 7;
 
-function sortable(deadline: number, key: ByteString): ByteString {
-  const bytes = Buffer.allocUnsafe(DIGITS + key.length);
-  bytes.writeUIntBE(Math.floor(deadline / 256), 0, DIGITS - 1);
-  bytes[DIGITS - 1] = deadline % 256;
-  bytes.write(key, DIGITS, 'latin1');
+function toSortKey(deadline: number, key: ByteString): ByteString {
+  const bytes = Buffer.allocUnsafe(DEADLINE_BYTES + key.length);
+  bytes.writeUIntBE(Math.floor(deadline / 256), 0, DEADLINE_BYTES - 1);
+  bytes[DEADLINE_BYTES - 1] = deadline % 256;
+  bytes.write(key, DEADLINE_BYTES, 'latin1');
   return bytes.toString('latin1');
 }
 
-function deadlineIn(sorted: ByteString): number {
+function readDeadline(sortKey: ByteString): number {
   let deadline = 0;
-  for (let at = 0; at < DIGITS; at++) deadline = deadline * 256 + sorted.charCodeAt(at);
+  for (let i = 0; i < DEADLINE_BYTES; i++) deadline = deadline * 256 + sortKey.charCodeAt(i);
   return deadline;
 }

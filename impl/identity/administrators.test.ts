@@ -28,7 +28,7 @@ const read = (text: string): ReturnType<typeof readServiceIdentity> => {
 };
 
 describe('the administrators in a service file', () => {
-  test('are read as they were written', () => {
+  test('round-trip through the file', () => {
     const service = readServiceIdentity(path);
     expect(service.administrators?.map(({ friendlyName }) => friendlyName)).toEqual([
       'S.IronSHT.admin1',
@@ -37,14 +37,14 @@ describe('the administrators in a service file', () => {
     expect(serviceFileText(service)).toBe(readFileSync(path, 'utf8'));
   });
 
-  test('may be nobody, which is not the same as anybody', () => {
+  test('may be an empty list, which differs from having no list', () => {
     const { administrators: _, ...service } = readServiceIdentity(path);
     expect('administrators' in read(serviceFileText(service))).toBe(false);
-    const nobody = { ...service, administrators: [] };
-    expect(read(serviceFileText(nobody))).toEqual(nobody);
+    const withEmptyList = { ...service, administrators: [] };
+    expect(read(serviceFileText(withEmptyList))).toEqual(withEmptyList);
   });
 
-  test('change nothing else in it', () => {
+  test('do not affect the rest of the file', () => {
     const service = readServiceIdentity(path);
     const { administrators: _, ...without } = service;
     const text = serviceFileText(without);
@@ -53,27 +53,27 @@ describe('the administrators in a service file', () => {
   });
 
   test.each<[string, (administrator: { PublicKey: string }) => unknown, string]>([
-    ['that are no list', () => 'all', 'Administrators must be an array'],
-    ['of whom one is none', () => [null], 'Administrators[0] must be an object'],
+    ['that are not an array', () => 'all', 'Administrators must be an array'],
+    ['with a null element', () => [null], 'Administrators[0] must be an object'],
     ['without a key', () => [{ FriendlyName: 'a' }], 'Administrators[0].PublicKey must be base64'],
     ['without a name', ({ PublicKey }) => [{ PublicKey }], 'FriendlyName must be a string'],
     [
-      'with a key that is none',
+      'with an invalid key',
       () => [{ FriendlyName: 'a', PublicKey: 'AAAA' }],
       'Administrators[0].PublicKey must be an RSA public key',
     ],
     [
-      'of whom two are one',
+      'with a duplicate key',
       ({ PublicKey }) => [
         { FriendlyName: 'a', PublicKey },
         { FriendlyName: 'b', PublicKey },
       ],
-      'Administrators must not name one key twice',
+      'Administrators must not contain the same key twice',
     ],
-  ])('%s are refused', (_, change, why) => {
+  ])('%s are rejected', (_, change, message) => {
     const json = JSON.parse(readFileSync(path, 'utf8'));
     const text = JSON.stringify({ ...json, Administrators: change(json.Administrators[0]) });
     expect(() => read(text)).toThrow(UsageError);
-    expect(() => read(text)).toThrow(why);
+    expect(() => read(text)).toThrow(message);
   });
 });

@@ -1,8 +1,8 @@
 /**
  * # ASN.1
  *
- * The few constructors that certificates and key files are built from. The encoding itself is
- * node-forge's, which keeps bytes in strings; here they are bytes again.
+ * The few constructors needed for certificates and key files. They wrap node-forge, which stores bytes in strings, and
+ * use byte arrays instead.
  */
 import forge from 'node-forge';
 
@@ -34,7 +34,7 @@ export const oid = (dotted: string): Asn1 =>
 export const integer = (value: number): Asn1 =>
   primitive(Type.INTEGER, forge.asn1.integerToDer(value).getBytes());
 
-/** An integer by its bytes, which must be the shortest two's complement. */
+/** An integer from its bytes, which must be in minimal two's complement form. */
 export const integerOfBytes = (bytes: Uint8Array): Asn1 => primitive(Type.INTEGER, toBinary(bytes));
 
 export const octets = (bytes: Uint8Array): Asn1 => primitive(Type.OCTETSTRING, toBinary(bytes));
@@ -42,13 +42,13 @@ export const octets = (bytes: Uint8Array): Asn1 => primitive(Type.OCTETSTRING, t
 /** A bit string of whole bytes. */
 export const bits = (bytes: Uint8Array): Asn1 => primitive(Type.BITSTRING, `\0${toBinary(bytes)}`);
 
-/** A name, in the first of the two kinds of string that can hold it, as .NET chooses. */
+/** A PrintableString if the text fits one, otherwise a UTF8String, as in .NET. */
 export const directoryString = (text: string): Asn1 =>
   /^[A-Za-z\d '()+,./:=?-]*$/.test(text)
     ? primitive(Type.PRINTABLESTRING, text)
     : primitive(Type.UTF8, toBinary(Buffer.from(text, 'utf8')));
 
-/** The kind of time that X.509 wants for the date. */
+/** A UTCTime or a GeneralizedTime, whichever X.509 requires for the date. */
 export const time = (date: Date): Asn1 =>
   date.getUTCFullYear() < 2050
     ? primitive(Type.UTCTIME, forge.asn1.dateToUtcTime(date))

@@ -1,11 +1,9 @@
 /**
- * # What to create
+ * # Settings of `create-certs`
  *
- * The `key=value` settings of `create-certs`.
- *
- * Follows CreateIronServiceCerts/Params.cs of IronFleet; departs from it in that settings that
- * could only make a useless service are refused: a name that TLS cannot carry, an address that no
- * socket takes, a port out of range, one address for two servers.
+ * Follows CreateIronServiceCerts/Params.cs of IronFleet, except that it rejects `key=value` settings that would produce
+ * an unusable service: a name that TLS cannot carry, an invalid address, a port out of range, or two servers with the
+ * same address.
  */
 
 import {
@@ -23,11 +21,11 @@ export interface CertSettings {
   readonly name: string;
   readonly type: string;
   readonly outputDir: string;
-  /** Of the servers, in their order; at least one. */
+  /** The servers' addresses, in order; at least one. */
   readonly addresses: readonly Address[];
-  /** How many administrators the service has; with 0 anybody may do what they may. */
+  /** The number of administrators. With 0, every client has an administrator's rights. */
   readonly administrators: number;
-  /** The names of its first users; with none, it serves every client. */
+  /** The names of the initial users. If empty, the service accepts every client. */
   readonly clients: readonly string[];
   readonly useSsl: boolean;
   readonly verbose: boolean;
@@ -39,7 +37,7 @@ interface Address {
   readonly port: number;
 }
 
-/** Reads `key=value` arguments. Throws a {@link UsageError} if one will not do, or is missing. */
+/** Parses `key=value` arguments. Throws a {@link UsageError} if one is invalid or missing. */
 export function parseCertSettings(args: readonly string[]): CertSettings {
   const count = countServers(args);
   const kinds: typeof PLAIN_KINDS & ServerKinds = {
@@ -47,19 +45,21 @@ export function parseCertSettings(args: readonly string[]): CertSettings {
     ...numbered('addr', count, hostAddress),
     ...numbered('port', count, port),
   };
-  const given = parseKeyValues(args, kinds);
+  const options = parseKeyValues(args, kinds);
   const addresses = Array.from({ length: count }, (_, index) => ({
-    host: required(given[`addr${index + 1}`], `addr${index + 1}`),
-    port: required(given[`port${index + 1}`], `port${index + 1}`),
+    host: required(options[`addr${index + 1}`], `addr${index + 1}`),
+    port: required(options[`port${index + 1}`], `port${index + 1}`),
   }));
   requireDistinct(addresses);
-  const { name = 'MyIronfleetService', outputdir = '.', clients = [] } = given;
+  const { name = 'MyIronfleetService', outputdir = '.', clients = [] } = options;
   const hasUsers = clients.length > 0;
-  const { type = hasUsers ? WITH_USERS : 'IronRSLKV' } = given;
+  const { type = hasUsers ? TYPE_WITH_USERS : 'IronRSLKV' } = options;
   requireShort(serverName({ name, type }, count));
-  const { admins = Number(hasUsers), usessl = true, verbose = false, overwrite = false } = given;
-  if (hasUsers && (type !== WITH_USERS || !usessl || admins === 0)) {
-    throw new UsageError(`clients= needs type=${WITH_USERS}, TLS and at least one administrator`);
+  const { admins = Number(hasUsers), usessl = true, verbose = false, overwrite = false } = options;
+  if (hasUsers && (type !== TYPE_WITH_USERS || !usessl || admins === 0)) {
+    throw new UsageError(
+      `clients= needs type=${TYPE_WITH_USERS}, TLS and at least one administrator`,
+    );
   }
   return {
     name,
@@ -74,26 +74,26 @@ export function parseCertSettings(args: readonly string[]): CertSettings {
   };
 }
 
-/** What the server with this number, counted from 1, is called. */
+/** Returns the name of a server. Numbers start at 1. */
 export const serverName = (
   { name, type }: Pick<CertSettings, 'name' | 'type'>,
   number: number,
 ): string => `${name}.${type}.server${number}`;
 
-/** What the administrator with this number, counted from 1, is called. */
+/** Returns the name of an administrator. Numbers start at 1. */
 export const administratorName = (
   { name, type }: Pick<CertSettings, 'name' | 'type'>,
   number: number,
 ): string => `${name}.${type}.admin${number}`;
 
 /**
- * A server's name serves as a domain name in TLS, where the original converts each part between dots,
- * and as the name in a certificate, which loses blanks at its ends.
+ * A server's name is used as a TLS domain name, in which the original converts each dot-separated label, and as the
+ * name in a certificate, which drops leading and trailing spaces.
  */
 const labels: ValueKind<string> = {
   mustBe:
-    'must be letters from A to Z, digits, -, _ and single blanks between them, in groups of at most '
-    + '63 separated by single dots: TLS and the names of files carry no others',
+    'must be letters from A to Z, digits, -, _ and single spaces between them, in groups of at most '
+    + '63 separated by single dots: TLS and file names support nothing else',
   read(value) {
     const isLabel = (label: string) => /^[\w-]+(?: [\w-]+)*$/.test(label) && label.length <= 63;
     return value.split('.').every(isLabel) ? value : undefined;
@@ -103,23 +103,23 @@ const labels: ValueKind<string> = {
 const MAX_ADMINISTRATORS = 99;
 
 /** The only type of service that has users. */
-const WITH_USERS = 'IronRSLStore';
+const TYPE_WITH_USERS = 'IronRSLStore';
 
-/** It is a part of the name of the user's key file, beside those of servers and administrators. */
+/** The name is part of the user's key file name, so it must not clash with those of servers and administrators. */
 export const isUserName = (name: string): boolean =>
   /^[a-z][\w-]{0,62}$/i.test(name) && !/^(?:server|admin)\d+$/i.test(name);
 
-export const USER_NAME =
+export const USER_NAME_RULE =
   'a letter and up to 62 letters, digits, - and _, but not server or admin with a number';
 
 const userNames: ValueKind<readonly string[]> = {
-  mustBe: `must be up to ${MAX_ADMINISTRATORS} different names with commas between them, each ${USER_NAME}`,
+  mustBe: `must be up to ${MAX_ADMINISTRATORS} different names with commas between them, each ${USER_NAME_RULE}`,
   read(value) {
     const names = value.split(',');
     const count = new Set(names.map((name) => name.toLowerCase())).size;
-    const isRight =
+    const isValid =
       names.every(isUserName) && count === names.length && count <= MAX_ADMINISTRATORS;
-    return isRight ? names : undefined;
+    return isValid ? names : undefined;
   },
 };
 
@@ -141,7 +141,7 @@ type ServerKinds = Readonly<
 const MAX_SERVERS = 999;
 const MAX_NAME_LENGTH = 253;
 
-/** The highest number that any setting gives a server, but at least 1. */
+/** Returns the highest server number in any setting, and at least 1. */
 function countServers(args: readonly string[]): number {
   const numbers = args.map((arg) => Number(/^(?:addr|port)(\d+)=/i.exec(arg)?.[1] ?? 1));
   const count = Math.max(1, ...numbers);
@@ -166,12 +166,12 @@ function required<T>(value: T | undefined, key: string): T {
 function requireDistinct(addresses: readonly Address[]): void {
   const numbers = new Map<string, number>();
   for (const [index, address] of addresses.entries()) {
-    const place = `${address.host.toLowerCase()} port ${address.port}`;
-    const first = numbers.get(place);
+    const location = `${address.host.toLowerCase()} port ${address.port}`;
+    const first = numbers.get(location);
     if (first !== undefined) {
-      throw new UsageError(`Servers ${first} and ${index + 1} have one address, ${place}`);
+      throw new UsageError(`Servers ${first} and ${index + 1} have the same address, ${location}`);
     }
-    numbers.set(place, index + 1);
+    numbers.set(location, index + 1);
   }
 }
 

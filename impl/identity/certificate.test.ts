@@ -4,7 +4,12 @@ import { createSecureContext } from 'node:tls';
 import forge from 'node-forge';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { toBinary } from './asn1.ts';
-import { createClientCredentials, createServerCredentials, pack, selfSign } from './certificate.ts';
+import {
+  createClientCredentials,
+  createServerCredentials,
+  packPkcs12,
+  selfSign,
+} from './certificate.ts';
 import { endPointOf } from './identity.ts';
 
 const NOW = new Date('2026-01-02T03:04:05.678Z');
@@ -13,7 +18,7 @@ const NAME = 'My-Service.IronLock.server1';
 const openSslVersion = spawnSync('openssl', ['version'], { encoding: 'utf8' }).stdout;
 const withOpenSsl = describe.skipIf(!openSslVersion);
 
-/** What OpenSSL says about these bytes, on both of its channels. */
+/** Runs OpenSSL on the input and returns its stdout and stderr. */
 const openSsl = (input: Uint8Array, ...args: readonly string[]): string => {
   const { status, stdout, stderr } = spawnSync('openssl', args, { input, encoding: 'utf8' });
   if (status !== 0) throw new Error(stderr);
@@ -28,17 +33,17 @@ let pkcs12: Uint8Array;
 beforeAll(() => {
   der = selfSign(NAME, keys, NOW, new Date('2036-01-02T03:04:05Z'));
   certificate = new X509Certificate(der);
-  pkcs12 = pack(keys.privateKey, der);
+  pkcs12 = packPkcs12(keys.privateKey, der);
 });
 
 describe('a certificate', () => {
-  test('vouches for the key with the key itself', () => {
+  test('is self-signed', () => {
     expect(certificate.publicKey.equals(keys.publicKey)).toBe(true);
     expect(certificate.verify(keys.publicKey)).toBe(true);
     expect(certificate.checkIssued(certificate)).toBe(true);
   });
 
-  test('does not vouch for another', () => {
+  test('does not verify with another key', () => {
     const other = generateKeyPairSync('rsa', { modulusLength: 2048 });
     expect(certificate.verify(other.publicKey)).toBe(false);
   });
@@ -51,7 +56,7 @@ describe('a certificate', () => {
     expect(certificate.ca).toBe(false);
   });
 
-  test('is the one that a TLS client looks for, also with blanks and underscores', () => {
+  test('passes the TLS host name check, even with spaces and underscores', () => {
     for (const name of [NAME, 'My Test_1.IronLock.server1']) {
       const certificate = new X509Certificate(selfSign(name, keys, NOW, NOW));
       expect(certificate.subject).toBe(`CN=${name}`);
@@ -65,12 +70,12 @@ describe('a certificate', () => {
     expect(certificate.validTo).toBe('Jan  2 03:04:05 2036 GMT');
   });
 
-  test('may be valid beyond 2049, where the old form of time ends', () => {
+  test('may be valid beyond 2049, the limit of UTCTime', () => {
     const long = selfSign(NAME, keys, NOW, new Date('2050-01-01T00:00:00Z'));
     expect(new X509Certificate(long).validTo).toBe('Jan  1 00:00:00 2050 GMT');
   });
 
-  test('has a serial number of eight bytes that is its own', () => {
+  test('has a unique eight-byte serial number', () => {
     const other = new X509Certificate(selfSign(NAME, keys, NOW, NOW));
     expect(certificate.serialNumber).toMatch(/^[4-7][0-9A-F]{15}$/);
     expect(other.serialNumber).not.toBe(certificate.serialNumber);
@@ -98,9 +103,9 @@ describe('a PKCS#12 file', () => {
     );
   });
 
-  test('does not open if its key is not that of its certificate', () => {
+  test('does not open if its key does not match its certificate', () => {
     const other = generateKeyPairSync('rsa', { modulusLength: 2048 });
-    const mismatched = pack(other.privateKey, der);
+    const mismatched = packPkcs12(other.privateKey, der);
     expect(() => createSecureContext({ pfx: Buffer.from(mismatched), passphrase: '' })).toThrow();
   });
 });
@@ -147,7 +152,7 @@ describe('credentials', () => {
     expect(server.endPoint).toBe(endPointOf(server.publicKey));
   });
 
-  test('of a client are called so, valid for a year, with 2048 bits, and fresh', async () => {
+  test('of a client are named "client" and valid for a year, with a fresh 2048-bit key', async () => {
     const [client, other] = await Promise.all([
       createClientCredentials(NOW),
       createClientCredentials(NOW),

@@ -1,12 +1,12 @@
 /**
- * # Making keys and certificates
+ * # Generating keys and certificates
  *
- * A server or a client is known by an RSA key, which it shows in a certificate that it signs
- * itself. Key and certificate travel together as PKCS#12 under the empty password. Tools and
- * clients make them; servers only use what they are given and never load this module.
+ * A server or client is identified by an RSA key, which it presents in a self-signed certificate. Key and certificate
+ * are stored together as PKCS#12 with an empty password. Only tools and clients generate them; servers never load this
+ * module.
  *
- * Follows CreateIronServiceCerts and Common/Native/IoFramework.cs of IronFleet, down to the
- * parameters that the .NET library under them chooses, because those open on every platform.
+ * Follows CreateIronServiceCerts and Common/Native/IoFramework.cs of IronFleet, including the parameters that .NET
+ * chooses, because every platform can read those.
  */
 import {
   constants,
@@ -72,8 +72,8 @@ async function createCredentials(
 }
 
 /**
- * Makes credentials of a key, valid for some years. Many iterations make it slow to try passwords
- * out. Ours is empty, so files have as many as those of .NET, and what is never stored has one.
+ * Creates credentials from a key pair. A high iteration count slows down password guessing, but the password here is
+ * empty. Files use the same count as .NET, and credentials that are never stored use 1.
  */
 export function credentialsOf(
   name: string,
@@ -87,15 +87,15 @@ export function credentialsOf(
   const publicKey = new Uint8Array(keys.publicKey.export({ type: 'pkcs1', format: 'der' }));
   return {
     friendlyName: name,
-    pkcs12: pack(keys.privateKey, selfSign(name, keys, now, notAfter), iterations),
+    pkcs12: packPkcs12(keys.privateKey, selfSign(name, keys, now, notAfter), iterations),
     publicKey,
     endPoint: endPointOf(publicKey),
   };
 }
 
 /**
- * DER of the X.509 certificate in which a key vouches for itself under a name. It has no extensions.
- * The key is a plain RSA key although the signature is a PSS one.
+ * Returns a self-signed X.509 certificate in DER, without extensions. The key is a plain RSA key, although the
+ * signature uses PSS.
  */
 export function selfSign(name: string, keys: KeyPair, notBefore: Date, notAfter: Date): Uint8Array {
   const subject = sequence(set(sequence(oid(OID.commonName), directoryString(name))));
@@ -117,7 +117,7 @@ export function selfSign(name: string, keys: KeyPair, notBefore: Date, notAfter:
 }
 
 /** DER of a PKCS#12 file with a key and its certificate, encrypted under the empty password. */
-export function pack(
+export function packPkcs12(
   privateKey: KeyObject,
   certificate: Uint8Array,
   iterations = PKCS12_ITERATIONS,
@@ -141,7 +141,7 @@ export function pack(
       encryptedData(encrypt(toDer(sequence(certificateBag)), iterations)),
     ),
   );
-  return toDer(sequence(integer(3), data(contents), authentication(contents, iterations)));
+  return toDer(sequence(integer(3), data(contents), macData(contents, iterations)));
 }
 
 const SIGNATURE_SALT_BYTES = 32;
@@ -149,13 +149,13 @@ const SIGNATURE_SALT_BYTES = 32;
 const PKCS12_ITERATIONS = 2000;
 const PKCS12_SALT_BYTES = 8;
 
-interface Encrypted {
+interface EncryptedContent {
   readonly algorithm: Asn1;
   readonly encrypted: Uint8Array;
 }
 
 /** Triple DES with a key derived from the password by SHA-1: old, but it protects nothing here. */
-function encrypt(plain: Uint8Array, iterations: number): Encrypted {
+function encrypt(plain: Uint8Array, iterations: number): EncryptedContent {
   const salt = randomBytes(PKCS12_SALT_BYTES);
   const [key, iv] = [
     derive(DERIVE_KEY, salt, 24, iterations),
@@ -171,14 +171,14 @@ function encrypt(plain: Uint8Array, iterations: number): Encrypted {
   };
 }
 
-/** The code by which a reader recognizes that the password is right and the contents are whole. */
-function authentication(contents: Uint8Array, iterations: number): Asn1 {
+/** The MAC with which a reader verifies the password and the integrity of the contents. */
+function macData(contents: Uint8Array, iterations: number): Asn1 {
   const salt = randomBytes(PKCS12_SALT_BYTES);
-  const code = createHmac('sha1', derive(DERIVE_MAC_KEY, salt, 20, iterations))
+  const mac = createHmac('sha1', derive(DERIVE_MAC_KEY, salt, 20, iterations))
     .update(contents)
     .digest();
   return sequence(
-    sequence(sequence(oid(OID.sha1), NULL), octets(code)),
+    sequence(sequence(oid(OID.sha1), NULL), octets(mac)),
     octets(salt),
     integer(iterations),
   );
@@ -197,7 +197,7 @@ function derive(purpose: number, salt: Uint8Array, length: number, iterations: n
 
 const data = (content: Uint8Array): Asn1 => sequence(oid(OID.data), explicit(0, octets(content)));
 
-const encryptedData = ({ algorithm, encrypted }: Encrypted): Asn1 =>
+const encryptedData = ({ algorithm, encrypted }: EncryptedContent): Asn1 =>
   sequence(
     oid(OID.encryptedData),
     explicit(
@@ -206,7 +206,7 @@ const encryptedData = ({ algorithm, encrypted }: Encrypted): Asn1 =>
     ),
   );
 
-/** Eight random bytes, as a positive integer that needs all of them. */
+/** Returns a random positive integer whose minimal encoding has eight bytes. */
 function serialNumber(): Uint8Array {
   const serial = randomBytes(8);
   serial[0] = ((serial[0] ?? 0) & 0x7f) | 0x40;

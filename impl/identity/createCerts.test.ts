@@ -34,10 +34,10 @@ const TWO_SERVERS = ['addr1=127.0.0.1', 'port1=4001', 'addr2=::1', 'port2=4002']
 const DEFAULT_SERVICE = 'MyIronfleetService.IronRSLKV.service.txt';
 const DEFAULT_PRIVATE = 'MyIronfleetService.IronRSLKV.server1.private.txt';
 
-/** Creates with keys that are quick to make, and returns the lines that were printed. */
+/** Runs create-certs with small keys, for speed, and returns the printed lines. */
 const create = async (
   args: readonly string[],
-  progress: (made: number, total: number) => void = () => undefined,
+  progress: (created: number, total: number) => void = () => undefined,
 ): Promise<readonly string[]> => {
   const lines: string[] = [];
   const now = new Date('2026-01-02T03:04:05Z');
@@ -47,11 +47,11 @@ const create = async (
 };
 
 const inDirectory = (name: string): string => join(directory, name);
-const into = (name = ''): string => `outputdir=${inDirectory(name)}`;
+const outputDirArg = (name = ''): string => `outputdir=${inDirectory(name)}`;
 
 describe('create-certs', () => {
-  test('makes the files of a service, which its servers can read', async () => {
-    const lines = await create(['name=My', 'type=IronLock', into(), ...TWO_SERVERS]);
+  test('creates files that the servers can read', async () => {
+    const lines = await create(['name=My', 'type=IronLock', outputDirArg(), ...TWO_SERVERS]);
     const privateFile = (n: number) => inDirectory(`My.IronLock.server${n}.private.txt`);
     expect(lines).toEqual([
       `Successfully wrote private key for server 1 to ${privateFile(1)}`,
@@ -72,8 +72,8 @@ describe('create-certs', () => {
     }
   });
 
-  test('writes what the original writes, byte for byte', async () => {
-    await create([into(), 'addr1=bücher', 'port1=1', 'useSSL=false']);
+  test('writes exactly the same format as the original', async () => {
+    await create([outputDirArg(), 'addr1=bücher', 'port1=1', 'useSSL=false']);
     const serviceText = readFileSync(inDirectory(DEFAULT_SERVICE), 'utf8');
     const privateText = readFileSync(inDirectory(DEFAULT_PRIVATE), 'utf8');
     const [, key] = /"PublicKey":"([A-Za-z0-9+/]+=*)"/.exec(serviceText) ?? [];
@@ -89,8 +89,8 @@ describe('create-certs', () => {
     );
   });
 
-  test('gives a service administrators, each with a key in a file of its own', async () => {
-    const lines = await create(['name=My', into(), 'addr1=h', 'port1=1', 'admins=2']);
+  test('creates a key file for each administrator', async () => {
+    const lines = await create(['name=My', outputDirArg(), 'addr1=h', 'port1=1', 'admins=2']);
     const privateFile = (n: number) => inDirectory(`My.IronRSLKV.admin${n}.private.txt`);
     expect(lines[2]).toBe(
       `Successfully wrote private key for administrator 2 to ${privateFile(2)}`,
@@ -113,21 +113,23 @@ describe('create-certs', () => {
         + `[{"FriendlyName":"My.IronRSLKV.admin1",${keys[1]}},`
         + `{"FriendlyName":"My.IronRSLKV.admin2",${keys[2]}}]}`,
     );
-    await expect(create(['name=My', into(), 'addr1=h', 'port1=1', 'admins=1'])).rejects.toThrow(
-      'exists already',
-    );
+    await expect(
+      create(['name=My', outputDirArg(), 'addr1=h', 'port1=1', 'admins=1']),
+    ).rejects.toThrow('exists already');
   });
 
-  test('makes the directory, leaves only the files in it, and hides the private ones', async () => {
-    await create([into('new/deep'), 'addr1=h', 'port1=1']);
+  test('creates the directory, leaves no temporary files, and restricts access to private keys', async () => {
+    await create([outputDirArg('new/deep'), 'addr1=h', 'port1=1']);
     expect(readdirSync(inDirectory('new/deep')).sort()).toEqual([DEFAULT_PRIVATE, DEFAULT_SERVICE]);
     expect(statSync(inDirectory(`new/deep/${DEFAULT_PRIVATE}`)).mode & 0o777).toBe(0o600);
   });
 
-  test('tells how many keys are made, and with verbose=true which', async () => {
-    const made: [number, number][] = [];
-    const lines = await create([into(), 'verbose=true', ...TWO_SERVERS], (...n) => made.push(n));
-    expect(made).toEqual([
+  test('reports progress, and lists the keys with verbose=true', async () => {
+    const progress: [number, number][] = [];
+    const lines = await create([outputDirArg(), 'verbose=true', ...TWO_SERVERS], (...n) =>
+      progress.push(n),
+    );
+    expect(progress).toEqual([
       [0, 2],
       [1, 2],
       [2, 2],
@@ -137,9 +139,9 @@ describe('create-certs', () => {
     }
   });
 
-  test('keeps what is there unless told to overwrite it', async () => {
+  test('keeps existing files unless overwrite=true', async () => {
     writeFileSync(inDirectory(DEFAULT_PRIVATE), 'precious');
-    const args = [into(), 'addr1=h', 'port1=1'];
+    const args = [outputDirArg(), 'addr1=h', 'port1=1'];
     await expect(create(args)).rejects.toThrow(`${inDirectory(DEFAULT_PRIVATE)} exists already`);
     expect(readdirSync(directory)).toEqual([DEFAULT_PRIVATE]);
     expect(readFileSync(inDirectory(DEFAULT_PRIVATE), 'utf8')).toBe('precious');
@@ -149,25 +151,27 @@ describe('create-certs', () => {
     ownServer(service, readPrivateIdentity(inDirectory(DEFAULT_PRIVATE)));
   });
 
-  test('writes files that have their names after a power cut', async () => {
+  test('flushes the directory, so that the files survive a power cut', async () => {
     const names = vi.spyOn(NodeDisk.prototype, 'names', 'get');
-    await create([into(), 'addr1=h', 'port1=1']);
+    await create([outputDirArg(), 'addr1=h', 'port1=1']);
     expect(names).toHaveBeenCalledOnce();
     names.mockRestore();
   });
 
-  test('writes nothing where it cannot write all', async () => {
+  test('writes no file unless it can write all of them', async () => {
     const args = ['addr1=h', 'port1=1', 'overwrite=true'];
     mkdirSync(inDirectory(DEFAULT_SERVICE));
-    await expect(create([...args, into()])).rejects.toThrow(UsageError);
+    await expect(create([...args, outputDirArg()])).rejects.toThrow(UsageError);
     expect(readdirSync(directory)).toEqual([DEFAULT_SERVICE]);
     writeFileSync(inDirectory('file'), '');
-    await expect(create([...args, into('file')])).rejects.toThrow('Could not write to directory');
+    await expect(create([...args, outputDirArg('file')])).rejects.toThrow(
+      'Could not write to directory',
+    );
   });
 });
 
 describe('the settings', () => {
-  test('with users are those of a store with an administrator', () => {
+  test('default to a store with one administrator if there are users', () => {
     const parse = (...more) => parseCertSettings(['addr1=h', 'port1=1', ...more]);
     expect(parse('clients=a,b')).toMatchObject({
       type: 'IronRSLStore',
@@ -194,7 +198,7 @@ describe('the settings', () => {
     });
   });
 
-  test('may come in any order, with keys in any case and values as they stand', () => {
+  test('may be in any order, with case-insensitive keys and case-preserving values', () => {
     const settings = ['Port2=2', 'NAME=A.b-C', 'ADDR2=Y', 'addr1=X.z', 'port1=1', 'useSSL=false'];
     expect(parseCertSettings(settings)).toMatchObject({
       name: 'A.b-C',
@@ -224,36 +228,36 @@ describe('the settings', () => {
     ['port -1', ['addr1=h', 'port1=-1'], 'port1=-1 is not valid'],
     ['port 65536', ['addr1=h', 'port1=65536'], 'port1=65536 is not valid'],
     ['a hexadecimal port', ['addr1=h', 'port1=0x10'], 'port1=0x10 is not valid'],
-    ['a blank in an address', ['addr1=a b', 'port1=1'], 'addr1=a b is not valid'],
+    ['a space in an address', ['addr1=a b', 'port1=1'], 'addr1=a b is not valid'],
     [
-      'one address for two',
+      'a duplicate address',
       ['addr1=::1', 'port1=1', 'addr2=[::1]', 'port2=1'],
-      'Servers 1 and 2 have one address, ::1 port 1',
+      'Servers 1 and 2 have the same address, ::1 port 1',
     ],
     ['a port in an address', ['addr1=h:1', 'port1=1'], 'addr1=h:1 is not valid'],
     ['a URL for an address', ['addr1=http://h', 'port1=1'], 'without http:// and without a port'],
-    ['a blank at an end', ['name=My ', 'addr1=h', 'port1=1'], 'name=My  is not valid'],
+    ['a trailing space', ['name=My ', 'addr1=h', 'port1=1'], 'name=My  is not valid'],
     ['a letter that TLS converts', ['name=Bär', 'addr1=h', 'port1=1'], 'letters from A to Z'],
     ['an empty label', ['type=a..b', 'addr1=h', 'port1=1'], 'type=a..b is not valid'],
     ['a path for a name', ['name=../x', 'addr1=h', 'port1=1'], 'name=../x is not valid'],
-    ['a label of 64', [`name=${'x'.repeat(64)}`, 'addr1=h', 'port1=1'], 'is not valid'],
+    ['a label of 64 characters', [`name=${'x'.repeat(64)}`, 'addr1=h', 'port1=1'], 'is not valid'],
     ['too long a name', [`name=${'x.'.repeat(125)}x`, 'addr1=h', 'port1=1'], 'is longer than 253'],
     ['too many administrators', ['admins=100', 'addr1=h', 'port1=1'], 'admins=100 is not valid'],
-    ['half a truth', ['usessl=yes', 'addr1=h', 'port1=1'], 'usessl=yes is not valid'],
-  ])('with %s are refused', (_, settings, why) => {
+    ['an invalid boolean', ['usessl=yes', 'addr1=h', 'port1=1'], 'usessl=yes is not valid'],
+  ])('with %s are rejected', (_, settings, message) => {
     expect(() => parseCertSettings(settings)).toThrow(UsageError);
-    expect(() => parseCertSettings(settings)).toThrow(why);
+    expect(() => parseCertSettings(settings)).toThrow(message);
   });
 });
 
-test('strings have the escapes of the original', () => {
+test('strings are escaped as in the original', () => {
   const service = { friendlyName: 'a"b&c\\é+', serviceType: 'T', servers: [], useSsl: true };
   expect(serviceFileText(service)).toContain(
     '"FriendlyName":"a\\u0022b\\u0026c\\\\\\u00E9\\u002B",',
   );
 });
 
-test('a name of any characters is read back as it was written', () => {
+test('a name with arbitrary characters round-trips', () => {
   const address = fc.record({ host: fc.string({ minLength: 1, unit: 'binary' }), port: fc.nat() });
   fc.assert(
     fc.property(address, ({ host, port }) => {

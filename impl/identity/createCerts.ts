@@ -1,12 +1,11 @@
 /**
  * # Creating a service's identities
  *
- * Makes a key for each server of a new service, and for each administrator and user if it is to have some,
- * and writes the service file and the private key files, byte for byte in the original's form.
+ * Generates a key for each server, administrator and user of a new service, and writes the service file and the private
+ * key files in exactly the original's format.
  *
- * Follows CreateIronServiceCerts of IronFleet; departs from it in that all is made before
- * anything is written, that files which exist are kept unless `overwrite=true`, and in
- * administrators.
+ * Follows CreateIronServiceCerts of IronFleet, except that it generates all keys before writing anything, keeps
+ * existing files unless `overwrite=true`, and supports administrators.
  */
 import {
   chmod,
@@ -35,27 +34,27 @@ import {
 import { describe, type PrivateIdentity, shortKey, userNameOf } from './identity.ts';
 import { privateFileText, serviceFileText } from './identityText.ts';
 
-/** What the work takes from outside, and whom it tells. */
-export interface Surroundings {
+/** The clock, output callbacks and key size for {@link createCerts}. */
+export interface CreateCertsContext {
   readonly now: Date;
-  /** Takes the lines of the output. */
+  /** Called with each line of output. */
   readonly print: (line: string) => void;
-  /** Hears how many of the keys are made, from none to all. */
-  readonly progress?: (made: number, total: number) => void;
+  /** Called with the number of keys generated so far, from 0 to `total`. */
+  readonly progress?: (created: number, total: number) => void;
   readonly keyBits?: number;
 }
 
 /**
- * Creates what the `key=value` arguments ask for. Throws a {@link UsageError} if they make no
- * sense or the files cannot be written; then none of them is.
+ * Creates the files that the `key=value` arguments describe. Throws a {@link UsageError}, without writing any file, if
+ * the arguments are invalid or the files cannot be written.
  */
 export async function createCerts(
   args: readonly string[],
-  surroundings: Surroundings,
+  context: CreateCertsContext,
 ): Promise<void> {
   const settings = parseCertSettings(args);
-  await makeRoom(settings);
-  const [servers, administrators, clients] = await createIdentities(settings, surroundings);
+  await prepareOutputDir(settings);
+  const [servers, administrators, clients] = await createIdentities(settings, context);
   const service = {
     friendlyName: settings.name,
     serviceType: settings.type,
@@ -65,7 +64,7 @@ export async function createCerts(
     ...(clients.length > 0 && { clients }),
   };
   await writeFiles(settings.outputDir, [
-    // The service file comes last, so that where it is the others are too.
+    // Write the service file last, so that if it exists, the key files do too.
     ...[...servers, ...administrators, ...clients].map((identity) => ({
       name: privateFileName(identity.friendlyName),
       text: privateFileText(identity),
@@ -73,64 +72,60 @@ export async function createCerts(
     })),
     { name: serviceFileName(settings), text: serviceFileText(service), mode: 0o644 },
   ]);
-  report(settings, { servers, administrators, clients }, surroundings.print);
+  report(settings, { servers, administrators, clients }, context.print);
 }
 
-export const privateFileName = (whose: string): string => `${whose}.private.txt`;
+export const privateFileName = (owner: string): string => `${owner}.private.txt`;
 
 const serviceFileName = ({ name, type }: CertSettings): string => `${name}.${type}.service.txt`;
 
-/** Makes sure, before the long work, that the files can be written. */
-async function makeRoom(settings: CertSettings): Promise<void> {
+/** Checks that the files can be written, before the slow key generation. */
+async function prepareOutputDir(settings: CertSettings): Promise<void> {
   const { outputDir, addresses, overwrite } = settings;
   await orUsageError(`Could not write to directory ${outputDir}`, async () => {
     makeFolder(outputDir, constants.W_OK);
   });
   const names = [
     ...addresses.map((_, index) => serverName(settings, index + 1)),
-    ...otherNames(settings),
+    ...administratorAndUserNames(settings),
   ].map(privateFileName);
   for (const name of [serviceFileName(settings), ...names]) {
     const path = join(outputDir, name);
-    const present = await lstat(path).catch(() => undefined);
-    if (present === undefined || (overwrite && present.isFile())) continue;
+    const existing = await lstat(path).catch(() => undefined);
+    if (existing === undefined || (overwrite && existing.isFile())) continue;
     throw new UsageError(`${path} exists already; give overwrite=true or another outputdir=`);
   }
 }
 
-/** Those of the administrators and the users. */
-const otherNames = (settings: CertSettings): readonly string[] => [
+const administratorAndUserNames = (settings: CertSettings): readonly string[] => [
   ...Array.from({ length: settings.administrators }, (_, index) =>
     administratorName(settings, index + 1),
   ),
   ...settings.clients.map((user) => `${settings.name}.${settings.type}.${user}`),
 ];
 
-/**
- * All keys are made at the same time, as far as the machine can: first those of the servers, then
- * those of the administrators and users, who are found nowhere.
- */
+/** Generates keys in parallel: first for the servers, then for the administrators and users, which have no address. */
 async function createIdentities(
   settings: CertSettings,
-  { now, progress, keyBits }: Surroundings,
+  { now, progress, keyBits }: CreateCertsContext,
 ): Promise<readonly [PrivateIdentity[], PrivateIdentity[], PrivateIdentity[]]> {
   const { addresses, administrators } = settings;
-  const wanted = [
+  const pending = [
     ...addresses.map((address, index) => ({ name: serverName(settings, index + 1), ...address })),
-    ...otherNames(settings).map((name) => ({ name, host: '', port: 0 })),
+    ...administratorAndUserNames(settings).map((name) => ({ name, host: '', port: 0 })),
   ].entries();
   const total = addresses.length + administrators + settings.clients.length;
   const identities: PrivateIdentity[] = [];
-  let made = 0;
-  progress?.(made, total);
-  // Keys that are being made cannot be given up, so a signal waits for them: there are only a few.
-  const make = async (): Promise<void> => {
-    for (const [index, { name, host, port }] of wanted) {
+  let created = 0;
+  progress?.(created, total);
+  // Key generation cannot be cancelled, so a signal has to wait for it. Keep only a few in flight.
+  const runWorker = async (): Promise<void> => {
+    for (const [index, { name, host, port }] of pending) {
       identities[index] = { ...(await createServerCredentials(name, now, keyBits)), host, port };
-      progress?.(++made, total);
+      progress?.(++created, total);
     }
   };
-  await Promise.all(Array.from({ length: availableParallelism() }, make));
+  await Promise.all(Array.from({ length: availableParallelism() }, runWorker));
   return [identities.splice(0, addresses.length), identities.splice(0, administrators), identities];
 }
 
@@ -141,44 +136,44 @@ export interface OutputFile {
 }
 
 /**
- * Writes all files aside, and moves them to their places only when each of them is whole. A file that has
- * its text already is not touched, and one that is replaced can be used by the same users as before:
- * meanwhile it may have been given to the user that runs the server.
+ * Writes all files to a temporary directory, and renames them only when all are complete. A file that already has the
+ * right text is not touched. A replaced file keeps its owner and permissions, because it may have been handed over to
+ * the user that runs the server.
  */
-export async function writeFiles(directory: string, all: readonly OutputFile[]): Promise<void> {
+export async function writeFiles(directory: string, outputs: readonly OutputFile[]): Promise<void> {
   const isStale = await Promise.all(
-    all.map(async ({ name, text }) => {
-      const present = await readFile(join(directory, name), 'utf8').catch(() => undefined);
-      return present !== text;
+    outputs.map(async ({ name, text }) => {
+      const existing = await readFile(join(directory, name), 'utf8').catch(() => undefined);
+      return existing !== text;
     }),
   );
-  const files = all.filter((_, index) => isStale[index]);
+  const files = outputs.filter((_, index) => isStale[index]);
   if (files.length === 0) return;
   await orUsageError(`Could not write the files to ${directory}`, async () => {
     makeFolder(directory, constants.W_OK);
-    const aside = await mkdtemp(join(directory, '.create-certs-'));
+    const tempDir = await mkdtemp(join(directory, '.create-certs-'));
     try {
       for (const { name, text, mode } of files) {
-        await writeFile(join(aside, name), text, { mode, flush: true });
-        await keepAccess(join(directory, name), join(aside, name), mode);
+        await writeFile(join(tempDir, name), text, { mode, flush: true });
+        await copyPermissions(join(directory, name), join(tempDir, name), mode);
       }
-      for (const { name } of files) await rename(join(aside, name), join(directory, name));
+      for (const { name } of files) await rename(join(tempDir, name), join(directory, name));
       flushNames(directory);
     } finally {
-      await rm(aside, { recursive: true, force: true });
+      await rm(tempDir, { recursive: true, force: true });
     }
   });
 }
 
-/** Gives a file the owner and the permissions of the one that it will replace, if there is one. */
-async function keepAccess(old: string, fresh: string, mode: number): Promise<void> {
+/** Copies the owner and permissions of the file being replaced, if there is one. */
+async function copyPermissions(oldPath: string, newPath: string, mode: number): Promise<void> {
   try {
-    const { uid, gid, mode: oldMode } = await stat(old);
-    await chown(fresh, uid, gid);
-    // A key that everybody could read was not meant to be like that.
-    if ((oldMode & ~mode & 0o007) === 0) await chmod(fresh, oldMode & 0o777);
+    const { uid, gid, mode: oldMode } = await stat(oldPath);
+    await chown(newPath, uid, gid);
+    // Do not keep a key world-readable: that cannot have been intended.
+    if ((oldMode & ~mode & 0o007) === 0) await chmod(newPath, oldMode & 0o777);
   } catch {
-    // There is no old file, or it is another user's: only root can give files away.
+    // There is no old file, or it belongs to another user and only root can change owners.
   }
 }
 
@@ -192,28 +187,28 @@ function report(
   print: (line: string) => void,
 ): void {
   const pathOf = (name: string) => join(settings.outputDir, name);
-  const tell = (whose: string, { friendlyName }: PrivateIdentity): void =>
+  const printKeyFile = (owner: string, { friendlyName }: PrivateIdentity): void =>
     print(
-      `Successfully wrote private key for ${whose} to ${pathOf(privateFileName(friendlyName))}`,
+      `Successfully wrote private key for ${owner} to ${pathOf(privateFileName(friendlyName))}`,
     );
   for (const [index, server] of servers.entries()) {
     if (settings.verbose) print(describe(server));
-    tell(`server ${index + 1}`, server);
+    printKeyFile(`server ${index + 1}`, server);
   }
   for (const [index, administrator] of administrators.entries()) {
     const { friendlyName, publicKey } = administrator;
     if (settings.verbose) print(`${friendlyName} (key ${shortKey(publicKey)})`);
-    tell(`administrator ${index + 1}`, administrator);
+    printKeyFile(`administrator ${index + 1}`, administrator);
   }
-  for (const client of clients) tell(`user ${userNameOf(client)}`, client);
+  for (const client of clients) printKeyFile(`user ${userNameOf(client)}`, client);
   print(`Successfully wrote service description to ${pathOf(serviceFileName(settings))}`);
   print('DONE - SUCCESS');
 }
 
-async function orUsageError(what: string, action: () => Promise<void>): Promise<void> {
+async function orUsageError(prefix: string, action: () => Promise<void>): Promise<void> {
   try {
     await action();
   } catch (error) {
-    throw new UsageError(`${what}: ${error instanceof Error ? error.message : error}`);
+    throw new UsageError(`${prefix}: ${error instanceof Error ? error.message : error}`);
   }
 }

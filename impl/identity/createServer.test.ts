@@ -22,34 +22,34 @@ import {
 } from './identity.ts';
 import { readSigned } from './signedService.ts';
 
-const surroundings = { now: new Date(), print: () => {}, keyBits: 2048 };
+const context = { now: new Date(), print: () => {}, keyBits: 2048 };
 let outputDir: string;
 let service: ServiceIdentity;
-let wanted: NewServer;
+let newServer: NewServer;
 
 beforeAll(async () => {
   outputDir = mkdtempSync(join(tmpdir(), 'create-server-'));
   const addresses = ['addr1=h', 'port1=1', 'addr2=h', 'port2=2'];
-  await createCerts(['name=S', 'admins=1', `outputdir=${outputDir}`, ...addresses], surroundings);
+  await createCerts(['name=S', 'admins=1', `outputdir=${outputDir}`, ...addresses], context);
   service = readServiceIdentity(join(outputDir, 'S.IronRSLKV.service.txt'));
   const administrator = readCredentials(join(outputDir, 'S.IronRSLKV.admin1.private.txt'));
-  wanted = { place: 2, number: 1, host: 'new', port: 3, administrator, outputDir };
+  newServer = { place: 2, number: 1, host: 'new', port: 3, administrator, outputDir };
 });
 
 afterAll(() => rmSync(outputDir, { recursive: true }));
 
-test('a server that joins gets a key and a service file that the others believe', async () => {
+test('a joining server gets a key and a service file that the other servers accept', async () => {
   const before = readdirSync(outputDir);
-  const created = await createServer(service, wanted, surroundings);
+  const created = await createServer(service, newServer, context);
   expect(readdirSync(outputDir).filter((name) => !before.includes(name))).toEqual([
     'S.IronRSLKV.server3.private.txt',
     'S.IronRSLKV.server3.service.txt',
   ]);
   expect(statSync(created.keyFile).mode & 0o777).toBe(0o600);
-  const known = readServiceIdentity(created.serviceFile);
-  expect(known).toEqual(created.signed.service);
-  expect(ownServer(known, readPrivateIdentity(created.keyFile))).toEqual(created.server);
-  expect(known.servers.map(({ host, port, number }) => [host, port, number])).toEqual([
+  const loaded = readServiceIdentity(created.serviceFile);
+  expect(loaded).toEqual(created.signed.service);
+  expect(ownServer(loaded, readPrivateIdentity(created.keyFile))).toEqual(created.server);
+  expect(loaded.servers.map(({ host, port, number }) => [host, port, number])).toEqual([
     ['h', 1, 0],
     ['h', 2, 1],
     ['new', 3, 2],
@@ -57,20 +57,20 @@ test('a server that joins gets a key and a service file that the others believe'
   expect(readSigned(created.signed.text, service)).toEqual(created.signed);
 });
 
-test('a second attempt uses the same key, at another address if that is wanted', async () => {
-  const first = await createServer(service, wanted, surroundings);
-  const second = await createServer(service, { ...wanted, host: 'newer' }, surroundings);
-  const elsewhere = { ...wanted, outputDir: join(outputDir, 'new', 'folder') };
-  const third = await createServer(service, elsewhere, surroundings);
+test('a retry reuses the key, even with a different address', async () => {
+  const first = await createServer(service, newServer, context);
+  const second = await createServer(service, { ...newServer, host: 'newer' }, context);
+  const elsewhere = { ...newServer, outputDir: join(outputDir, 'new', 'folder') };
+  const third = await createServer(service, elsewhere, context);
   expect(third.server.endPoint).not.toBe(first.server.endPoint);
   expect(second.server).toEqual({ ...first.server, host: 'newer' });
   expect(readPrivateIdentity(second.keyFile).host).toBe('newer');
 });
 
-test('a newer service file replaces an older one, but none with addresses that were edited', async () => {
+test('a service file is replaced only by a newer one, so edited addresses are kept', async () => {
   const path = join(outputDir, 'present.service.txt');
   copyFileSync(join(outputDir, 'S.IronRSLKV.service.txt'), path);
-  const { text, service: newer } = (await createServer(service, wanted, surroundings)).signed;
+  const { text, service: newer } = (await createServer(service, newServer, context)).signed;
   expect(await replaceServiceFile(path, text, newer)).toBe(true);
   expect(readServiceIdentity(path)).toEqual(newer);
   writeFileSync(path, text.replace('"Port":1', '"Port":11'));
@@ -78,42 +78,42 @@ test('a newer service file replaces an older one, but none with addresses that w
   expect(readServiceIdentity(path).servers[0]?.port).toBe(11);
 });
 
-test('a second attempt leaves files alone that are right, and others to the user who has them', async () => {
-  const { keyFile, serviceFile } = await createServer(service, wanted, surroundings);
+test('a retry skips unchanged files, and keeps the owner and mode of changed ones', async () => {
+  const { keyFile, serviceFile } = await createServer(service, newServer, context);
   const files = [keyFile, serviceFile];
-  // The operator lets a group read the key, and as root gives it to the user who runs the server.
+  // The operator makes the key group-readable and, as root, hands it over to the server's user.
   const isRoot = process.getuid?.() === 0;
   chmodSync(keyFile, 0o640);
   if (isRoot) for (const file of files) chownSync(file, 12_345, 12_345);
-  const found = () =>
+  const statFiles = () =>
     files.map((file) => {
       const { ino, uid, gid, mode } = statSync(file);
       return { ino, access: [uid, gid, mode] };
     });
-  const before = found();
-  await createServer(service, wanted, surroundings);
-  expect(found()).toEqual(before);
-  await createServer(service, { ...wanted, host: 'other' }, surroundings);
-  const after = found();
+  const before = statFiles();
+  await createServer(service, newServer, context);
+  expect(statFiles()).toEqual(before);
+  await createServer(service, { ...newServer, host: 'other' }, context);
+  const after = statFiles();
   expect(after.map(({ access }) => access)).toEqual(before.map(({ access }) => access));
   expect(after[0]?.ino).not.toBe(before[0]?.ino);
 });
 
-test('a key that the service has had is refused', async () => {
+test('a key that the service has already used is rejected', async () => {
   const path = (index: number) => join(outputDir, `S.IronRSLKV.server${index}.private.txt`);
   copyFileSync(path(1), path(5));
-  await expect(createServer(service, { ...wanted, place: 4 }, surroundings)).rejects.toThrow(
-    'holds the key of S.IronRSLKV.server1, which the service has had already',
+  await expect(createServer(service, { ...newServer, place: 4 }, context)).rejects.toThrow(
+    'holds the key of S.IronRSLKV.server1, which the service has already used',
   );
-  const { signed } = await createServer(service, wanted, surroundings);
-  await expect(
-    createServer(signed.service, { ...wanted, number: 2 }, surroundings),
-  ).rejects.toThrow('holds the key of S.IronRSLKV.server3');
+  const { signed } = await createServer(service, newServer, context);
+  await expect(createServer(signed.service, { ...newServer, number: 2 }, context)).rejects.toThrow(
+    'holds the key of S.IronRSLKV.server3',
+  );
 });
 
-test('a name or an address that no server can have is refused', async () => {
+test('an invalid name or address is rejected', async () => {
   const elsewhere = { ...service, friendlyName: '../S' };
-  await expect(createServer(elsewhere, wanted, surroundings)).rejects.toThrow('name=../S');
-  const url = { ...wanted, host: 'http://new' };
-  await expect(createServer(service, url, surroundings)).rejects.toThrow('without http://');
+  await expect(createServer(elsewhere, newServer, context)).rejects.toThrow('name=../S');
+  const url = { ...newServer, host: 'http://new' };
+  await expect(createServer(service, url, context)).rejects.toThrow('without http://');
 });

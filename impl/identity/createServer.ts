@@ -1,8 +1,8 @@
 /**
- * # Creating one more server
+ * # Adding a server
  *
- * Makes the key of a server that is to join a running service, and the signed service file with which it
- * is started. Both are files like those of create-certs: server 4 of `MyKV` gets
+ * Generates the key of a server that will join a running service, and the signed service file to start it with. Both
+ * have the format of create-certs: server 4 of `MyKV` gets
  * `MyKV.IronRSLKV.server4.private.txt` and `MyKV.IronRSLKV.server4.service.txt`.
  */
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
@@ -18,15 +18,15 @@ import {
   readServiceIdentity,
   type ServerIdentity,
   type ServiceIdentity,
-  serversByPlace,
+  serversByIndex,
 } from './identity.ts';
 import { privateFileText, serviceFileText } from './identityText.ts';
 import { isNewer, readSigned, type SignedService } from './signedService.ts';
 import { signService } from './signService.ts';
 
-/** A server that is to join, and where its files go. */
+/** A joining server, and the directory for its files. */
 export interface NewServer {
-  /** Its place: one that no server of the service has ever had. */
+  /** The server's index, which the service must never have used before. */
   readonly place: number;
   /** The number of the configuration in which it joins. */
   readonly number: number;
@@ -37,7 +37,7 @@ export interface NewServer {
   readonly outputDir: string;
 }
 
-/** What was written, and where. */
+/** The new server's identity and files. */
 export interface CreatedServer {
   readonly server: ServerIdentity;
   readonly keyFile: string;
@@ -46,16 +46,15 @@ export interface CreatedServer {
 }
 
 /**
- * Creates the files of a server that joins those of `service`. Files that are left from an earlier
- * attempt are used again. Throws a {@link UsageError} if the files cannot be written, or the key file
- * that is there belongs to another server.
+ * Creates the files for a server that joins `service`, reusing any left by an earlier attempt. Throws a
+ * {@link UsageError} if the files cannot be written, or if an existing key file belongs to another server.
  */
 export async function createServer(
   service: ServiceIdentity,
-  { place, number, host, port, administrator, outputDir }: NewServer,
+  { place: index, number, host, port, administrator, outputDir }: NewServer,
   { now, keyBits }: { readonly now: Date; readonly keyBits?: number },
 ): Promise<CreatedServer> {
-  // What holds for the servers of a new service holds for this one.
+  // Apply the same validation as for the servers of a new service.
   const settings = parseCertSettings([
     `name=${service.friendlyName}`,
     `type=${service.serviceType}`,
@@ -63,18 +62,18 @@ export async function createServer(
     `port1=${port}`,
   ]);
   const [address = { host, port }] = settings.addresses;
-  const name = serverName(settings, place + 1);
+  const name = serverName(settings, index + 1);
   const keyFile = join(outputDir, privateFileName(name));
   const credentials = existsSync(keyFile)
-    ? unusedKey(keyFile, name, service)
+    ? readUnusedKey(keyFile, name, service)
     : await createServerCredentials(name, now, keyBits);
   const me: PrivateIdentity = { ...credentials, ...address };
-  const { pkcs12: _, ...server } = { ...me, number: place };
-  const servers = new Map([...serversByPlace(service), [place, server]]);
+  const { pkcs12: _, ...server } = { ...me, number: index };
+  const servers = new Map([...serversByIndex(service), [index, server]]);
   const next = changedService(service, number, servers);
   const serviceFile = `${name}.service.txt`;
   const signed =
-    signedBefore(join(outputDir, serviceFile), next, service)
+    readPreviouslySigned(join(outputDir, serviceFile), next, service)
     ?? signService(next, service, administrator);
   await writeFiles(outputDir, [
     { name: privateFileName(name), text: privateFileText(me), mode: 0o600 },
@@ -83,22 +82,22 @@ export async function createServer(
   return { server, keyFile, serviceFile: join(outputDir, serviceFile), signed };
 }
 
-/** The same service file, if an earlier attempt has left it: each signature is another. */
-function signedBefore(
+/** Returns an equivalent signed file left by an earlier attempt, if any. Signing again would change the signature. */
+function readPreviouslySigned(
   path: string,
   next: ServiceIdentity,
-  present: ServiceIdentity,
+  current: ServiceIdentity,
 ): SignedService | undefined {
   try {
-    const found = readSigned(readFileSync(path), present);
-    const isSame = 'service' in found && serviceFileText(found.service) === serviceFileText(next);
-    return isSame ? found : undefined;
+    const signed = readSigned(readFileSync(path), current);
+    const isSame = 'service' in signed && serviceFileText(signed.service) === serviceFileText(next);
+    return isSame ? signed : undefined;
   } catch {
-    return undefined; // There is none, or it belongs to another user.
+    return undefined; // The file does not exist, or belongs to another user.
   }
 }
 
-/** A service with other servers, by their places, in the configuration with this number. */
+/** Returns the service in configuration `number`, with the given servers by index. */
 export const changedService = (
   service: ServiceIdentity,
   number: number,
@@ -107,7 +106,7 @@ export const changedService = (
   ...service,
   servers: [...servers]
     .sort(([a], [b]) => a - b)
-    .map(([place, one]) => ({ ...one, number: place })),
+    .map(([index, server]) => ({ ...server, number: index })),
   change: {
     number,
     first: fingerprint(service),
@@ -116,8 +115,8 @@ export const changedService = (
 });
 
 /**
- * Puts the text of a newer service file in the place of an older one; says whether that was older. A file
- * that is as new stays: people may have written new addresses into it.
+ * Replaces a service file if `service` is newer, and returns whether it did. A file of the same configuration is kept,
+ * because an operator may have edited its addresses.
  */
 export async function replaceServiceFile(
   path: string,
@@ -130,15 +129,15 @@ export async function replaceServiceFile(
   return true;
 }
 
-/** The key in a file that an earlier attempt has left. */
-function unusedKey(path: string, name: string, { servers }: ServiceIdentity): Credentials {
+/** Reads a key left by an earlier attempt. */
+function readUnusedKey(path: string, name: string, { servers }: ServiceIdentity): Credentials {
   const key = readPrivateIdentity(path);
-  // A key of a former member has the name of its place, which is not given again.
+  // A former member's key is named after its index, which is never reused.
   if (key.friendlyName === name && !servers.some(({ endPoint }) => endPoint === key.endPoint)) {
     return key;
   }
   throw new UsageError(
-    `${path} holds the key of ${key.friendlyName}, which the service has had already; a new server needs `
+    `${path} holds the key of ${key.friendlyName}, which the service has already used; a new server needs `
       + 'a new key: move that file away, or give another folder',
   );
 }

@@ -12,7 +12,7 @@ test.each([
   ['::1', '::1'],
   ['[::1]', '::1'],
   ['fe80::1%eth0', 'fe80::1%eth0'],
-])('%s is where a server can be', (text, address) => {
+])('accepts %s', (text, address) => {
   expect(hostAddress.read(text)).toBe(address);
 });
 
@@ -32,7 +32,7 @@ test.each([
   'a,b',
   `${'a'.repeat(64)}.org`,
   `${'a.'.repeat(127)}`,
-])('%j is no address', (text) => {
+])('rejects %j', (text) => {
   expect(hostAddress.read(text)).toBeUndefined();
 });
 
@@ -40,6 +40,6 @@ test.each([
   ['::1', '[::1]:4001'],
   ['192.0.2.7', '192.0.2.7:4001'],
   ['localhost', 'localhost:4001'],
-])('%s and a port are %s', (host, text) => {
+])('formats %s with a port as %s', (host, text) => {
   expect(hostAndPort({ host, port: 4001 })).toBe(text);
 });

@@ -1,7 +1,7 @@
 /**
- * # Where a server is found
+ * # Host addresses
  *
- * People write addresses in many ways, of which a socket takes one: a name or an IP address, alone.
+ * Validates and normalises addresses typed by users. A socket accepts only a bare host name or IP address.
  */
 import { isIP } from 'node:net';
 import type { ValueKind } from '../commandLine/keyValue.ts';
@@ -16,13 +16,13 @@ export const hostAddress: ValueKind<string> = {
   },
 };
 
-/** Addresses in URLs have brackets around those with colons; sockets take them without. */
+/** URLs put brackets around IPv6 addresses, but sockets do not accept them. */
 export function withoutBrackets(address: string): string {
   const inner = /^\[(.*)\]$/.exec(address)?.[1] ?? '';
   return isIP(inner) === 6 ? inner : address;
 }
 
-/** An address and a port as people and URLs write them: `[::1]:4001`, for `::1:4001` is another address. */
+/** Formats an address and port as in URLs: `[::1]:4001`, because `::1:4001` is a different address. */
 export const hostAndPort = ({
   host,
   port,
@@ -31,7 +31,7 @@ export const hostAndPort = ({
   readonly port: number;
 }): string => `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
 
-/** Names in any language, and those with underscores, which containers have. */
+/** Also accepts internationalised names, and underscores, which occur in container names. */
 function isHostName(text: string): boolean {
   if (text.length > 253 || /^\d+(?:\.\d+){3}$/.test(text)) return false;
   return /^[\p{L}\p{M}\p{N}_-]{1,63}(?:\.[\p{L}\p{M}\p{N}_-]{1,63})*\.?$/u.test(text);

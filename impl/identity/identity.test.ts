@@ -9,7 +9,7 @@ import {
   describeEndPoint,
   describe as describeServer,
   endPointOf,
-  endPointsByPlace,
+  endPointsByIndex,
   ownServer,
   type PrivateIdentity,
   readCredentials,
@@ -32,7 +32,7 @@ let service: ServiceIdentity;
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'identity-'));
   file = join(directory, 'file.txt');
-  const at = (host: string, port: number, credentials: Credentials) => ({
+  const withAddress = (host: string, port: number, credentials: Credentials) => ({
     ...credentials,
     host,
     port,
@@ -42,8 +42,8 @@ beforeAll(async () => {
     createServerCredentials('S.IronLock.server1', now, 2048),
     createServerCredentials('S.IronLock.server2', now, 2048),
   ]);
-  alice = at('alice.example', 4001, first);
-  bob = at('::1', 65_535, second);
+  alice = withAddress('alice.example', 4001, first);
+  bob = withAddress('::1', 65_535, second);
   service = {
     friendlyName: 'S',
     serviceType: 'IronLock',
@@ -54,31 +54,31 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const written = (content: string | Uint8Array): string => {
+const writeTestFile = (content: string | Uint8Array): string => {
   writeFileSync(file, content);
   return file;
 };
 
-type Change = Readonly<Record<string, unknown>>;
+type Overrides = Readonly<Record<string, unknown>>;
 
 /** A private key file with some properties changed; those changed to `undefined` are left out. */
-const changedPrivate = (change: Change): string =>
-  written(JSON.stringify({ ...JSON.parse(privateFileText(alice)), ...change }));
+const changedPrivate = (change: Overrides): string =>
+  writeTestFile(JSON.stringify({ ...JSON.parse(privateFileText(alice)), ...change }));
 
 /** A service file with some properties changed in the same way, at the top or of one server. */
-const changedService = ({ top = {}, of0 = {}, of1 = {} }: ServiceChange): string => {
+const changedService = ({ top = {}, server0 = {}, server1 = {} }: ServiceOverrides): string => {
   const json = JSON.parse(serviceFileText(service));
   const servers = [
-    { ...json.Servers[0], ...of0 },
-    { ...json.Servers[1], ...of1 },
+    { ...json.Servers[0], ...server0 },
+    { ...json.Servers[1], ...server1 },
   ];
-  return written(JSON.stringify({ ...json, Servers: servers, ...top }));
+  return writeTestFile(JSON.stringify({ ...json, Servers: servers, ...top }));
 };
 
-interface ServiceChange {
-  readonly top?: Change;
-  readonly of0?: Change;
-  readonly of1?: Change;
+interface ServiceOverrides {
+  readonly top?: Overrides;
+  readonly server0?: Overrides;
+  readonly server1?: Overrides;
 }
 
 const usageErrorOf = (action: () => unknown): string => {
@@ -92,18 +92,18 @@ const usageErrorOf = (action: () => unknown): string => {
 };
 
 describe('a service file', () => {
-  test('is read as it was written', () => {
-    expect(readServiceIdentity(written(serviceFileText(service)))).toEqual(service);
+  test('round-trips', () => {
+    expect(readServiceIdentity(writeTestFile(serviceFileText(service)))).toEqual(service);
     const plain = { ...service, useSsl: false };
-    expect(readServiceIdentity(written(serviceFileText(plain)))).toEqual(plain);
+    expect(readServiceIdentity(writeTestFile(serviceFileText(plain)))).toEqual(plain);
   });
 
-  test('may have a byte-order mark, white space, escapes, and properties that nobody knows', () => {
+  test('may have a byte-order mark, white space, escapes and unknown properties', () => {
     const [server] = service.servers;
     const text = `\uFEFF { "Comment" : [{}], "FriendlyName":"a\\u002Bb\\u00E9", "ServiceType":"T",
       "Servers":[{"Port":1,"HostNameOrAddress":"h","PublicKey":"${base64(alice.publicKey)}",
       "FriendlyName":"n","Weight":3}],"UseSsl":true }\n`;
-    expect(readServiceIdentity(written(text))).toEqual({
+    expect(readServiceIdentity(writeTestFile(text))).toEqual({
       friendlyName: 'a+bé',
       serviceType: 'T',
       servers: [{ ...server, friendlyName: 'n', host: 'h', port: 1 }],
@@ -115,7 +115,7 @@ describe('a service file', () => {
     const json = JSON.parse(serviceFileText(service));
     const administrators = [{ friendlyname: 'A', PUBLICKEY: json.Servers[0].PublicKey }];
     const lower = { friendlyName: 'S', servicetype: 'IronLock', servers: json.Servers };
-    const path = written(JSON.stringify({ ...lower, useSsl: false, administrators }));
+    const path = writeTestFile(JSON.stringify({ ...lower, useSsl: false, administrators }));
     const { endPoint, publicKey } = alice;
     expect(readServiceIdentity(path)).toEqual({
       ...service,
@@ -125,12 +125,12 @@ describe('a service file', () => {
   });
 
   test('may have brackets around an address', () => {
-    const path = changedService({ of0: { HostNameOrAddress: '[::1]' } });
+    const path = changedService({ server0: { HostNameOrAddress: '[::1]' } });
     expect(readServiceIdentity(path).servers[0]?.host).toBe('::1');
   });
 
-  test('is not a private key file, nor the other way round', () => {
-    const key = written(privateFileText(alice));
+  test('is not accepted as a private key file, nor vice versa', () => {
+    const key = writeTestFile(privateFileText(alice));
     expect(usageErrorOf(() => readServiceIdentity(key))).toContain(
       'it is a private key file; the name of a service file ends with .service.txt',
     );
@@ -145,7 +145,7 @@ describe('a service file', () => {
     expect(readServiceIdentity(path).useSsl).toBe(false);
   });
 
-  test.each<[string, () => ServiceChange, string]>([
+  test.each<[string, () => ServiceOverrides, string]>([
     ['no name', () => ({ top: { FriendlyName: undefined } }), 'FriendlyName must be a string'],
     ['an empty type', () => ({ top: { ServiceType: '' } }), 'ServiceType must not be empty'],
     [
@@ -154,87 +154,99 @@ describe('a service file', () => {
       'it has the field ServiceType in two spellings; leave one of them out',
     ],
     [
-      'a slip in a property that it need not have',
+      'a typo in an optional property',
       () => ({ top: { Administators: [] } }),
       'it has a field "Administators"; did you mean Administrators?',
     ],
     [
-      'a slip in a server',
-      () => ({ of1: { Port: undefined, Prot: 1 } }),
+      'a typo in a server property',
+      () => ({ server1: { Port: undefined, Prot: 1 } }),
       'Servers[1] has a field "Prot"; did you mean Port?',
     ],
     [
       'TLS that the original would not use',
       () => ({ top: { UseSsl: undefined, useSsl: true } }),
-      "it has a field useSsl, which must be written UseSsl; the original's programs would pass "
-        + 'over it, and use no TLS',
+      "it has a field useSsl, which must be written UseSsl; the original's programs would ignore "
+        + 'it and use no TLS',
     ],
     ['no servers', () => ({ top: { Servers: [] } }), 'Servers must name at least one server'],
-    ['servers that are no list', () => ({ top: { Servers: {} } }), 'Servers must be an array'],
+    ['servers that are not an array', () => ({ top: { Servers: {} } }), 'Servers must be an array'],
     ['null for a server', () => ({ top: { Servers: [null] } }), 'Servers[0] must be an object'],
-    ['a port as text', () => ({ of0: { Port: '1' } }), 'Servers[0].Port must be a whole number'],
-    ['half a port', () => ({ of0: { Port: 1.5 } }), 'Servers[0].Port must be a whole number'],
-    ['port 0', () => ({ of1: { Port: 0 } }), 'Servers[1].Port must be from 1 to 65535'],
-    ['port -1', () => ({ of1: { Port: -1 } }), 'Servers[1].Port must be from 1 to 65535'],
-    ['port 65536', () => ({ of1: { Port: 65_536 } }), 'Servers[1].Port must be from 1 to 65535'],
+    [
+      'a port as text',
+      () => ({ server0: { Port: '1' } }),
+      'Servers[0].Port must be a whole number',
+    ],
+    [
+      'a fractional port',
+      () => ({ server0: { Port: 1.5 } }),
+      'Servers[0].Port must be a whole number',
+    ],
+    ['port 0', () => ({ server1: { Port: 0 } }), 'Servers[1].Port must be from 1 to 65535'],
+    ['port -1', () => ({ server1: { Port: -1 } }), 'Servers[1].Port must be from 1 to 65535'],
+    [
+      'port 65536',
+      () => ({ server1: { Port: 65_536 } }),
+      'Servers[1].Port must be from 1 to 65535',
+    ],
     [
       'no address',
-      () => ({ of1: { HostNameOrAddress: undefined } }),
+      () => ({ server1: { HostNameOrAddress: undefined } }),
       'Servers[1].HostNameOrAddress must be a string',
     ],
     [
       'a key that is not base64',
-      () => ({ of0: { PublicKey: 'a b=' } }),
+      () => ({ server0: { PublicKey: 'a b=' } }),
       'Servers[0].PublicKey must be base64',
     ],
     [
-      'a key that is none',
-      () => ({ of0: { PublicKey: 'AAAA' } }),
+      'an invalid key',
+      () => ({ server0: { PublicKey: 'AAAA' } }),
       'Servers[0].PublicKey must be an RSA public key (PKCS#1 in DER)',
     ],
     [
-      'a key with a byte too many',
-      () => ({ of0: { PublicKey: base64(Buffer.concat([alice.publicKey, Buffer.of(0)])) } }),
+      'a key with a trailing byte',
+      () => ({ server0: { PublicKey: base64(Buffer.concat([alice.publicKey, Buffer.of(0)])) } }),
       'Servers[0].PublicKey must be an RSA public key (PKCS#1 in DER)',
     ],
     [
-      'one key twice',
-      () => ({ of1: { PublicKey: base64(alice.publicKey) } }),
-      'Servers must not name one key twice',
+      'a duplicate key',
+      () => ({ server1: { PublicKey: base64(alice.publicKey) } }),
+      'Servers must not contain the same key twice',
     ],
     ['UseSsl as text', () => ({ top: { UseSsl: 'true' } }), 'UseSsl must be true or false'],
-  ])('with %s is refused', (_, change, why) => {
+  ])('with %s is rejected', (_, change, message) => {
     const path = changedService(change());
     expect(usageErrorOf(() => readServiceIdentity(path))).toBe(
-      `Could not read contents of service file ${path}: ${why}`,
+      `Could not read contents of service file ${path}: ${message}`,
     );
   });
 
   test.each<[string, string | Uint8Array, string]>([
     ['nothing in it', ' \n', 'it is empty'],
-    ['a comma too many', '{\n "FriendlyName":"S",}', 'it is not JSON (see line 2, column 21)'],
+    ['a trailing comma', '{\n "FriendlyName":"S",}', 'it is not JSON (see line 2, column 21)'],
     ['UTF-16 in it', Buffer.from('\uFEFF{}', 'utf16le'), 'it is in UTF-16; save it as UTF-8'],
     ['a comment', '{} // service', 'it is not JSON'],
     ['a list in it', '[]', 'it must be an object'],
     ['null in it', 'null', 'it must be an object'],
-    ['no text in it', Uint8Array.of(0x22, 0xff, 0x22), 'it is not UTF-8'],
-    ['too much in it', ' '.repeat(5_000_000), 'it is too large to be one'],
-  ])('with %s is refused', (_, content, why) => {
-    const path = written(content);
-    expect(usageErrorOf(() => readServiceIdentity(path))).toContain(`${path}: ${why}`);
+    ['invalid UTF-8', Uint8Array.of(0x22, 0xff, 0x22), 'it is not UTF-8'],
+    ['too many bytes', ' '.repeat(5_000_000), 'it is too large to be one'],
+  ])('with %s is rejected', (_, content, message) => {
+    const path = writeTestFile(content);
+    expect(usageErrorOf(() => readServiceIdentity(path))).toContain(`${path}: ${message}`);
   });
 
-  test('must be there, and be a file', () => {
+  test('must exist and be a file', () => {
     const missing = join(directory, 'missing');
     expect(usageErrorOf(() => readServiceIdentity(missing))).toContain('no such file');
     expect(usageErrorOf(() => readServiceIdentity(directory))).toContain('it is not a file');
   });
 
-  test('is refused with a UsageError, if at all, whatever was changed in it', () => {
+  test('causes no error other than a UsageError, however it is corrupted', () => {
     const text = serviceFileText(service);
     fc.assert(
-      fc.property(fc.nat(text.length - 1), fc.string(), fc.nat(3), (at, more, dropped) => {
-        const path = written(text.slice(0, at) + more + text.slice(at + dropped));
+      fc.property(fc.nat(text.length - 1), fc.string(), fc.nat(3), (offset, inserted, dropped) => {
+        const path = writeTestFile(text.slice(0, offset) + inserted + text.slice(offset + dropped));
         try {
           readServiceIdentity(path);
         } catch (error) {
@@ -246,18 +258,18 @@ describe('a service file', () => {
 });
 
 describe('a private key file', () => {
-  test('is read as it was written, with the public key out of its certificate', () => {
-    expect(readPrivateIdentity(written(privateFileText(alice)))).toEqual(alice);
+  test('round-trips, with the public key taken from its certificate', () => {
+    expect(readPrivateIdentity(writeTestFile(privateFileText(alice)))).toEqual(alice);
   });
 
-  test('need not say where its owner is found, if that does not matter', () => {
+  test('needs no address when only its credentials are read', () => {
     const { host: _host, port: _port, ...credentials } = alice;
     const path = changedPrivate({ HostNameOrAddress: '', Port: 0 });
     expect(readCredentials(path)).toEqual(credentials);
     expect(usageErrorOf(() => readPrivateIdentity(path))).toContain('HostNameOrAddress must not');
   });
 
-  test.each<[string, () => Change, string]>([
+  test.each<[string, () => Overrides, string]>([
     ['no name', () => ({ FriendlyName: undefined }), 'FriendlyName must be a string'],
     ['no port', () => ({ Port: undefined }), 'Port must be a whole number'],
     ['no key', () => ({ Pkcs12: undefined }), 'Pkcs12 must be base64'],
@@ -277,10 +289,10 @@ describe('a private key file', () => {
       },
       'Pkcs12 must be an RSA key',
     ],
-  ])('with %s is refused', (_, change, why) => {
+  ])('with %s is rejected', (_, change, message) => {
     const path = changedPrivate(change());
     expect(usageErrorOf(() => readPrivateIdentity(path))).toContain(
-      `Could not read contents of private key file ${path}: ${why}`,
+      `Could not read contents of private key file ${path}: ${message}`,
     );
   });
 });
@@ -293,19 +305,19 @@ const OLD_PKCS12 =
   + '/dD1dR7eWCXG/llB1h+nN8o8OqUH1ZRp5qW/Ndlfy0aBTU1XGS77BeFbWts2bpuYDWWeaU+QMDEwITAJBgUrDgMC'
   + 'GgUABBRABdD/JBfD7Zy4khFo0durm0tnFAQIFcgFqzI0jaoCAggA';
 
-test('a key under an old encryption is called that, with the command that converts it', () => {
+test('the error for legacy encryption includes the command that converts the key', () => {
   const path = changedPrivate({ Pkcs12: OLD_PKCS12 });
   expect(usageErrorOf(() => readPrivateIdentity(path))).toMatch(
     /Pkcs12 is encrypted in an old way .* node -p .* \| openssl pkcs12 -legacy .* -export /,
   );
 });
 
-describe('a server finds itself in the service', () => {
-  test('by key and name', () => {
+describe('looking up a server in its service', () => {
+  test('matches key and name', () => {
     expect(ownServer(service, bob)).toEqual(service.servers[1]);
   });
 
-  test('and refuses to be one whose key is not there', () => {
+  test('rejects an unknown key', () => {
     const [server] = service.servers;
     const withoutBob = { ...service, servers: server ? [server] : [] };
     expect(usageErrorOf(() => ownServer(withoutBob, bob))).toContain(
@@ -313,22 +325,22 @@ describe('a server finds itself in the service', () => {
     );
   });
 
-  test('whose servers have places, which are those in the list unless it says more', () => {
+  test('indexes servers by Number, or by list position without it', () => {
     const [one, two] = [alice.endPoint, bob.endPoint];
-    expect(endPointsByPlace(service)).toEqual([one, two]);
+    expect(endPointsByIndex(service)).toEqual([one, two]);
     const numbered = service.servers.map((server, index) => ({ ...server, number: 3 - index }));
-    expect(endPointsByPlace({ servers: numbered })).toEqual(['', '', two, one]);
+    expect(endPointsByIndex({ servers: numbered })).toEqual(['', '', two, one]);
     const read = (number: unknown) => {
       const text = serviceFileText({ ...service, servers: numbered });
       writeFileSync(file, text.replace('"Number":3', `"Number":${number}`));
       return readServiceIdentity(file);
     };
     expect(read(3).servers).toEqual(numbered);
-    expect(usageErrorOf(() => read(2))).toContain('Servers must not give one Number twice');
+    expect(usageErrorOf(() => read(2))).toContain('Servers must not contain the same Number twice');
     expect(usageErrorOf(() => read(1e9))).toContain('Servers[0].Number must be at most 9999');
   });
 
-  test('and refuses to be one that the service no longer has, or not yet', () => {
+  test('rejects a server that was removed or has not joined yet', () => {
     const [server] = service.servers;
     const change = { number: 1, first: '0123456789abcdef', founders: 2 };
     const withoutBob = { ...service, servers: server ? [server] : [], change };
@@ -337,20 +349,20 @@ describe('a server finds itself in the service', () => {
     );
   });
 
-  test('and refuses to be one with another name', () => {
+  test('rejects a different name', () => {
     expect(usageErrorOf(() => ownServer(service, { ...bob, friendlyName: 'Bob' }))).toContain(
       'belongs to S.IronLock.server2',
     );
   });
 
-  test('if the service is of the type that it serves', () => {
+  test('requires the expected service type', () => {
     requireServiceType(service, 'IronLock');
     const message = usageErrorOf(() => requireServiceType(service, 'IronSHT'));
     expect(message).toMatch(/IronLock.*IronSHT/);
   });
 });
 
-describe('identities are written for people', () => {
+describe('formatting identities', () => {
   test('an end point is the SHA-256 of the key', () => {
     expect(endPointOf(Buffer.from('abc'))).toBe(
       'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad',

@@ -1,12 +1,11 @@
 /**
  * # Identities
  *
- * A service is a list of servers, and a server is a public key with an address. Two kinds of file
- * say so: the *service file*, which everyone may read, names all servers; a *private key file*
- * holds one server's own key and certificate. A server's end point is the SHA-256 of its public
- * key.
+ * A service is a list of servers, and a server is a public key with an address. The *service file* is public and lists
+ * all servers. A *private key file* holds one server's key and certificate. A server's end point is the SHA-256 of its
+ * public key.
  *
- * Follows Common/Native/IoFramework.cs of IronFleet, whose files these are.
+ * The file formats follow Common/Native/IoFramework.cs of IronFleet.
  */
 import { hash } from 'node:crypto';
 import { PassThrough } from 'node:stream';
@@ -21,23 +20,23 @@ import {
   readIdentityFile,
   type ServiceFile,
   serviceFile,
-  unreadable,
+  unreadableError,
 } from './identityFile.ts';
 
-/** One server as the service file describes it to everybody. */
+/** A server's public identity, as listed in the service file. */
 export interface ServerIdentity {
   readonly friendlyName: string;
   /** DER of the PKCS#1 `RSAPublicKey`. */
   readonly publicKey: Uint8Array;
-  /** Where the others find it. */
+  /** The address that peers connect to. */
   readonly host: string;
   readonly port: number;
   readonly endPoint: EndPoint;
-  /** Its place among all servers that the service ever had; without it, its index in the list. */
+  /** Its index among all servers that the service has ever had. Defaults to its index in the list. */
   readonly number?: number | undefined;
 }
 
-/** Somebody whom the service obeys, though nobody can be reached under that key. */
+/** An administrator's public identity. Unlike a server, it has no address. */
 export interface AdministratorIdentity {
   readonly friendlyName: string;
   /** DER of the PKCS#1 `RSAPublicKey`. */
@@ -45,7 +44,7 @@ export interface AdministratorIdentity {
   readonly endPoint: EndPoint;
 }
 
-/** What a service file says that was written when the servers of a running service changed. */
+/** The extra fields of a service file written after a membership change. */
 export interface ServiceChange {
   /** The number of the configuration that it lists; the first service file has none. */
   readonly number: number;
@@ -55,28 +54,28 @@ export interface ServiceChange {
   readonly founders: number;
 }
 
-/** A service as its service file describes it. The order of the servers may mean something. */
+/** The contents of a service file. The order of the servers may be significant. */
 export interface ServiceIdentity {
   readonly friendlyName: string;
   readonly serviceType: string;
   /** At least one, no two with the same key. */
   readonly servers: readonly ServerIdentity[];
-  /** Whether peers talk over mutual TLS; otherwise they use plain TCP and believe each other. */
+  /** True for mutual TLS. Otherwise peers use plain TCP without authentication. */
   readonly useSsl: boolean;
-  /** Who may give orders, no two with the same key; without it anybody may, as in the original. */
+  /** The distinct keys that may issue administrative commands. If absent, any client may, as in the original. */
   readonly administrators?: readonly AdministratorIdentity[] | undefined;
-  /** The users with which a store began. If there is such a list, only users and administrators are served. */
+  /** A store's initial users. If present, only users and administrators are served. */
   readonly clients?: readonly AdministratorIdentity[] | undefined;
   /** Missing in the first service file. */
   readonly change?: ServiceChange | undefined;
 }
 
-/** One server as its private key file describes it to that server alone. */
+/** The contents of a server's private key file. */
 export interface PrivateIdentity {
   readonly friendlyName: string;
   /** The private key and its certificate, as PKCS#12 with the empty password. */
   readonly pkcs12: Uint8Array;
-  /** Where it listens. */
+  /** The address to listen on. */
   readonly host: string;
   readonly port: number;
   /** DER of the PKCS#1 `RSAPublicKey` in the certificate. */
@@ -84,7 +83,7 @@ export interface PrivateIdentity {
   readonly endPoint: EndPoint;
 }
 
-/** Reads a service file. Throws a {@link UsageError} if it is missing or makes no sense. */
+/** Reads a service file. Throws a {@link UsageError} if it is missing or invalid. */
 export const readServiceIdentity = (path: string): ServiceIdentity =>
   serviceOf(readIdentityFile('service file', path, serviceFile));
 
@@ -126,51 +125,48 @@ export function serviceOf(file: ServiceFile): ServiceIdentity {
 export const userNameOf = ({ friendlyName }: { readonly friendlyName: string }): string =>
   friendlyName.slice(friendlyName.lastIndexOf('.') + 1);
 
-/** The servers of a service by their places. */
-export const serversByPlace = ({
+export const serversByIndex = ({
   servers,
 }: Pick<ServiceIdentity, 'servers'>): ReadonlyMap<number, ServerIdentity> =>
   new Map(servers.map((server, index) => [server.number ?? index, server]));
 
-/**
- * The end points of a service's servers, each at its place; empty where the server has been removed and is
- * not in the service file.
- */
-export function endPointsByPlace(service: Pick<ServiceIdentity, 'servers'>): readonly EndPoint[] {
-  const servers = serversByPlace(service);
+/** Returns the servers' end points by index, with an empty string for each removed server. */
+export function endPointsByIndex(service: Pick<ServiceIdentity, 'servers'>): readonly EndPoint[] {
+  const servers = serversByIndex(service);
   const length = Math.max(...servers.keys()) + 1;
-  return Array.from({ length }, (_, place) => servers.get(place)?.endPoint ?? '');
+  return Array.from({ length }, (_, index) => servers.get(index)?.endPoint ?? '');
 }
 
 /**
- * What all servers of a service have in common, whichever of its files they were given: the type, the
- * keys of its first servers in their order, who may give orders, and its first users. Names and addresses may differ.
+ * Returns a hash that is the same for all files of a service. It covers the type and the keys of the initial servers
+ * (in order), the administrators and the initial users, but not names or addresses.
  */
 export function fingerprint(service: ServiceIdentity): string {
   const { change, serviceType, servers, administrators, clients } = service;
   if (change !== undefined) return change.first;
-  const keys = (who: readonly { readonly endPoint: EndPoint }[]) => who.map((one) => one.endPoint);
+  const keys = (identities: readonly { readonly endPoint: EndPoint }[]) =>
+    identities.map((each) => each.endPoint);
   const content = [serviceType, keys(servers), administrators && keys(administrators)];
   if (clients !== undefined) content.push(keys(clients));
   return hash('sha256', JSON.stringify(content)).slice(0, 16);
 }
 
-/** Reads a private key file. Throws a {@link UsageError} if it is missing or makes no sense. */
+/** Reads a private key file. Throws a {@link UsageError} if it is missing or invalid. */
 export function readPrivateIdentity(path: string): PrivateIdentity {
   const file = readIdentityFile('private key file', path, privateFile);
-  const credentials = credentialsIn(file, path);
+  const credentials = parseCredentials(file, path);
   return { ...credentials, host: file.HostNameOrAddress, port: file.Port };
 }
 
-/** Reads a private key file of somebody who need not be found anywhere. Throws in the same way. */
+/** Like {@link readPrivateIdentity}, but the file does not need an address. */
 export const readCredentials = (path: string): Omit<PrivateIdentity, 'host' | 'port'> =>
-  credentialsIn(readIdentityFile('private key file', path, credentialsFile), path);
+  parseCredentials(readIdentityFile('private key file', path, credentialsFile), path);
 
-function credentialsIn({ FriendlyName, Pkcs12 }: CredentialsFile, path: string) {
+function parseCredentials({ FriendlyName, Pkcs12 }: CredentialsFile, path: string) {
   const key = certifiedKey(Pkcs12);
   if ('problem' in key) {
-    const why = key.problem === 'oldEncryption' ? oldEncryption(path) : NO_KEY;
-    throw unreadable('private key file', path, why);
+    const reason = key.problem === 'oldEncryption' ? oldEncryptionMessage(path) : NO_KEY;
+    throw unreadableError('private key file', path, reason);
   }
   const { publicKey } = key;
   return {
@@ -183,23 +179,22 @@ function credentialsIn({ FriendlyName, Pkcs12 }: CredentialsFile, path: string) 
 
 const NO_KEY = 'Pkcs12 must be an RSA key with its certificate under the empty password';
 
-/** OpenSSL 1 and old versions of Windows encrypt like that. */
-const oldEncryption = (path: string): string =>
-  'Pkcs12 is encrypted in an old way (such as RC2) that Node no longer reads. Put what this prints '
-  + `in its place: node -p 'JSON.parse(fs.readFileSync(process.argv[1])).Pkcs12' ${quoted(path)} `
+/** OpenSSL 1 and old versions of Windows use such encryption. */
+const oldEncryptionMessage = (path: string): string =>
+  'Pkcs12 is encrypted in an old way (such as RC2) that Node no longer reads. Replace it with '
+  + `the output of: node -p 'JSON.parse(fs.readFileSync(process.argv[1])).Pkcs12' ${shellQuote(path)} `
   + '| base64 -d | openssl pkcs12 -legacy -nodes -passin pass: -out key.pem && '
   + 'openssl pkcs12 -export -in key.pem -passout pass: | base64 -w0; rm key.pem';
 
-/** A word as a shell takes it. */
-const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
+const shellQuote = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 
-/** Which of the servers `me` is. Throws a {@link UsageError} unless key and name match one. */
+/** Finds `me` among the service's servers. Throws a {@link UsageError} unless both key and name match. */
 export function ownServer(service: ServiceIdentity, me: PrivateIdentity): ServerIdentity {
   const server = service.servers.find(({ endPoint }) => endPoint === me.endPoint);
-  const mine = `The private key of ${me.friendlyName} (key ${shortKey(me.publicKey)})`;
+  const subject = `The private key of ${me.friendlyName} (key ${shortKey(me.publicKey)})`;
   if (server === undefined) {
     throw new UsageError(
-      `${mine} is not one of the keys of service ${service.friendlyName}`
+      `${subject} is not one of the keys of service ${service.friendlyName}`
         + (service.change === undefined
           ? '; use the service file and the private key file that were created together'
           : ' after the latest change of its servers. If this server was removed, it need not run any '
@@ -208,14 +203,14 @@ export function ownServer(service: ServiceIdentity, me: PrivateIdentity): Server
   }
   if (server.friendlyName !== me.friendlyName) {
     throw new UsageError(
-      `${mine} belongs to ${server.friendlyName} in service ${service.friendlyName}; `
-        + 'the two files must give one key one name',
+      `${subject} belongs to ${server.friendlyName} in service ${service.friendlyName}; `
+        + 'both files must use the same name for the key',
     );
   }
   return server;
 }
 
-/** Throws a {@link UsageError} if the service is of none of the types that a program serves. */
+/** Throws a {@link UsageError} unless the service has one of the given types. */
 export function requireServiceType(service: ServiceIdentity, ...types: readonly string[]): void {
   if (types.includes(service.serviceType)) return;
   throw new UsageError(
@@ -227,30 +222,29 @@ export function requireServiceType(service: ServiceIdentity, ...types: readonly 
 /** Lower-case hexadecimal of the key's SHA-256. */
 export const endPointOf = (publicKey: Uint8Array): EndPoint => hash('sha256', publicKey, 'hex');
 
-/** Eight characters that tell keys apart: for an RSA key, the first six bytes of its modulus. */
+/** Eight characters that distinguish keys: for an RSA key, the first six bytes of its modulus. */
 export const shortKey = (publicKey: Uint8Array): string =>
   Buffer.from(publicKey).toString('base64').slice(12, 20);
 
-/** A server as people read it. */
+/** Formats a server for display. */
 export const describe = (server: ServerIdentity): string =>
   `${server.friendlyName} (key ${shortKey(server.publicKey)}) @ ${hostAndPort(server)}`;
 
-/** An end point as people read it: the server if it is one, else the hash in base64. */
+/** Formats an end point for display: as a server if it is one, otherwise as its hash in base64. */
 export function describeEndPoint(service: ServiceIdentity, endPoint: EndPoint): string {
   const server = service.servers.find((candidate) => candidate.endPoint === endPoint);
   return server ? describe(server) : Buffer.from(endPoint, 'hex').toString('base64');
 }
 
-/**
- * Node reads PKCS#12 only to use it for TLS, but a TLS socket tells its own certificate, even one that
- * has nobody to talk to. So a server needs no other reader.
- *
- * Which public key the certificate inside is for, as DER of its PKCS#1 form; or why none is found.
- */
+/** The public key of the certificate in a PKCS#12 file, as PKCS#1 DER, or the reason why it could not be read. */
 export type CertifiedKey =
   | { readonly publicKey: Uint8Array }
   | { readonly problem: 'unreadable' | 'oldEncryption' };
 
+/**
+ * Node parses PKCS#12 only for TLS, but even an unconnected TLS socket exposes its own certificate, so a server needs
+ * no other parser.
+ */
 export function certifiedKey(pkcs12: Uint8Array): CertifiedKey {
   try {
     const secureContext = createSecureContext({ pfx: Buffer.from(pkcs12), passphrase: '' });

@@ -1,12 +1,11 @@
 /**
  * # Identity files
  *
- * The shapes of service files and private key files.
+ * The schemas of service files and private key files.
  *
- * Follows Common/Native/IoFramework.cs of IronFleet, whose files these are; departs from it in
- * that a property without which nothing can work (anything but `UseSsl`) may not be missing, in that
- * the letter case of properties means nothing, and in `Administrators`, `Number` and `Change`, which
- * it does not have and passes over.
+ * Follows Common/Native/IoFramework.cs of IronFleet, except that all its properties but `UseSsl` are required, and that
+ * property names are case-insensitive. `Administrators`, `Number` and `Change` are additions, which the original
+ * ignores.
  */
 import { createPublicKey } from 'node:crypto';
 import { z } from 'zod';
@@ -15,30 +14,29 @@ import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { describeFileKind, readJsonFile } from '../commandLine/userFile.ts';
 import { withoutBrackets } from './hostAddress.ts';
 
-// Fields as people spell them. JSON tells `useSsl` from `UseSsl`, people do not. A field in another letter case
-// counts where it is clear what is meant; what is not is refused by its name rather than passed over. Fields that
-// mean nothing here are left alone: later versions may have more of them.
-
-/** An object with the given fields, however their letter case is. */
-export const spelledFields = <Shape extends z.ZodRawShape>(shape: Shape) =>
+/**
+ * An object schema with case-insensitive field names, since people confuse `useSsl` and `UseSsl`. Ambiguous or misspelt
+ * fields are reported by name. Other unknown fields are ignored, because later versions may add some.
+ */
+export const caseInsensitiveObject = <Shape extends z.ZodRawShape>(shape: Shape) =>
   z.preprocess(
     (value, context) => {
       if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
       const names = Object.keys(shape);
-      const spelled = new Map<string, unknown>();
-      for (const [given, content] of Object.entries(value)) {
-        const name = names.find((each) => each.toLowerCase() === given.toLowerCase()) ?? given;
-        if (spelled.has(name)) {
+      const normalised = new Map<string, unknown>();
+      for (const [field, content] of Object.entries(value)) {
+        const name = names.find((each) => each.toLowerCase() === field.toLowerCase()) ?? field;
+        if (normalised.has(name)) {
           context.addIssue(`has the field ${name} in two spellings; leave one of them out`);
         }
-        spelled.set(name, content);
+        normalised.set(name, content);
       }
-      for (const given of spelled.keys()) {
-        const meant = names.includes(given) ? undefined : closest(given, names);
-        if (meant === undefined || spelled.has(meant)) continue;
-        context.addIssue(`has a field ${JSON.stringify(given)}; did you mean ${meant}?`);
+      for (const field of normalised.keys()) {
+        const suggestion = names.includes(field) ? undefined : closest(field, names);
+        if (suggestion === undefined || normalised.has(suggestion)) continue;
+        context.addIssue(`has a field ${JSON.stringify(field)}; did you mean ${suggestion}?`);
       }
-      return Object.fromEntries(spelled);
+      return Object.fromEntries(normalised);
     },
     z.object(shape, 'must be an object'),
   );
@@ -49,36 +47,36 @@ const port = z
   .int('must be a whole number')
   .min(1, 'must be from 1 to 65535')
   .max(65_535, 'must be from 1 to 65535');
-const wholeNumber = (least: number, most = Number.MAX_SAFE_INTEGER) =>
+const wholeNumber = (min: number, max = Number.MAX_SAFE_INTEGER) =>
   z
     .int('must be a whole number')
-    .min(least, `must be at least ${least}`)
-    .max(most, `must be at most ${most}`);
-/** Far more servers than a service has in its life. */
-const MAX_PLACE = 9999;
+    .min(min, `must be at least ${min}`)
+    .max(max, `must be at most ${max}`);
+/** Far more servers than a service has in its lifetime. */
+const MAX_SERVER_INDEX = 9999;
 const bytes = z
   .base64('must be base64')
   .transform((text) => new Uint8Array(Buffer.from(text, 'base64')));
 const publicKey = bytes.refine(isPublicKey, 'must be an RSA public key (PKCS#1 in DER)');
 
-const server = spelledFields({
+const server = caseInsensitiveObject({
   FriendlyName: name,
   PublicKey: publicKey,
   HostNameOrAddress: address,
   Port: port,
-  Number: wholeNumber(0, MAX_PLACE).optional(),
+  Number: wholeNumber(0, MAX_SERVER_INDEX).optional(),
 });
 
-const administrator = spelledFields({ FriendlyName: name, PublicKey: publicKey });
+const administrator = caseInsensitiveObject({ FriendlyName: name, PublicKey: publicKey });
 
-/** The original passes over `useSsl`: its programs would go without TLS where these use it. */
+/** The original ignores `useSsl`, so its programs would use plain TCP while ours use TLS. */
 function requireSameSecurity(value: unknown, context: z.core.$RefinementCtx): unknown {
   if (typeof value !== 'object' || value === null || 'UseSsl' in value) return value;
   const other = Object.entries(value).find(([field]) => field.toLowerCase() === 'usessl');
   if (other !== undefined && other[1] !== false) {
     context.addIssue(
-      `has a field ${other[0]}, which must be written UseSsl; the original's programs would pass `
-        + 'over it, and use no TLS',
+      `has a field ${other[0]}, which must be written UseSsl; the original's programs would ignore `
+        + 'it and use no TLS',
     );
   }
   return value;
@@ -86,24 +84,24 @@ function requireSameSecurity(value: unknown, context: z.core.$RefinementCtx): un
 
 export const serviceFile = z.preprocess(
   requireSameSecurity,
-  spelledFields({
+  caseInsensitiveObject({
     FriendlyName: name,
     ServiceType: name,
     Servers: z
       .array(server, 'must be an array')
       .min(1, 'must name at least one server')
-      .refine(haveDistinctKeys, 'must not name one key twice')
-      .refine(haveDistinctPlaces, 'must not give one Number twice'),
+      .refine(haveDistinctKeys, 'must not contain the same key twice')
+      .refine(haveDistinctIndexes, 'must not contain the same Number twice'),
     UseSsl: z.boolean('must be true or false').default(false),
     Administrators: z
       .array(administrator, 'must be an array')
-      .refine(haveDistinctKeys, 'must not name one key twice')
+      .refine(haveDistinctKeys, 'must not contain the same key twice')
       .optional(),
     Clients: z
       .array(administrator, 'must be an array')
-      .refine(haveDistinctKeys, 'must not name one key twice')
+      .refine(haveDistinctKeys, 'must not contain the same key twice')
       .optional(),
-    Change: spelledFields({
+    Change: caseInsensitiveObject({
       Number: wholeNumber(1),
       First: z.string('must be a string').regex(/^[\da-f]{16}$/, 'must be 16 hexadecimal digits'),
       Founders: wholeNumber(1),
@@ -115,12 +113,12 @@ export type ServiceFile = z.infer<typeof serviceFile>;
 
 const credentials = { FriendlyName: name, Pkcs12: bytes };
 
-export const credentialsFile = spelledFields(credentials);
+export const credentialsFile = caseInsensitiveObject(credentials);
 
 export type CredentialsFile = z.infer<typeof credentialsFile>;
 
 /** The keys of administrators have no address. */
-const ownAddress = z
+const serverAddress = z
   .string('must be a string')
   .min(
     1,
@@ -129,62 +127,64 @@ const ownAddress = z
   )
   .transform(withoutBrackets);
 
-export const privateFile = spelledFields({
+export const privateFile = caseInsensitiveObject({
   ...credentials,
-  HostNameOrAddress: ownAddress,
+  HostNameOrAddress: serverAddress,
   Port: port,
 });
 
 /** Far above the size of a service of 999 servers. */
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
-/** How the names of the files end that create-certs makes. */
-const ENDINGS = { 'service file': '.service.txt', 'private key file': '.private.txt' } as const;
+/** The file name suffixes that create-certs uses. */
+const SUFFIXES = { 'service file': '.service.txt', 'private key file': '.private.txt' } as const;
 
-type Kind = keyof typeof ENDINGS;
+type FileKind = keyof typeof SUFFIXES;
 
-/** The content of a file in the shape wanted, or a {@link UsageError}. */
-export function readIdentityFile<Shape>(kind: Kind, path: string, shape: z.ZodType<Shape>): Shape {
-  const content = contentOf(kind, path);
-  const found = describeFileKind(content);
-  if (found !== undefined && found !== `a ${kind}`) {
-    throw unreadable(
+/** Reads a file and validates it against a schema. Throws a {@link UsageError} on failure. */
+export function readIdentityFile<Content>(
+  kind: FileKind,
+  path: string,
+  schema: z.ZodType<Content>,
+): Content {
+  const content = readContent(kind, path);
+  const actualKind = describeFileKind(content);
+  if (actualKind !== undefined && actualKind !== `a ${kind}`) {
+    throw unreadableError(
       kind,
       path,
-      `it is ${found}; the name of a ${kind} ends with ${ENDINGS[kind]}`,
+      `it is ${actualKind}; the name of a ${kind} ends with ${SUFFIXES[kind]}`,
     );
   }
-  const parsed = shape.safeParse(content);
+  const parsed = schema.safeParse(content);
   if (parsed.success) return parsed.data;
-  throw unreadable(kind, path, problemIn(parsed.error));
+  throw unreadableError(kind, path, formatFirstIssue(parsed.error));
 }
 
-/** The first thing that is wrong with a file, in a sentence. */
-export function problemIn({ issues: [issue] }: z.ZodError): string {
+export function formatFirstIssue({ issues: [issue] }: z.ZodError): string {
   const field = z.core.toDotPath(issue?.path ?? []) || 'it';
   return `${field} ${issue?.message}`;
 }
 
-function contentOf(kind: Kind, path: string): unknown {
+function readContent(kind: FileKind, path: string): unknown {
   try {
     return readJsonFile(path, MAX_FILE_BYTES);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    if (code !== 'ENOENT') throw unreadable(kind, path, message);
-    const why = 'there is no such file; create-certs makes them';
-    throw new TransientUsageError(unreadable(kind, path, why).message); // Its disk may be mounted later.
+    if (code !== 'ENOENT') throw unreadableError(kind, path, message);
+    const reason = 'there is no such file; create-certs makes them';
+    throw new TransientUsageError(unreadableError(kind, path, reason).message); // Its disk may be mounted later.
   }
 }
 
-export const unreadable = (kind: Kind, path: string, why: string): UsageError =>
-  new UsageError(`Could not read contents of ${kind} ${path}: ${why}`);
+export const unreadableError = (kind: FileKind, path: string, reason: string): UsageError =>
+  new UsageError(`Could not read contents of ${kind} ${path}: ${reason}`);
 
-/** Written back, the key must give the very same bytes, for bytes are what peers compare. */
+/** The key must re-encode to the same bytes, because peers compare keys byte by byte. */
 function isPublicKey(der: Uint8Array): boolean {
   try {
     const key = createPublicKey({ key: Buffer.from(der), type: 'pkcs1', format: 'der' });
-    // Not every version of Node writes back in this form what it has read in it. The other form
-    // ends with this one.
+    // Not every version of Node re-exports PKCS#1 as it was read. The SPKI form ends with the PKCS#1 form.
     const info = key.export({ type: 'spki', format: 'der' });
     return info.subarray(info.length - der.length).equals(der);
   } catch {
@@ -196,7 +196,9 @@ function haveDistinctKeys(servers: readonly { readonly PublicKey: Uint8Array }[]
   return new Set(servers.map(({ PublicKey }) => `${PublicKey}`)).size === servers.length;
 }
 
-function haveDistinctPlaces(servers: readonly { readonly Number?: number | undefined }[]): boolean {
-  const places = servers.map(({ Number: number }, index) => number ?? index);
-  return new Set(places).size === places.length;
+function haveDistinctIndexes(
+  servers: readonly { readonly Number?: number | undefined }[],
+): boolean {
+  const indexes = servers.map(({ Number: number }, index) => number ?? index);
+  return new Set(indexes).size === indexes.length;
 }

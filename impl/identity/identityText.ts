@@ -1,9 +1,9 @@
 /**
  * # The text of identity files
  *
- * What `readServiceIdentity` and `readPrivateIdentity` read, as System.Text.Json writes it for
- * the original: its properties, their order, its escapes in strings, no white space. Properties of which
- * the original knows nothing come last, and only where the service has them.
+ * Formats the files that `readServiceIdentity` and `readPrivateIdentity` read, exactly as System.Text.Json does for the
+ * original: the same properties, order and string escapes, and no white space. Properties that the original lacks are
+ * written last, and only if the service has them.
  */
 import type { AdministratorIdentity, PrivateIdentity, ServiceIdentity } from './identity.ts';
 
@@ -49,9 +49,9 @@ const object = (members: Readonly<Record<string, string>>): string =>
 
 const base64 = (bytes: Uint8Array): string => `"${Buffer.from(bytes).toString('base64')}"`;
 
-/** Whatever is not printable ASCII, or means something in HTML, goes by its code. */
+/** Escapes every character that is not printable ASCII or is special in HTML. */
 const string = (text: string): string =>
-  `"${text.replaceAll('\\', '\\\\').replaceAll(/[^ -~]|["&'+<>`]/g, code)}"`;
+  `"${text.replaceAll('\\', '\\\\').replaceAll(/[^ -~]|["&'+<>`]/g, unicodeEscape)}"`;
 
-const code = (unit: string): string =>
+const unicodeEscape = (unit: string): string =>
   `\\u${unit.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`;

@@ -17,16 +17,16 @@ afterAll(() => {
 });
 
 describe('a key file', () => {
-  test('is deleted once, and whoever comes second is told that somebody else was first', () => {
+  test('can be deleted only once; a second attempt reports the other process', () => {
     const path = join(directory, 'key');
     writeFileSync(path, 'secret');
     deleteKeyFile(path);
     expect(existsSync(path)).toBe(false);
     expect(() => deleteKeyFile(path)).toThrow(UsageError);
-    expect(() => deleteKeyFile(path)).toThrow(/deleted meanwhile: somebody else has started/);
+    expect(() => deleteKeyFile(path)).toThrow(/deleted meanwhile: another process has started/);
   });
 
-  test('does not come back after a power cut', () => {
+  test('stays deleted after a power cut', () => {
     const names = vi.spyOn(NodeDisk.prototype, 'names', 'get');
     writeFileSync(join(directory, 'key'), 'secret');
     deleteKeyFile(join(directory, 'key'));
@@ -34,7 +34,7 @@ describe('a key file', () => {
     names.mockRestore();
   });
 
-  test('that cannot be deleted is an error that says what can be done', () => {
+  test('that cannot be deleted causes an error with advice', () => {
     expect(() => deleteKeyFile(directory)).toThrow(UsageError);
     expect(() => deleteKeyFile(directory)).toThrow(/safeguard=false/);
   });

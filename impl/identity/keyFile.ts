@@ -1,8 +1,8 @@
 /**
  * # Deleting a key file
  *
- * A server that keeps nothing on disk must not be started twice: it would have forgotten what it
- * promised. Without its private key nobody can, so it deletes it.
+ * A server without durable state must not be restarted, because it would have forgotten its promises. It prevents this
+ * by deleting its private key.
  */
 import { unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -10,18 +10,18 @@ import { UsageError } from '../commandLine/usageError.ts';
 import { flushNames } from '../storage/nodeDisk.ts';
 
 /**
- * Deletes a private key file that has been read. Throws a {@link UsageError} if it cannot, or if
- * somebody else has done it meanwhile, who then runs the same server.
+ * Deletes a private key file that has been read. Throws a {@link UsageError} on failure, or if the file is already
+ * gone, which means that another process is running the same server.
  */
 export function deleteKeyFile(path: string): void {
   try {
     unlinkSync(path);
-    // A power cut would bring it back.
+    // Otherwise a power cut could undo the deletion.
     flushNames(dirname(path));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') {
       throw new UsageError(
-        `Private key file ${path} was deleted meanwhile: somebody else has started this server`,
+        `Private key file ${path} was deleted meanwhile: another process has started this server`,
       );
     }
     throw new UsageError(

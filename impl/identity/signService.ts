@@ -1,8 +1,8 @@
 /**
  * # Signing a service file
  *
- * What an administrator's tool does when the servers of a service change; see signedService.ts. It is
- * loaded only where something is signed.
+ * Used by administrators' tools when the servers of a service change; see signedService.ts. This module is loaded only
+ * for signing.
  */
 import { createPrivateKey, type KeyObject, sign } from 'node:crypto';
 import forge from 'node-forge';
@@ -11,30 +11,32 @@ import { fromDer, toDer } from './asn1.ts';
 import type { Credentials } from './certificate.ts';
 import type { ServiceIdentity } from './identity.ts';
 import { serviceFileText } from './identityText.ts';
-import { readSigned, SIGNATURE_FORM, type SignedService, signedBytes } from './signedService.ts';
+import { readSigned, SIGNATURE_OPTIONS, type SignedService, signedBytes } from './signedService.ts';
 
 /**
- * The next service file of a service, signed by one of its administrators. Throws a {@link UsageError}
- * if those who have the present file would not believe it.
+ * Signs the next service file with an administrator's key. Throws a {@link UsageError} if holders of the current file
+ * would reject it.
  */
 export function signService(
   next: ServiceIdentity,
-  present: ServiceIdentity,
+  current: ServiceIdentity,
   administrator: Credentials,
 ): SignedService {
   const unsigned = serviceFileText(next);
-  const key = { key: privateKeyOf(administrator), ...SIGNATURE_FORM };
+  const key = { key: privateKeyOf(administrator), ...SIGNATURE_OPTIONS };
   const value = sign('sha256', signedBytes(JSON.parse(unsigned)), key).toString('base64');
-  const signature = { Administrator: nameIn(present, administrator), Value: value };
+  const signature = { Administrator: administratorNameIn(current, administrator), Value: value };
   const text = `${unsigned.slice(0, -1)},"Signature":${JSON.stringify(signature)}}`;
-  const signed = readSigned(text, present);
+  const signed = readSigned(text, current);
   if ('service' in signed) return signed;
-  throw new UsageError(`The new service file would not be believed: it ${signed.problem}`);
+  throw new UsageError(`The new service file would be rejected: it ${signed.problem}`);
 }
 
-/** Under which name the service knows an administrator: that in the key file may be another. */
-const nameIn = ({ administrators }: ServiceIdentity, { endPoint, friendlyName }: Credentials) =>
-  administrators?.find((one) => one.endPoint === endPoint)?.friendlyName ?? friendlyName;
+/** Returns the administrator's name in the service file, which may differ from the one in the key file. */
+const administratorNameIn = (
+  { administrators }: ServiceIdentity,
+  { endPoint, friendlyName }: Credentials,
+) => administrators?.find((each) => each.endPoint === endPoint)?.friendlyName ?? friendlyName;
 
 export function privateKeyOf({ pkcs12, friendlyName }: Credentials): KeyObject {
   try {

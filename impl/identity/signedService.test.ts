@@ -17,7 +17,7 @@ const create = (name: string) => createServerCredentials(name, new Date(), 2048)
 beforeAll(async () => {
   keys = await Promise.all(['s1', 's2', 's3', 'admin', 'stranger'].map(create));
   const identities = keys.map(({ pkcs12: _, ...rest }) => rest);
-  servers = identities.slice(0, 3).map((one, index) => ({ ...one, host: 'h', port: index + 1 }));
+  servers = identities.slice(0, 3).map((each, index) => ({ ...each, host: 'h', port: index + 1 }));
   administrator = keys[3] as Credentials;
   first = {
     friendlyName: 'S',
@@ -30,7 +30,7 @@ beforeAll(async () => {
   text = signService(second, first, administrator).text;
 });
 
-/** The service after its first server was replaced, and with these changes besides. */
+/** The service after its first server was replaced, with further overrides. */
 const changed = (changes: Partial<ServiceIdentity>): ServiceIdentity => ({
   ...first,
   servers: servers.slice(1).map((server, index) => ({ ...server, number: index + 1 })),
@@ -39,7 +39,7 @@ const changed = (changes: Partial<ServiceIdentity>): ServiceIdentity => ({
 });
 
 describe('a signed service file', () => {
-  test('is believed by those who have an earlier one, or the same', () => {
+  test('is accepted by holders of the same or an earlier file', () => {
     for (const trusted of [first, second]) {
       expect(readSigned(text, trusted)).toEqual({ text, service: second });
       expect(readSigned(Buffer.from(text), trusted)).toEqual({ text, service: second });
@@ -52,69 +52,67 @@ describe('a signed service file', () => {
     ]);
   });
 
-  test('holds when an editor has saved it in its own way', () => {
+  test('remains valid when reformatted', () => {
     const { Signature, Servers, ...others } = JSON.parse(text);
-    const turned = Servers.map((server: object) =>
+    const reordered = Servers.map((server: object) =>
       Object.fromEntries(Object.entries(server).reverse()),
     );
-    const edited = JSON.stringify({ Signature, Servers: turned, ...others }, undefined, 2);
+    const edited = JSON.stringify({ Signature, Servers: reordered, ...others }, undefined, 2);
     expect(readSigned(edited, first)).toEqual({ text: edited, service: second });
   });
 
-  test('does not hold with another content, whether or not this release knows the property', () => {
+  test('is invalidated by a change to any property, known or unknown', () => {
     const content = JSON.parse(text);
     const [server] = content.Servers;
     const changes = [{ Later: 1 }, { FriendlyName: 'T' }, { Servers: [{ ...server, Port: 9 }] }];
     for (const change of changes) {
       expect(readSigned(JSON.stringify({ ...content, ...change }), first)).toEqual({
-        problem: 'is not as admin has signed it',
+        problem: 'does not match the signature of admin',
       });
     }
   });
 
   test.each<[string, () => Partial<ServiceIdentity>, string]>([
-    ['of another service', () => ({ serviceType: 'IronRSLCounter' }), 'is that of another service'],
+    ['of another service', () => ({ serviceType: 'IronRSLCounter' }), 'belongs to another service'],
     [
-      'of a service that began with others',
+      'of a service with different founders',
       () => ({ change: { number: 1, first: '0123456789abcdef', founders: 2 } }),
-      'is that of another service',
+      'belongs to another service',
     ],
     [
       'with another number of founders',
       () => ({ change: { number: 1, first: fingerprint(first), founders: 3 } }),
-      'names another number of founders',
+      'has a different number of founders',
     ],
     ['without a change', () => ({ change: undefined }), 'has no Change'],
     ['without TLS', () => ({ useSsl: false }), 'is for a service without TLS'],
     ['with other administrators', () => ({ administrators: [] }), 'names other administrators'],
-    [
-      'that gives a place again',
-      () => ({ servers: servers.slice(1) }),
-      'gives place 0 another key than before',
-    ],
-  ])('%s is neither signed nor believed', (_, changes, why) => {
-    expect(() => signService(changed(changes()), first, administrator)).toThrow(why);
+    ['that reuses an index', () => ({ servers: servers.slice(1) }), 'changes the key at index 0'],
+  ])('%s is rejected', (_, changes, message) => {
+    expect(() => signService(changed(changes()), first, administrator)).toThrow(message);
   });
 
-  test('of somebody who is no administrator is neither signed nor believed', () => {
+  test('from a non-administrator is rejected', () => {
     const stranger = keys[4] as Credentials;
-    expect(() => signService(second, first, stranger)).toThrow('who is no administrator');
+    expect(() => signService(second, first, stranger)).toThrow('not signed by an administrator');
     const asAdministrator = { ...stranger, friendlyName: 'admin' };
-    expect(() => signService(second, first, asAdministrator)).toThrow('not as admin has signed it');
+    expect(() => signService(second, first, asAdministrator)).toThrow(
+      'does not match the signature of admin',
+    );
   });
 
   test.each([
-    ['nothing', '', 'is no JSON in UTF-8'],
-    ['half a file', '{"Servers":', 'is no JSON in UTF-8'],
-    ['other bytes', new Uint8Array([0x22, 0xff, 0x22]), 'is no JSON in UTF-8'],
-    ['another value', '[]', 'is not signed'],
-    ['more than is read', ' '.repeat(30 * 1024 + 1), 'is too long'],
-    ['more bytes than characters', `"${'é'.repeat(20_000)}"`, 'is too long'],
-  ])('that is %s is not believed', (_, file, problem) => {
+    ['empty', '', 'is not JSON in UTF-8'],
+    ['truncated', '{"Servers":', 'is not JSON in UTF-8'],
+    ['invalid UTF-8', new Uint8Array([0x22, 0xff, 0x22]), 'is not JSON in UTF-8'],
+    ['not an object', '[]', 'is not signed'],
+    ['too long', ' '.repeat(30 * 1024 + 1), 'is too long'],
+    ['too long in bytes, though not in characters', `"${'é'.repeat(20_000)}"`, 'is too long'],
+  ])('that is %s is rejected', (_, file, problem) => {
     expect(readSigned(file, first)).toEqual({ problem });
   });
 
-  test('that is not signed, or nested too deeply, is not believed', () => {
+  test('that is unsigned or nested too deeply is rejected', () => {
     const unsigned = serviceFileText(second);
     expect(readSigned(unsigned, first)).toEqual({ problem: 'is not signed' });
     const deep = `${text.slice(0, -1)},"x":${'['.repeat(12_000)}${']'.repeat(12_000)}}`;

@@ -1,22 +1,22 @@
 /**
- * # Identities that last as long as a program
+ * # Transient client identities
  *
- * A client numbers its requests from zero, and servers remember its latest number by its key. So
- * every client needs a fresh key, and nobody needs to keep one.
+ * A client numbers its requests from zero, and servers remember the latest number for each key. Every client therefore
+ * needs a fresh key, which is never stored.
  *
- * Follows the transient identities of IronFleet's clients. Without TLS a key is never used but to
- * tell clients apart, so there it is any bytes, as the original allows.
+ * Follows the transient identities of IronFleet's clients. Without TLS a key only distinguishes clients, so it is just
+ * random bytes, which the original allows.
  */
 import { randomBytes } from 'node:crypto';
 import type { Credentials } from './certificate.ts';
 import { endPointOf, type ServiceIdentity } from './identity.ts';
 
-/** Enough that no two clients ever draw the same. */
+/** Long enough to rule out collisions between clients. */
 const RANDOM_KEY_BYTES = 32;
 
 /**
- * Makes the credentials of a client of the service. Over TLS that takes a key, about 0.15 s of a
- * processor, most of it beside the main thread.
+ * Creates credentials for a client. With TLS this generates a key, which takes about 0.15 s of CPU time, mainly off the
+ * main thread.
  */
 export async function transientIdentity(
   service: Pick<ServiceIdentity, 'useSsl'>,

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { SimulatedDisk } from '../../harness/simulation/simulatedDisk.ts';
 import { createServerCredentials } from '../identity/certificate.ts';
 import { changedService } from '../identity/createServer.ts';
-import { type ServerIdentity, type ServiceIdentity, serversByPlace } from '../identity/identity.ts';
+import { type ServerIdentity, type ServiceIdentity, serversByIndex } from '../identity/identity.ts';
 import { signService } from '../identity/signService.ts';
 import { PeerStores } from '../storage/peerStores.ts';
 import { Greeter } from './greeter.ts';
@@ -25,7 +25,7 @@ beforeAll(async () => {
     useSsl: true,
     administrators: [me],
   };
-  const next = changedService(service, 1, serversByPlace(service));
+  const next = changedService(service, 1, serversByIndex(service));
   file = signService(next, service, { ...me, pkcs12 }).text;
 });
 

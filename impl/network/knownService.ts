@@ -9,7 +9,7 @@
  * given counts for that, too.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { type ServerIdentity, type ServiceIdentity, serversByPlace } from '../identity/identity.ts';
+import { type ServerIdentity, type ServiceIdentity, serversByIndex } from '../identity/identity.ts';
 import { isNewer, readSigned, type SignedService } from '../identity/signedService.ts';
 import type { Address } from './listener.ts';
 
@@ -145,7 +145,7 @@ export class KnownService {
   #index(): void {
     const isChanged = this.#newest.change !== undefined;
     const latest = new Map<unknown, ServerIdentity>();
-    for (const [place, server] of [...serversByPlace(this.#newest)].sort(([a], [b]) => a - b)) {
+    for (const [place, server] of [...serversByIndex(this.#newest)].sort(([a], [b]) => a - b)) {
       // A new server often gets the address of the lost one that it replaces.
       latest.set(isChanged ? `${server.host}:${server.port}` : place, server);
     }
@@ -155,4 +155,4 @@ export class KnownService {
 }
 
 const placesOf = (service: ServiceIdentity): ReadonlyMap<number, EndPoint> =>
-  new Map([...serversByPlace(service)].map(([place, { endPoint }]) => [place, endPoint]));
+  new Map([...serversByIndex(service)].map(([place, { endPoint }]) => [place, endPoint]));

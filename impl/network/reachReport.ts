@@ -9,7 +9,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { plural } from '../commandLine/counts.ts';
 import type { Host } from '../framework/io.ts';
 import { systemTimers, type Timers } from '../framework/timers.ts';
-import { type ServiceIdentity, serversByPlace } from '../identity/identity.ts';
+import { type ServiceIdentity, serversByIndex } from '../identity/identity.ts';
 
 /** How long to wait for further changes before a line is printed, in milliseconds. */
 const SETTLE_MS = 500;
@@ -110,7 +110,7 @@ export function reachedBy(
   const { service } = reach;
   const isRemoved = !isServer(service, me);
   const voters = isRemoved ? undefined : host?.status?.().members?.voters;
-  const places = serversByPlace(service);
+  const places = serversByIndex(service);
   const counted = voters?.map((place) => places.get(place)) ?? service.servers;
   const others = counted.filter((server) => server?.endPoint !== me);
   if (others.length === 0) return undefined;

@@ -3,8 +3,8 @@
  *
  * Each becomes one request of the service, which takes effect at one moment. Only `KEYS` and one script need several.
  */
-import { ENTRY_BYTES } from '../apps/entries.ts';
-import type { Condition, Operation } from '../apps/storeMessages.ts';
+import { ENTRY_BYTES } from '../apps/entryMap.ts';
+import type { Condition, StoreOperation } from '../apps/storeMessages.ts';
 import { EXPIRY_SYNTAX, expire, expiring, optionsIn, timeLeft, UNITS } from './expiry.ts';
 import { listKeys, scan } from './listing.ts';
 import {
@@ -246,7 +246,7 @@ function set(
   value: Buffer,
   words: readonly Buffer[],
 ): Question | Failure {
-  const plain: Operation = { type: 'set', key, value };
+  const plain: StoreOperation = { type: 'set', key, value };
   if (words.length === 0) return one(plain, () => OK);
   const options = optionsIn(name, words, ['NX', 'XX', 'GET'], 'KEEPTTL');
   if (options === undefined || (options.flags.has('NX') && options.flags.has('XX'))) return SYNTAX;
@@ -261,7 +261,11 @@ function set(
 }
 
 /** Executes the writes of a `SET` as its flags `NX`, `XX` and `GET` say. */
-function setIf(flags: ReadonlySet<string>, key: Buffer, writes: readonly Operation[]): Question {
+function setIf(
+  flags: ReadonlySet<string>,
+  key: Buffer,
+  writes: readonly StoreOperation[],
+): Question {
   const [nx, xx, get] = ['NX', 'XX', 'GET'].map((flag) => flags.has(flag));
   const conditions: Condition[] = nx
     ? [{ type: 'missing', key }]
@@ -269,7 +273,7 @@ function setIf(flags: ReadonlySet<string>, key: Buffer, writes: readonly Operati
       ? [{ type: 'exists', key }]
       : [];
   if (get) {
-    const read: Operation = { type: 'get', key };
+    const read: StoreOperation = { type: 'get', key };
     const branches = { conditions, operations: [read, ...writes], otherwise: [read] };
     return provided(branches, ([old]) => old && valueIn(old));
   }
@@ -287,7 +291,7 @@ function getEx(name: Buffer, key: Buffer, words: readonly Buffer[]): Question | 
       numberIn(reply) === undefined ? undefined : ttl,
     );
   }
-  const operations: Operation[] = [{ type: 'get', key }];
+  const operations: StoreOperation[] = [{ type: 'get', key }];
   if (ttl !== undefined) operations.push(expiring(key, ttl));
   if (flags.has('PERSIST')) operations.push({ type: 'persist', key });
   return all(operations, ([old]) => old && valueIn(old));
@@ -331,7 +335,7 @@ function setMissing(name: string, pairs: readonly Buffer[]): Question | Failure 
 }
 
 /** Keys and values in turn; nothing if the last value is missing. */
-function setsOf(pairs: readonly Buffer[]): readonly Operation[] | undefined {
+function setsOf(pairs: readonly Buffer[]): readonly StoreOperation[] | undefined {
   if (pairs.length % 2 === 1) return undefined;
   return pairs.flatMap((key, at) => {
     const value = at % 2 === 0 ? pairs[at + 1] : undefined;

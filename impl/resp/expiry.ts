@@ -5,7 +5,7 @@
  * command is executed.
  */
 import { MAX_TTL } from '../../spec/apps/storeMessages.ts';
-import type { Condition, Operation } from '../apps/storeMessages.ts';
+import type { Condition, StoreOperation } from '../apps/storeMessages.ts';
 import { numberIn, one, provided, type Question } from './questions.ts';
 import { Failure, MOST_TOLD, NO_INTEGER } from './replies.ts';
 import { type GivenWords, integerIn, tokenIn } from './words.ts';
@@ -49,7 +49,7 @@ export function ttlOf(
 }
 
 /** A time that has passed deletes the key. */
-export const expiring = (key: Buffer, ttl: number): Operation =>
+export const expiring = (key: Buffer, ttl: number): StoreOperation =>
   ttl > 0 ? { type: 'expire', key, ttl } : { type: 'delete', key };
 
 /**

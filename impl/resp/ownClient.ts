@@ -11,7 +11,7 @@ import { ServerLinks } from '../client/serverLinks.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { systemTimers } from '../framework/timers.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
-import { proofOf } from '../identity/proof.ts';
+import { createProof } from '../identity/proof.ts';
 import { transientIdentity } from '../identity/transientIdentity.ts';
 import type { Transport } from '../network/transport.ts';
 import { RslClient } from '../rsl/client/client.ts';
@@ -150,7 +150,7 @@ async function openKeyspace(
   return open(
     async () => {
       const me = await transientIdentity(service);
-      const proof = service.clients && (await proofOf(server, me.endPoint, service));
+      const proof = service.clients && (await createProof(server, me.endPoint, service));
       return (listener) =>
         new ServerLinks(
           service,

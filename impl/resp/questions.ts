@@ -4,8 +4,8 @@
  * One operation, or several at one moment, and what their replies say to Redis clients.
  */
 import type {
-  Operation,
   OperationReply,
+  StoreOperation,
   StoreReply,
   StoreRequest,
   Transaction,
@@ -48,14 +48,17 @@ export function statusIn(reply: StoreReply): StoreReply & typeof STATUS {
   return reply;
 }
 
-export const one = (operation: Operation, answer: (reply: OperationReply) => Reply): Question => ({
+export const one = (
+  operation: StoreOperation,
+  answer: (reply: OperationReply) => Reply,
+): Question => ({
   request: operation,
   answer: (reply) => answer(reply as OperationReply),
 });
 
 /** Several operations at one moment. */
 export function all(
-  operations: readonly Operation[],
+  operations: readonly StoreOperation[],
   answer: (replies: readonly OperationReply[]) => Reply,
 ): Question {
   const [first] = operations;

@@ -11,7 +11,7 @@
 import {
   decodeReply,
   encodeRequest,
-  onlyReads,
+  isReadOnly,
   type StoreRequest,
   type UserRequest,
 } from '../apps/storeMessages.ts';
@@ -75,7 +75,7 @@ export class StoreKeys implements KeyspaceOwner, GroupSender {
     const reads: Joint[] = [];
     for (const connection of ready) {
       const group = connection.nextGroup();
-      const isReading = group.asked.every(({ request }) => onlyReads(request));
+      const isReading = group.asked.every(({ request }) => isReadOnly(request));
       if (group.isTogether) join(isReading ? reads : this.#writes, group);
       else this.#askAlone(group.asked, isReading);
     }

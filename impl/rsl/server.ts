@@ -14,7 +14,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { ServiceClass } from '../apps/service.ts';
 import { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import { describeEndPoint, endPointsByPlace, type ServiceIdentity } from '../identity/identity.ts';
+import { describeEndPoint, endPointsByIndex, type ServiceIdentity } from '../identity/identity.ts';
 import { deleteKeyFile } from '../identity/keyFile.ts';
 import { respSettings } from '../resp/options.ts';
 import { type RequestWatch, type Surroundings, serve } from '../server/serve.ts';
@@ -66,7 +66,7 @@ export async function runRslServer(
   const common = commonSettings(type, files, given);
   const { service, me, data } = common;
   const { parameters, progress = false, safeguard = true } = given;
-  const replicas = endPointsByPlace(service);
+  const replicas = endPointsByIndex(service);
   const members = membersOf(service, parameters);
   const place = replicas.indexOf(me.endPoint);
   const isFounder = place < (members?.founders ?? replicas.length);

@@ -6,7 +6,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { ServiceClass } from '../apps/service.ts';
-import { type Store, StoreService } from '../apps/store.ts';
+import { StoreService, type StoreStateMachine } from '../apps/store.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { systemTimers } from '../framework/timers.ts';
 import type { ServiceIdentity } from '../identity/identity.ts';
@@ -43,7 +43,7 @@ function extensionOf(transport: Transport, restored?: string): Extension {
   let replica: Replica | undefined;
   let starts: readonly string[] | undefined;
   // A replica that takes over the state of another has a new store.
-  const store = () => replica?.executor.app as Store | undefined;
+  const store = () => replica?.executor.app as StoreStateMachine | undefined;
   const leads = (): boolean => replica?.leads === true;
   const isLeaderGone = (): boolean => transport.isGone(replica?.leader ?? '');
   const requests = new OwnRequests(transport);

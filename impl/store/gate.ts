@@ -10,9 +10,9 @@
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { MANAGEMENT, REQUESTS } from '../../spec/apps/storeMessages.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Store } from '../apps/store.ts';
+import type { StoreStateMachine } from '../apps/store.ts';
 import { encodeRequest } from '../apps/storeMessages.ts';
-import { isGenuine, keyIn } from '../identity/proof.ts';
+import { proofSigner, verifyProof } from '../identity/proof.ts';
 import type { Gate } from '../network/gate.ts';
 import type { Hello } from '../network/hello.ts';
 import type { Transport } from '../network/transport.ts';
@@ -37,7 +37,7 @@ const UNKNOWN_KEY = 'its key is that of no user of this service; an administrato
 
 export class StoreGate implements Gate {
   readonly #transport: Pick<Transport, 'service' | 'refuse'>;
-  readonly #currentStore: () => Store | undefined;
+  readonly #currentStore: () => StoreStateMachine | undefined;
   readonly #watchers: Pick<Watchers, 'add'>;
   readonly #beforeWrite: () => void;
   /** The clients that have proved a key. */
@@ -48,7 +48,7 @@ export class StoreGate implements Gate {
   /** `currentStore` returns undefined while the users in this server's store may be out of date. */
   constructor(
     transport: Pick<Transport, 'service' | 'refuse'>,
-    currentStore: () => Store | undefined,
+    currentStore: () => StoreStateMachine | undefined,
     watchers: Pick<Watchers, 'add'>,
     beforeWrite: () => void,
   ) {
@@ -64,8 +64,8 @@ export class StoreGate implements Gate {
   /** A client without a proof may stay: the greeting tells it how the server is doing. */
   objectionTo(client: EndPoint, { proof }: Hello): string | undefined {
     if (!this.#hasUsers || proof === undefined || this.#roles.has(client)) return undefined;
-    const role = this.#roleOfKey(keyIn(proof));
-    if (role === undefined || !isGenuine(proof, client, this.#transport.service))
+    const role = this.#roleOfKey(proofSigner(proof));
+    if (role === undefined || !verifyProof(proof, client, this.#transport.service))
       return UNKNOWN_KEY;
     this.#roles.set(client, role);
     return undefined;

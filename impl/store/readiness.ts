@@ -7,7 +7,7 @@
  * A server that lags may not know a user that was added lately. So it refuses an unknown key only while it is in contact
  * with a quorum and has caught up with it. Otherwise the store decides, when it executes the request.
  */
-import type { Store } from '../apps/store.ts';
+import type { StoreStateMachine } from '../apps/store.ts';
 import { monotonicClock } from '../framework/hostRunner.ts';
 import type { Transport } from '../network/transport.ts';
 import type { Replica } from '../rsl/replica.ts';
@@ -63,7 +63,7 @@ export class Readiness {
     const replica = this.#replica();
     this.#recovered ??= replica?.executor.operationsComplete;
     if (this.#isServing || replica === undefined) return;
-    this.#isServing = this.#setup.isDone(replica.executor.app as Store);
+    this.#isServing = this.#setup.isDone(replica.executor.app as StoreStateMachine);
     if (this.#isServing) this.#network.admitClients();
     else this.#watchLeader(replica);
   }

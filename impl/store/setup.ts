@@ -9,7 +9,7 @@
  * second, so its revision stays behind that clock. These numbers are safe integers until the year 2255.
  */
 import { MANAGEMENT, type ManagementRequest } from '../../spec/apps/storeMessages.ts';
-import type { Store } from '../apps/store.ts';
+import type { StoreStateMachine } from '../apps/store.ts';
 import { fingerprint, type ServiceIdentity, userNameOf } from '../identity/identity.ts';
 
 /**
@@ -56,12 +56,12 @@ export class Setup {
     return this.#clients !== undefined || this.#backup !== undefined;
   }
 
-  isDone(store: Store): boolean {
+  isDone(store: StoreStateMachine): boolean {
     return this.#pendingBackup(store) === undefined && this.#pendingUsers(store) === undefined;
   }
 
   /** For the leader, while the setup is not done. */
-  nextRequest(store: Store): ManagementRequest {
+  nextRequest(store: StoreStateMachine): ManagementRequest {
     const backup = this.#pendingBackup(store);
     if (backup !== undefined)
       return { type: 'bumpRevision', backup, revision: this.#revisionAfter(store) };
@@ -73,15 +73,15 @@ export class Setup {
     return { type: 'enrol', service: this.#fingerprint, users };
   }
 
-  #pendingBackup({ bumpedFor }: Store): string | undefined {
+  #pendingBackup({ bumpedFor }: StoreStateMachine): string | undefined {
     return bumpedFor === this.#backup ? undefined : this.#backup;
   }
 
-  #pendingUsers({ users }: Store): ServiceIdentity['clients'] {
+  #pendingUsers({ users }: StoreStateMachine): ServiceIdentity['clients'] {
     return users.enrolled === this.#fingerprint ? undefined : this.#clients;
   }
 
-  #revisionAfter({ changes }: Store): number {
+  #revisionAfter({ changes }: StoreStateMachine): number {
     const now = Date.now();
     const revision = bumpedRevision(changes.revision, now);
     if (revision !== 1000 * now && !this.#hasWarned) {

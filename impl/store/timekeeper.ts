@@ -7,7 +7,7 @@
  *
  * Replicas replace a leader only while a request waits. So the other servers make a request if ticks stop coming.
  */
-import type { Store } from '../apps/store.ts';
+import type { StoreStateMachine } from '../apps/store.ts';
 import { Alarm } from '../client/retry.ts';
 import type { Timers } from '../framework/timers.ts';
 import { NO_OP, type OwnRequests } from './ownRequests.ts';
@@ -18,7 +18,7 @@ const PERIOD_MS = 1_000;
 const MISSED_MS = 2_000;
 
 export interface Kept {
-  store(): Pick<Store, 'time'> | undefined;
+  store(): Pick<StoreStateMachine, 'time'> | undefined;
   leads(): boolean;
   /** Whether the leader's process is known to have ended. */
   isLeaderGone(): boolean;
@@ -72,7 +72,7 @@ export class Timekeeper {
   }
 
   /** Makes a tick if this server's clock has reached that time of the store. */
-  #tickAt(time: Store['time'], due: number, waits = true): void {
+  #tickAt(time: StoreStateMachine['time'], due: number, waits = true): void {
     if (this.#requests.isBusy) return;
     const now = this.#timers.now();
     // The time is found anew if another server has ticked, or it is not known which.
@@ -102,7 +102,7 @@ export class Timekeeper {
 }
 
 /** The store's time at which the next tick is due. */
-function nextTick({ now, isStarting, firstDeadline }: Store['time']): number {
+function nextTick({ now, isStarting, firstDeadline }: StoreStateMachine['time']): number {
   // More keys were due than one tick takes away.
   if (firstDeadline < now) return now + 1;
   return Math.max(now + GAP_MS, isStarting ? now : Math.min(now + PERIOD_MS, firstDeadline + 1));

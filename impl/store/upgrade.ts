@@ -13,7 +13,7 @@
  */
 import { CLIENT_VERSION, LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
 import { REQUESTS_VERSION } from '../apps/service.ts';
-import type { Store } from '../apps/store.ts';
+import type { StoreStateMachine } from '../apps/store.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { Hello } from '../network/hello.ts';
 import type { Transport } from '../network/transport.ts';
@@ -28,7 +28,7 @@ const requiredBy = (told: Hello | undefined): number =>
   Number(told?.parameters?.[REQUESTS_VERSION] ?? 1);
 
 interface Upgraded {
-  store(): Store | undefined;
+  store(): StoreStateMachine | undefined;
   leads(): boolean;
 }
 

@@ -8,7 +8,7 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { ByteString } from '../apps/fields.ts';
-import type { Store } from '../apps/store.ts';
+import type { StoreStateMachine } from '../apps/store.ts';
 import { decodeReply, decodeRequest, encodeReply, encodeRequest } from '../apps/storeMessages.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { Transport } from '../network/transport.ts';
@@ -51,7 +51,7 @@ type Network = Pick<Transport, 'send' | 'flush' | 'hasRoomFor'>;
 
 export class Watchers {
   readonly #network: Network;
-  readonly #store: () => Store | undefined;
+  readonly #store: () => StoreStateMachine | undefined;
   /** Polls for which there is no change up to revision `#seen`: by the length of their prefix, and by that. */
   #waiting = new Map<number, Map<ByteString, Poll[]>>();
   #seen = 0;
@@ -63,7 +63,7 @@ export class Watchers {
   #turn: NodeJS.Immediate | undefined;
   #sweep: NodeJS.Timeout | undefined;
 
-  constructor(network: Network, store: () => Store | undefined) {
+  constructor(network: Network, store: () => StoreStateMachine | undefined) {
     this.#network = network;
     this.#store = store;
   }

@@ -16,7 +16,12 @@
  * one class remember the first refusal, and throw it again at the next call.
  */
 import type { Service, ServiceClass } from '../../impl/apps/service.ts';
-import { deserializeInSteps, finish, restoreFrom, snapshotOf } from '../../impl/apps/snapshots.ts';
+import {
+  deserializeInSteps,
+  restoreFrom,
+  runToCompletion,
+  snapshotOf,
+} from '../../impl/apps/snapshots.ts';
 import { type Application, type AppState, MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import { type Difference, difference, show } from '../../spec/framework/difference.ts';
@@ -88,7 +93,9 @@ class Checking<S extends Service> implements CheckedClass<S> {
   }
 
   *deserializeInSteps(bytes: Uint8Array): Generator<unknown, CheckedService<S>> {
-    return this.#restored(bytes, () => finish(deserializeInSteps(this.#serviceClass, bytes)));
+    return this.#restored(bytes, () =>
+      runToCompletion(deserializeInSteps(this.#serviceClass, bytes)),
+    );
   }
 
   restore(pieces: Iterable<Uint8Array>): CheckedService<S> {

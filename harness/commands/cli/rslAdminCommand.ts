@@ -11,7 +11,7 @@ import {
   readServiceIdentity,
   type ServerIdentity,
   type ServiceIdentity,
-  serversByPlace,
+  serversByIndex,
 } from '../../../impl/identity/identity.ts';
 import {
   RslAdministrator,
@@ -55,7 +55,7 @@ export function show(args: readonly string[], json: boolean): Promise<ExitCode> 
     await administrator.pause(PAUSE_MS);
     const survey = await administrator.survey();
     printReport(json ? membersJson(survey) : describeMembers(survey));
-    const isMember = (place: number) => serversByPlace(survey.service).has(place);
+    const isMember = (place: number) => serversByIndex(survey.service).has(place);
     return [...survey.servers].some(([place, { trouble }]) => isMember(place) && trouble) ? 1 : 0;
   });
 }

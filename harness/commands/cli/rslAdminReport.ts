@@ -4,7 +4,7 @@
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { hostAndPort } from '../../../impl/identity/hostAddress.ts';
-import { serversByPlace } from '../../../impl/identity/identity.ts';
+import { serversByIndex } from '../../../impl/identity/identity.ts';
 import { describeLag } from '../../../impl/rsl/client/memberSteps.ts';
 import {
   isUpToDate,
@@ -21,7 +21,7 @@ function roleOf(
   place: number,
   report: ServerReport,
 ): Role | undefined {
-  if (!serversByPlace(service).has(place)) return 'removed';
+  if (!serversByIndex(service).has(place)) return 'removed';
   if (members === undefined) return undefined;
   if (members.learners.includes(place)) return 'learns';
   return report.status?.leads ? 'leads' : 'votes';

@@ -7,7 +7,7 @@ import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { printWarning } from '../../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { createServerCredentials } from '../../../impl/identity/certificate.ts';
-import { isUserName, USER_NAME } from '../../../impl/identity/certSettings.ts';
+import { isUserName, USER_NAME_RULE } from '../../../impl/identity/certSettings.ts';
 import { privateFileName, writeFiles } from '../../../impl/identity/createCerts.ts';
 import { readCredentials, type ServiceIdentity } from '../../../impl/identity/identity.ts';
 import { privateFileText } from '../../../impl/identity/identityText.ts';
@@ -98,7 +98,7 @@ async function add(
   users: StoreUsers,
   { service, user, flags: { outputDir } }: Given,
 ): Promise<void> {
-  if (!isUserName(user)) throw new UsageError(`The name of a user is ${USER_NAME}`);
+  if (!isUserName(user)) throw new UsageError(`The name of a user is ${USER_NAME_RULE}`);
   const whose = `${service.friendlyName}.${service.serviceType}.${user}`;
   const path = join(outputDir, privateFileName(whose));
   if (existsSync(path))

@@ -11,7 +11,7 @@ import { createCerts } from '../../../impl/identity/createCerts.ts';
 import {
   readServiceIdentity,
   type ServerIdentity,
-  serversByPlace,
+  serversByIndex,
 } from '../../../impl/identity/identity.ts';
 import { freePorts, HOST, successive } from './ports.ts';
 import type { LocalService, UserFiles } from './services.ts';
@@ -105,7 +105,7 @@ export async function openFolder(
     const settings = [`type=${serviceType}`, `admins=${administrators}`, `outputdir=${path}`];
     await makeKeys([...settings, ...ports.flatMap(addressOf)]);
   }
-  const servers = [...serversByPlace(readServiceIdentity(service))].map(([place, server]) =>
+  const servers = [...serversByIndex(readServiceIdentity(service))].map(([place, server]) =>
     filesOf(path, place, server),
   );
   requireWanted(path, servers, wanted);

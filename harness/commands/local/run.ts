@@ -6,7 +6,7 @@
  */
 
 import { join } from 'node:path';
-import { readCredentials, serversByPlace } from '../../../impl/identity/identity.ts';
+import { readCredentials, serversByIndex } from '../../../impl/identity/identity.ts';
 import { RslAdministrator } from '../../../impl/rsl/client/administrator.ts';
 import { newcomer } from '../../../impl/rsl/client/newcomer.ts';
 import {
@@ -316,7 +316,7 @@ export async function replaceServer(
     const leaving = Number(old.name.replace('server', '')) - 1;
     // One that an earlier attempt has let in is used again. A fresh one gets the port of the old one if that
     // is gone, so that old service files still lead there.
-    const begun = serversByPlace(survey.service).get(survey.members?.learners[0] ?? -1);
+    const begun = serversByIndex(survey.service).get(survey.members?.learners[0] ?? -1);
     const [port = 0] = begun ? [begun.port] : await freePorts(old.port, 1);
     const joining = await newcomer(administrator, survey, {
       address: { host: HOST, port },

@@ -10,7 +10,7 @@
  */
 import fc from 'fast-check';
 import type { Service, ServiceClass } from '../../../impl/apps/service.ts';
-import { finish } from '../../../impl/apps/snapshots.ts';
+import { runToCompletion } from '../../../impl/apps/snapshots.ts';
 import {
   type Checked,
   type CheckedClass,
@@ -153,7 +153,8 @@ function copyOf<S extends Service>(
   { method }: ServiceEvent & { readonly type: 'restore' },
 ): Checked<S> {
   if (method === 'deserialize') return serviceClass.deserialize(service.serialize());
-  if (method !== 'restore') return finish(serviceClass.deserializeInSteps(service.serialize()));
+  if (method !== 'restore')
+    return runToCompletion(serviceClass.deserializeInSteps(service.serialize()));
   const snapshot = new Snapshot(service.snapshot());
   while (snapshot.readChunk());
   return serviceClass.restore(snapshot.chunks);

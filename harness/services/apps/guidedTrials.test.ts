@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { Store } from '../../../impl/apps/store.ts';
+import { StoreStateMachine } from '../../../impl/apps/store.ts';
 import { Random } from '../../simulation/random.ts';
 import { checkApplication } from './guidedTrials.ts';
 
@@ -30,7 +30,7 @@ test('a single sequence reports the branches and limits that it missed', () => {
 });
 
 test('a counterexample is shrunk to the necessary events', ({ onTestFinished }) => {
-  const reads = vi.spyOn(Store.prototype, 'reads').mockReturnValue(false);
+  const reads = vi.spyOn(StoreStateMachine.prototype, 'reads').mockReturnValue(false);
   onTestFinished(() => reads.mockRestore());
   expect(() => missedGoals('store', SEQUENCES)).toThrow(
     /both agree on which requests only read.*\n {4}from [^\n]*\n {4}then +\{type: [^\n]*$/s,

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { KeyValueService } from '../../../impl/apps/keyValue.ts';
 import type { ServiceClass } from '../../../impl/apps/service.ts';
-import { StoreService, storesWithin } from '../../../impl/apps/store.ts';
+import { StoreService, storeServiceWithLimits } from '../../../impl/apps/store.ts';
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { Application } from '../../../spec/apps/application.ts';
 import { counter, INCREMENT } from '../../../spec/apps/counter.ts';
@@ -140,7 +140,7 @@ const SMALL_STORE_LIMITS = {
 
 /** A store with small limits and one entry per snapshot chunk. */
 export const SMALL_STORE: ApplicationTrial = {
-  service: storesWithin(SMALL_STORE_LIMITS, 1),
+  service: storeServiceWithLimits(SMALL_STORE_LIMITS, 1),
   application: storeWithLimits(SMALL_STORE_LIMITS),
   requests: STORE_REQUESTS,
 };
@@ -149,7 +149,7 @@ const STORE_BUDGET = { ...SMALL_STORE_LIMITS, stateBytes: 2 * ENTRY_BYTES + 8 };
 
 /** A store with a small byte budget. */
 export const FULL_STORE: ApplicationTrial = {
-  service: storesWithin(STORE_BUDGET, 1),
+  service: storeServiceWithLimits(STORE_BUDGET, 1),
   application: storeWithLimits(STORE_BUDGET),
   requests: STORE_REQUESTS,
 };

@@ -19,7 +19,7 @@ import {
   readServiceIdentity,
   type ServerIdentity,
   type ServiceIdentity,
-  serversByPlace,
+  serversByIndex,
 } from '../../identity/identity.ts';
 import { signService } from '../../identity/signService.ts';
 import { transientIdentity } from '../../identity/transientIdentity.ts';
@@ -107,7 +107,7 @@ export class RslAdministrator {
     joining: ServerIdentity | undefined,
   ): Promise<void> {
     if (last === undefined || this.key === undefined) return;
-    const known = new Map(serversByPlace(service));
+    const known = new Map(serversByIndex(service));
     if (joining?.number !== undefined) known.set(joining.number, joining);
     const isMember = (place: number) => voters.includes(place) || learners.includes(place);
     const members = new Map([...known].filter(([place]) => isMember(place)));

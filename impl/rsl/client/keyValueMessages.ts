@@ -7,12 +7,12 @@
  */
 import { isUtf8 } from 'node:buffer';
 import {
-  type Codec,
   decode,
   encode,
-  type Messages,
+  type FieldCodec,
+  type IncomingMessage,
+  type MessageTable,
   oneOf,
-  type Received,
   type Text,
   text,
 } from '../../apps/messages.ts';
@@ -23,7 +23,7 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 const { size, write, read } = text((input) => decoder.decode(input.field()));
 
 /** The store keeps texts. What is none, it would not give back as it was given, so that is refused here. */
-const TEXT: Codec<Text, string> = {
+const TEXT: FieldCodec<Text, string> = {
   size(given) {
     const length = size(given);
     if (typeof given !== 'string' && !isUtf8(given)) {
@@ -50,11 +50,11 @@ const REPLIES = {
   deleteFound: { number: 5, fields: {} },
   deleteUnfound: { number: 6, fields: {} },
   invalidRequest: { number: 7, fields: {} },
-} as const satisfies Messages;
+} as const satisfies MessageTable;
 
 const REPLY = oneOf(REPLIES);
 
-export type KeyValueReply = Received<typeof REPLIES>;
+export type KeyValueReply = IncomingMessage<typeof REPLIES>;
 
 export const getRequest = (key: Text): Uint8Array => encode(REQUEST, { type: 'get', key });
 

@@ -8,7 +8,7 @@
 import { UsageError } from '../../commandLine/usageError.ts';
 import { createServer } from '../../identity/createServer.ts';
 import { hostAndPort } from '../../identity/hostAddress.ts';
-import { type ServerIdentity, serversByPlace } from '../../identity/identity.ts';
+import { type ServerIdentity, serversByIndex } from '../../identity/identity.ts';
 import type { RslAdministrator } from './administrator.ts';
 import { nameOf } from './memberSteps.ts';
 import type { MemberSurvey, Members } from './memberSurvey.ts';
@@ -54,7 +54,7 @@ export async function newcomer(
   const { voters, learners, next, number } = membersIn(survey);
   const isMember = (place: number): boolean => voters.includes(place) || learners.includes(place);
   const [place = -1, present] =
-    [...serversByPlace(service)].find(
+    [...serversByIndex(service)].find(
       ([each, { host, port }]) =>
         each !== leaving && isMember(each) && host === address.host && port === address.port,
     ) ?? [];

@@ -10,9 +10,9 @@ import {
   decodeReply,
   encodeRequest,
   FAILURES,
-  type Failure,
   isFailure,
-  onlyReads,
+  isReadOnly,
+  type StoreFailure,
   type StoreReply,
   type StoreRequest,
   type UserRequest,
@@ -29,11 +29,11 @@ import type { RslClient, SubmitOptions } from './client.ts';
 
 /** An operation could not be executed, and nothing was changed. */
 export class OperationFailedError extends RequestRefusedError {
-  readonly failure: Failure;
+  readonly failure: StoreFailure;
   /** The place of the operation in its transaction, from 0. */
   readonly index: number;
 
-  constructor(failure: Failure, index = 0) {
+  constructor(failure: StoreFailure, index = 0) {
     super(`${FAILURES[failure].text}: nothing was changed`);
     this.failure = failure;
     this.index = index;
@@ -72,13 +72,13 @@ export class StoreRequests {
 
   async ask(asked: UserRequest, options?: SubmitOptions): Promise<StoreReply> {
     const request = this.#withUser(asked);
-    const writes = onlyReads(request) ? this.#writes : ++this.#writes;
+    const writes = isReadOnly(request) ? this.#writes : ++this.#writes;
     const wasReady = this.#isReady;
     const reply = await this.#submit(request, options);
     if (wasReady || reply.type !== 'invalid' || versionOf(request) === 1) return reply;
     await this.ready(options);
     // It must not take effect after a request that was made later.
-    if (writes !== this.#writes && !onlyReads(request)) throw this.#outdated();
+    if (writes !== this.#writes && !isReadOnly(request)) throw this.#outdated();
     return this.#submit(request, options);
   }
 
@@ -134,7 +134,7 @@ export class StoreRequests {
 
   async #submit(request: StoreRequest, options: SubmitOptions | undefined): Promise<StoreReply> {
     const bytes = encodeRequest(request);
-    const changesNothing = onlyReads(request);
+    const changesNothing = isReadOnly(request);
     const isNew = !this.#isReady && versionOf(request) > 1;
     // A replica of an earlier release does not know that a new request only reads.
     const more = { ...options, reads: changesNothing && !isNew };

@@ -8,7 +8,7 @@
  * A revision means nothing once the service has been rolled back, so each is used with the number of rollbacks before it.
  */
 import type { Text } from '../../apps/messages.ts';
-import type { Change, StoreReply, UserRequest } from '../../apps/storeMessages.ts';
+import type { ChangeMessage, StoreReply, UserRequest } from '../../apps/storeMessages.ts';
 import { ReplyUnavailableError } from '../../client/errors.ts';
 import { keyPoll, POLL_MS } from '../../store/polls.ts';
 import type { SubmitOptions } from './client.ts';
@@ -209,5 +209,5 @@ export class Watches {
   }
 }
 
-const told = (change: Change): StoreChange =>
+const told = (change: ChangeMessage): StoreChange =>
   change.type === 'setLong' ? { ...change, type: 'set' } : change;

@@ -3,7 +3,7 @@ import { bugsIn, by, patch, type ServiceMutant } from '../../../../testing/mutan
 
 const COUNTER = 'impl/apps/counter.ts';
 const KEY_VALUE = 'impl/apps/keyValue.ts';
-const ENTRIES = 'impl/apps/entries.ts';
+const ENTRIES = 'impl/apps/entryMap.ts';
 const FIELDS = 'impl/apps/fields.ts';
 const SPEC = 'spec/apps/keyValue.ts';
 
