@@ -129,8 +129,8 @@ export function requestsAreExecuted(
     isProgress: () => false,
     isGoal: ({ hosts }) =>
       hosts.every(
-        ({ place, value: { executor } }) =>
-          !isLive(place) || executor.operationsComplete >= operations,
+        ({ place: index, value: { executor } }) =>
+          !isLive(index) || executor.operationsComplete >= operations,
       ),
     weakFairness: (transition) => {
       const { packet } = transition.move;

@@ -13,7 +13,7 @@ import { PARTS, partOf, type RslPart } from './parts.ts';
 function possibleSteps(
   part: RslPart,
   size: InstanceSize,
-  place: number,
+  index: number,
   state: Replica,
   sent: Packet<Message>[],
 ) {
@@ -23,7 +23,7 @@ function possibleSteps(
   const steps: unknown[] = [];
   for (const action of protocol.actions) {
     for (const packet of action.takes === 'nothing' ? [undefined] : received) {
-      if (!allows({ place, action: action.name, state, packet })) continue;
+      if (!allows({ place: index, action: action.name, state, packet })) continue;
       const input = { packet, now: NOW };
       for (const choice of choicesOf(action, state, input)) {
         if (guardOf(action, state, input, choice) !== undefined) continue;

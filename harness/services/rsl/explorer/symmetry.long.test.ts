@@ -156,9 +156,9 @@ function imageOf(
   renaming: number,
 ): RslInitialState {
   const states = s.hosts.map((): Record<string, unknown> => ({}));
-  for (const { place, value } of s.hosts) {
+  for (const { place: index, value } of s.hosts) {
     for (const [name, field] of Object.entries(value)) {
-      const image = symmetry.field(renaming, place, name, field);
+      const image = symmetry.field(renaming, index, name, field);
       (states[image.place] as Record<string, unknown>)[name] = image.value;
     }
   }

@@ -108,7 +108,7 @@ export const steps: readonly ServiceMutant[] = [
     { 'sees nothing outstanding in its own votes': ['    || acceptor.hasVotedFrom(next)\n', ''] },
   ),
   ...bugsIn(READS, by(STATE, READ_CAMPAIGN), {
-    'loses the reads that it gives up': [
+    'loses the reads of an abandoned round': [
       '    return [...this.takeRound(), ...waiting];',
       '    return waiting;',
     ],
