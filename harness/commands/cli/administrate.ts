@@ -1,6 +1,4 @@
-/**
- * # Commands of administrators
- */
+/** # Options and helpers shared by the admin commands */
 
 import type { AdministratorOptions } from '../../../impl/client/caller.ts';
 import { ServiceUnreachableError, StuckError } from '../../../impl/client/errors.ts';
@@ -14,47 +12,48 @@ import {
 } from '../../../impl/identity/identity.ts';
 import { type ExitCode, type Use, useService } from './useService.ts';
 
-const patience = seconds(1, 86_400);
-export const SHOW_OPTIONS = { key: typedPath, timeout: patience };
-export const CHANGE_OPTIONS = { ...SHOW_OPTIONS, patience };
+const timeoutOption = seconds(1, 86_400);
+export const SHOW_OPTIONS = { key: typedPath, timeout: timeoutOption };
+export const CHANGE_OPTIONS = { ...SHOW_OPTIONS, patience: timeoutOption };
 
-export interface Options {
+export interface AdminCommandOptions {
   readonly key?: string;
   readonly timeout?: number;
+  /** Seconds to wait for a change that makes no progress. */
   readonly patience?: number;
 }
 
-export interface Administration<Administrator> extends Omit<Use<Administrator>, 'connect'> {
+export interface AdminTask<Administrator> extends Omit<Use<Administrator>, 'connect'> {
   connect(options: AdministratorOptions): Promise<Administrator>;
 }
 
-/** Does something as an administrator. */
+/** Connects as an administrator, runs a task and returns the exit code. */
 export const administrate = <Administrator extends { close(): void }>(
-  { key, timeout }: Options,
-  { connect, expected, ...work }: Administration<Administrator>,
+  { key, timeout }: AdminCommandOptions,
+  { connect, expected, ...task }: AdminTask<Administrator>,
 ): Promise<ExitCode> => {
   const credentials = key === undefined ? undefined : readCredentials(key);
   const timeoutMs = timeout === undefined ? undefined : timeout * 1000;
   return useService({
-    ...work,
+    ...task,
     connect: (signal) => connect({ key: credentials, timeout: timeoutMs, signal }),
     expected: [ServiceUnreachableError, StuckError, ...expected],
   });
 };
 
-export const patienceOf = ({ patience }: Options): number | undefined =>
+export const stallTimeoutMs = ({ patience }: AdminCommandOptions): number | undefined =>
   patience === undefined ? undefined : patience * 1000;
 
-/** Only administrators may do `what`: says so where no key is given, and the service has some. */
+/** Throws a UsageError if the service has administrators and no key was supplied. `action` is for the message. */
 export function requireKey(
   { administrators, friendlyName }: ServiceIdentity,
-  { key }: Options,
-  what: string,
+  { key }: AdminCommandOptions,
+  action: string,
 ): void {
   if (administrators === undefined || key !== undefined) return;
-  const names = administrators.map((each) => each.friendlyName).join(', ') || 'nobody';
+  const names = administrators.map((each) => each.friendlyName).join(', ') || 'none';
   throw new UsageError(
-    `Only administrators of ${friendlyName} may ${what} (${names}): `
+    `Only administrators of ${friendlyName} may ${action} (${names}): `
       + 'give the private key file of one with key=FILE',
   );
 }
@@ -64,26 +63,28 @@ interface NamedServers {
   readonly servers: readonly Pick<ServerIdentity, 'friendlyName' | 'number'>[];
 }
 
-/** The place of a server as a user calls it: by its name, the end of that, or its number from 1 on. */
-export function serverCalled(
-  word: string,
+/** Returns the index of a server, given its number (from 1), its name, or a suffix of its name that follows a dot. */
+export function resolveServer(
+  nameOrNumber: string,
   { servers, friendlyName }: NamedServers,
   kind: 'host' | 'server',
 ): number {
-  const places = servers.map(({ number }, index) => number ?? index);
-  const matches = [
-    (place: number) => /^\d{1,4}$/.test(word) && place === Number(word) - 1,
-    (_: number, index: number) => servers[index]?.friendlyName === word,
-    (_: number, index: number) => servers[index]?.friendlyName.endsWith(`.${word}`) === true,
+  const serverIndexes = servers.map(({ number }, index) => number ?? index);
+  const matchers = [
+    (serverIndex: number) =>
+      /^\d{1,4}$/.test(nameOrNumber) && serverIndex === Number(nameOrNumber) - 1,
+    (_: number, index: number) => servers[index]?.friendlyName === nameOrNumber,
+    (_: number, index: number) =>
+      servers[index]?.friendlyName.endsWith(`.${nameOrNumber}`) === true,
   ];
-  for (const isMeant of matches) {
-    const place = places.find(isMeant);
-    if (place !== undefined) return place;
+  for (const matches of matchers) {
+    const serverIndex = serverIndexes.find(matches);
+    if (serverIndex !== undefined) return serverIndex;
   }
   const names = servers.map(
-    (server, index) => `${(places[index] ?? 0) + 1} ${server.friendlyName}`,
+    (server, index) => `${(serverIndexes[index] ?? 0) + 1} ${server.friendlyName}`,
   );
   throw new UsageError(
-    `${word} is no ${kind} of ${friendlyName}; its ${kind}s are ${names.join(', ')}`,
+    `${nameOrNumber} is not a ${kind} of ${friendlyName}; its ${kind}s are ${names.join(', ')}`,
   );
 }

@@ -13,14 +13,14 @@ const inFolder = (name: string): string => join(directory, name);
 
 const LARGE = 'x'.repeat(300_000);
 
-/** That of a service with some values. */
+/** Path of a backup of a service that holds two values. */
 let backup: string;
 
 beforeAll(async () => {
   backup = inFolder('kv.backup');
-  const service = await create('old');
+  const service = await createService('old');
   await service.startAll((number) => [`data=${inFolder(`old${number}`)}`]);
-  await using(service, async (client) => {
+  await withClient(service, async (client) => {
     await client.set('colour', 'blue');
     await client.set('large', LARGE);
   });
@@ -31,10 +31,10 @@ beforeAll(async () => {
 
 afterEach(killServers);
 
-const create = (name: string, count = 3) =>
+const createService = (name: string, count = 3) =>
   TestService.create('IronRSLKV', inFolder(name), { useSsl: false, count });
 
-async function using<T>(
+async function withClient<T>(
   { serviceFile }: TestService,
   use: (client: KvClient) => Promise<T>,
 ): Promise<T> {
@@ -46,16 +46,16 @@ async function using<T>(
   }
 }
 
-test('a server that begins without the backup is refused by the others', async () => {
-  const service = await create('refusing');
+test('a server that starts without the backup is rejected by the others', async () => {
+  const service = await createService('refusing');
   const restored = service.start(1, [`data=${inFolder('full')}`, `restore=${backup}`]);
   const empty = service.start(2, [`data=${inFolder('empty')}`]);
   await until(() => /Refused .*server2.* it runs with no restored=/.test(restored.stderr));
   await until(() => /Refused .*server1/.test(empty.stderr));
 });
 
-test('a damaged backup, and one of another type, are not begun with', async () => {
-  const service = await create('damaged', 1);
+test('a server does not restore a damaged backup, or a backup of another service type', async () => {
+  const service = await createService('damaged', 1);
   const bytes = readFileSync(backup);
   const errorOf = async (restore: string): Promise<string> => {
     const { code, stderr } = await service.start(1, [
@@ -76,22 +76,22 @@ test('a damaged backup, and one of another type, are not begun with', async () =
   expect(await errorOf(inFolder('nothing'))).toContain('Could not read backup');
 });
 
-test('a backup needs a folder that a server uses, and replaces no file', async () => {
-  const refused = async (...args: readonly string[]): Promise<string> => {
+test('a backup needs the data folder of a running server, and does not overwrite a file', async () => {
+  const usageErrorOf = async (...args: readonly string[]): Promise<string> => {
     const { code, stderr } = await ironfleet('backup', ...args);
     expect(code).toBe(2);
     return stderr;
   };
-  expect(await refused(inFolder('nothing'), inFolder('a'))).toContain('is no folder');
-  expect(await refused(directory, inFolder('a'))).toContain('No server on this machine uses');
+  expect(await usageErrorOf(inFolder('nothing'), inFolder('a'))).toContain('is not a folder');
+  expect(await usageErrorOf(directory, inFolder('a'))).toContain('No server on this machine uses');
   writeFileSync(inFolder('a'), '');
-  expect(await refused(directory, inFolder('a'))).toContain('exists already');
-  expect(await refused(directory, inFolder('mnt/a'))).toContain('There is no folder');
+  expect(await usageErrorOf(directory, inFolder('a'))).toContain('already exists');
+  expect(await usageErrorOf(directory, inFolder('mnt/a'))).toContain('There is no folder');
   expect(existsSync(inFolder('mnt'))).toBe(false);
 });
 
-test('a state that is larger than a server may hold is refused with the budget that it needs', async () => {
-  const service = await create('small', 1);
+test('a backup that exceeds storebytes= is rejected, and the error names the required size', async () => {
+  const service = await createService('small', 1);
   const options = [`data=${inFolder('small1')}`, `restore=${backup}`];
   const { code, stderr } = await service.start(1, [...options, 'storebytes=100k']).ended;
   expect(code).toBe(2);
@@ -99,16 +99,16 @@ test('a state that is larger than a server may hold is refused with the budget t
   await service.startAll((number) => [`data=${inFolder(`small${number}`)}`, `restore=${backup}`]);
 });
 
-test('a backup can go to the standard output', async () => {
-  const service = await create('piped', 1);
+test('a backup can be written to standard output', async () => {
+  const service = await createService('piped', 1);
   await service.startAll((number) => [`data=${inFolder(`piped${number}`)}`]);
-  const whole = await asProcess('backup', inFolder('piped1'), '-');
-  expect(whole.code).toBe(0);
-  expect(whole.stdout).toMatch(/^\{"format":"ironfleet-backup"/);
+  const result = await asProcess('backup', inFolder('piped1'), '-');
+  expect(result.code).toBe(0);
+  expect(result.stdout).toMatch(/^\{"format":"ironfleet-backup"/);
 });
 
 test('dated backups replace the oldest, and a run that fails deletes nothing', async () => {
-  const service = await create('dated', 1);
+  const service = await createService('dated', 1);
   const [data, folder] = [inFolder('dated1'), inFolder('backups')];
   await service.startAll(() => [`data=${data}`]);
   const save = (keep: string) => ironfleet('backup', data, folder, '--keep', keep, '--json');

@@ -2,18 +2,18 @@ import { type Command, Option } from 'commander';
 import { wholeNumber } from './keyValueArguments.ts';
 
 const HELP = `
-Run it on the machine of a server that was started with data=, as the same user. The service goes on meanwhile.
-The file has the whole state of the service. Take it from the server that leads: others may lack what was
-acknowledged in the last moments, and then the command says so. The folder of the file must exist, so that
-nothing is written in place of a disk that is not mounted.
+Run this on the machine of a server that was started with data=, as the same user. The service keeps running.
+The file holds a complete snapshot of the service. Back up the leader: other servers may lack the latest
+acknowledged writes, and the command warns about that. The target folder must exist, so that a backup is never
+written to the mount point of an unmounted disk.
 
 With --keep, each run adds a dated file to a folder. When the new backup is verified and on disk, the command keeps
 the latest good backups of this data folder and deletes older ones. Damaged backups do not count. Files are ordered
 by a number in their names, not by a clock. Other files, and the backups of other servers, are never deleted.
 
 To restore a backup, create a new service with \`ironfleet create-certs\`, and add restore=FILE to the command that
-starts each of its servers. It may stay there, and is read only until the server has written its state. A server
-that has begun without the backup, or with another, is refused by the others. A restored store takes its next
+starts each of its servers. The option may stay: it is ignored once the server has written its state. A server that
+started without the backup, or with a different one, is rejected by the others. A restored store derives its next
 revision from the clock, so that fencing tokens keep growing and watchers get an error.
 
 Examples:
@@ -29,13 +29,10 @@ usage, such as a folder that no server uses.`;
 export function register(program: Command): void {
   program
     .command('backup')
-    .description('save the state of a replicated service that runs')
+    .description('back up the state of a running replicated service')
     .argument('<data>', 'the data folder of one of its servers')
-    .argument(
-      '<file>',
-      'where to write it: a new file, - for the standard output, or with --keep a folder',
-    )
-    .option('--overwrite', 'replace a file that exists')
+    .argument('<file>', 'the target: a new file, - for standard output, or a folder with --keep')
+    .option('--overwrite', 'replace an existing file')
     .addOption(
       new Option(
         '--keep <count>',
@@ -44,7 +41,7 @@ export function register(program: Command): void {
         .argParser(wholeNumber(1))
         .conflicts('overwrite'),
     )
-    .option('--json', 'say in one line of JSON what was saved')
+    .option('--json', 'print the result as one line of JSON')
     .addHelpText('after', HELP)
     .action(async (data, file, options) => {
       const { saveBackup } = await import('./backupCommand.ts');

@@ -29,8 +29,7 @@ interface Options {
   readonly json?: boolean;
 }
 
-/** What was saved. */
-interface Report extends Omit<BackupHeader, 'format' | 'version'> {
+interface BackupReport extends Omit<BackupHeader, 'format' | 'version'> {
   readonly bytes: number;
   /** With `--keep`: the new file, and what happened to older ones. */
   readonly file?: string;
@@ -38,15 +37,13 @@ interface Report extends Omit<BackupHeader, 'format' | 'version'> {
   readonly unusable?: readonly string[];
 }
 
-/**
- * Gives the exit code. Throws a {@link UsageError} if there is no server that makes a backup, or no place for the file.
- */
+/** Returns the exit code. Throws a {@link UsageError} if no server uses `data`, or `target` cannot be written. */
 export async function saveBackup(data: string, target: string, options: Options): Promise<0 | 1> {
   if (options.keep !== undefined) return saveDated(data, target, options.keep, options);
-  if (target !== '-') requirePlace(target, options);
+  if (target !== '-') requireWritableTarget(target, options);
   const report = await save(data, target, `${target}.unfinished`);
   if (report === undefined) return 1;
-  tell(report, target, options);
+  printResult(report, target, options);
   return 0;
 }
 
@@ -58,9 +55,9 @@ async function saveDated(
   options: Options,
 ): Promise<0 | 1> {
   requireFolder(folder);
-  requireData(data);
+  requireDataFolder(data);
   const manifest = manifestIn(data);
-  if (manifest === undefined) throw unused(data);
+  if (manifest === undefined) throw noServerError(data);
   const dated = new DatedBackup(folder, manifest);
   const report = await save(data, dated.file, dated.unfinished);
   if (report === undefined) return 1;
@@ -71,24 +68,28 @@ async function saveDated(
   } catch (error) {
     failure = `The backup is complete, but old ones could not be deleted: ${reasonOf(error)}`;
   }
-  tell({ ...report, file: dated.file, ...files }, dated.file, options);
+  printResult({ ...report, file: dated.file, ...files }, dated.file, options);
   if (failure === undefined) return 0;
   process.stderr.write(`ERROR - ${failure}\n`);
   return 1;
 }
 
-/** Gives nothing if the backup is not complete, and says why. */
-async function save(data: string, file: string, unfinished: string): Promise<Report | undefined> {
+/** Streams a backup from the server to `file`. If it is incomplete, prints the reason and returns `undefined`. */
+async function save(
+  data: string,
+  file: string,
+  tempFile: string,
+): Promise<BackupReport | undefined> {
   const server = await connectTo(data);
   server.write(BACKUP_REQUEST);
-  let report: Report | undefined;
-  const whole = (answer: AsyncIterable<Buffer>) =>
-    received(answer, ({ format: _, version: _version, ...header }, bytes) => {
+  let report: BackupReport | undefined;
+  const extractBackup = (reply: AsyncIterable<Buffer>) =>
+    received(reply, ({ format: _, version: _version, ...header }, bytes) => {
       report = { ...header, bytes };
     });
   try {
-    if (file === '-') await pipeline(server, whole, process.stdout, { end: false });
-    else await writeFile(file, unfinished, (output) => pipeline(server, whole, output));
+    if (file === '-') await pipeline(server, extractBackup, process.stdout, { end: false });
+    else await writeAtomically(file, tempFile, (output) => pipeline(server, extractBackup, output));
   } catch (error) {
     if (error instanceof UsageError) throw error;
     process.stderr.write(`ERROR - The backup is not complete: ${reasonOf(error)}\n`);
@@ -100,19 +101,19 @@ async function save(data: string, file: string, unfinished: string): Promise<Rep
 const reasonOf = (error: unknown): string =>
   terminalLine(error instanceof Error ? error.message : String(error));
 
-function requirePlace(file: string, { overwrite }: Options): void {
+function requireWritableTarget(file: string, { overwrite }: Options): void {
   if (isFolder(file)) {
     throw new UsageError(`${file} is a folder; give a file, or --keep for dated backups in it`);
   }
   if (existsSync(file) && !overwrite) {
-    throw new UsageError(`${file} exists already; give another name, or --overwrite`);
+    throw new UsageError(`${file} already exists; choose another name, or add --overwrite`);
   }
-  if (!isFolder(dirname(file))) throw noFolder(dirname(file));
+  if (!isFolder(dirname(file))) throw missingFolderError(dirname(file));
   prepareFile(file, 'the backup');
 }
 
 function requireFolder(folder: string): void {
-  if (!isFolder(folder)) throw noFolder(folder);
+  if (!isFolder(folder)) throw missingFolderError(folder);
   try {
     accessSync(folder, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (error) {
@@ -122,29 +123,29 @@ function requireFolder(folder: string): void {
 
 const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
 
-/** A folder that is missing may be that of a disk that is not mounted, so none is made. */
-const noFolder = (folder: string): UsageError =>
+/** A missing folder is never created, because it may be on a disk that is not mounted. */
+const missingFolderError = (folder: string): UsageError =>
   new UsageError(
-    `There is no folder ${folder} for the backup; make it, or mount the disk that it is on`,
+    `There is no folder ${folder} for the backup; create it, or mount the disk that it is on`,
   );
 
-/** Writes a backup that is in its place only when it is whole and on disk. */
-async function writeFile(
+/** Writes to a temporary file, and renames it to `file` only after the backup is flushed and verified. */
+async function writeAtomically(
   file: string,
-  unfinished: string,
+  tempFile: string,
   write: (output: WriteStream) => Promise<void>,
 ): Promise<void> {
   try {
-    await write(createWriteStream(unfinished, { mode: 0o600, flush: true }));
-    for (const _ of Backup.open(unfinished).pieces());
-    renameSync(unfinished, file);
+    await write(createWriteStream(tempFile, { mode: 0o600, flush: true }));
+    for (const _ of Backup.open(tempFile).pieces());
+    renameSync(tempFile, file);
     flushNames(dirname(file));
   } finally {
-    rmSync(unfinished, { force: true });
+    rmSync(tempFile, { force: true });
   }
 }
 
-function requireData(data: string): void {
+function requireDataFolder(data: string): void {
   try {
     accessSync(`${data}/.`, constants.R_OK | constants.X_OK);
     return;
@@ -155,25 +156,23 @@ function requireData(data: string): void {
       );
     }
   }
-  throw new UsageError(
-    `${data} is no folder; give the one that the server was started with as data=`,
-  );
+  throw new UsageError(`${data} is not a folder; specify the folder of the server's data= option`);
 }
 
 async function connectTo(data: string): Promise<Socket> {
-  requireData(data);
+  requireDataFolder(data);
   const server = await connectToUser(data);
-  if (server === undefined) throw unused(data);
+  if (server === undefined) throw noServerError(data);
   return server;
 }
 
-const unused = (data: string): UsageError =>
+const noServerError = (data: string): UsageError =>
   new UsageError(
-    `No server on this machine uses ${data}, or this user may not ask it. While all servers are stopped, copy their `
+    `No server on this machine uses ${data}, or this user cannot connect to it. If all servers are stopped, copy their `
       + 'folders instead',
   );
 
-function tell(report: Report, file: string, { json }: Options): void {
+function printResult(report: BackupReport, file: string, { json }: Options): void {
   const {
     service,
     serviceType,
@@ -184,21 +183,21 @@ function tell(report: Report, file: string, { json }: Options): void {
     deleted = [],
     unusable = [],
   } = report;
-  const late =
-    `${server} does not lead: what was acknowledged in the last moments may be missing. \`ironfleet status\` `
+  const staleWarning =
+    `${server} is not the leader: the latest acknowledged writes may be missing. \`ironfleet status\` `
     + 'shows which server leads\n';
   if (file === '-') {
-    process.stderr.write(json ? `${JSON.stringify(report)}\n` : leads ? '' : late);
+    process.stderr.write(json ? `${JSON.stringify(report)}\n` : leads ? '' : staleWarning);
     return;
   }
   const saved =
     `${file} has the state of ${service} (${serviceType}) after ${plural(operation, 'operation')}: `
     + `${plural(bytes, 'byte')}\n`;
-  const lines = [saved, leads ? '' : late, ...deleted.map((old) => `Deleted ${old}\n`)];
+  const lines = [saved, leads ? '' : staleWarning, ...deleted.map((old) => `Deleted ${old}\n`)];
   process.stdout.write(json ? `${JSON.stringify(report)}\n` : lines.join(''));
   for (const old of unusable) {
     process.stderr.write(
-      `WARNING - ${old} is damaged, unreadable or no backup of ${service}, and does not count as kept; check the `
+      `WARNING - ${old} is damaged, unreadable or not a backup of ${service}, and does not count as kept; check the `
         + 'disk, and remove the file\n',
     );
   }

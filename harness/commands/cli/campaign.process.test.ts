@@ -11,7 +11,7 @@ import { testFolder } from '../../testing/testFolder.ts';
 const RING = fileURLToPath(new URL('../../../dist/harness/examples/ring.js', import.meta.url));
 const CLI = fileURLToPath(new URL('../../../dist/harness/cli.js', import.meta.url));
 
-/** A system that breaks one promise in some behaviours, and another in others. */
+/** A system with two invariants, each violated by different behaviours. */
 const COUNTING = `
 import { defineSystem } from '${new URL('../../../dist/harness/index.js', import.meta.url)}';
 export default defineSystem({
@@ -32,7 +32,7 @@ export default defineSystem({
 });
 `;
 
-interface Ended {
+interface CommandResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -40,7 +40,7 @@ interface Ended {
 
 const folder = testFolder();
 
-const ironfleet = (...args: readonly string[]): Promise<Ended> =>
+const ironfleet = (...args: readonly string[]): Promise<CommandResult> =>
   new Promise((resolve) => {
     execFile(process.execPath, [CLI, ...args], { cwd: folder }, (error, stdout, stderr) => {
       const code = typeof error?.code === 'number' ? error.code : error === null ? 0 : -1;
@@ -49,11 +49,11 @@ const ironfleet = (...args: readonly string[]): Promise<Ended> =>
   });
 
 describe('ironfleet campaign', () => {
-  test('is green for the lock, and says what it checked at each boundary', async () => {
+  test('is green for the lock, and reports what it checked at each boundary', async () => {
     const args = ['campaign', 'lock', '--runs', '50', '--seed', '1'];
     const { code, stdout, stderr } = await ironfleet(...args);
     expect(code).toBe(0);
-    // Only what takes longer tells how far it is.
+    // Progress lines appear only if the run is slow.
     expect(stderr).toMatch(/^(?:campaign lock \d+% \| .* steps\/s\n)*$/);
     for (const boundary of ['B0', 'B1', 'B2', 'B3', 'B4'])
       expect(stdout).toContain(`  ${boundary}  `);
@@ -63,22 +63,25 @@ describe('ironfleet campaign', () => {
   test.each([
     ['lock', '250', '--guided', '--steps', '400'],
     ['rsl', '110'],
-  ])('comes to the same result for the same seed of %s on any number of threads', async (...of) => {
-    const [service, runs, ...others] = of;
-    const tallies = await Promise.all(
-      ['1', '2'].map(async (jobs) => {
-        const args = ['--runs', runs, '--steps', '50', '--seed', '9', '--jobs', jobs, '--json'];
-        const { stdout } = await ironfleet('campaign', service, ...args, ...others);
-        const { tally, verdict } = JSON.parse(stdout);
-        return JSON.stringify({ verdict, tally });
-      }),
-    );
-    expect(tallies[0]).toBe(tallies[1]);
-    expect(tallies[0]).toContain('{"verdict":"green"');
-  });
+  ])(
+    'has the same result for the same seed of %s on any number of threads',
+    async (...testCase) => {
+      const [service, runs, ...extraArgs] = testCase;
+      const tallies = await Promise.all(
+        ['1', '2'].map(async (jobs) => {
+          const args = ['--runs', runs, '--steps', '50', '--seed', '9', '--jobs', jobs, '--json'];
+          const { stdout } = await ironfleet('campaign', service, ...args, ...extraArgs);
+          const { tally, verdict } = JSON.parse(stdout);
+          return JSON.stringify({ verdict, tally });
+        }),
+      );
+      expect(tallies[0]).toBe(tallies[1]);
+      expect(tallies[0]).toContain('{"verdict":"green"');
+    },
+  );
 
   test.each([['--compatible'], ['--hosts=1'], ['--hosts=2']])(
-    'can be green with %s, where some things cannot happen',
+    'can be green with %s, which makes some coverage goals unreachable',
     async (option) => {
       const args = [
         'campaign',
@@ -95,7 +98,7 @@ describe('ironfleet campaign', () => {
     },
   );
 
-  test('names what never happened, and fails for it where coverage is required', async () => {
+  test('lists missed coverage goals, and fails with --require-coverage', async () => {
     const args = ['campaign', 'lock', '--runs', '2', '--steps', '40', '--seed', '1'];
     const [lax, strict] = await Promise.all([
       ironfleet(...args),
@@ -126,7 +129,7 @@ describe('ironfleet campaign', () => {
     expect(stdout).toContain('GREEN: every step was allowed');
   });
 
-  test('fixes what it is told to, and remarks on an even number of replicas', async () => {
+  test('applies the specified settings, and warns about an even number of replicas', async () => {
     const fixed = ['--replicas', '4', '--application', 'kv', '--window', '2', '--compatible'];
     const { stdout, stderr } = await ironfleet(
       'campaign',
@@ -145,46 +148,49 @@ describe('ironfleet campaign', () => {
     });
   });
 
-  test('goes on from its corpus after it was killed', async () => {
+  test('resumes from its corpus after it was killed', async () => {
     const args = ['campaign', 'lock', '--jobs', '1', '--steps', '50', '--corpus', 'corpus'];
     const killed = spawn(process.execPath, [CLI, ...args, '--time', '1m'], { cwd: folder });
-    const kept = (): readonly string[] =>
+    const savedBehaviours = (): readonly string[] =>
       readdirSync(join(folder, 'corpus')).filter((name) => name.endsWith('.behaviour.json'));
-    await vi.waitUntil(() => existsSync(join(folder, 'corpus')) && kept().length > 0, 60_000);
+    await vi.waitUntil(
+      () => existsSync(join(folder, 'corpus')) && savedBehaviours().length > 0,
+      60_000,
+    );
     killed.kill('SIGKILL');
     await once(killed, 'close');
     const { code, stderr } = await ironfleet(...args, '--runs', '25');
     expect(code).toBe(0);
-    expect(stderr).toMatch(/^Behaviours of earlier campaigns that are run again: \d+\n/);
+    expect(stderr).toMatch(/^Behaviours to replay from earlier campaigns: \d+\n/);
   });
 
-  test('begins with the failures in its corpus, and ends if one still fails', async () => {
+  test('replays the failures in its corpus first, and stops if one still fails', async () => {
     const args = ['campaign', RING, '--corpus', 'failures', '--seed', '1', '--runs', '50'];
     expect((await ironfleet(...args)).stdout).toContain('B3 (protocol system');
     const files = ['--failure-file', 'new/again.json', '--junit', 'new/ci/again.xml'];
     const again = await ironfleet(...args, '--no-keep-going', ...files);
     expect(again.code).toBe(1);
-    expect(again.stderr).toContain('Failures found earlier that are still refused: 1 of 1');
+    expect(again.stderr).toContain('Earlier failures that still reproduce: 1 of 1');
     expect(again.stdout).toMatch(/^REFUSED at B3/);
     for (const file of ['again.json', 'ci/again.xml']) {
       expect(existsSync(join(folder, 'new', file))).toBe(true);
     }
   });
 
-  test('goes on after a refusal if it is to, and finds another one', async () => {
+  test('continues after a violation with --keep-going, and finds another one', async () => {
     writeFileSync(join(folder, 'counting.mjs'), COUNTING);
     const args = ['campaign', './counting.mjs', '--runs', '300', '--seed', '1', '--keep-going'];
     const results = await Promise.all(
       ['1', '2'].map((jobs) => ironfleet(...args, '--jobs', jobs, '--json')),
     );
-    const [one, other] = results.map(({ stdout }) => ({
+    const [singleThreaded, multiThreaded] = results.map(({ stdout }) => ({
       ...JSON.parse(stdout),
       seconds: 0,
       jobs: 0,
     }));
-    expect(other).toEqual(one);
-    expect(one.tally.behaviours).toBe(300);
-    const clauses = [one.failure, ...one.others].map(
+    expect(multiThreaded).toEqual(singleThreaded);
+    expect(singleThreaded.tally.behaviours).toBe(300);
+    const clauses = [singleThreaded.failure, ...singleThreaded.others].map(
       ({ refusal }: CampaignFailure) => refusal.clause,
     );
     expect(clauses.sort()).toEqual(['at most two lefts', 'at most two rights']);
@@ -193,7 +199,7 @@ describe('ironfleet campaign', () => {
     );
   });
 
-  test('runs all systems that are built in where none is named, and sums up', async () => {
+  test('runs all built-in systems if none is named, and prints a summary', async () => {
     const args = ['--runs', '10', '--steps', '60', '--jobs', '1', '--seed', '1'];
     const { code, stdout } = await ironfleet('campaign', ...args);
     const lines = stdout.trimEnd().split('\n');
@@ -203,7 +209,7 @@ describe('ironfleet campaign', () => {
     );
     expect(rows).not.toContain(undefined);
     expect(code).toBe(0);
-    // One of them is not green, and the others are.
+    // One system that is not green makes the command fail.
     const strict = await ironfleet('campaign', ...args, '--require-coverage');
     expect(strict.stdout).toMatch(/ lock .* NOT GREEN, \d+ coverage goals missed\n/);
     expect(strict.stdout).toMatch(/ primary-backup .* GREEN\n/);

@@ -30,26 +30,26 @@ describe('ironfleet campaign', () => {
     [['campaign', 'lock', '--rnus', '5'], "unknown option '--rnus'"],
     [['explore'], "missing required argument 'system'"],
     [['champaign'], "unknown command 'champaign'"],
-  ])('refuses %j with exit code 2, and says what is wrong', async (args, message) => {
+  ])('rejects %j with exit code 2 and an explanation', async (args, message) => {
     const { code, stdout, stderr } = await ironfleet(...args);
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toContain(message);
   });
 
-  test('has a help that fits a screen, and another for the options of a system', async () => {
-    const [all, own] = await Promise.all([
+  test('has a general help that fits on one screen, and a separate help for each system', async () => {
+    const [generalHelp, shtHelp] = await Promise.all([
       ironfleet('campaign', '--help'),
       ironfleet('campaign', 'sht', '--help'),
     ]);
-    expect([all.code, own.code]).toEqual([0, 0]);
-    const lines = all.stdout.split('\n');
+    expect([generalHelp.code, shtHelp.code]).toEqual([0, 0]);
+    const lines = generalHelp.stdout.split('\n');
     expect(lines.length).toBeLessThan(42);
     expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(80);
     for (const part of ['--seed', 'Systems:', '  lock  ', './ring.ts', 'exit code'])
-      expect(all.stdout).toContain(part);
-    expect(all.stdout).not.toContain('--keys');
-    expect(own.stdout).toContain('Options of sht:');
-    expect(own.stdout).toContain('--keys <count>');
-    expect(own.stdout).toContain('--no-administrators');
+      expect(generalHelp.stdout).toContain(part);
+    expect(generalHelp.stdout).not.toContain('--keys');
+    expect(shtHelp.stdout).toContain('Options of sht:');
+    expect(shtHelp.stdout).toContain('--keys <count>');
+    expect(shtHelp.stdout).toContain('--no-administrators');
   });
 });

@@ -12,19 +12,19 @@ const [failureFile, hosts, programs] = ['failure.json', 'hosts.mjs', 'programs.m
   join(folder, name),
 ) as [string, string, string];
 
-/** With `STALL`, a thread is blocked for good when it runs a refused behaviour again. So shrinking never ends. */
-const HEAD = `
+/** With `STALL`, a thread blocks forever when it reruns a failing behaviour, so shrinking never ends. */
+const PRELUDE = `
 import { definePrograms, defineSystem, observe } from '${new URL('index.js', pathToFileURL(CLI))}';
-let isRefused = false;
+let hasFailed = false;
 function mayStall() {
-  if (isRefused && process.env.STALL) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+  if (hasFailed && process.env.STALL) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 }
 function isLow(count) {
-  isRefused ||= count >= 5;
+  hasFailed ||= count >= 5;
   return count < 5;
 }`;
 
-const HOSTS = `${HEAD}
+const HOSTS = `${PRELUDE}
 export default defineSystem({
   name: 'counting',
   hosts: 1,
@@ -35,7 +35,7 @@ export default defineSystem({
   exploreWhile: ({ hosts }) => hosts[0].state.count < 2,
 });`;
 
-const PROGRAMS = `${HEAD}
+const PROGRAMS = `${PRELUDE}
 export default definePrograms({
   name: 'ticking',
   programs: { ticker: { run: './ticker.js', onLine: () => { mayStall(); observe('tick'); } } },
@@ -61,9 +61,9 @@ test.each([
   'a failure of %s survives %s while it is shrunk',
   async (_, signal, system, options) => {
     const args = ['campaign', system, '--seed', '1', '--failure-file', failureFile, ...options];
-    const running = new ServerProcess([CLI, ...args], { STALL: 'yes' });
+    const campaign = new ServerProcess([CLI, ...args], { STALL: 'yes' });
     await until(() => existsSync(failureFile));
-    const { code, stdout } = await running.stop(signal);
+    const { code, stdout } = await campaign.stop(signal);
     expect(stdout).toContain('This must be true, and is not: counts stay low.');
     expect(stdout).toContain('(shrinking ended early; a shorter one may exist)');
     expect(stdout).toContain(`Written to ${failureFile}`);

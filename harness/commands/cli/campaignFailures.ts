@@ -1,5 +1,5 @@
 /**
- * # The failures of a campaign, saved and shown
+ * # Saving and printing the failures of a campaign
  *
  * A signal may end a campaign at any time. So a failure is saved before it is shrunk, and it is run again to show its
  * steps only if that does not delay the end.
@@ -16,7 +16,7 @@ import type { AnyCampaignService } from '../../search/campaign/services.ts';
 import { isOfClass } from '../../simulation/isOfClass.ts';
 import { AttemptTimeoutError, runWithTimeout, Stopped } from '../../simulation/stepTimeout.ts';
 
-/** How long a behaviour may be run again after a signal, in milliseconds. */
+/** The time limit for rerunning a behaviour after a signal. */
 const RERUN_MS = 1_500;
 
 /** Saves a failure in case the process is killed. The final write reports errors, and is the only one to a pipe. */
@@ -30,7 +30,11 @@ function saveEarly(path: string, failure: CampaignFailure, module: string | unde
 }
 
 /** The callbacks that save failures while a campaign runs. */
-export function savingEarly(path: string, module: string | undefined, corpus: Corpus | undefined) {
+export function earlySaveCallbacks(
+  path: string,
+  module: string | undefined,
+  corpus: Corpus | undefined,
+) {
   let hasFailure = false;
   const onInterim = (failure: CampaignFailure): void => {
     if (!hasFailure) saveEarly(path, failure, module);
@@ -43,7 +47,7 @@ export function savingEarly(path: string, module: string | undefined, corpus: Co
   return { onInterim, onFailure };
 }
 
-/** Saves the failure with this index among those of a campaign, and returns a line with its path. */
+/** Saves the campaign's failure number `index`. Returns a message with its path. */
 export function saveFailure(
   firstPath: string,
   module: string | undefined,
@@ -53,9 +57,10 @@ export function saveFailure(
   const { dir, name, ext } = parse(firstPath);
   const path = index === 0 ? firstPath : join(dir, `${name}-${index + 1}${ext}`);
   writeFailureFile(path, failure, module);
-  const what = index === 0 ? 'Written' : `${failure.refusal.clause}: written`;
-  const again = failure.repeats === false ? '' : `; see it again with: ironfleet replay ${path}`;
-  return `${what} to ${path}${again}`;
+  const prefix = index === 0 ? 'Written' : `${failure.refusal.clause}: written`;
+  const replayHint =
+    failure.repeats === false ? '' : `; see it again with: ironfleet replay ${path}`;
+  return `${prefix} to ${path}${replayHint}`;
 }
 
 /** The result of `rerun`, which runs the failure's behaviour again; undefined if a signal leaves no time for it. */
@@ -76,35 +81,36 @@ async function unlessInterrupted<Result>(
   }
 }
 
-/** The same failures, each marked if it is allowed when it is run again. */
-export async function confirmed(
+/** Reruns each failure, and marks those that do not reproduce. */
+export async function confirmFailures(
   failures: readonly CampaignFailure[],
   serviceOf: (failure: CampaignFailure) => AnyCampaignService,
 ): Promise<readonly CampaignFailure[]> {
-  const all: CampaignFailure[] = [];
-  // The first is shown afterwards, and programs keep only their latest run.
+  const results: CampaignFailure[] = [];
+  // In reverse order: the first failure is printed afterwards, and programs cache only their latest run.
   for (const failure of failures.toReversed()) {
     const service = serviceOf(failure);
     const confirm = (): CampaignFailure => markIfFlaky(service, failure);
     const checked = stopSignal().aborted
       ? undefined
       : await unlessInterrupted(service, failure, confirm);
-    all.unshift(checked ?? failure);
+    results.unshift(checked ?? failure);
   }
-  return all;
+  return results;
 }
 
-type Retold = ReturnType<typeof explainFailure>;
-type Shown = Pick<Retold, 'text' | 'refusal' | 'place'> & Partial<Retold>;
+type ReplayedFailure = ReturnType<typeof explainFailure>;
+type FormattedFailure = Pick<ReplayedFailure, 'text' | 'refusal' | 'place'> &
+  Partial<ReplayedFailure>;
 
-/** A failure with its steps or, after a signal, only with the message of its refusal. */
+/** Formats a failure with its steps or, after a signal, with only the message of its violation. */
 export async function showFailure(
   service: AnyCampaignService,
   failure: CampaignFailure,
-  why: boolean,
-): Promise<Shown> {
+  explain: boolean,
+): Promise<FormattedFailure> {
   const withSteps = await unlessInterrupted(service, failure, () =>
-    explainFailure(service, failure, false, why),
+    explainFailure(service, failure, false, explain),
   );
   if (withSteps !== undefined) return withSteps;
   const text = [

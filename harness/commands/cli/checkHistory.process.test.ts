@@ -11,7 +11,7 @@ import { TestService } from '../../testing/testService.ts';
 
 const directory = folderOfEachTest();
 
-/** A clock may have gone on for so long that its times are not exact as numbers. */
+/** A clock reading too large to be exact as a JavaScript number. */
 const START = 2n ** 62n;
 const SET = setRequest('k', 'v');
 const GET = getRequest('k');
@@ -19,10 +19,14 @@ const DONE: KeyValueReply = { type: 'setSuccess' };
 const NO_VALUE: KeyValueReply = { type: 'getUnfound' };
 const FOUND: KeyValueReply = { type: 'getFound', value: 'v' };
 
-type Said = readonly [client: string, from: bigint, to: bigint, Uint8Array, KeyValueReply?];
+type CallRow = readonly [client: string, from: bigint, to: bigint, Uint8Array, KeyValueReply?];
 
-/** Writes a history of calls with their times, and gives its path. */
-function history(name: string, calls: readonly Said[], service: 'kv' | 'counter' = 'kv'): string {
+/** Writes a history of timed calls, and returns its path. */
+function writeHistory(
+  name: string,
+  calls: readonly CallRow[],
+  service: 'kv' | 'counter' = 'kv',
+): string {
   const path = join(directory, name);
   const writer = HistoryWriter.create(path, service, false);
   for (const [client, from, to, request, reply] of calls) {
@@ -36,20 +40,19 @@ function history(name: string, calls: readonly Said[], service: 'kv' | 'counter'
   return path;
 }
 
-/** Changes the text of a file. */
-function change(path: string, how: (text: string) => string): string {
-  writeFileSync(path, how(readFileSync(path, 'utf8')));
+function editFile(path: string, edit: (text: string) => string): string {
+  writeFileSync(path, edit(readFileSync(path, 'utf8')));
   return path;
 }
 
-const SETS: readonly Said[] = [
+const SETS: readonly CallRow[] = [
   ['alice', 0n, 2n, SET, DONE],
   ['alice', 9n, 9n, SET],
 ];
 
-describe('check-history says', () => {
-  test('that histories which have an order together are linearizable', async () => {
-    const files = [history('1', SETS), history('2', [['bob', 3n, 4n, GET, FOUND]])];
+describe('check-history reports', () => {
+  test('that histories are linearizable if their combined calls can be ordered', async () => {
+    const files = [writeHistory('1', SETS), writeHistory('2', [['bob', 3n, 4n, GET, FOUND]])];
     expect(await ironfleet('check-history', ...files)).toEqual({
       code: 0,
       stdout:
@@ -57,13 +60,13 @@ describe('check-history says', () => {
         + 'Checked 3 calls by 2 clients, from 2 files; 1 of them were not answered\n',
       stderr: '',
     });
-    // Alone, what Bob found was never set.
+    // In Bob's history alone, the value that Bob read was never set.
     const { code, stdout } = await ironfleet('check-history', '--json', ...files.slice(1));
     expect([code, JSON.parse(stdout)]).toMatchObject([1, { verdict: 'refused', calls: 1 }]);
   });
 
-  test('what is wrong with an answer that is out of date by a nanosecond', async () => {
-    const path = history('1', [...SETS, ['bob', 3n, 4n, GET, NO_VALUE]]);
+  test('a reply that is stale by one nanosecond', async () => {
+    const path = writeHistory('1', [...SETS, ['bob', 3n, 4n, GET, NO_VALUE]]);
     const { code, stdout, stderr } = await ironfleet('check-history', path);
     expect([code, stderr]).toEqual([1, '']);
     expect(stdout).toMatch(/^REFUSED: .*\n *B7 .* refuses step 1, bob get\b/m);
@@ -81,69 +84,69 @@ describe('check-history says', () => {
     });
   });
 
-  test('that an answer which came in the same nanosecond may be from before', async () => {
-    const path = history('1', [...SETS, ['bob', 2n, 4n, GET, NO_VALUE]]);
+  test('no violation if a read starts in the nanosecond in which a write ends', async () => {
+    const path = writeHistory('1', [...SETS, ['bob', 2n, 4n, GET, NO_VALUE]]);
     expect((await ironfleet('check-history', path)).code).toBe(0);
   });
 
-  test('that nothing was checked where nothing was answered', async () => {
-    const { code, stdout } = await ironfleet('check-history', history('1', SETS.slice(1)));
+  test('that nothing was checked if no call was answered', async () => {
+    const { code, stdout } = await ironfleet('check-history', writeHistory('1', SETS.slice(1)));
     expect(code).toBe(1);
     expect(stdout).toMatch(/^NOTHING CHECKED: no call was answered$/m);
   });
 });
 
-describe('check-history takes no', () => {
+describe('check-history rejects', () => {
   test.each<[string, () => readonly string[], RegExp]>([
-    ['call without files', () => [], /missing required argument 'file'/],
-    ['file that is not there', () => [join(directory, '0')], /Could not read history .*no such/],
+    ['a command line without files', () => [], /missing required argument 'file'/],
+    ['a missing file', () => [join(directory, '0')], /Could not read history .*no such/],
     [
-      'file whose program was killed',
-      () => [change(history('1', SETS), (text) => text.slice(0, -10))],
+      'a file whose writer was killed',
+      () => [editFile(writeHistory('1', SETS), (text) => text.slice(0, -10))],
       /has no last line: its program was killed or still runs, and calls .* are missing/,
     ],
     [
       'histories of two services',
-      () => [history('1', SETS), history('2', [], 'counter')],
+      () => [writeHistory('1', SETS), writeHistory('2', [], 'counter')],
       /1 and .*2 do not agree on service \(kv and counter\)/,
     ],
     [
-      'service that it does not know',
-      () => [change(history('1', SETS), (text) => text.replace('kv', 'lock'))],
+      'an unknown service',
+      () => [editFile(writeHistory('1', SETS), (text) => text.replace('kv', 'lock'))],
       /1 is of a service "lock"; this can check: counter, kv, /,
     ],
     [
-      'histories of two clocks',
+      'histories with different clocks',
       () => [
-        history('1', SETS),
-        change(history('2', SETS), (text) =>
+        writeHistory('1', SETS),
+        editFile(writeHistory('2', SETS), (text) =>
           text.replace('"kv"', '"kv","clock":"x"').replace(/,"clock":"[^"]{2,}"/, ''),
         ),
       ],
       /1 and .*2 do not agree on clock \(.* and x\)/,
     ],
     [
-      'file twice',
+      'the same file twice',
       () => {
-        const path = history('1', SETS);
+        const path = writeHistory('1', SETS);
         return [path, path];
       },
       /are the same file; give every history once/,
     ],
     [
       'times too far apart',
-      () => [history('1', [...SETS, ['bob', -(2n ** 53n), 0n, GET]])],
+      () => [writeHistory('1', [...SETS, ['bob', -(2n ** 53n), 0n, GET]])],
       /line 4: this was more than 104 days before or after the first call/,
     ],
-  ])('%s', async (_, files, complaint) => {
+  ])('%s', async (_, files, message) => {
     const { code, stdout, stderr } = await ironfleet('check-history', ...files());
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
-    expect(stderr).toMatch(complaint);
+    expect(stderr).toMatch(message);
     expect(stderr.trimEnd().split('\n').length).toBeLessThanOrEqual(2);
   });
 });
 
-test('what two client programs saw of one service is linearizable together', async () => {
+test('the combined histories of two client programs are linearizable', async () => {
   const service = await TestService.create('IronRSLKV', directory, { useSsl: false, count: 1 });
   await service.startAll();
   const files = ['1.history', '2.history'].map((name) => join(directory, name));
@@ -156,11 +159,11 @@ test('what two client programs saw of one service is linearizable together', asy
     for (const thread of [0, 1, 2]) await client.printed(`#req ${thread} 20 `);
   }
   const clients = await Promise.all(running.map((client) => client.stop('SIGINT')));
-  // Either may get a value of the other, which it takes for wrong; not so the history.
+  // A client may read the other's value and count it as wrong. The history check accepts it.
   expect(clients.map(({ stderr }) => stderr)).toEqual(['', '']);
-  const together = await ironfleet('check-history', '--json', ...files);
-  expect([together.code, together.stderr]).toEqual([0, '']);
-  const report = JSON.parse(together.stdout);
+  const combined = await ironfleet('check-history', '--json', ...files);
+  expect([combined.code, combined.stderr]).toEqual([0, '']);
+  const report = JSON.parse(combined.stdout);
   expect(report).toMatchObject({ verdict: 'linearizable', service: 'kv', clients: 6 });
   expect(report.calls).toBeGreaterThan(50);
 });

@@ -12,7 +12,7 @@ const outcomeOf = (lines: string) => {
   return [outcome.verdict, calls, unanswered];
 };
 
-test('the history that the help shows can be checked', () => {
+test('the example history in the help can be checked', () => {
   expect(outcomeOf(JSON_CALLS)).toEqual(['linearizable', 3, 1]);
   const wrong = JSON_CALLS.replace(
     '"ok","process":1,"f":"read","value":["x",1]',

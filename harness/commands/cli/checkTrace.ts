@@ -13,11 +13,11 @@ Examples:
   $ ironfleet check-trace server1.trace server2.trace server3.trace
   $ ironfleet check-trace ./poll.ts poll1.trace poll2.trace poll3.trace
 
-A module exports a system, or gives a class to defineServer. It may also export
-the \`application\` that the class is meant to be.
+A module exports a system, or passes a class to defineServer. It may also export
+the \`application\` that the class is meant to implement.
 
-The exit code is 0 if all is allowed, 1 if something is not, a trace was changed
-or no host took a step, and 2 for wrong usage, such as a missing trace.`;
+The exit code is 0 if every step is allowed; 1 for a violation, a modified trace,
+or if no host took a step; and 2 for wrong usage, such as a missing trace.`;
 
 interface Options {
   readonly allowTorn?: boolean;
@@ -29,14 +29,11 @@ interface Options {
 export function register(program: Command): void {
   program
     .command('check-trace')
-    .description('check what running servers recorded at every boundary')
-    .argument(
-      '<file...>',
-      'a trace of each server; before them, the module of a system of your own',
-    )
-    .option('--allow-torn', 'leave out a last line that was not written to its end')
-    .option('--report <folder>', 'write a page that shows in a browser what happened')
-    .option('--export <path>', 'write it for another tool, as `ironfleet replay` does')
+    .description('check the traces of real servers at every boundary')
+    .argument('<file...>', 'one trace per server; for your own system, put its module first')
+    .option('--allow-torn', 'ignore an incomplete last line')
+    .option('--report <folder>', 'write an HTML report of the behaviour')
+    .option('--export <path>', 'export it for another tool, as `ironfleet replay` does')
     .option('--json', 'print the result as one line of JSON')
     .addHelpText('after', HELP)
     .action(async (args, options) => {
@@ -71,14 +68,14 @@ async function run(args: readonly string[], options: Options): Promise<number> {
   });
 }
 
-/** Shown from the first report on, which comes only where there is much to read. */
+/** Creates a progress bar that appears with the first update. Only long traces produce updates. */
 async function traceProgress(enabled: boolean) {
   const { showProgress } = await import('./progress.ts');
-  let shown: Progress | undefined;
+  let bar: Progress | undefined;
   const update: TraceProgress = (bytes, total, steps) => {
-    // Of pipes nobody knows how much is to come.
-    shown ??= showProgress('check-trace', total, enabled && total > 0);
-    shown.update(bytes, `${showCount(steps)} steps`);
+    // The total size of a pipe is unknown.
+    bar ??= showProgress('check-trace', total, enabled && total > 0);
+    bar.update(bytes, `${showCount(steps)} steps`);
   };
-  return { update, stop: () => shown?.stop() };
+  return { update, stop: () => bar?.stop() };
 }

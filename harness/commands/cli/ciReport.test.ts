@@ -19,7 +19,7 @@ const REQUEST: CampaignRequest = {
   requireCoverage: false,
 };
 
-const FOUND: CampaignResult = {
+const RESULT: CampaignResult = {
   tally: {
     ...emptyTally(),
     behaviours: 10,
@@ -42,7 +42,11 @@ const failure: CampaignFailure = {
   refusal: { boundary: 'B3', clause: 'the token stays', message: 'B3 refuses\n  100% of <it>' },
   length: 1,
 };
-const REFUSED = { text: 'step 1 & the "end"\u0007', refusal: failure.refusal, place: 'ring.ts:7' };
+const COUNTEREXAMPLE = {
+  text: 'step 1 & the "end"\u0007',
+  refusal: failure.refusal,
+  place: 'ring.ts:7',
+};
 
 let folder = '';
 beforeAll(() => {
@@ -56,22 +60,24 @@ afterAll(() => {
 });
 
 describe('an annotation', () => {
-  test('says in one line why a behaviour was refused, and where', () => {
+  test('has the violation and its location on one line', () => {
     const request = { ...REQUEST, module: join(folder, 'test', 'ring.ts') };
-    expect(annotationOf(request, { ...FOUND, failure }, REFUSED)).toBe(
+    expect(annotationOf(request, { ...RESULT, failure }, COUNTEREXAMPLE)).toBe(
       '::error file=ring.ts,line=7,title=campaign ring%2C 100%25::REFUSED at B3. This must be true, '
         + 'and is not: the token stays.%0AB3 refuses%0A  100%25 of <it>',
     );
   });
 
-  test('has no place that is not in the repository', () => {
-    const refused = { ...REFUSED, place: 'protocol/elsewhere.ts:7' };
-    expect(annotationOf(REQUEST, { ...FOUND, failure }, refused)).toMatch(/^::error title=/);
+  test('omits a location outside the repository', () => {
+    const counterexample = { ...COUNTEREXAMPLE, place: 'protocol/elsewhere.ts:7' };
+    expect(annotationOf(REQUEST, { ...RESULT, failure }, counterexample)).toMatch(
+      /^::error title=/,
+    );
   });
 
   test('is a notice for a green campaign, and a warning or an error for a missed goal', () => {
-    const missed = { ...FOUND, never: ['two hosts wait'] };
-    expect(annotationOf(REQUEST, FOUND)).toMatch(/^::notice .*::GREEN: every step was allowed/);
+    const missed = { ...RESULT, never: ['two hosts wait'] };
+    expect(annotationOf(REQUEST, RESULT)).toMatch(/^::notice .*::GREEN: every step was allowed/);
     expect(annotationOf(REQUEST, missed)).toMatch(/^::warning .*%0A {2}two hosts wait%0A/);
     const strict = { ...REQUEST, requireCoverage: true };
     expect(annotationOf(strict, missed)).toMatch(/^::error .*::NOT GREEN/);
@@ -79,16 +85,16 @@ describe('an annotation', () => {
 });
 
 describe('a JUnit file', () => {
-  const write = (...[request, result, refused]: Parameters<typeof annotationOf>): string => {
+  const write = (...[request, result, counterexample]: Parameters<typeof annotationOf>): string => {
     const path = join(folder, 'junit.xml');
-    writeJunitFile(path, request, result, refused);
+    writeJunitFile(path, request, result, counterexample);
     return readFileSync(path, 'utf8');
   };
 
   test('has a case for all steps and one for each coverage goal', () => {
     const text = write(
       { ...REQUEST, requireCoverage: true },
-      { ...FOUND, never: ['two hosts wait'] },
+      { ...RESULT, never: ['two hosts wait'] },
     );
     expect(text).toContain('tests="3" failures="1" errors="0" skipped="0" time="1.500"');
     expect(text).toContain('name="every step is allowed at every boundary" time="1.500"/>');
@@ -96,13 +102,13 @@ describe('a JUnit file', () => {
     expect(text).toMatch(/name="two hosts wait" time="0.000"><failure /);
   });
 
-  test('escapes what a behaviour says', () => {
-    const text = write(REQUEST, { ...FOUND, failure }, REFUSED);
+  test('escapes the text of a counterexample', () => {
+    const text = write(REQUEST, { ...RESULT, failure }, COUNTEREXAMPLE);
     expect(text).toContain('>step 1 &amp; the &quot;end&quot;\\u0007</failure>');
   });
 
-  test('that cannot be written is named', () => {
+  test('is named in the error if it cannot be written', () => {
     const path = join(folder, 'missing', 'junit.xml');
-    expect(() => writeJunitFile(path, REQUEST, FOUND)).toThrow(`JUnit file ${path}: ENOENT`);
+    expect(() => writeJunitFile(path, REQUEST, RESULT)).toThrow(`JUnit file ${path}: ENOENT`);
   });
 });

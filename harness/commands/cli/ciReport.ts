@@ -1,8 +1,8 @@
 /**
  * # Results for continuous integration
  *
- * An annotation, which GitHub shows beside the line that it is about, and a JUnit file, which most
- * services read.
+ * Produces a GitHub annotation, which appears beside the source line concerned, and a JUnit file, which most CI
+ * services can read.
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -14,34 +14,35 @@ import { gapsIn } from '../../search/campaign/gaps.ts';
 import { conclusion, uncheckedIn, verdictOf } from '../../search/campaign/report.ts';
 import { locateText } from '../../search/campaign/sourceLocation.ts';
 
-/** What a campaign found, as continuous integration counts it. */
+/** One JUnit test case. */
 interface Check {
   readonly name: string;
   readonly outcome: 'passed' | 'failed' | 'skipped';
-  /** What there is to say of it in a few lines, unless it passed, and what else is worth keeping. */
+  /** A short explanation, used unless the check passed. `details` is the full text. */
   readonly text: string;
   readonly details?: string | undefined;
 }
 
-/** A refused behaviour: told step by step, why it is refused, and where that is written. */
-export interface Refused {
+/** A counterexample: its formatted steps, its violation, and the source location (`file:line`) of the clause. */
+export interface CounterexampleReport {
   readonly text: string;
   readonly refusal: Pick<CampaignFailure['refusal'], 'message'> | undefined;
   readonly place: string | undefined;
 }
 
-/** What came of the campaign, and why if something was refused. */
-const textOf = (
+/** The campaign's conclusion, followed by the message of the violation, if any. */
+const summaryOf = (
   request: CampaignRequest,
   result: CampaignResult,
-  refused: Refused | undefined,
-): string => [conclusion(request, result), refused?.refusal?.message].filter(Boolean).join('\n');
+  counterexample: CounterexampleReport | undefined,
+): string =>
+  [conclusion(request, result), counterexample?.refusal?.message].filter(Boolean).join('\n');
 
-/** That every step is allowed is one check; each coverage goal is another. */
+/** Returns one check for "every step is allowed", and one for each coverage goal. */
 function checksOf(
   request: CampaignRequest,
   result: CampaignResult,
-  refused: Refused | undefined,
+  counterexample: CounterexampleReport | undefined,
 ): readonly Check[] {
   const verdict = verdictOf(request, result);
   const { never, stoppedBy, tally } = result;
@@ -52,8 +53,8 @@ function checksOf(
     {
       name: 'every step is allowed at every boundary',
       outcome: verdict === 'green' || isMissed ? 'passed' : 'failed',
-      text: textOf(request, result, refused),
-      details: refused?.text,
+      text: summaryOf(request, result, counterexample),
+      details: counterexample?.text,
     },
     ...met.map((name): Check => ({ name, outcome: 'passed', text: '' })),
     ...never.map(
@@ -70,57 +71,60 @@ function checksOf(
 }
 
 /**
- * A line that GitHub turns into an annotation, beside the clause that was refused, or else the first
- * coverage goal that was missed and is found in the repository.
+ * Returns a line that GitHub turns into an annotation. It points to the violated clause, or else to the first missed
+ * coverage goal that is defined in the repository.
  */
 export function annotationOf(
   request: CampaignRequest,
   result: CampaignResult,
-  refused?: Refused,
+  counterexample?: CounterexampleReport,
 ): string {
   const { service, module } = request;
   const isGreen = verdictOf(request, result) === 'green';
   const hasGaps = result.never.length > 0 || uncheckedIn(result).length > 0;
   const kind = !isGreen ? 'error' : hasGaps ? 'warning' : 'notice';
-  const places = [refused?.place, ...result.never.map((name) => locateText(name, service))];
-  const place = places
-    .map((each) => placeFromHere(each, module))
+  const locations = [
+    counterexample?.place,
+    ...result.never.map((name) => locateText(name, service)),
+  ];
+  const location = locations
+    .map((each) => locationInRepository(each, module))
     .find((each) => each !== undefined);
-  const text = textOf(request, result, refused);
-  return annotation(kind, { ...place, title: `campaign ${service}` }, text);
+  const text = summaryOf(request, result, counterexample);
+  return formatAnnotation(kind, { ...location, title: `campaign ${service}` }, text);
 }
 
 /** GitHub decodes these, and no others. */
-const CODES: Readonly<Record<string, string>> = {
+const PERCENT_ESCAPES: Readonly<Record<string, string>> = {
   '%': '%25',
   '\r': '%0D',
   '\n': '%0A',
   ':': '%3A',
   ',': '%2C',
 };
-const encoded = (text: string, characters: RegExp): string =>
-  text.replace(characters, (character) => CODES[character] ?? character);
+const percentEncode = (text: string, characters: RegExp): string =>
+  text.replace(characters, (character) => PERCENT_ESCAPES[character] ?? character);
 
-function annotation(
+function formatAnnotation(
   kind: 'error' | 'warning' | 'notice',
   properties: Readonly<Record<string, string>>,
   text: string,
 ): string {
-  const shown = Object.entries(properties).map(
-    ([name, value]) => `${name}=${encoded(value, /[%\r\n:,]/g)}`,
+  const pairs = Object.entries(properties).map(
+    ([name, value]) => `${name}=${percentEncode(value, /[%\r\n:,]/g)}`,
   );
-  return `::${kind} ${shown.join(',')}::${encoded(terminalText(text), /[%\r\n]/g)}`;
+  return `::${kind} ${pairs.join(',')}::${percentEncode(terminalText(text), /[%\r\n]/g)}`;
 }
 
 /**
- * A place in a project as one in the repository, from whose root jobs usually run. The project may be
- * in a folder of the repository, or not in it at all: then there is no place to show.
+ * Converts a location relative to the project into one relative to the repository root, where CI jobs normally run. The
+ * project may be in a subfolder. Returns `undefined` if the file is outside the repository.
  */
-function placeFromHere(
-  place: string | undefined,
+function locationInRepository(
+  location: string | undefined,
   module = '.',
 ): { readonly file: string; readonly line: string } | undefined {
-  const [, path = '', line = ''] = /^(.*):(\d+)$/.exec(place ?? '') ?? [];
+  const [, path = '', line = ''] = /^(.*):(\d+)$/.exec(location ?? '') ?? [];
   if (path === '') return undefined;
   const root = process.env['GITHUB_WORKSPACE'] ?? '.';
   for (let folder = dirname(resolve(module, 'x')); ; folder = dirname(folder)) {
@@ -135,24 +139,24 @@ export function writeJunitFile(
   path: string,
   request: CampaignRequest,
   result: CampaignResult,
-  refused?: Refused,
+  counterexample?: CounterexampleReport,
 ): void {
   try {
-    writeFileSync(path, junit(request, result, refused));
+    writeFileSync(path, formatJunit(request, result, counterexample));
   } catch (error) {
     throw new UsageError(`could not write the JUnit file ${path}: ${(error as Error).message}`);
   }
 }
 
-function junit(
+function formatJunit(
   request: CampaignRequest,
   result: CampaignResult,
-  refused: Refused | undefined,
+  counterexample: CounterexampleReport | undefined,
 ): string {
-  const checks = checksOf(request, result, refused);
+  const checks = checksOf(request, result, counterexample);
   const count = (wanted: Check['outcome']): number =>
     checks.filter(({ outcome }) => outcome === wanted).length;
-  const suite = attributes({
+  const suite = formatAttributes({
     name: `ironfleet campaign ${request.service}`,
     tests: checks.length,
     failures: count('failed'),
@@ -161,7 +165,7 @@ function junit(
     time: result.seconds.toFixed(3),
   });
   const [first, ...others] = checks.map((check, index) =>
-    testCase(check, request, index === 0 ? result.seconds : 0),
+    formatTestCase(check, request, index === 0 ? result.seconds : 0),
   );
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
@@ -177,22 +181,26 @@ function junit(
 
 const ELEMENT = { failed: 'failure', skipped: 'skipped' } as const;
 
-function testCase(
+function formatTestCase(
   { name, outcome, text, details = text }: Check,
   { service, level }: CampaignRequest,
   seconds: number,
 ): string {
-  const head = attributes({ classname: `${service}.${level}`, name, time: seconds.toFixed(3) });
+  const head = formatAttributes({
+    classname: `${service}.${level}`,
+    name,
+    time: seconds.toFixed(3),
+  });
   if (outcome === 'passed') return `    <testcase ${head}/>`;
   const [message = ''] = text.split('\n', 1);
   const element = ELEMENT[outcome];
-  const content = `<${element} ${attributes({ message })}>${escaped(details)}</${element}>`;
+  const content = `<${element} ${formatAttributes({ message })}>${escapeXml(details)}</${element}>`;
   return `    <testcase ${head}>${content}</testcase>`;
 }
 
-const attributes = (values: Readonly<Record<string, string | number>>): string =>
+const formatAttributes = (values: Readonly<Record<string, string | number>>): string =>
   Object.entries(values)
-    .map(([name, value]) => `${name}="${escaped(String(value)).replaceAll('\n', '&#10;')}"`)
+    .map(([name, value]) => `${name}="${escapeXml(String(value)).replaceAll('\n', '&#10;')}"`)
     .join(' ');
 
 const ENTITIES: Readonly<Record<string, string>> = {
@@ -203,5 +211,5 @@ const ENTITIES: Readonly<Record<string, string>> = {
 };
 
 /** XML has no way to write control characters, so they are shown as on a terminal. */
-const escaped = (text: string): string =>
+const escapeXml = (text: string): string =>
   terminalText(text).replace(/[&<>"]/g, (character) => ENTITIES[character] ?? character);

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { register } from './createCerts.ts';
 
-/** Runs the sub-command alone and returns what it printed on its own account. */
+/** Runs the subcommand in isolation, and returns the help or error that Commander printed. */
 const run = async (...args: readonly string[]): Promise<string> => {
   let output = '';
   const program = new Command().exitOverride();
@@ -31,7 +31,7 @@ describe('create-certs on the command line', () => {
     expect(help).toContain('$ npx ironfleet create-certs name=MyLock type=IronLock');
   });
 
-  test('refuses options that it does not have, and settings that make no sense', async () => {
+  test('rejects unknown options and invalid settings', async () => {
     expect(await run('--force')).toContain("unknown option '--force'");
     await expect(run('addr1=127.0.0.1')).rejects.toThrow('port1= is missing');
   });

@@ -1,31 +1,31 @@
 import type { Command } from 'commander';
-import { takesKeyValues } from './keyValueArguments.ts';
+import { addKeyValueArguments } from './keyValueArguments.ts';
 import { printReport } from './printReport.ts';
 
 const HELP = `
-Settings (keys in any case; values are taken as they stand):
-  name=NAME        what the service is called          (MyIronfleetService)
-                   letters, digits, - and _, with dots or blanks between them
-  type=TYPE        what it serves, such as IronLock    (IronRSLKV)
-  outputdir=DIR    where the files go; made if missing (.)
-  addr<n>=HOST     where server n is found, a host name or an IP address alone
-  port<n>=PORT     and on which port; n counts from 1
-  admins=N         how many administrators it has      (0)
-  clients=NAMES    the users of a store, with commas between them
+Settings (keys in any case; values are used literally):
+  name=NAME        name of the service                 (MyIronfleetService)
+                   letters, digits, - and _, with dots or spaces between them
+  type=TYPE        service type, such as IronLock      (IronRSLKV)
+  outputdir=DIR    output folder, created if missing   (.)
+  addr<n>=HOST     host name or IP address of server n, without a port
+  port<n>=PORT     port of server n; n counts from 1
+  admins=N         number of administrators            (0)
+  clients=NAMES    the users of a store, separated by commas
   usessl=BOOL      mutual TLS, or plain TCP that trusts everyone (true)
-  verbose=BOOL     also tell the keys                  (false)
-  overwrite=BOOL   replace files that exist            (false)
+  verbose=BOOL     also print the keys                 (false)
+  overwrite=BOOL   replace existing files              (false)
 
 It writes NAME.TYPE.service.txt, which everyone may read, and for each server
 NAME.TYPE.server<n>.private.txt, which only that server should ever see.
 
-Where a service has administrators, only they may have keys of a sharded hash table moved; without
-any, whoever can reach the servers may, as in the original. Each has a key of its own, in
-NAME.TYPE.admin<n>.private.txt. Whoever has that file is that administrator.
+If a service has administrators, only they may move the keys of a sharded hash table. Otherwise
+any client that reaches the servers may, as in the original. Each administrator's key is in
+NAME.TYPE.admin<n>.private.txt. Anyone who has that file can act as that administrator.
 
-With clients= the service is a store (IronRSLStore) with one administrator, unless admins= says more.
+With clients= the service is a store (IronRSLStore) with one administrator, unless admins= sets more.
 It serves only its users and administrators. Each user has a key in NAME.TYPE.<user>.private.txt, and
-may at first read and write everything; \`ironfleet users\` changes that. Without clients= a service
+may initially read and write everything; \`ironfleet users\` changes that. Without clients= a service
 serves every client that reaches it.
 
 Example, three hosts that share a lock:
@@ -40,7 +40,7 @@ export function register(program: Command): void {
       'Create the keys of a new service: one public file, and a private file for each key.',
     )
     .addHelpText('after', HELP);
-  takesKeyValues(command, {}, run);
+  addKeyValueArguments(command, {}, run);
 }
 
 async function run(args: readonly string[]): Promise<void> {
@@ -54,7 +54,7 @@ async function run(args: readonly string[]): Promise<void> {
     await createCerts(args, {
       now: new Date(),
       print: printReport,
-      progress: (made, total) => (made === 0 ? bar.start(total, 0) : bar.update(made)),
+      progress: (done, total) => (done === 0 ? bar.start(total, 0) : bar.update(done)),
     });
   } finally {
     bar.stop();

@@ -3,19 +3,19 @@ import { printReport } from './printReport.ts';
 import { inThread } from './thread.ts';
 
 const HELP = `
-Servers started with data=DIR keep there what they must remember. Both commands read
-a folder as the server would at its next start, and change nothing. The data of a running
-server can be inspected only in part, and not be verified.
+Servers started with data=DIR keep their durable state there. Both commands read a folder
+as the server would at its next start, and change nothing. The data of a running server
+can be inspected only in part, and cannot be verified.
 
 Examples:
   $ ironfleet data inspect kv1.data kv2.data kv3.data
   $ ironfleet data verify kv1.data kv2.data kv3.data
   $ ironfleet data verify ./poll.ts poll1.data poll2.data poll3.data
 
-The exit code is 0 if all is well, 1 if a store is damaged or the stores contradict
+The exit code is 0 if checks pass, 1 if a store is damaged or the stores contradict
 the specification, and 2 for wrong usage, such as a folder without data.`;
 
-const FOLDERS = 'what servers were given as data=; before them, the module of a system of your own';
+const FOLDERS_HELP = 'the data= folders of servers; for your own system, put its module first';
 
 interface Options {
   readonly json?: boolean;
@@ -24,12 +24,12 @@ interface Options {
 export function register(program: Command): void {
   const data = program
     .command('data')
-    .description('look at what durable servers have on disk')
+    .description('inspect or verify the data folders of durable servers')
     .addHelpText('after', HELP);
   data
     .command('inspect')
-    .description('say whose data it is, how much, how old, and how far each server is')
-    .argument('<folder...>', FOLDERS)
+    .description('show the server, size, age and progress of each folder')
+    .argument('<folder...>', FOLDERS_HELP)
     .option('--json', 'print a line of JSON for each folder')
     .action(async (args, options) => {
       process.exitCode = await inThread(() => inspect(args, options));
@@ -37,7 +37,7 @@ export function register(program: Command): void {
   data
     .command('verify')
     .description('check every checksum, and the stores of a service against each other')
-    .argument('<folder...>', FOLDERS)
+    .argument('<folder...>', FOLDERS_HELP)
     .option('--json', 'print the result as one line of JSON')
     .action(async (args, options) => {
       process.exitCode = await inThread(() => verify(args, options));

@@ -16,12 +16,12 @@ describe('ironfleet explore', () => {
     expect(stdout).toContain('a grant → b: transfer(2)');
     expect(stdout).toContain('and then nothing happens for ever, which is fair.');
     expect(code).toBe(1);
-    const quiet = await explore('lock', '--compatible', '--no-liveness');
-    expect(quiet.code).toBe(0);
-    expect(quiet.stdout).toContain('Liveness: not checked');
+    const safetyOnly = await explore('lock', '--compatible', '--no-liveness');
+    expect(safetyOnly.code).toBe(0);
+    expect(safetyOnly.stdout).toContain('Liveness: not checked');
   });
 
-  test('shows what a mistake leads to, as far as the specification can tell', async () => {
+  test('shows how a mutant violates the specification when invariants are off', async () => {
     const wrong = ['sht', '--wrong', 'still-has-what-it-hands-on'];
     const { code, stdout } = await explore(...wrong, '--no-invariants');
     expect(stdout).toContain('with a mistake: still has what it hands on');
@@ -34,7 +34,7 @@ describe('ironfleet explore', () => {
     expect(json).toMatchObject({ wrong: wrong[2], refused: true });
   });
 
-  test('lists mistakes', async () => {
+  test('lists mutants', async () => {
     const { code, stdout } = await explore('lock', '--wrong', 'list');
     expect(stdout.split('\n')).toContain('grants-to-a-stranger');
     expect(code).toBe(0);
@@ -43,29 +43,29 @@ describe('ironfleet explore', () => {
     expect(unknown.code).toBe(2);
   });
 
-  test('says what cut the search', async () => {
+  test('reports which bound stopped the search', async () => {
     const { code, stdout } = await explore('lock', '--max-states', '50', '--json');
-    const found = JSON.parse(stdout);
-    expect(found).toMatchObject({ complete: false, bounds: [{ bound: 'maxStates' }] });
-    expect(found.instance).toEqual({
+    const result = JSON.parse(stdout);
+    expect(result).toMatchObject({ complete: false, bounds: [{ bound: 'maxStates' }] });
+    expect(result.instance).toEqual({
       hosts: 3,
       epochs: 20,
       compatible: false,
       durable: true,
     });
-    expect(found.liveness).toEqual({ holds: null, reason: 'not all states are known' });
+    expect(result.liveness).toEqual({ holds: null, reason: 'not all states are known' });
     expect(code).toBe(0);
   });
 
-  test('teaches and refuses wrong usage with one line', async () => {
+  test('prints help, and rejects wrong usage in one line', async () => {
     const help = await explore('--help');
     expect(help.stdout).toContain('--max-states');
     expect(help.stdout).not.toContain('--ballots');
     expect(help.stdout.split('\n').length).toBeLessThan(40);
     expect(help.code).toBe(0);
-    const ofRsl = await explore('rsl', '--help');
-    expect(ofRsl.stdout).toContain('--ballots');
-    expect(ofRsl.stdout).toMatch(/succession +the first leader has stopped/);
+    const rslHelp = await explore('rsl', '--help');
+    expect(rslHelp.stdout).toContain('--ballots');
+    expect(rslHelp.stdout).toMatch(/succession +the first leader has stopped/);
     const unknown = await explore('locks');
     expect(unknown.stderr).toContain('ERROR - There is no system "locks"; did you mean lock?');
     expect(unknown.code).toBe(2);
@@ -74,7 +74,7 @@ describe('ironfleet explore', () => {
     expect(wrong.code).toBe(2);
   });
 
-  test('is green for a part of a replicated service, and says what symmetry saves', async () => {
+  test('is green for a part of RSL, and reports the savings of symmetry reduction', async () => {
     const { code, stdout } = await explore('rsl', '--part', 'agreement', '--ballots', '2');
     expect(stdout).toContain('agreement: 3 replicas, 1 operation, 2 ballots');
     expect(stdout).toMatch(/without startEpoch, suspect, .*sendHeartbeat: /);
@@ -82,43 +82,43 @@ describe('ironfleet explore', () => {
     expect(stdout).toContain('Nothing was refused, and nothing was cut: all of it is known.');
     expect(code).toBe(0);
     const size = ['--part', 'agreement', '--replicas', '2', '--ballots', '2', '--json'];
-    const [few] = JSON.parse((await explore('rsl', ...size)).stdout).instances;
-    const plain = await explore('rsl', ...size, '--no-symmetry');
-    const [instance] = JSON.parse(plain.stdout).instances;
+    const [reduced] = JSON.parse((await explore('rsl', ...size)).stdout).instances;
+    const unreduced = await explore('rsl', ...size, '--no-symmetry');
+    const [instance] = JSON.parse(unreduced.stdout).instances;
     expect(instance).toMatchObject({
-      distinctStates: few.standFor,
-      standFor: few.standFor,
+      distinctStates: reduced.standFor,
+      standFor: reduced.standFor,
       complete: true,
     });
-    expect(few.distinctStates).toBeLessThan(few.standFor);
+    expect(reduced.distinctStates).toBeLessThan(reduced.standFor);
   });
 
-  test('checks that requests are executed in the end', async () => {
-    const alone = ['--part', 'service', '--replicas', '1'];
-    const { code, stdout } = await explore('rsl', ...alone);
+  test('checks that requests are eventually executed', async () => {
+    const singleReplica = ['--part', 'service', '--replicas', '1'];
+    const { code, stdout } = await explore('rsl', ...singleReplica);
     expect(stdout).toContain('executes every operation, in every fair behaviour');
     expect(code).toBe(0);
-    const quiet = await explore('rsl', ...alone, '--no-liveness');
-    expect(quiet.stdout).not.toContain('fair behaviour');
-    expect(quiet.stdout).toContain('Liveness: not checked, for it was not asked for.');
+    const safetyOnly = await explore('rsl', ...singleReplica, '--no-liveness');
+    expect(safetyOnly.stdout).not.toContain('fair behaviour');
+    expect(safetyOnly.stdout).toContain('Liveness: not checked, for it was not asked for.');
   });
 
-  test('is green for a part of the hash table, where keys arrive in the end', async () => {
+  test('is green for a part of the hash table, where keys eventually arrive', async () => {
     const { code, stdout } = await explore('sht', '--part', 'lossy');
     expect(stdout).toContain('admin1 to a: 1:shard([0,2),b)');
     expect(stdout).toContain('keys go where they are ordered to, in every fair behaviour');
     expect(stdout).toContain('Nothing was refused, and nothing was cut: all of it is known.');
     expect(code).toBe(0);
-    const cut = await explore('sht', '--max-states', '50', '--jobs', '1', '--json');
-    const { instances, refused } = JSON.parse(cut.stdout);
+    const bounded = await explore('sht', '--max-states', '50', '--jobs', '1', '--json');
+    const { instances, refused } = JSON.parse(bounded.stdout);
     expect(instances.length).toBeGreaterThan(5);
     expect(instances[0]).toMatchObject({ complete: false, bounds: [{ bound: 'maxStates' }] });
-    expect([cut.code, refused]).toEqual([0, false]);
+    expect([bounded.code, refused]).toEqual([0, false]);
   });
 
-  test('says what cut the search of a replicated service', async () => {
-    const few = ['--part', 'log', '--max-states', '100', '--jobs', '1', '--json'];
-    const { code, stdout } = await explore('rsl', ...few);
+  test('reports which bound stopped the search of RSL', async () => {
+    const args = ['--part', 'log', '--max-states', '100', '--jobs', '1', '--json'];
+    const { code, stdout } = await explore('rsl', ...args);
     const { instances, refused } = JSON.parse(stdout);
     expect(instances).toHaveLength(2);
     expect(instances[0]).toMatchObject({ complete: false, bounds: [{ bound: 'maxStates' }] });
@@ -139,7 +139,7 @@ describe('ironfleet explore', () => {
     [['lock', '--compatible', '--durable'], 'hosts of the original IronFleet never restart'],
     [['lock', '--no-symmetry'], '--no-symmetry is an option of rsl; lock does not have it'],
     [['rsl', '--restarts', 'many'], 'It must be a whole number.'],
-  ])('refuses %j', async (args, reason) => {
+  ])('rejects %j', async (args, reason) => {
     const { code, stdout, stderr } = await explore(...args);
     expect(stderr).toContain(reason);
     expect([code, stdout]).toEqual([2, '']);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { ironfleet } from '../../testing/serverProcess.ts';
 
-test('explore finds the same of several instances, one by one and at once', async () => {
-  const told = async (...args: readonly string[]) => {
+test('explore has the same results sequentially and in parallel', async () => {
+  const explore = async (...args: readonly string[]) => {
     const { code, stdout } = await ironfleet(
       'explore',
       'rsl',
@@ -14,9 +14,9 @@ test('explore finds the same of several instances, one by one and at once', asyn
     );
     return { code, stdout: stdout.replaceAll(/[\d.]+ s\b|[\d,]+ states\/s/g, '…') };
   };
-  const atOnce = await told('--jobs', '2');
-  expect(atOnce.stdout.match(/^election: /gm)).toHaveLength(2);
-  expect(atOnce).toEqual(await told('--jobs', '1'));
+  const parallel = await explore('--jobs', '2');
+  expect(parallel.stdout.match(/^election: /gm)).toHaveLength(2);
+  expect(parallel).toEqual(await explore('--jobs', '1'));
 });
 
 test('a system explains its own options', async () => {

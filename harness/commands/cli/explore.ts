@@ -22,55 +22,55 @@ interface Options {
 const DEFAULT_MEMORY = 2 ** 30;
 
 const HELP = `
-Every state that a few hosts and a network can reach is visited, the nearest first,
-and in every state and step all invariants and the boundaries B3 and B4 are checked.
-What is refused comes with a shortest behaviour. Without clocks, what may happen
-at some time may happen at any time. Systems with the option --wrong show what
-happens without one of their rules. The last line names what was not checked.
+Visits every state that a few hosts and a network can reach, breadth first, and
+checks all invariants and the boundaries B3 and B4 in every state and step. A
+violation is shown with a shortest counterexample. There are no clocks, so a timed
+action may happen at any time. If a system has the option --wrong, it shows what
+happens without one of its rules. The last line lists what was not checked.
 
-Then it is checked that what should happen does happen, if every host goes on and
-those packets arrive again and again that are sent so, whatever hosts choose.
+Then it checks liveness, for all choices of the hosts. It assumes that every host
+keeps running and that packets sent repeatedly also arrive repeatedly.
 
-Instances share the time. Control-C ends a search, which reports what it has found.
-The exit code is 0 if nothing was refused, 1 if something was, 2 for wrong usage.`;
+Instances share the time limit. Ctrl-C stops the search and prints its results.
+The exit code is 0 without a violation, 1 with one, and 2 for wrong usage.`;
 
 export function register(program: Command): void {
-  let ownHelp: string | undefined;
+  let systemHelp: string | undefined;
   addSystemCommand(program, {
     name: 'explore',
-    description: 'visit every state of a small instance of a system and check all of them',
+    description: 'model-check every state of a small instance of a system',
     settings: async ({ exploration }) => (await exploration?.())?.settings ?? {},
     help: async ({ exploration }) => {
-      ownHelp = (await exploration?.())?.help;
-      return ownHelp;
+      systemHelp = (await exploration?.())?.help;
+      return systemHelp;
     },
     inThread: true,
   })
-    .option('--no-liveness', 'do not check that something happens in the end')
-    .option('--no-invariants', 'check only what the specification promises')
-    .option('--check-deadlock', 'refuse a state without a step, and show the way there')
-    .option('--check-order', 'keep apart states whose Sets differ only in order')
-    .option('--max-states <count>', 'stop at so many states', wholeNumber(1), 10_000_000)
+    .option('--no-liveness', 'do not check liveness')
+    .option('--no-invariants', 'check only against the specification')
+    .option('--check-deadlock', 'report a state with no enabled step as a violation')
+    .option('--check-order', 'distinguish states whose Sets differ only in order')
+    .option('--max-states <count>', 'stop at this many states', wholeNumber(1), 10_000_000)
     .option(
       '--max-seconds <time>',
-      'stop after so long, such as 90 or 10m',
+      'stop after this time, such as 90 or 10m',
       optionValue(seconds(1)),
     )
     .option(
       '--max-memory <size>',
-      'for states; more wait in a file (default: 1GiB)',
+      'for states; the rest spill to disk (default: 1GiB)',
       optionValue(byteCount(2 ** 20, 2 ** 40)),
     )
     .option(
       '--jobs <count>',
-      'how many instances are explored at once, on as many cores',
+      'instances to explore in parallel, one per core',
       wholeNumber(1, 64),
       availableParallelism(),
     )
-    .option('--report <folder>', 'write a page that shows in a browser what was refused')
-    .option('--export <path>', 'write it for another tool, as `ironfleet replay` does')
+    .option('--report <folder>', 'write an HTML report of the counterexample')
+    .option('--export <path>', 'export it for another tool, as `ironfleet replay` does')
     .option('--json', 'print the result as one line of JSON')
-    .addHelpText('after', () => (ownHelp === undefined ? HELP : ''))
+    .addHelpText('after', () => (systemHelp === undefined ? HELP : ''))
     .action(async (system: string, options: Options) => {
       const explore = async (stop: Stop): Promise<number> => {
         const { exploreCommand } = await import('./exploreCommand.ts');
@@ -83,6 +83,6 @@ export function register(program: Command): void {
 
 export interface ExploreCommandOptions extends Options {
   readonly maxMemory: number;
-  /** Ends the search, which then reports what it has found. */
+  /** Stops the search, which then reports its results so far. */
   readonly signal: Stop;
 }

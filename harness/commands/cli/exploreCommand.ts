@@ -1,4 +1,4 @@
-/** # `ironfleet explore`: what it does once its options are known. */
+/** # The command `ironfleet explore` */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { CampaignSettings } from '../../search/campaign/settings.ts';
 import type { ExploreOptions } from '../../search/explorer/breadthFirst.ts';
@@ -10,129 +10,132 @@ import { jsonOfAll, summary } from '../../search/explorer/systemReport.ts';
 import { LIST } from '../../search/explorer/withMistakes.ts';
 import { loadExploration } from '../../system/load.ts';
 import type { ExploreCommandOptions } from './explore.ts';
-import { checksOf, exploreAtOnce, SharedTime } from './exploreAtOnce.ts';
-import { aloud } from './exploreProgress.ts';
+import { checksOf, exploreInParallel, TimeBudget } from './exploreInParallel.ts';
+import { exploreWithProgress } from './exploreProgress.ts';
 import { writeResults } from './writeResults.ts';
 import { prepareViews, writeViews } from './writeViews.ts';
 
-/** Gives the exit code. */
+/** Explores the instances of a system and reports the results. Returns the exit code. */
 export async function exploreCommand(
   nameOrPath: string,
   options: ExploreCommandOptions,
 ): Promise<number> {
   const { name, exploration } = await loadExploration(nameOrPath);
   const { settings, mistakes, note } = exploration;
-  const given = Object.entries(options).filter(([option]) => Object.hasOwn(settings, option));
-  const chosen = Object.fromEntries(given) as CampaignSettings;
-  const isMistaken = mistakes !== undefined && chosen['wrong'] !== undefined;
-  if (isMistaken && chosen['wrong'] === LIST) {
+  const entries = Object.entries(options).filter(([option]) => Object.hasOwn(settings, option));
+  const chosenSettings = Object.fromEntries(entries) as CampaignSettings;
+  const isMutant = mistakes !== undefined && chosenSettings['wrong'] !== undefined;
+  if (isMutant && chosenSettings['wrong'] === LIST) {
     process.stdout.write(`${options.json ? JSON.stringify(mistakes) : mistakes.join('\n')}\n`);
     return 0;
   }
-  // If a function never returns from here on, that is noticed.
+  // Reading the signal starts hang detection, so a function that never returns is noticed from here on.
   options.signal.aborted;
-  const instances = exploration.instances(chosen);
+  const instances = exploration.instances(chosenSettings);
   const { json = false, signal, jobs, report: folder } = options;
   prepareViews(options);
-  const all: Findings[] = [];
-  const started = performance.now();
-  const take = (found: Findings): void => {
-    const isKnown = all.some(({ about }) => about.join() === found.about.join());
-    all.push(found);
-    if (!json) process.stdout.write(`${isKnown ? found.shortReport : found.report}\n\n`);
+  const results: Findings[] = [];
+  const startedAt = performance.now();
+  const onResult = (result: Findings): void => {
+    const isKnown = results.some(({ about }) => about.join() === result.about.join());
+    results.push(result);
+    if (!json) process.stdout.write(`${isKnown ? result.shortReport : result.report}\n\n`);
   };
-  const time = new SharedTime(options.maxSeconds);
-  let begun = 0;
-  /** Finds nothing where the time is over, or it was interrupted, before it began. */
+  const time = new TimeBudget(options.maxSeconds);
+  let startedCount = 0;
+  /** Returns `undefined` if the time ran out, or a signal arrived, before the search started. */
   const exploreOne = (
     instance: ExploredInstance,
     maxStates = options.maxStates,
-    waiting = 1,
+    pending = 1,
   ): Findings | undefined => {
-    const maxSeconds = time.share(waiting);
-    if (begun++ > 0 && (signal.aborted || maxSeconds === 0)) return undefined;
+    const maxSeconds = time.share(pending);
+    if (startedCount++ > 0 && (signal.aborted || maxSeconds === 0)) return undefined;
     const search = (bounds: ExploreOptions) =>
       exploreInstance(instance, { ...bounds, ...checksOf(options) });
-    return findingsOf(name, aloud({ ...options, maxStates, maxSeconds }, search));
+    return findingsOf(name, exploreWithProgress({ ...options, maxStates, maxSeconds }, search));
   };
-  if (isMistaken) {
-    for (const found of untilRefused(instances, options.maxStates, exploreOne)) take(found);
+  if (isMutant) {
+    for (const result of untilRefused(instances, options.maxStates, exploreOne)) onResult(result);
   } else if (Math.min(jobs, instances.length) > 1) {
-    const order = { system: nameOrPath, settings: chosen, instances: instances.length };
-    await exploreAtOnce(order, { ...options, time }, take);
+    const task = { system: nameOrPath, settings: chosenSettings, instances: instances.length };
+    await exploreInParallel(task, { ...options, time }, onResult);
   } else {
     for (const [index, instance] of instances.entries()) {
-      const found = exploreOne(instance, options.maxStates, instances.length - index);
-      if (found === undefined) break;
-      take(found);
+      const result = exploreOne(instance, options.maxStates, instances.length - index);
+      if (result === undefined) break;
+      onResult(result);
     }
   }
-  const isAnyRefused = all.some(({ figures }) => isRefused(figures));
-  const names = new Set(all.map(({ figures }) => figures.instance.name));
-  const left = {
-    // A mistake that has shown is not looked for in other instances.
+  const hasViolation = results.some(({ figures }) => isRefused(figures));
+  const names = new Set(results.map(({ figures }) => figures.instance.name));
+  const unexplored = {
+    // Once a mutant is killed, the remaining instances are not needed.
     notBegun:
-      isMistaken && isAnyRefused
+      isMutant && hasViolation
         ? []
         : instances.flatMap((instance) => (names.has(instance.name) ? [] : [instance.name])),
-    leftOut: exploration.leftOut?.(chosen) ?? 0,
+    leftOut: exploration.leftOut?.(chosenSettings) ?? 0,
   };
-  const isUnseen = isMistaken && !isAnyRefused && isWhole(all, left);
-  const seconds = (performance.now() - started) / 1_000;
-  const report = json ? tellJson(all, left) : tell(all, left, isUnseen ? NOT_SHOWN : note, seconds);
+  const mutantSurvived = isMutant && !hasViolation && isExhaustive(results, unexplored);
+  const seconds = (performance.now() - startedAt) / 1_000;
+  const report = json
+    ? formatJson(results, unexplored)
+    : formatSummary(results, unexplored, mutantSurvived ? MUTANT_SURVIVED : note, seconds);
   process.stdout.write(`${report}\n`);
-  return writeResults(isAnyRefused ? 1 : 0, () => {
-    if (folder !== undefined || options.export !== undefined) writeRefused(all, options);
+  return writeResults(hasViolation ? 1 : 0, () => {
+    if (folder !== undefined || options.export !== undefined)
+      writeCounterexamples(results, options);
   });
 }
 
-/** What was not explored. */
-interface Left {
+/** The names of instances that were not started, and the number of omitted combinations of settings. */
+interface Unexplored {
   readonly notBegun: readonly string[];
   readonly leftOut: number;
 }
 
-const isWhole = (all: readonly Findings[], { notBegun, leftOut }: Left): boolean =>
+const isExhaustive = (results: readonly Findings[], { notBegun, leftOut }: Unexplored): boolean =>
   notBegun.length + leftOut === 0
-  && all.every(({ figures: { found } }) =>
+  && results.every(({ figures: { found } }) =>
     found.bounds.every(({ bound }) => bound === 'constraint'),
   );
 
-const tellJson = (all: readonly Findings[], { notBegun, leftOut }: Left): string =>
+const formatJson = (results: readonly Findings[], { notBegun, leftOut }: Unexplored): string =>
   JSON.stringify({
     ...jsonOfAll(
-      all.map(({ figures }) => figures),
-      all.map((found) => found.json),
+      results.map(({ figures }) => figures),
+      results.map((result) => result.json),
       notBegun,
     ),
     ...(leftOut > 0 && { leftOut }),
   });
 
-function tell(
-  all: readonly Findings[],
-  { notBegun, leftOut }: Left,
+function formatSummary(
+  results: readonly Findings[],
+  { notBegun, leftOut }: Unexplored,
   note: string | undefined,
   seconds: number,
 ): string {
-  const more = `${showCount(leftOut)} more combinations of settings are too many to explore; choose some`;
+  const omittedNote = `${showCount(leftOut)} more combinations of settings are too many to explore; choose some`;
   return summary(
-    all.map(({ figures }) => figures),
-    { notBegun, missing: leftOut > 0 ? [more] : [], note, seconds },
+    results.map(({ figures }) => figures),
+    { notBegun, missing: leftOut > 0 ? [omittedNote] : [], note, seconds },
   );
 }
 
-const NOT_SHOWN =
-  'This mistake shows in none of these small instances. Campaigns try larger ones, with other settings.';
+const MUTANT_SURVIVED =
+  'This mutant survives in all of these small instances. Campaigns try larger ones, with other settings.';
 
-/** A page for each instance that was refused, and one file for another tool. */
-function writeRefused(
-  all: readonly Findings[],
+/** Writes an HTML report for each counterexample, and exports only the first. */
+function writeCounterexamples(
+  results: readonly Findings[],
   options: Pick<ExploreCommandOptions, 'report' | 'export'>,
 ): void {
-  const records = all.flatMap((found) => recordIn(found) ?? []);
+  const records = results.flatMap((result) => recordIn(result) ?? []);
   for (const [index, record] of records.entries()) {
     writeViews(record, index === 0 ? options : { ...options, export: undefined });
   }
   if (records.length > 0) return;
-  process.stderr.write('Nothing was refused, so there is no behaviour to show\n');
+  process.stderr.write('No violation was found, so there is no counterexample to show\n');
 }

@@ -1,4 +1,4 @@
-/** # How an exploration tells how far it is. */
+/** # Progress output of `ironfleet explore` */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { ExploreOptions, Progress } from '../../search/explorer/breadthFirst.ts';
 import type { ExploreCommandOptions } from './explore.ts';
@@ -6,45 +6,49 @@ import { durationOf } from './progress.ts';
 
 const CLEAR_LINE = '\r\u001b[2K';
 
-/** Instances that are explored at once. */
-export interface AtOnce {
+/** The combined progress of instances that are explored in parallel. */
+export interface ParallelProgress {
   readonly instances: number;
   readonly done: number;
   readonly distinctStates: number;
   readonly seconds: number;
 }
 
-/** Tells how far they are, in a line of its own or, on a terminal, in one that {@link clearProgress} removes. */
-export function tellOfAll({ instances, done, distinctStates, seconds }: AtOnce): void {
+/** Prints a progress line. On a terminal it replaces the previous one, and {@link clearProgress} removes it. */
+export function printParallelProgress({
+  instances,
+  done,
+  distinctStates,
+  seconds,
+}: ParallelProgress): void {
   const states = `${showCount(distinctStates)} distinct states`;
   const rate = `${showCount(distinctStates / seconds)} states/s`;
-  tellLine([`${done} of ${instances} instances explored`, states, rate].join(' | '));
+  printLine([`${done} of ${instances} instances explored`, states, rate].join(' | '));
 }
 
 export function clearProgress(): void {
   if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE);
 }
 
-function tellLine(line: string): void {
+function printLine(line: string): void {
   const { stderr } = process;
-  // Of a line that goes on below, only the end could be cleared.
-  const shown = line.slice(0, (stderr.columns ?? 80) - 1);
-  stderr.write(stderr.isTTY ? `${CLEAR_LINE}${shown}` : `${line}\n`);
+  // If the line wrapped, only its last row could be cleared.
+  const truncated = line.slice(0, (stderr.columns ?? 80) - 1);
+  stderr.write(stderr.isTTY ? `${CLEAR_LINE}${truncated}` : `${line}\n`);
 }
 
-/** Seconds between two lines. */
+/** Seconds between two progress lines. */
 export const progressEvery = (): number => (process.stderr.isTTY ? 0.5 : 5);
 
 /**
- * Explores with the bounds that were asked for, and tells how far it is while it does. How much there
- * is to explore is not known, so there is no bar.
+ * Explores within the requested bounds and prints progress. There is no bar, because the number of states is unknown.
  */
-export function aloud<Found>(
+export function exploreWithProgress<Result>(
   { maxStates, maxSeconds, maxMemory, signal, json = false }: ExploreCommandOptions,
-  run: (options: ExploreOptions) => Found,
-): Found {
-  const tell = (progress: Progress): void =>
-    tellLine(told(progress, leftOf(progress, maxStates, maxSeconds)));
+  run: (options: ExploreOptions) => Result,
+): Result {
+  const onProgress = (progress: Progress): void =>
+    printLine(formatProgress(progress, formatTimeLeft(progress, maxStates, maxSeconds)));
   try {
     return run({
       maxStates,
@@ -52,27 +56,30 @@ export function aloud<Found>(
       signal,
       ...(maxSeconds !== undefined && { maxSeconds }),
       progressEvery: progressEvery(),
-      ...(!json && { onProgress: tell }),
+      ...(!json && { onProgress }),
     });
   } finally {
     if (!json) clearProgress();
   }
 }
 
-const told = ({ distinctStates, depth, waiting, seconds }: Progress, left: string): string =>
+const formatProgress = (
+  { distinctStates, depth, waiting, seconds }: Progress,
+  timeLeft: string,
+): string =>
   [
     `${showCount(distinctStates)} distinct states`,
     `${showCount(waiting)} waiting at depth ${depth}`,
-    left,
+    timeLeft,
     `${showCount(distinctStates / seconds)} states/s`,
   ].join(' | ');
 
-/** When it ends even if there are always more states. */
-function leftOf(
+/** Estimates the time until the search reaches its state limit or its time limit. */
+function formatTimeLeft(
   { distinctStates, seconds }: Progress,
   maxStates: number,
   maxSeconds = Number.POSITIVE_INFINITY,
 ): string {
-  const states = ((maxStates - distinctStates) * seconds) / distinctStates;
-  return `at most ${durationOf(Math.max(0, Math.min(states, maxSeconds - seconds)))} left`;
+  const secondsToMaxStates = ((maxStates - distinctStates) * seconds) / distinctStates;
+  return `at most ${durationOf(Math.max(0, Math.min(secondsToMaxStates, maxSeconds - seconds)))} left`;
 }

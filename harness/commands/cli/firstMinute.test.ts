@@ -1,9 +1,9 @@
-/** What a new user sees first. */
+/** Tests the output that a new user sees first. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ironfleet } from '../../testing/commandLine.ts';
 
-test('without arguments it says on one screen what there is', async () => {
+test('without arguments, lists all commands on one screen', async () => {
   const { code, stdout } = await ironfleet();
   expect(code).toBe(0);
   const lines = stdout.trimEnd().split('\n');
@@ -18,13 +18,13 @@ test('without arguments it says on one screen what there is', async () => {
   expect(stdout.match(/^ {2}npx ironfleet /gm)).toHaveLength(3);
 });
 
-test('a failure file is for one system', async () => {
+test('--failure-file requires a system', async () => {
   const { code, stderr } = await ironfleet('campaign', '--failure-file', 'x.json');
   expect(code).toBe(2);
   expect(stderr).toContain('--failure-file is for one system');
 });
 
-test('the version is that of the package', async () => {
+test('--version prints the version of the package', async () => {
   const { version } = JSON.parse(
     readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'),
   );

@@ -4,14 +4,14 @@ import { ironfleet } from '../../testing/commandLine.ts';
 const induction = (...args: readonly string[]) => ironfleet('induction', ...args);
 
 describe('ironfleet induction', () => {
-  test('finds nothing where there is nothing to find, and says how much it has tried', async () => {
+  test('finds no counterexample for RSL, and reports how many states it tried', async () => {
     const { code, stdout } = await induction('rsl', '--states', '20');
     expect(stdout).toContain('No counterexample to induction was found.');
     expect(stdout).toMatch(/^20 states \(\d+ different\) and [\d,]+ steps from them/m);
     expect(code).toBe(0);
   });
 
-  test('finds nothing wrong with the hash table either', async () => {
+  test('finds no counterexample for the hash table', async () => {
     const { code, stdout } = await induction('sht', '--states', '20');
     expect(stdout).toMatch(/^Hypothesis and conclusion: S1 S2 S3 .*; and B3 after each step\.$/m);
     expect(stdout).toContain('No counterexample to induction was found.');
@@ -19,20 +19,20 @@ describe('ironfleet induction', () => {
     expect(code).toBe(0);
   });
 
-  test('is the same from the same seed', async () => {
+  test('has the same result for the same seed', async () => {
     const run = async (seed: string) => {
       const { stdout, stderr } = await induction('rsl', '--states', '10', '--seed', seed, '--json');
       expect(stderr).toBe('');
-      const { seconds: _, ...told } = JSON.parse(stdout);
-      return told;
+      const { seconds: _, ...result } = JSON.parse(stdout);
+      return result;
     };
-    const told = await run('7');
-    expect(told).toEqual(await run('7'));
-    expect(told.actions).not.toEqual((await run('8')).actions);
-    expect(told).toMatchObject({ states: 10, seed: 7, counterexample: null });
+    const result = await run('7');
+    expect(result).toEqual(await run('7'));
+    expect(result.actions).not.toEqual((await run('8')).actions);
+    expect(result).toMatchObject({ states: 10, seed: 7, counterexample: null });
   });
 
-  test('says which other laws a law needs, and shows why', async () => {
+  test('reports the invariants that an invariant depends on, and shows why', async () => {
     const { code, stdout } = await induction(
       'rsl',
       '--only',
@@ -43,13 +43,13 @@ describe('ironfleet induction', () => {
       '2',
     );
     expect(stdout).toMatch(/^R24 +is preserved with R23 /);
-    expect(stdout).toContain('R24 needs R23, for without it:');
+    expect(stdout).toContain('R24 needs R23, because without it:');
     expect(stdout).toContain('COUNTEREXAMPLE to induction');
     expect(stdout).toMatch(/takes decide, and R24 no longer holds:/);
     expect(code).toBe(0);
   });
 
-  test('teaches and refuses wrong usage with one line', async () => {
+  test('prints help, and rejects wrong usage in one line', async () => {
     const help = await induction('--help');
     expect(help.stdout).toContain('is inductive if no step');
     expect(help.stdout).toContain('Examples:');
@@ -59,9 +59,11 @@ describe('ironfleet induction', () => {
       /^ERROR - primary-backup has no `packetInvariants`, .*: ironfleet explore .*\n$/,
     );
     expect(unknown.code).toBe(2);
-    const law = await induction('rsl', '--only', 'R99');
-    expect(law.stderr).toMatch(/^ERROR - there is no invariant R99; there are: B3 B4 R1 .*\n$/);
-    expect(law.code).toBe(2);
+    const unknownInvariant = await induction('rsl', '--only', 'R99');
+    expect(unknownInvariant.stderr).toMatch(
+      /^ERROR - there is no invariant R99; there are: B3 B4 R1 .*\n$/,
+    );
+    expect(unknownInvariant.code).toBe(2);
     const states = await induction('rsl', '--states', 'many');
     expect(states.stderr).toContain('It must be a whole number');
     expect(states.code).toBe(2);

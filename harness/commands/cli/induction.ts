@@ -13,9 +13,9 @@ interface Options {
 
 const HELP = `
 An invariant is inductive if no step leads from a state in which it holds to one
-in which it does not. Then it holds for ever. This draws states at random in which
-all invariants hold, reachable or not, takes every step from them, and checks the
-invariants and B3 again. It tests small systems, and proves nothing.
+in which it does not. Then it holds for ever. This generates random states that
+satisfy all invariants, reachable or not, takes every step from them, and checks
+the invariants and B3 again. It tests small systems, and proves nothing.
 
 A counterexample means that the protocol is wrong, or that the invariants are too
 weak to exclude its state.
@@ -33,10 +33,10 @@ export function register(program: Command): void {
     description: 'look for states in which all invariants hold, and a step that breaks one',
     inThread: true,
   })
-    .option('--states <count>', 'how many states to draw', wholeNumber(1))
-    .option('--seed <seed>', 'repeat the search that had it', wholeNumber(0, 2 ** 31 - 1), 1)
-    .option('--only <invariant>', 'which others one invariant needs, such as R8')
-    .option('--table', 'which others each invariant needs; takes long')
+    .option('--states <count>', 'number of states to generate', wholeNumber(1))
+    .option('--seed <seed>', 'random seed, to repeat a search', wholeNumber(0, 2 ** 31 - 1), 1)
+    .option('--only <invariant>', 'find the invariants that this one depends on, such as R8')
+    .option('--table', 'find the dependencies of every invariant (slow)')
     .option('--json', 'print the result as one line of JSON')
     .addHelpText('after', HELP)
     .action(async (system: string, options: Options) => {
@@ -49,6 +49,6 @@ export function register(program: Command): void {
 }
 
 export interface InductionCommandOptions extends Options {
-  /** Is looked at in each state, which shows that the search goes on. */
+  /** Read in each state, which signals to the watchdog that the search is making progress. */
   readonly signal: Stop;
 }

@@ -1,4 +1,4 @@
-/** # `ironfleet induction`: what it does once its options are known. */
+/** # The command `ironfleet induction` */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { everything, Induction } from '../../search/induction/induction.ts';
 import { B3 } from '../../search/induction/laws.ts';
@@ -12,13 +12,13 @@ import type { InductionCommandOptions } from './induction.ts';
 import { showProgress } from './progress.ts';
 import type { Stop } from './thread.ts';
 
-/** So many take half a minute or more. */
-const STATES = 10_000;
-/** For each invariant, again and again. */
-const STATES_EACH = 1_500;
+/** Checking this many states takes half a minute or more. */
+const DEFAULT_STATES = 10_000;
+/** For `--only` and `--table`, which search repeatedly for each invariant. */
+const DEFAULT_STATES_PER_SEARCH = 1_500;
 const STRANGE = 3;
-/** How many counterexamples are looked at before an invariant joins the hypothesis. */
-const ENOUGH = 5;
+/** The number of counterexamples to collect before adding an invariant to the hypothesis. */
+const COUNTEREXAMPLES_PER_ROUND = 5;
 
 const print = (...lines: readonly string[]): void => {
   process.stdout.write(`${lines.join('\n')}\n`);
@@ -28,7 +28,7 @@ const printJson = (value: unknown): void => print(JSON.stringify(value));
 
 type Models<State, Message, Ghost, Spec> = readonly Model<State, Message, Ghost, Spec>[];
 
-/** Gives the exit code. */
+/** Searches for a counterexample to induction. Returns the exit code. */
 export async function inductionCommand(
   nameOrPath: string,
   options: InductionCommandOptions,
@@ -36,22 +36,22 @@ export async function inductionCommand(
   const { name, induction } = await loadSystem(nameOrPath);
   if (induction === undefined) {
     throw new UsageError(
-      `${name} has no \`packetInvariants\`, or remembers the past, so no invariants can be inductive; `
+      `${name} has no \`packetInvariants\`, or keeps ghost state, so no invariants can be inductive; `
         + `try all states of a few hosts: ironfleet explore ${nameOrPath}`,
     );
   }
-  // If a function never returns from here on, that is noticed.
+  // Reading the signal starts hang detection, so a function that never returns is noticed from here on.
   options.signal.aborted;
   return (await induction()).use((models) =>
     tryInduction(
-      models.map((model) => looking(model, options.signal)),
+      models.map((model) => withHeartbeat(model, options.signal)),
       options,
     ),
   );
 }
 
-/** The same model, which looks at a signal for each state. */
-const looking = <State, Message, Ghost, Spec>(
+/** Wraps a model to read the stop signal in each state, which serves as a heartbeat. */
+const withHeartbeat = <State, Message, Ghost, Spec>(
   model: Model<State, Message, Ghost, Spec>,
   signal: Stop,
 ): Model<State, Message, Ghost, Spec> => ({
@@ -66,24 +66,26 @@ function tryInduction<State, Message extends object, Ghost, Spec>(
   models: Models<State, Message, Ghost, Spec>,
   options: InductionCommandOptions,
 ): number {
-  const laws = new Induction(models[0] as Model<State, Message, Ghost, Spec>).numbers;
+  const invariants = new Induction(models[0] as Model<State, Message, Ghost, Spec>).numbers;
   const { only } = options;
-  if (only !== undefined && only !== B3 && !laws.includes(only)) {
-    throw new UsageError(`there is no invariant ${only}; there are: ${B3} ${laws.join(' ')}`);
+  if (only !== undefined && only !== B3 && !invariants.includes(only)) {
+    throw new UsageError(`there is no invariant ${only}; there are: ${B3} ${invariants.join(' ')}`);
   }
-  if (only !== undefined) return table(models, laws, [only], options);
-  return options.table ? table(models, laws, [B3, ...laws], options) : all(models, laws, options);
+  if (only !== undefined) return printDependencies(models, invariants, [only], options);
+  return options.table
+    ? printDependencies(models, invariants, [B3, ...invariants], options)
+    : checkAllInvariants(models, invariants, options);
 }
 
-/** Whether all invariants together are inductive. */
-function all<State, Message extends object, Ghost, Spec>(
+/** Checks that the conjunction of all invariants is inductive. Returns the exit code. */
+function checkAllInvariants<State, Message extends object, Ghost, Spec>(
   models: Models<State, Message, Ghost, Spec>,
-  laws: readonly string[],
-  { states = STATES, seed, json = false }: InductionCommandOptions,
+  invariants: readonly string[],
+  { states = DEFAULT_STATES, seed, json = false }: InductionCommandOptions,
 ): number {
-  const started = performance.now();
+  const startedAt = performance.now();
   const progress = showProgress('induction', states, !json);
-  const { counterexamples, ...found } = search(models, everything, {
+  const { counterexamples, ...stats } = search(models, everything, {
     seed,
     states,
     enough: 1,
@@ -92,68 +94,76 @@ function all<State, Message extends object, Ghost, Spec>(
       progress.update(done, `${done} states, ${steps} steps`),
   });
   progress.stop();
-  const seconds = (performance.now() - started) / 1000;
-  const told = counterexamples.flatMap(({ model, counterexample }) => {
+  const seconds = (performance.now() - startedAt) / 1000;
+  const lines = counterexamples.flatMap(({ model, counterexample }) => {
     const induction = new Induction(models[model] as Model<State, Message, Ghost, Spec>);
     return tellFound(models, { model, counterexample: shrink(induction, counterexample) });
   });
   const notChecked = [...new Set(models.flatMap((model) => model.notChecked ?? []))];
   if (json) {
     printJson({
-      laws,
+      laws: invariants,
       seed,
       seconds,
-      ...found,
+      ...stats,
       notChecked,
-      counterexample: told.length > 0 ? told : null,
+      counterexample: lines.length > 0 ? lines : null,
     });
   } else {
     print(
-      `Hypothesis and conclusion: ${listOf(laws)}; and ${B3} after each step.`,
-      ...figures(models, found, seconds),
-      ...(told.length > 0 ? ['', ...told] : ['No counterexample to induction was found.']),
-      ...(told.length > 0 ? [] : notChecked.map((gap) => `Not checked: ${gap}.`)),
+      `Hypothesis and conclusion: ${formatInvariants(invariants)}; and ${B3} after each step.`,
+      ...figures(models, stats, seconds),
+      ...(lines.length > 0 ? ['', ...lines] : ['No counterexample to induction was found.']),
+      ...(lines.length > 0 ? [] : notChecked.map((gap) => `Not checked: ${gap}.`)),
     );
   }
-  return told.length > 0 ? 1 : 0;
+  return lines.length > 0 ? 1 : 0;
 }
 
-/** Invariants go by a number, or by a sentence. */
-const listOf = (laws: readonly string[]): string =>
-  laws.join(laws.some((law) => law.includes(' ')) ? '; ' : ' ');
+/** An invariant is named by a number or by a sentence. Sentences need a separator. */
+const formatInvariants = (invariants: readonly string[]): string =>
+  invariants.join(invariants.some((invariant) => invariant.includes(' ')) ? '; ' : ' ');
 
-/** Which others some invariants need; of a single one, also why. */
-function table<State, Message extends object, Ghost, Spec>(
+/** Prints the invariants that each target depends on and, for a single target, why. Returns the exit code. */
+function printDependencies<State, Message extends object, Ghost, Spec>(
   models: Models<State, Message, Ghost, Spec>,
-  all: readonly string[],
-  asked: readonly string[],
-  { states = STATES_EACH, seed, json = false }: InductionCommandOptions,
+  invariants: readonly string[],
+  targets: readonly string[],
+  { states = DEFAULT_STATES_PER_SEARCH, seed, json = false }: InductionCommandOptions,
 ): number {
   let exitCode = 0;
-  for (const law of asked) {
-    const support = supportingInvariants(models, law, all, {
+  for (const invariant of targets) {
+    const support = supportingInvariants(models, invariant, invariants, {
       seed,
       states,
       strange: STRANGE,
-      enough: ENOUGH,
-      onProgress: (sofar) => {
-        if (!json) process.stderr.write(`${law} with ${sofar.join(' ') || 'nothing'} …\n`);
+      enough: COUNTEREXAMPLES_PER_ROUND,
+      onProgress: (hypothesis) => {
+        if (!json)
+          process.stderr.write(`${invariant} with ${hypothesis.join(' ') || 'nothing'} …\n`);
       },
     });
     const remaining = support.remaining && tellFound(models, support.remaining);
     if (remaining !== undefined) exitCode = 1;
-    const because = [...support.because].map(
-      ([other, found]) => [other, tellFound(models, found)] as const,
+    const explanations = [...support.because].map(
+      ([other, counterexample]) => [other, tellFound(models, counterexample)] as const,
     );
     if (json) {
       const { needs, states, steps } = support;
-      const reasons = Object.fromEntries(because);
-      printJson({ law, needs, states, steps, because: reasons, remaining: remaining ?? null });
+      const reasons = Object.fromEntries(explanations);
+      printJson({
+        law: invariant,
+        needs,
+        states,
+        steps,
+        because: reasons,
+        remaining: remaining ?? null,
+      });
       continue;
     }
     print(tellSupport(support));
-    for (const [other, told] of asked.length === 1 ? because : []) {
-      print('', `${law} needs ${other}, for without it:`, ...told);
+    for (const [other, lines] of targets.length === 1 ? explanations : []) {
+      print('', `${invariant} needs ${other}, because without it:`, ...lines);
     }
     if (remaining !== undefined) print('', ...remaining);
   }

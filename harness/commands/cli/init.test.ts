@@ -4,11 +4,11 @@ import { expect, test } from 'vitest';
 import { ironfleet } from '../../testing/commandLine.ts';
 import { projectWith } from '../../testing/programs.ts';
 
-/** Runs `init` in a project, and returns also the description as data. */
+/** Runs `init` in a new project. Returns the command's result and the evaluated description. */
 async function init(manifest: object | string, files = {}) {
   const json = typeof manifest === 'string' ? manifest : JSON.stringify(manifest);
   const folder = projectWith({ 'package.json': json, ...files });
-  const ended = await ironfleet('init', folder);
+  const result = await ironfleet('init', folder);
   const file = ['ironfleet.ts', 'ironfleet.mts'].find((name) => existsSync(join(folder, name)));
   const text = file ? readFileSync(join(folder, file), 'utf8') : '';
   const body = text.replace(/^import .*/m, '').replace('export default', 'return');
@@ -17,12 +17,12 @@ async function init(manifest: object | string, files = {}) {
     (each) => each,
     ...servers.map((kind) => (options) => ({ kind, ...options })),
   );
-  return { ...ended, ...description, folder, file, text };
+  return { ...result, ...description, folder, file, text };
 }
 
 const PG = { dependencies: { pg: '8' } };
 
-test('a backend of Express and pg is described, with what is left to do', async () => {
+test('describes an Express and pg backend, and lists what is left to do', async () => {
   const { code, stdout, file, programs, requests } = await init(
     `\uFEFF${JSON.stringify({ ...PG, type: 'module', scripts: { start: 'node api.js' } })}`,
     { 'api.js': 'app.listen(process.env.PORT || 8080);', 'db/schema.sql': '' },
@@ -103,7 +103,7 @@ test.for([
   expect(stdout.includes('Set `prepare`')).toBe(prepare === undefined);
 });
 
-test('variables lead to the simulated servers, and no host or secret is copied', async () => {
+test('environment variables point to the simulated servers, and no host or secret is copied', async () => {
   const example = [
     ...['export DB_HOST="private.example"', 'DB_PASSWORD=private', 'DB_POOL=5', 'PORT=4000'],
     ...['JWT_SECRET=123456', 'TOKEN_TTL=15m', 'PAY_URL=https://private.example', 'ADMIN=private'],
@@ -152,12 +152,12 @@ test.for([
   ['express', 'app.listen(port)', false],
   ['express', "app.listen(port, 'localhost')", true],
   ['express', "app.listen(port, process.env.HOST ?? 'localhost')", false],
-])('%s with %s listens only on its own machine: %s', async ([name, code, isNoted]) => {
+])('%s with %s listens only on its own machine: %s', async ([name, code, warns]) => {
   const { stdout } = await init({ dependencies: { [name]: '5' } }, { 'index.js': code });
-  expect(stdout.includes('Let api listen')).toBe(isNoted);
+  expect(stdout.includes('Let api listen')).toBe(warns);
 });
 
-test('a name stays text', async () => {
+test('special characters in the package name are escaped', async () => {
   const name = 'it\'s \\ "a"\n`b`\\';
   expect(await init({ name })).toMatchObject({ name, file: 'ironfleet.mts' });
 });
@@ -189,7 +189,7 @@ test.for([
   expect([code, file, stderr]).toEqual([2, undefined, expect.stringMatching(message)]);
 });
 
-test('a folder without a package.json is refused', async () => {
+test('a folder without a package.json is rejected', async () => {
   const { code, stderr } = await ironfleet('init', join(projectWith({}), 'absent'));
   expect([code, stderr]).toEqual([2, expect.stringMatching(/There is no .*package.json; run/)]);
 });

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 
 const HELP = `
-It reads package.json and what is beside it: the script that starts the server, the clients of PostgreSQL, MariaDB
-and Redis among the dependencies, migrations, .env.example, and the routes in the sources. It writes ironfleet.ts,
-or ironfleet.mts in a package of CommonJS, and prints what it guessed and what is left to fill in. A campaign refuses
-the description until it has requests.
+Reads package.json and the project around it: the start script, the PostgreSQL, MariaDB and Redis clients among the
+dependencies, migrations, .env.example, and the routes in the sources. Writes ironfleet.ts, or ironfleet.mts in a
+CommonJS package, and prints what it guessed and what is left to fill in. A campaign rejects the description until it
+has requests.
 
 It runs none of your code, never opens .env, and copies no host or secret from .env.example.
 
@@ -21,7 +21,7 @@ export function register(program: Command): void {
       'write a first description of a Node backend, to look for races between its requests',
     )
     .argument('[folder]', 'the folder with its package.json', '.')
-    .option('--force', 'replace a description that exists')
+    .option('--force', 'replace an existing description')
     .addHelpText('after', HELP)
     .action(async (folder, options) => {
       const { init } = await import('./initCommand.ts');

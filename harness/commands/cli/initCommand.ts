@@ -8,7 +8,7 @@ import { draftOf } from '../init/draft.ts';
 import { Project } from '../init/project.ts';
 import { usesDatabase } from '../init/servers.ts';
 
-const shellWord = (path: string): string =>
+const shellQuote = (path: string): string =>
   /^[\w./@:\\-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 
 function isBackend(folder: string): boolean {
@@ -21,13 +21,13 @@ function isBackend(folder: string): boolean {
 }
 
 /** The root of a monorepo is seldom the backend itself. */
-function refuseRootOfWorkspaces(project: Project): void {
+function rejectMonorepoRoot(project: Project): void {
   if (usesDatabase(project)) return;
   const backends = project.workspaces
     .map((folder) => join(project.folder, folder))
     .filter(isBackend);
   if (backends.length === 0) return;
-  const commands = backends.map((folder) => `  npx ironfleet init ${shellWord(folder)}`);
+  const commands = backends.map((folder) => `  npx ironfleet init ${shellQuote(folder)}`);
   throw new UsageError(
     ['This package uses no database, but its workspaces do. Choose the backend:', ...commands].join(
       '\n',
@@ -42,14 +42,14 @@ const isInstalled = (folder: string): boolean =>
 /** Throws a UsageError if there is no project in the folder, or the description cannot be written. */
 export function init(folder: string, { force = false }: { readonly force?: boolean }): void {
   const project = new Project(folder);
-  refuseRootOfWorkspaces(project);
+  rejectMonorepoRoot(project);
   const existing = ['ironfleet.ts', 'ironfleet.mts'].find((name) => existsSync(join(folder, name)));
   const file = join(
     folder,
     existing ?? `ironfleet.${project.manifest.type === 'module' ? 'ts' : 'mts'}`,
   );
   if (existing !== undefined && !force)
-    throw new UsageError(`${file} exists already; edit it, or add --force to replace it`);
+    throw new UsageError(`${file} already exists; edit it, or add --force to replace it`);
   const { text, guessed, left } = draftOf(project);
   prepareFile(file, 'the description');
   writeFileSync(file, text, { flag: force ? 'w' : 'wx' });
@@ -63,7 +63,7 @@ export function init(folder: string, { force = false }: { readonly force?: boole
     ...left.map((task, index) => `  ${index + 1}. ${task}`),
     '',
     'Then run:',
-    `  npx ironfleet campaign ${shellWord(isAbsolute(file) || file.startsWith('../') ? file : `./${file}`)}`,
+    `  npx ironfleet campaign ${shellQuote(isAbsolute(file) || file.startsWith('../') ? file : `./${file}`)}`,
   ];
   process.stdout.write(`${lines.map(terminalLine).join('\n')}\n`);
 }

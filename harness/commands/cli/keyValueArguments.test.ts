@@ -1,7 +1,7 @@
 import { Command, CommanderError } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { register as createCerts } from './createCerts.ts';
-import { takesKeyValues } from './keyValueArguments.ts';
+import { addKeyValueArguments } from './keyValueArguments.ts';
 import { register as lockServer } from './lockServer.ts';
 import { register as rslClient } from './rslClient.ts';
 import { register as rslServer } from './rslServer.ts';
@@ -10,7 +10,7 @@ import { register as shtClient } from './shtClient.ts';
 import { register as shtServer } from './shtServer.ts';
 import { register as testIo } from './testIo.ts';
 
-/** Runs one of the commands; gives what it printed as an error, and its exit code. */
+/** Runs a command, and returns its exit code and error output. */
 async function run(register: (program: Command) => void, ...args: readonly string[]) {
   let stderr = '';
   const program = new Command('ironfleet')
@@ -43,20 +43,22 @@ test.each([
   ['sht-admin move', shtAdmin, '<service> <low> <high> <recipient> '],
   ['sht-admin rebalance', shtAdmin, '<service> '],
   ['test-io', testIo, '<service> <private> '],
-])('%s says how to use it when it is given nothing', async (name, register, words) => {
+])('%s prints its usage when called without arguments', async (name, register, positionals) => {
   const { code, stderr } = await run(register, ...name.split(' '));
   expect(code).toBe(1);
-  expect(stderr.split('\n')[0]).toBe(`Usage: ironfleet ${name} [options] ${words}[key=value...]`);
+  expect(stderr.split('\n')[0]).toBe(
+    `Usage: ironfleet ${name} [options] ${positionals}[key=value...]`,
+  );
   expect(stderr).toContain('(keys in any case');
 });
 
-describe('a command that takes key=value options', () => {
-  test('is given all arguments in their order, and its flags', async () => {
+describe('a command that accepts key=value options', () => {
+  test('receives all arguments in order, and its flags', async () => {
     const seen: unknown[] = [];
     const { code } = await run(
       (program) => {
         const command = program.command('x').option('--json');
-        takesKeyValues(command, { file: 'a file' }, async (...all) => void seen.push(...all));
+        addKeyValueArguments(command, { file: 'a file' }, async (...all) => void seen.push(...all));
       },
       ...['x', 'a=1', '--json', 'F', 'b=2'],
     );

@@ -4,30 +4,30 @@ import type { ValueKind } from '../../../impl/commandLine/keyValue.ts';
 import { isConfigured } from '../../../impl/server/optionSources.ts';
 
 /**
- * Declares the arguments of a command that takes `key=value` options, as the original's programs
- * do: `words` are the files and other words that it needs, with what to say of each. Options may
- * stand anywhere among them, so `run` gets all arguments as they were given. Without any the command
- * prints how to use it.
+ * Declares the arguments of a command that accepts `key=value` options, as the original's programs do. `positionals`
+ * maps each required argument to its description. Options may appear anywhere among them, so `run` receives all
+ * arguments unchanged. Without arguments, the command prints its help.
  */
-export function takesKeyValues<Flags extends object>(
+export function addKeyValueArguments<Flags extends object>(
   command: Command,
-  words: Readonly<Record<string, string>>,
+  positionals: Readonly<Record<string, string>>,
   run: (args: readonly string[], flags: Flags) => Promise<void>,
 ): Command {
-  for (const [name, about] of Object.entries(words)) command.argument(`[${name}]`, about);
-  const usage = Object.keys(words).map((name) => `<${name}>`);
+  for (const [name, description] of Object.entries(positionals))
+    command.argument(`[${name}]`, description);
+  const usage = Object.keys(positionals).map((name) => `<${name}>`);
   return command
     .argument('[key=value...]', 'options, listed below')
     .usage(['[options]', ...usage, '[key=value...]'].join(' '))
     .action(async () => {
-      // Only servers look for options elsewhere, and a system of a user's own must be named.
-      const mayBeEmpty = Object.keys(words).join() === 'service,private' && isConfigured();
+      // Only servers can be configured outside the command line, and a user-defined system must still be named.
+      const mayBeEmpty = Object.keys(positionals).join() === 'service,private' && isConfigured();
       if (command.args.length === 0 && !mayBeEmpty) command.help({ error: true });
       await run(command.args, command.opts<Flags>());
     });
 }
 
-/** A parser of options for one kind of value. */
+/** Returns an option parser for one kind of value. */
 export const optionValue =
   <Value>(kind: ValueKind<Value>) =>
   (text: string): Value => {
@@ -36,7 +36,7 @@ export const optionValue =
     return value;
   };
 
-/** A parser of options for whole numbers from `min` to `max`. */
+/** Returns an option parser for integers from `min` to `max`. */
 export const wholeNumber =
   (min: number, max: number = Number.MAX_SAFE_INTEGER) =>
   (text: string): number => {

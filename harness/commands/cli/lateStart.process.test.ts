@@ -9,10 +9,10 @@ import { until } from '../../testing/transports.ts';
 
 const directory = folderOfEachTest();
 
-test('a server with data waits for each of its ports, and opens that of the service last', async () => {
+test('a durable server waits for each of its ports, and opens the service port last', async () => {
   const service = await TestService.create('IronRSLStore', directory, { count: 1 });
   const ports = (await vacantPorts(3)) as [number, number, number];
-  const others = ports.map((port): [number, Server] => [
+  const blockers = ports.map((port): [number, Server] => [
     port,
     createServer().listen(port, '127.0.0.1'),
   ]);
@@ -24,17 +24,19 @@ test('a server with data waits for each of its ports, and opens that of the serv
     `data=${join(directory, 'data')}`,
   ];
   const server = service.start(1, options);
-  for (const [taken, other] of others) {
-    await until(() => new RegExp(`ERROR - .*:${taken}: .*tries again\\n`).test(server.stderr));
-    other.close();
+  for (const [busyPort, blocker] of blockers) {
+    await until(() => new RegExp(`ERROR - .*:${busyPort}: .*tries again\\n`).test(server.stderr));
+    blocker.close();
   }
   await server.printed('[[READY]]');
-  const named = [...server.stderr.matchAll(/:(\d+): .*tries again\n/g)].map(([, at]) => Number(at));
-  expect([...new Set(named)]).toEqual(ports);
+  const reportedPorts = [...server.stderr.matchAll(/:(\d+): .*tries again\n/g)].map(([, digits]) =>
+    Number(digits),
+  );
+  expect([...new Set(reportedPorts)]).toEqual(ports);
   expect((await server.stop()).code).toBe(0);
 });
 
-test('a server that waits ends in good order when it is told to', async () => {
+test('a waiting server shuts down cleanly on a signal', async () => {
   const service = await TestService.create('IronSHT', directory, { count: 1 });
   const options = ['addr=192.0.2.1', `data=${join(directory, 'data')}`];
   const server = service.start(1, options);
@@ -62,7 +64,7 @@ test.each(TYPES)('a server of %s waits for its files, and then for its data', as
 });
 
 test.each(TYPES)(
-  'a server of %s finds data on a late disk, in a folder with a comment',
+  'a server of %s finds its data on a disk mounted late, in a folder whose name looks like a comment',
   async (type) => {
     const [disk, config] = [join(directory, 'disk'), join(directory, 'server.conf')];
     mkdirSync(disk);

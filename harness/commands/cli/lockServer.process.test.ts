@@ -11,12 +11,12 @@ import { until } from '../../testing/transports.ts';
 const directory = testFolder();
 let tls: TestService;
 let plain: TestService;
-let alone: TestService;
+let single: TestService;
 
 const subdirectory = (name: string): string => join(directory, name);
 
 beforeAll(async () => {
-  [tls, plain, alone] = await Promise.all([
+  [tls, plain, single] = await Promise.all([
     TestService.create('IronLock', subdirectory('tls')),
     TestService.create('IronLock', subdirectory('plain'), { useSsl: false }),
     TestService.create('IronLock', subdirectory('alone'), { useSsl: false, count: 1 }),
@@ -31,11 +31,11 @@ const startTraced = (service: TestService, ...options: readonly string[]) =>
 const stopAll = (servers: readonly ServerProcess[]) =>
   Promise.all(servers.map((server) => server.stop()));
 
-/** How often an action is counted in a server's summary. */
-const summed = (stdout: string, name: string): number =>
+/** Reads a counter from a server's summary line. */
+const summaryCount = (stdout: string, name: string): number =>
   Number(new RegExp(`^Summary: .*\\b${name} (\\d+)`, 'm').exec(stdout)?.[1] ?? Number.NaN);
 
-/** Checks the traces of a service on the command line; gives the exit code and the report. */
+/** Runs `check-trace` on the traces of a service. Returns the exit code and the report. */
 async function checkTrace(service: TestService, ...options: readonly string[]) {
   const { code, stdout } = await ironfleet(
     'check-trace',
@@ -47,16 +47,16 @@ async function checkTrace(service: TestService, ...options: readonly string[]) {
 }
 
 describe('three lock servers over TLS', () => {
-  test('pass the lock, and what they did is legal, unless a byte of it changes', async () => {
+  test('pass the lock and leave legal traces, which fail the check if a byte changes', async () => {
     const servers = await startTraced(tls);
     const passed = servers.map((server) => server.printed(/I grant the lock \d{3}\n/));
     await Promise.all(passed);
-    const ended = await stopAll(servers);
-    expect(ended.map(({ code, stderr }) => ({ code, stderr }))).toEqual(
+    const results = await stopAll(servers);
+    expect(results.map(({ code, stderr }) => ({ code, stderr }))).toEqual(
       servers.map(() => ({ code: 0, stderr: '' })),
     );
-    // How many servers are connected is said whenever that is so.
-    const [first = [], second = []] = ended.map(({ stdout }) =>
+    // "Connected to" lines can appear at any point.
+    const [first = [], second = []] = results.map(({ stdout }) =>
       stdout.split('\n').filter((line) => !line.startsWith('Connected to')),
     );
     expect(first.slice(0, 5)).toEqual([
@@ -67,14 +67,14 @@ describe('three lock servers over TLS', () => {
       'I grant the lock 1',
     ]);
     expect(second.slice(2, 5)).toEqual(['[[READY]]', 'I hold the lock!', 'I grant the lock 2']);
-    for (const { stdout } of ended) {
+    for (const { stdout } of results) {
       expect(stdout.split('\n').slice(-2)).toEqual(['[[EXIT]]', '']);
-      expect(stdout.match(/^I grant the lock/gm)?.length).toBe(summed(stdout, 'grant'));
+      expect(stdout.match(/^I grant the lock/gm)?.length).toBe(summaryCount(stdout, 'grant'));
     }
     const { code, report } = await checkTrace(tls);
     expect({ code, verdict: report.verdict }).toEqual({ code: 0, verdict: 'legal' });
     expect(report.specSteps).toBe(
-      ended.reduce((sum, { stdout }) => sum + summed(stdout, 'grant'), 0),
+      results.reduce((sum, { stdout }) => sum + summaryCount(stdout, 'grant'), 0),
     );
     expect(report.traces.map((trace: { ended: boolean }) => trace.ended)).toEqual([
       true,
@@ -84,7 +84,7 @@ describe('three lock servers over TLS', () => {
 
     const path = tls.traceFile(2);
     const bytes = readFileSync(path);
-    // Not in a seal: a line without a valid one is reported as a damaged file, with exit code 2.
+    // Avoid the seals: a line without a valid seal is reported as a damaged file, with exit code 2.
     const middle = bytes.indexOf('"action"', bytes.length >> 1) + 1;
     bytes[middle] = (bytes[middle] ?? 0) ^ 1;
     writeFileSync(path, bytes);
@@ -129,22 +129,21 @@ describe('lock servers', () => {
     await server.printed('[[READY]]');
     const before = processorTicks(server.pid);
     await new Promise((resolve) => setTimeout(resolve, 500));
-    // A server that spins uses fifty of them, and one that sleeps none, however busy the machine
-    // is.
+    // A spinning server would use fifty ticks. A sleeping one uses none, however busy the machine is.
     expect(processorTicks(server.pid) - before).toBeLessThan(10);
     const { stdout } = await server.stop('SIGINT');
-    expect(summed(stdout, 'steps')).toBe(0);
-    expect(summed(stdout, 'wake-ups')).toBe(1);
+    expect(summaryCount(stdout, 'steps')).toBe(0);
+    expect(summaryCount(stdout, 'wake-ups')).toBe(1);
   });
 
-  test('serve on and end in good order when nobody reads what they print', async () => {
-    const trace = alone.traceFile(1);
-    const server = alone.start(1, [`trace=${trace}`]);
+  test('keep serving and shut down cleanly when their output is not read', async () => {
+    const trace = single.traceFile(1);
+    const server = single.start(1, [`trace=${trace}`]);
     server.stopReading();
     await until(() => existsSync(trace) && statSync(trace).size > 5_000_000);
     const { code } = await server.stop();
     expect(code).toBe(0);
-    const { report } = await checkTrace(alone);
+    const { report } = await checkTrace(single);
     expect(report).toMatchObject({ verdict: 'legal', traces: [{ ended: true }] });
   });
 });

@@ -3,7 +3,7 @@ import { inThread } from './thread.ts';
 
 const HELP = `
 Servers started with trace=FILE record every step. This reads the traces while they grow, and
-checks each step as \`ironfleet check-trace\` does, until all servers have ended or Ctrl-C.
+checks each step as \`ironfleet check-trace\` does, until all servers have exited or Ctrl-C.
 
 Give the traces of all servers, or a folder that has them. A trace may be a pipe, so servers
 on other machines can be followed:
@@ -14,13 +14,13 @@ Examples:
   $ ironfleet monitor ./poll.ts poll1.trace poll2.trace poll3.trace
   $ ironfleet monitor <(ssh kv1 tail -c +1 -F kv1.trace) <(ssh kv2 tail -c +1 -F kv2.trace) …
 
-It begins with the first step of each trace, and leaves none out. If the servers are faster, it
-says how far it is behind. A million writes of a replicated service take about 2 GB in the traces
-and 0.1 GB of memory, or 1 GB while one of its servers is gone for long. If members join, give
-their traces too; a folder is looked through for new ones.
+It starts at the first step of each trace, and skips none. If the servers are faster, it reports
+how far behind it is. A million writes to a replicated service need about 2 GB of traces and 0.1
+GB of memory, or 1 GB while a server is down for a long time. If members join, supply their
+traces too; a folder is scanned for new ones.
 
-The exit code is 0 if all is allowed, 1 if something is not or no host took a step, and 2 for
-wrong usage, or if a trace could not be read to its end.`;
+The exit code is 0 if every step is allowed, 1 for a violation or if no host took a step, and
+2 for wrong usage, or if a trace could not be read to its end.`;
 
 export interface MonitorOptions {
   readonly json?: boolean;
@@ -33,12 +33,9 @@ export function register(program: Command): void {
     .description('check servers at every boundary while they run')
     .argument(
       '<trace...>',
-      'a trace of each server, or a folder; before them, the module of a system of your own',
+      'one trace per server, or a folder; for your own system, put its module first',
     )
-    .option(
-      '--report <folder>',
-      'if a step is refused, write a page that shows in a browser what happened',
-    )
+    .option('--report <folder>', 'write an HTML report if there is a violation')
     .option('--json', 'print progress and result as lines of JSON')
     .addHelpText('after', HELP)
     .action(async (args: readonly string[], options: MonitorOptions) => {

@@ -14,12 +14,12 @@ import type { Stop } from './thread.ts';
 import { writeResults } from './writeResults.ts';
 import { prepareViews, writeViews } from './writeViews.ts';
 
-/** For how long steps are checked before signals and the display get their turn, in milliseconds. */
+/** How long to check steps before yielding to signal handlers and the display. */
 const SLICE_MS = 100;
-/** How long to wait where there is nothing to check. */
+/** How long to sleep when there is nothing to check. */
 const PAUSE_MS = 50;
 
-/** The share of its memory from which on it warns. */
+/** The fraction of the heap limit at which the monitor warns. */
 const NEARLY_FULL = 0.8;
 
 export async function monitor(
@@ -33,65 +33,67 @@ export async function monitor(
   const display = new Display(process.stdout, json);
   const live = new LiveCheck(Object.assign({}, ...systems.map(({ traces }) => traces)), files, {
     isRecorded: folder !== undefined,
-    tell: (server, what) => display.tell(server, what),
+    tell: (server, message) => display.tell(server, message),
   });
-  const endWatch = watchHeap((line) => display.tell('monitor', line), memoryWarning);
+  const stopHeapWatch = watchHeap((line) => display.tell('monitor', line), memoryWarning);
   try {
     await follow(live, display, stop);
     const report = live.end();
     display.clear();
-    if (report === undefined) return nothing(json);
+    if (report === undefined) return reportNothingChecked(json);
     printReport(json ? reportJson(report) : describeReport(report, true));
-    return writeResults(codeOf(report, live), () => {
+    return writeResults(exitCodeFor(report, live), () => {
       const { serviceType, record, refusal } = report;
       if (record === undefined || refusal === undefined) return;
       const { name } = systems.find(({ traces = {} }) => serviceType in traces) ?? {};
       writeViews({ ...record, system: name ?? record.system }, views);
     });
   } finally {
-    endWatch();
+    stopHeapWatch();
     live.close();
   }
 }
 
 async function follow(live: LiveCheck, display: Display, stop: Stop): Promise<void> {
-  let shown = { at: performance.now(), steps: 0 };
+  let lastUpdate = { at: performance.now(), steps: 0 };
   while (!stop.aborted) {
     const hasMore = live.advance(SLICE_MS);
     const now = performance.now();
-    const seconds = (now - shown.at) / 1_000;
+    const seconds = (now - lastUpdate.at) / 1_000;
     if (seconds >= display.period) {
       const { steps, service } = live;
-      const stepsPerSecond = Math.max(steps - shown.steps, 0) / seconds;
+      const stepsPerSecond = Math.max(steps - lastUpdate.steps, 0) / seconds;
       display.show({ service, steps, stepsPerSecond, servers: live.progress() });
-      shown = { at: now, steps };
+      lastUpdate = { at: now, steps };
     }
     if (live.isOver) return;
     await (hasMore ? turn() : pause(PAUSE_MS));
   }
 }
 
-/** The warning for `used` bytes of memory, if that is nearly all that the process may have. */
+/** Returns a warning if `used` bytes are close to the heap limit. */
 export function memoryWarning(
   used: number,
-  room = getHeapStatistics().heap_size_limit,
+  heapLimit = getHeapStatistics().heap_size_limit,
 ): string | undefined {
-  if (used < NEARLY_FULL * room) return undefined;
-  const [held, most] = [used, room].map((bytes) => showCount(bytes / 2 ** 20));
+  if (used < NEARLY_FULL * heapLimit) return undefined;
+  const [usedMiB, limitMiB] = [used, heapLimit].map((bytes) => showCount(bytes / 2 ** 20));
   return (
-    `uses ${held} of ${most} MiB of memory, and ends when it needs more; to allow more, start it with `
+    `uses ${usedMiB} of ${limitMiB} MiB of memory, and exits when it needs more; to allow more, start it with `
     + 'NODE_OPTIONS=--max-old-space-size=16000 (in megabytes)'
   );
 }
 
-function codeOf(report: TraceReport, live: LiveCheck): number {
+function exitCodeFor(report: TraceReport, live: LiveCheck): number {
   if (verdictOf(report) !== 'legal') return 1;
-  return live.progress().some(({ path, trouble }) => path !== undefined && trouble !== undefined)
+  return live
+    .progress()
+    .some(({ path, trouble: error }) => path !== undefined && error !== undefined)
     ? 2
     : 0;
 }
 
-function nothing(json: boolean): number {
+function reportNothingChecked(json: boolean): number {
   printReport(
     json
       ? JSON.stringify({ verdict: 'vacuous', steps: 0 })

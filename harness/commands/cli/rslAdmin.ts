@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { takesKeyValues } from './keyValueArguments.ts';
+import { addKeyValueArguments } from './keyValueArguments.ts';
 
 export function register(program: Command): void {
   const admin = program
@@ -12,12 +12,12 @@ export function register(program: Command): void {
     .description('show who the members are, and how far each of them is')
     .option('--json', 'print it as one line of JSON')
     .addHelpText('after', SHOW_HELP);
-  takesKeyValues<{ json?: boolean }>(show, service, async (args, { json = false }) => {
+  addKeyValueArguments<{ json?: boolean }>(show, service, async (args, { json = false }) => {
     const command = await import('./rslAdminCommand.ts');
     process.exitCode = await command.show(args, json);
   });
   const add = admin.command('add').description('add a new server').addHelpText('after', ADD_HELP);
-  takesKeyValues(add, service, async (args) => {
+  addKeyValueArguments(add, service, async (args) => {
     const command = await import('./rslAdminCommand.ts');
     process.exitCode = await command.add(args);
   });
@@ -26,7 +26,7 @@ export function register(program: Command): void {
     .command('remove')
     .description('remove a server')
     .addHelpText('after', REMOVE_HELP);
-  takesKeyValues(remove, { ...service, ...server }, async (args) => {
+  addKeyValueArguments(remove, { ...service, ...server }, async (args) => {
     const command = await import('./rslAdminCommand.ts');
     process.exitCode = await command.remove(args);
   });
@@ -34,7 +34,7 @@ export function register(program: Command): void {
     .command('replace')
     .description('put a new server in the place of another, such as one that is lost')
     .addHelpText('after', REPLACE_HELP);
-  takesKeyValues(replace, { ...service, ...server }, async (args) => {
+  addKeyValueArguments(replace, { ...service, ...server }, async (args) => {
     const command = await import('./rslAdminCommand.ts');
     process.exitCode = await command.replace(args);
   });

@@ -24,13 +24,13 @@ import type { MemberSurvey } from '../../../impl/rsl/client/memberSurvey.ts';
 import { type Address, membersIn, newcomer } from '../../../impl/rsl/client/newcomer.ts';
 import { optionsFor } from '../../../impl/rsl/serverOptions.ts';
 import {
+  type AdminCommandOptions,
   administrate as administrateAny,
   CHANGE_OPTIONS,
-  type Options,
-  patienceOf,
   requireKey,
+  resolveServer,
   SHOW_OPTIONS,
-  serverCalled,
+  stallTimeoutMs,
 } from './administrate.ts';
 import { printReport } from './printReport.ts';
 import { type Progress, showProgress } from './progress.ts';
@@ -91,7 +91,7 @@ interface Wanted {
   readonly address?: Address;
 }
 
-function change(path: string, options: Options, wanted: Wanted): Promise<ExitCode> {
+function change(path: string, options: AdminCommandOptions, wanted: Wanted): Promise<ExitCode> {
   const service = readServiceIdentity(path);
   requireReplicated(service);
   requireChangeable(service);
@@ -135,7 +135,7 @@ async function whenServing(
 
 const administrate = (
   service: ServiceIdentity,
-  options: Options,
+  options: AdminCommandOptions,
   work: (administrator: RslAdministrator, signal: AbortSignal) => Promise<ExitCode>,
 ): Promise<ExitCode> =>
   administrateAny(options, {
@@ -151,7 +151,7 @@ function placeCalled(word: string, survey: MemberSurvey): number {
     number,
     friendlyName: nameOf(survey, number),
   }));
-  return serverCalled(word, { friendlyName: survey.service.friendlyName, servers }, 'server');
+  return resolveServer(word, { friendlyName: survey.service.friendlyName, servers }, 'server');
 }
 
 /** How servers are started whose programs come with this package. */
@@ -186,14 +186,14 @@ const LONG_MS = 1000;
 async function watch(
   administrator: RslAdministrator,
   wanted: MemberChange,
-  options: Options,
+  options: AdminCommandOptions,
   signal: AbortSignal,
 ): Promise<MemberSurvey> {
   const began = Date.now();
   let bar: Progress | undefined;
   try {
     return await administrator.change(wanted, {
-      patience: patienceOf(options),
+      patience: stallTimeoutMs(options),
       signal,
       progress: ({ waiting, words, survey }) => {
         if (Date.now() - began < LONG_MS) return;

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { UNITS_HELP } from '../../../impl/commandLine/quantity.ts';
-import { takesKeyValues } from './keyValueArguments.ts';
+import { addKeyValueArguments } from './keyValueArguments.ts';
 
 /** The client programs of the services that come with the package. */
 const PROGRAMS = [
@@ -19,7 +19,7 @@ export function register(program: Command): void {
       .command(command)
       .description(`${description}, and measure how fast it answers`)
       .addHelpText('after', () => clientHelp(asked));
-    takesKeyValues(client, words, async (args) => {
+    addKeyValueArguments(client, words, async (args) => {
       const { runClientProgram } = await import('../../services/rsl/load/program.ts');
       const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');
       await serveInProcess((surroundings) => runClientProgram(asked, args, surroundings));

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { ServiceClass } from '../../../impl/apps/service.ts';
 import { serverHelp } from '../../../impl/rsl/serverHelp.ts';
 import { serverArguments } from '../../../impl/server/serverArguments.ts';
-import { takesKeyValues } from './keyValueArguments.ts';
+import { addKeyValueArguments } from './keyValueArguments.ts';
 
 interface ServerProgram {
   readonly command: string;
@@ -40,7 +40,7 @@ export function register(program: Command): void {
       .command(command)
       .description(description)
       .addHelpText('after', () => serverHelp(`ironfleet ${command}`, types[0] as string));
-    takesKeyValues(server, words, async (args) => {
+    addKeyValueArguments(server, words, async (args) => {
       const { requireServiceType } = await import('../../../impl/identity/identity.ts');
       const { runRslServer } = await import('../../../impl/rsl/server.ts');
       const { parseServerOptions, SERVER_KEYS } = await import(

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { text } from '../../../impl/commandLine/keyValue.ts';
 import { COMMON_OPTIONS, ORIGINAL_OPTIONS } from '../../../impl/server/commonOptions.ts';
 import { NARROW, option, optionHelp } from '../../../impl/server/optionHelp.ts';
-import { takesKeyValues } from './keyValueArguments.ts';
+import { addKeyValueArguments } from './keyValueArguments.ts';
 
 const OPTIONS = {
   ...ORIGINAL_OPTIONS,
@@ -44,7 +44,7 @@ export function register(program: Command): void {
     service: 'the service file, which lists the servers',
     private: 'the private key file of the server to be',
   };
-  takesKeyValues(command, words, async ([path = '', ...args]) => {
+  addKeyValueArguments(command, words, async ([path = '', ...args]) => {
     const { loadSystem } = await import('../../system/load.ts');
     const { EndlessWatch } = await import('../../system/endlessWatch.ts');
     const { runServer } = await import('../../system/server.ts');

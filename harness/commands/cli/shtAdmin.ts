@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { takesKeyValues } from './keyValueArguments.ts';
+import { addKeyValueArguments } from './keyValueArguments.ts';
 
 export function register(program: Command): void {
   const admin = program
@@ -12,7 +12,7 @@ export function register(program: Command): void {
     .description('show which host has which keys, and what is on the move')
     .option('--json', 'print it as one line of JSON')
     .addHelpText('after', SHOW_HELP);
-  takesKeyValues<{ json?: boolean }>(show, service, async (args, { json = false }) => {
+  addKeyValueArguments<{ json?: boolean }>(show, service, async (args, { json = false }) => {
     const command = await import('./shtAdminCommand.ts');
     process.exitCode = await command.show(args, json);
   });
@@ -26,7 +26,7 @@ export function register(program: Command): void {
     high: 'the first key that is no longer in it, or inf',
     recipient: 'the host that gets them: its name, or its place, counted from 1',
   };
-  takesKeyValues(move, { ...service, ...range }, async (args) => {
+  addKeyValueArguments(move, { ...service, ...range }, async (args) => {
     const command = await import('./shtAdminCommand.ts');
     process.exitCode = await command.move(args);
   });
@@ -34,7 +34,7 @@ export function register(program: Command): void {
     .command('rebalance')
     .description('share all keys out evenly, one range for each host')
     .addHelpText('after', REBALANCE_HELP);
-  takesKeyValues(rebalance, service, async (args) => {
+  addKeyValueArguments(rebalance, service, async (args) => {
     const command = await import('./shtAdminCommand.ts');
     process.exitCode = await command.rebalance(args);
   });

@@ -12,13 +12,13 @@ import type { MoveTarget } from '../../../impl/sht/client/keyLayout.ts';
 import { KEY_INF, type KeyRange } from '../../../impl/sht/client/messages.ts';
 import { MAX_PROBED_KEYS } from '../../../impl/sht/client/originalMoves.ts';
 import {
+  type AdminCommandOptions,
   administrate as administrateAny,
   CHANGE_OPTIONS,
-  type Options,
-  patienceOf,
   requireKey,
+  resolveServer,
   SHOW_OPTIONS,
-  serverCalled,
+  stallTimeoutMs,
 } from './administrate.ts';
 import { printReport } from './printReport.ts';
 import { type Progress, showProgress } from './progress.ts';
@@ -54,7 +54,7 @@ export function move(args: readonly string[]): Promise<ExitCode> {
     throw new UsageError(`There is no key from ${low} up to, but not including, ${high}`);
   }
   const service = readServiceIdentity(path);
-  const target = { range, recipient: serverCalled(recipient, service, 'host') };
+  const target = { range, recipient: resolveServer(recipient, service, 'host') };
   requireKey(service, options, 'have keys moved');
   return administrate(service, options, async (administrator) => {
     if (await administrator.hasOriginals()) return moveAsOriginal(administrator, target, options);
@@ -66,10 +66,10 @@ export function move(args: readonly string[]): Promise<ExitCode> {
 async function moveAsOriginal(
   administrator: ShtAdministrator,
   target: MoveTarget,
-  options: Options,
+  options: AdminCommandOptions,
 ): Promise<ExitCode> {
   const pieces = await administrator.moveAsOriginal(target, {
-    patience: patienceOf(options),
+    patience: stallTimeoutMs(options),
     progress: (done) => {
       if (done % PIECES_TOLD === 0) process.stderr.write(`${done} ranges have moved\n`);
     },
@@ -105,7 +105,7 @@ export function rebalance(args: readonly string[]): Promise<ExitCode> {
 
 const administrate = (
   service: ServiceIdentity,
-  options: Options,
+  options: AdminCommandOptions,
   work: (administrator: ShtAdministrator) => Promise<ExitCode>,
 ): Promise<ExitCode> =>
   administrateAny(options, {
@@ -125,7 +125,7 @@ const LONG_MS = 1_000;
 
 /** Shows how keys move, and what came of it. */
 async function watch(
-  options: Options,
+  options: AdminCommandOptions,
   work: (options: ArrangeOptions) => Promise<Arrangement | undefined>,
 ): Promise<ExitCode> {
   const began = Date.now();
@@ -133,7 +133,7 @@ async function watch(
   let arrangement: Arrangement | undefined;
   try {
     arrangement = await work({
-      patience: patienceOf(options),
+      patience: stallTimeoutMs(options),
       progress: ({ keysLeft, keysToMove }) => {
         if (Date.now() - began < LONG_MS) return;
         // In permille, because how many keys there are to move may turn out to be more.

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { UNITS_HELP } from '../../../impl/commandLine/quantity.ts';
-import { takesKeyValues } from './keyValueArguments.ts';
+import { addKeyValueArguments } from './keyValueArguments.ts';
 
 export function register(program: Command): void {
   const command = program
@@ -8,7 +8,7 @@ export function register(program: Command): void {
     .description('use a sharded hash table, and measure how fast it answers')
     .addHelpText('after', SHT_CLIENT_HELP);
   const words = { service: 'the service file, which lists the hosts' };
-  takesKeyValues(command, words, async (args) => {
+  addKeyValueArguments(command, words, async (args) => {
     const { runShtClient } = await import('../../services/sht/load/program.ts');
     const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');
     await serveInProcess((surroundings) => runShtClient(args, surroundings));

@@ -3,7 +3,7 @@ import { UNITS_HELP } from '../../../impl/commandLine/quantity.ts';
 import { optionHelp } from '../../../impl/server/optionHelp.ts';
 import { serverArguments } from '../../../impl/server/serverArguments.ts';
 import { ORIGINAL, OTHERS, SHARED } from '../../../impl/sht/serverOptions.ts';
-import { takesKeyValues } from './keyValueArguments.ts';
+import { addKeyValueArguments } from './keyValueArguments.ts';
 
 export function register(program: Command): void {
   const command = program
@@ -14,7 +14,7 @@ export function register(program: Command): void {
     service: 'the service file, which lists the hosts',
     private: 'the private key file of the host to be',
   };
-  takesKeyValues(command, words, async (args) => {
+  addKeyValueArguments(command, words, async (args) => {
     const { runShtServer } = await import('../../../impl/sht/server.ts');
     const { SERVER_KEYS } = await import('../../../impl/sht/serverOptions.ts');
     const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');

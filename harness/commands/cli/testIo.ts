@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { serverArguments } from '../../../impl/server/serverArguments.ts';
-import { takesKeyValues } from './keyValueArguments.ts';
+import { addKeyValueArguments } from './keyValueArguments.ts';
 
 const HELP = `
 Settings (keys in any case):
@@ -25,7 +25,7 @@ export function register(program: Command): void {
     service: "the service file, which lists the service's servers",
     private: 'the private key file of the server to be',
   };
-  takesKeyValues(command, words, run);
+  addKeyValueArguments(command, words, run);
 }
 
 async function run(args: readonly string[]): Promise<void> {

@@ -174,7 +174,7 @@ test.for([
   [['store', '--earlier', 'nowhere'], 'nowhere has no release of ironfleet'],
   [['store', '--duration', '2h'], '--duration must be from 100ms to 1h'],
   [['kv', '--level', 'impl'], 'kv cannot be run at the level "impl", only at: program'],
-  [['lock', '--duration', '1s'], '--duration is not for the level impl'],
+  [['lock', '--duration', '1s'], '--duration does not apply to the level impl'],
 ])('campaign %j is wrong usage', async ([args, message]) => {
   expect(await ironfleet('campaign', ...args)).toMatchObject({
     code: 2,

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { SharedTime } from './exploreAtOnce.ts';
+import { TimeBudget } from './exploreInParallel.ts';
 
-test('searches share the time, and leave what they do not need to the others', () => {
+test('searches share the time limit, and unused time goes to later searches', () => {
   let now = 0;
-  const time = new SharedTime(12, () => now);
+  const time = new TimeBudget(12, () => now);
   expect(time.share(3)).toBe(4);
   expect(time.share(3, 2)).toBe(8);
   now = 2_000;
@@ -11,5 +11,5 @@ test('searches share the time, and leave what they do not need to the others', (
   expect(time.share(1, 8)).toBe(10);
   now = 13_000;
   expect(time.share(1)).toBe(0);
-  expect(new SharedTime(undefined).share(3)).toBeUndefined();
+  expect(new TimeBudget(undefined).share(3)).toBeUndefined();
 });

@@ -11,7 +11,7 @@ const PACKAGE = fileURLToPath(new URL('../../..', import.meta.url));
 const ring = ({ pass = 'update({ round: state.round + 1 });', limit = 5 } = {}) => `
 import { defineSystem } from 'ironfleet/harness';
 
-/** It is both TypeScript and JavaScript, which is loaded sooner. */
+/** Valid as TypeScript and as JavaScript, which loads faster. */
 
 export default defineSystem({
   name: 'ring',
@@ -69,13 +69,13 @@ test('a module may be any TypeScript, on every version of Node', async () => {
   });
 });
 
-test('a campaign takes a module, and its failure is replayed wherever the module is', async () => {
+test('a campaign accepts a module, and its failure replays after files are moved', async () => {
   const help = await ironfleet('campaign', './ring.ts', '--help');
   expect(help.stdout).toContain('--greedy');
-  const found = await ironfleet('campaign', './ring.ts', '--seed', '1', '--jobs', '1');
-  expect(found.code).toBe(1);
-  expect(found.stdout).toContain('✗ rounds are few');
-  expect(found.stdout).toContain('  pass in the protocol: ring.ts:13\n  clause: ring.ts:19\n');
+  const failed = await ironfleet('campaign', './ring.ts', '--seed', '1', '--jobs', '1');
+  expect(failed.code).toBe(1);
+  expect(failed.stdout).toContain('✗ rounds are few');
+  expect(failed.stdout).toContain('  pass in the protocol: ring.ts:13\n  clause: ring.ts:19\n');
 
   const replayed = await ironfleet('replay', 'ring.failure.json');
   expect(replayed).toMatchObject({ code: 1, stderr: '' });
@@ -89,7 +89,7 @@ test('a campaign takes a module, and its failure is replayed wherever the module
   expect(repaired).toMatchObject({ code: 0, stderr: '' });
 });
 
-test('a failure whose module is gone says how to give another', async () => {
+test('replaying a failure whose module is missing suggests --system', async () => {
   write('gone.mjs', ring());
   await ironfleet('campaign', './gone.mjs', '--seed', '1', '--jobs', '1');
   rmSync(join(folder, 'gone.mjs'));
@@ -124,43 +124,46 @@ await defineServer(Echo);
 });
 
 test.each([
-  ['chance', 'Math.random() < 0.5', '`Math.random`: leave it open with `choose`'],
+  ['randomness', 'Math.random() < 0.5', '`Math.random`: leave it open with `choose`'],
   ['a clock', 'performance.now() % 1 < 0.5', '`performance.now`: read `now`'],
   [
     'a global',
     '(globalThis.n = (globalThis.n ?? 0) + 1) % 7 < 3',
     'determinism refuses this system',
   ],
-])('a system that uses %s is refused, and told what to use', async (name, condition, told) => {
-  const pass = `if (${condition}) update({ round: state.round + 1 });`;
-  const file = `${name.replace(' ', '')}.mjs`;
-  write(file, ring({ pass, limit: 1e9 }));
-  const { code, stdout } = await ironfleet(
-    'campaign',
-    file,
-    '--runs',
-    '200',
-    '--seed',
-    '1',
-    '--jobs',
-    '1',
-  );
-  expect(code).toBe(1);
-  expect(stdout).toContain(told);
-  const replayed = await ironfleet('replay', file.replace('.mjs', '.failure.json'));
-  expect(replayed.code).toBe(1);
-});
+])(
+  'a system that uses %s fails the determinism check, with a hint',
+  async (name, condition, hint) => {
+    const pass = `if (${condition}) update({ round: state.round + 1 });`;
+    const file = `${name.replace(' ', '')}.mjs`;
+    write(file, ring({ pass, limit: 1e9 }));
+    const { code, stdout } = await ironfleet(
+      'campaign',
+      file,
+      '--runs',
+      '200',
+      '--seed',
+      '1',
+      '--jobs',
+      '1',
+    );
+    expect(code).toBe(1);
+    expect(stdout).toContain(hint);
+    const replayed = await ironfleet('replay', file.replace('.mjs', '.failure.json'));
+    expect(replayed.code).toBe(1);
+  },
+);
 
-test('what the author of a description can mend is no bug of the program', async () => {
+test('an error in a system description is a usage error, not an internal error', async () => {
   const clients = `clients: {
     request: () => { throw new Error('no request'); },
     answers: () => true,
     machine: { initial: 0, handle: (state, reply) => ({ state, reply }) },
   },`;
-  write('asks.mjs', ring({ limit: 1e9 }).replace('  spec: {', `  ${clients}\n  spec: {`));
+  write('clients.mjs', ring({ limit: 1e9 }).replace('  spec: {', `  ${clients}\n  spec: {`));
   // Campaigns run in threads of their own, and so does each instance of the explorer.
   for (const [command, ...options] of [['campaign', '--seed', '1'], ['explore']]) {
-    const { code, stderr } = await ironfleet(command, './asks.mjs', ...options);
+    const { code, stderr } = await ironfleet(command, './clients.mjs', ...options);
     expect({ code, stderr }).toMatchObject({
       code: 2,
       stderr: expect.stringContaining(
@@ -171,7 +174,7 @@ test('what the author of a description can mend is no bug of the program', async
   }
 });
 
-describe.concurrent('a module without a system is refused in a sentence', () => {
+describe.concurrent('a module without a usable system is rejected in one line', () => {
   test.each([
     ['missing.ts', undefined, 'There is no file missing.ts; give a module that exports a system'],
     ['folder.ts', '', 'folder.ts is a folder; give the module in it that exports a system'],

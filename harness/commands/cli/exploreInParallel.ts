@@ -1,4 +1,4 @@
-/** # Several instances, explored at once: each by a thread of its own */
+/** # Exploring several instances in parallel, one thread each */
 import { LiveCounts } from '../../search/campaign/liveCounts.ts';
 import { ReorderBuffer } from '../../search/campaign/reorderBuffer.ts';
 import type { CampaignSettings } from '../../search/campaign/settings.ts';
@@ -8,16 +8,16 @@ import type { Findings } from '../../search/explorer/findings.ts';
 import type { InstanceOrder } from '../../search/explorer/instanceThread.ts';
 import { LifeWatch } from '../../system/endlessThread.ts';
 import type { ExploreCommandOptions } from './explore.ts';
-import { clearProgress, progressEvery, tellOfAll } from './exploreProgress.ts';
+import { clearProgress, printParallelProgress, progressEvery } from './exploreProgress.ts';
 import { explained, noteHangs } from './thread.ts';
 
-/** Milliseconds between two looks at whether the search is to stop. */
-const LOOK_MS = 50;
+/** The interval between checks of the stop signal. */
+const POLL_MS = 50;
 
 interface Instances {
   readonly system: string;
   readonly settings: CampaignSettings;
-  /** How many the system has with these settings. */
+  /** The number of instances that the system has with these settings. */
   readonly instances: number;
 }
 
@@ -34,11 +34,11 @@ export const checksOf = ({
   keepOrder: checkOrder,
 });
 
-/** Hands on what is found in their order. Once it is asked to stop it begins no more of them. */
-export async function exploreAtOnce(
+/** Reports results in the order of the instances. Starts no further instance after a stop signal. */
+export async function exploreInParallel(
   { system, settings, instances }: Instances,
-  options: ExploreCommandOptions & { readonly time: SharedTime },
-  take: (found: Findings) => void,
+  options: ExploreCommandOptions & { readonly time: TimeBudget },
+  onResult: (result: Findings) => void,
 ): Promise<void> {
   const { maxStates, maxMemory, signal, time, json = false } = options;
   const jobs = Math.min(options.jobs, instances);
@@ -47,7 +47,7 @@ export async function exploreAtOnce(
     () => new Int32Array(new SharedArrayBuffer(instances * Int32Array.BYTES_PER_ELEMENT)),
   ) as [Int32Array, Int32Array];
   const watches = new Map<number, { readonly watch: LifeWatch; readonly live: Int32Array }>();
-  const order: Omit<InstanceOrder, 'index' | 'live'> = {
+  const task: Omit<InstanceOrder, 'index' | 'live'> = {
     system,
     settings,
     options: {
@@ -60,72 +60,72 @@ export async function exploreAtOnce(
     states,
     threads,
   };
-  const found = new ReorderBuffer<Findings>((each) => {
+  const results = new ReorderBuffer<Findings>((result) => {
     if (!json) clearProgress();
-    take(each);
+    onResult(result);
   });
-  let [begun, done] = [0, 0];
-  const started = performance.now();
+  let [nextIndex, done] = [0, 0];
+  const startedAt = performance.now();
   let nextReport = progressEvery();
-  const looks = setInterval(() => {
+  const pollTimer = setInterval(() => {
     if (signal.aborted) stop.abort();
     for (const [index, { watch, live }] of watches) {
       if (watch.hangs(signal.aborted)) noteHangs(threads[index] as number, live);
     }
-    const seconds = (performance.now() - started) / 1_000;
+    const seconds = (performance.now() - startedAt) / 1_000;
     if (json || seconds < nextReport) return;
     nextReport = seconds + progressEvery();
     const distinctStates = states.reduce((sum, each) => sum + each, 0);
-    tellOfAll({ instances, done, distinctStates, seconds });
-  }, LOOK_MS);
+    printParallelProgress({ instances, done, distinctStates, seconds });
+  }, POLL_MS);
   const pool = new ThreadPool<InstanceOrder, Findings>({
     filename: new URL('../../search/explorer/instanceThread.js', import.meta.url).href,
     name: 'explore',
     threads: jobs,
   });
-  const work = async (): Promise<void> => {
-    while (begun < instances && !signal.aborted) {
-      const maxSeconds = time.share(instances - begun, jobs);
+  const runWorker = async (): Promise<void> => {
+    while (nextIndex < instances && !signal.aborted) {
+      const maxSeconds = time.share(instances - nextIndex, jobs);
       if (maxSeconds === 0) return;
-      const index = begun++;
-      const bounds = { ...order.options, ...(maxSeconds !== undefined && { maxSeconds }) };
+      const index = nextIndex++;
+      const bounds = { ...task.options, ...(maxSeconds !== undefined && { maxSeconds }) };
       const counts = new LiveCounts();
       const { shared: live } = counts;
       watches.set(index, { watch: new LifeWatch(counts), live });
-      found.add(index, await pool.run({ ...order, index, live, options: bounds }));
+      results.add(index, await pool.run({ ...task, index, live, options: bounds }));
       watches.delete(index);
       done++;
     }
   };
   try {
-    await Promise.all(Array.from({ length: jobs }, work));
+    await Promise.all(Array.from({ length: jobs }, runWorker));
   } catch (error) {
     throw explained(error as NodeJS.ErrnoException);
   } finally {
-    clearInterval(looks);
+    clearInterval(pollTimer);
     if (!json) clearProgress();
     await pool.destroy();
   }
 }
 
-/** The time that several searches have together. */
-export class SharedTime {
-  readonly #end: number | undefined;
+/** A time limit shared by several searches. */
+export class TimeBudget {
+  readonly #deadline: number | undefined;
   readonly #clock: () => number;
 
-  /** Without a number of seconds there is no end. */
+  /** If `seconds` is undefined, there is no limit. */
   constructor(seconds: number | undefined, clock = () => performance.now()) {
-    this.#end = seconds === undefined ? undefined : clock() + seconds * 1_000;
+    this.#deadline = seconds === undefined ? undefined : clock() + seconds * 1_000;
     this.#clock = clock;
   }
 
   /**
-   * How many seconds the next search may take if so many wait, itself among them, and so many go on at once. What it
-   * does not need is left to the others.
+   * Returns the seconds that the next search may use. `pending` counts the searches not yet started, including this
+   * one. Unused time goes to the later searches.
    */
-  share(waiting: number, atOnce = 1): number | undefined {
-    if (this.#end === undefined) return undefined;
-    const left = Math.max(0, this.#end - this.#clock()) / 1_000;
-    return (left * Math.min(atOnce, waiting)) / waiting;
+  share(pending: number, concurrency = 1): number | undefined {
+    if (this.#deadline === undefined) return undefined;
+    const secondsLeft = Math.max(0, this.#deadline - this.#clock()) / 1_000;
+    return (secondsLeft * Math.min(concurrency, pending)) / pending;
   }
 }
