@@ -4,13 +4,14 @@
  * Connects the transport's chunk sender to its chunk receiver. The connection may break at any time and lose everything
  * in flight, including replies. The message must still arrive intact (B0).
  */
-import type { ChunkedMessage } from '../../impl/framework/io.ts';
+
 import {
-  decodePiece,
-  joinPieces,
-  PieceReceiver,
-  PieceSender,
-} from '../../impl/framework/pieces.ts';
+  ChunkReceiver,
+  ChunkSender,
+  decodeChunk,
+  joinChunks,
+} from '../../impl/framework/chunkedTransfer.ts';
+import type { ChunkedMessage } from '../../impl/framework/io.ts';
 import { WireViolation } from '../../refinement/framework/violation.ts';
 import { Random } from './random.ts';
 
@@ -43,18 +44,18 @@ function send(random: Random): number {
       frames.push(...written.map((parts) => Buffer.concat(parts))),
   });
   let connection = connect();
-  const sender = new PieceSender(
+  const sender = new ChunkSender(
     () => connection,
     (task) => tasks.push(task),
   );
-  const receiver = new PieceReceiver(MAX_MESSAGE_BYTES, (task) => tasks.push(task));
+  const receiver = new ChunkReceiver(MAX_MESSAGE_BYTES, (task) => tasks.push(task));
   const arrived: Uint8Array[] = [];
   receiver.deliver = ({ bytes }) => arrived.push(bytes);
   /** Delivers the next frame and returns the receiver's reply. */
   const deliver = (): Uint8Array | undefined => {
     const frame = frames.shift();
-    const chunk = frame && decodePiece(frame);
-    return chunk && receiver.take('a', chunk);
+    const chunk = frame && decodeChunk(frame);
+    return chunk && receiver.receive('a', chunk);
   };
   sender.send(messageOf(lengths));
   let steps = 0;
@@ -68,14 +69,14 @@ function send(random: Random): number {
       tasks.shift()?.();
     } else {
       const reply = deliver();
-      const decoded = reply && decodePiece(reply);
-      if (decoded) sender.hear(decoded);
+      const decoded = reply && decodeChunk(reply);
+      if (decoded) sender.onReply(decoded);
     }
   }
   sender.end();
   while (tasks.length > 0) tasks.shift()?.();
-  receiver.forget();
-  const sent = joinPieces(messageOf(lengths)) ?? new Uint8Array(0);
+  receiver.discard();
+  const sent = joinChunks(messageOf(lengths)) ?? new Uint8Array(0);
   const isIntact = arrived.length > 0 && arrived.every((each) => Buffer.compare(each, sent) === 0);
   if (isIntact) return steps;
   const location = { host: 'a', step: steps, action: 'receives a chunk' };

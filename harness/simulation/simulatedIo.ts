@@ -8,6 +8,7 @@
  * steps, as a real server does. The two must be identical, although the host's state has changed in between.
  */
 
+import { joinChunks } from '../../impl/framework/chunkedTransfer.ts';
 import type {
   ChunkedMessage,
   Host,
@@ -15,7 +16,6 @@ import type {
   ReceivedPacket,
   WakeReason,
 } from '../../impl/framework/io.ts';
-import { joinPieces } from '../../impl/framework/pieces.ts';
 import { joinFrames } from '../../impl/network/frame.ts';
 import type { ObservedIo } from '../../refinement/framework/hostStep.ts';
 import {
@@ -95,7 +95,7 @@ export class SimulatedIo implements Io {
 
   sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
     const [now, later] = [begin(), begin()];
-    const sent = joinPieces(now);
+    const sent = joinChunks(now);
     if (sent === undefined) return;
     this.send(dst, sent);
     this.#pendingWrites.add({ src: this.#host, message: later, sent, chunks: [] });

@@ -31,7 +31,7 @@ export interface NetworkListener {
   disconnected(server: number): void;
   drained(server: number): void;
   received(server: number, message: Uint8Array): void;
-  /** The server sent a new hello; see {@link ClientNetwork.greeting}. Precedes `connected`, if that follows. */
+  /** The server sent a new hello. Precedes `connected`, if that follows. */
   greeted?(server: number): void;
   /** {@link ClientNetwork.isRefused} is true. May be called repeatedly. */
   refused?(): void;

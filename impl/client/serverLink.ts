@@ -85,7 +85,7 @@ interface Connection {
   /** True once the connection has been reported to the client. */
   isReady: boolean;
   /** Whether the server has sent anything. */
-  isHeard: boolean;
+  hasReceived: boolean;
   /** When bytes of a still incomplete message last arrived. */
   receivedAt: number;
 }
@@ -189,7 +189,7 @@ export class ServerLink implements OpeningListener {
       writer: new SocketWriter(socket, timers.now, drained),
       openedAt: timers.now(),
       isReady: false,
-      isHeard: false,
+      hasReceived: false,
       receivedAt: Number.NEGATIVE_INFINITY,
     };
     this.#connection = connection;
@@ -220,7 +220,7 @@ export class ServerLink implements OpeningListener {
     });
     socket.on('drain', drained);
     socket.on('data', (chunk: Uint8Array) => {
-      connection.isHeard = true;
+      connection.hasReceived = true;
       if (this.#connection !== connection) return;
       reader.feed(chunk);
       receive();
@@ -260,7 +260,7 @@ export class ServerLink implements OpeningListener {
     const connection = this.#connection;
     this.#connection = undefined;
     if (connection === undefined) return;
-    const { socket, writer, isHeard: hasReceived } = connection;
+    const { socket, writer, hasReceived } = connection;
     // A server that has sent nothing may still be finishing the handshake. It closes the connection when it is done.
     if (hasReceived) writer.end();
     else writer.end(() => void socket.end());

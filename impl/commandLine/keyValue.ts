@@ -77,7 +77,7 @@ export function parseKeyValues<Kinds extends Readonly<Record<string, ValueKind<u
  * Moves the positional arguments in front of the options. `names` describes each required one. Throws a
  * {@link UsageError} if one is missing.
  *
- *     wordsFirst(['port=4001', 'My.service.txt'], ['service file'], ['port'])
+ *     positionalsFirst(['port=4001', 'My.service.txt'], ['service file'], ['port'])
  *       →  ['My.service.txt', 'port=4001']
  *
  * A path may contain an equals sign, as in `backup=1/My.service.txt`. If positional arguments are missing, an argument

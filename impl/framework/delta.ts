@@ -15,7 +15,7 @@
 import { equal } from '../../spec/framework/equal.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
 import { fromJson, toJson, UnknownKindError, UnreadableError } from './json.ts';
-import { inGroups } from './wholeState.ts';
+import { inGroups } from './snapshotChunks.ts';
 
 type List = readonly unknown[];
 type Entries = ReadonlyMap<unknown, unknown>;

@@ -9,9 +9,9 @@
  * Follows the loops in the Main of each service of IronFleet, which spin.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { sendChunked } from './chunkedTransfer.ts';
 import type { ChunkedMessage, Host, Io, ReceivedPacket, WakeReason } from './io.ts';
 import { OrderedIo } from './orderedIo.ts';
-import { sendInPieces } from './pieces.ts';
 
 /** Carries a host's packets. Implementations should buffer sent packets until `flush`. */
 export interface HostNetwork extends Omit<Io, 'readClock'> {
@@ -291,6 +291,6 @@ class NetworkIo implements Io {
   }
 
   sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
-    sendInPieces(this.#network, dst, begin);
+    sendChunked(this.#network, dst, begin);
   }
 }

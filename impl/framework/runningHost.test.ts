@@ -4,22 +4,22 @@ import type { Storage } from './durable.ts';
 import type { Io, WakeReason } from './io.ts';
 import { HostAdapter, type HostProgram, type RunningHost, type World } from './runningHost.ts';
 
-/** What a host did, in its order. */
-let done: string[] = [];
+/** The effects of the latest step, in order. */
+let effects: string[] = [];
 let clock = 0;
 
 const io = (text?: string): Io => ({
   receive: () => (text === undefined ? undefined : { src: 'b', bytes: Buffer.from(text) }),
   readClock: () => clock,
-  send: (to, bytes) => void done.push(`${to}: ${Buffer.from(bytes)}`),
+  send: (to, bytes) => void effects.push(`${to}: ${Buffer.from(bytes)}`),
 });
 
 /** Counts the messages that it receives, and sends the count back. */
 class Counter implements RunningHost {
   count: unknown;
 
-  constructor(kept?: { readonly count?: unknown }) {
-    this.count = kept?.count ?? 0;
+  constructor(restored?: { readonly count?: unknown }) {
+    this.count = restored?.count ?? 0;
   }
 
   receive(from: string, _: Uint8Array, world: World): void {
@@ -45,9 +45,9 @@ const hostOf = <Running extends RunningHost>(running: Running, storage?: Storage
     storage,
   );
 
-const step = (host: HostAdapter<RunningHost>, text?: string, at = clock): string => {
-  clock = at;
-  done = [];
+const step = (host: HostAdapter<RunningHost>, text?: string, time = clock): string => {
+  clock = time;
+  effects = [];
   const wake: WakeReason = text === undefined ? 'deadline' : 'packet';
   return host.step(io(text), wake);
 };
@@ -56,65 +56,65 @@ describe('a host with a disk', () => {
   const counter = (storage: Storage) =>
     new HostAdapter(
       'a',
-      program((kept) => new Counter(kept)),
+      program((restored) => new Counter(restored)),
       storage,
     );
 
-  test('sends when the disk has what it must remember', () => {
+  test('persists its durable state before it sends', () => {
     const storage = new MemoryStorage();
     const write = storage.write.bind(storage);
     storage.write = (record) => {
-      done.push(`${Buffer.concat(record)}`);
+      effects.push(`${Buffer.concat(record)}`);
       write(record);
     };
     const host = counter(storage);
     expect(step(host, 'x')).toBe('count');
-    expect(done).toEqual(['{"in":[["count",{"is":1}]]}', 'b: 1']);
+    expect(effects).toEqual(['{"in":[["count",{"is":1}]]}', 'b: 1']);
     expect(step(host, '')).toBe('ignore');
-    expect(done).toEqual([]);
-    const again = counter(storage);
-    storage.recover(again);
-    expect(again.state).toEqual({ count: 1 });
+    expect(effects).toEqual([]);
+    const restarted = counter(storage);
+    storage.recover(restarted);
+    expect(restarted.state).toEqual({ count: 1 });
   });
 
-  test('recovers whole states as well as records', () => {
+  test('recovers from snapshots as well as records', () => {
     const storage = new MemoryStorage();
     storage.longFrom = 3;
     const host = counter(storage);
     for (let count = 0; count < 10; count++) step(host, 'x');
     expect(storage.saved).toBe(3);
-    const again = counter(storage);
-    storage.recover(again);
-    expect(again.state).toEqual({ count: 10 });
+    const restarted = counter(storage);
+    storage.recover(restarted);
+    expect(restarted.state).toEqual({ count: 10 });
   });
 
-  test('has not taken a step that the disk did not take, and gives it again if it did', () => {
+  test('sends nothing if the write fails, and completes the same step once it succeeds', () => {
     const storage = new MemoryStorage();
     const { write } = storage;
     storage.write = () => {
-      throw new Error('the power goes');
+      throw new Error('power cut');
     };
     const host = counter(storage);
-    expect(() => step(host, 'x')).toThrow('the power goes');
-    expect([host.hasStopped, done]).toEqual([true, []]);
+    expect(() => step(host, 'x')).toThrow('power cut');
+    expect([host.hasStopped, effects]).toEqual([true, []]);
     storage.write = write;
     expect(step(host, 'x')).toBe('count');
-    expect([host.hasStopped, done]).toEqual([false, ['b: 1']]);
+    expect([host.hasStopped, effects]).toEqual([false, ['b: 1']]);
   });
 
-  test('does not change what is stored by changing what it was given', () => {
+  test('persists mutations of restored values', () => {
     const storage = new MemoryStorage();
     storage.write([Buffer.from('{"in":[["count",{"is":[1]}]]}')]);
     const host = counter(storage);
     storage.recover(host);
     host.host.receive = () => void (host.host.count as number[]).push(2);
     step(host, 'x');
-    const again = counter(storage);
-    storage.recover(again);
-    expect(again.state).toEqual({ count: [1, 2] });
+    const restarted = counter(storage);
+    storage.recover(restarted);
+    expect(restarted.state).toEqual({ count: [1, 2] });
   });
 
-  test('says what it has not taken over', () => {
+  test('reports a durable field that it did not restore', () => {
     const storage = new MemoryStorage();
     step(counter(storage), 'x');
     const hosts = [counter(storage), hostOf(new Counter(), storage)];
@@ -129,11 +129,11 @@ describe('a host with a disk', () => {
     [new Counter(), /`count` cannot be stored: an object of class Counter/],
     [Promise.resolve(1), /`count` cannot be stored: an object of class Promise/],
     [cyclic, /`count` cannot be stored: a value nested more than/],
-  ])('says which field cannot be stored', (count, words) => {
-    expect(() => step(hostOf(new Counter({ count }), new MemoryStorage()), '')).toThrow(words);
+  ])('names the field that cannot be stored', (count, expected) => {
+    expect(() => step(hostOf(new Counter({ count }), new MemoryStorage()), '')).toThrow(expected);
   });
 
-  test('does not take a record of a later release', () => {
+  test('rejects a record from a later release', () => {
     const storage = new MemoryStorage();
     storage.write([Buffer.from('{"moved":[]}')]);
     expect(() => storage.recover(counter(storage))).toThrow(
@@ -150,24 +150,24 @@ describe('a host with a disk', () => {
       '{"in":[["count",{"is":[]}],["count",{"edits":[[2,0,[1]]]}]]}',
       'list of 2 items, and finds 0',
     ],
-  ])('says what is missing before the record %s', (record, words) => {
+  ])('reports the data missing before the record %s', (record, expected) => {
     const storage = new MemoryStorage();
     storage.write([Buffer.from(record)]);
-    expect(() => storage.recover(counter(storage))).toThrow(words);
+    expect(() => storage.recover(counter(storage))).toThrow(expected);
   });
 });
 
 describe('timers', () => {
-  /** Does as it is told when it receives a message. */
-  const timed = (receive: (world: World) => void, others: Partial<RunningHost> = {}) =>
+  /** A host that calls `receive` for each message. */
+  const hostWithTimers = (receive: (world: World) => void, overrides: Partial<RunningHost> = {}) =>
     hostOf({
       receive: (_, __, world) => receive(world),
       timer: (name, world) => world.send('b', Buffer.from(name)),
-      ...others,
+      ...overrides,
     });
 
-  test('go off when they are due, one in a step, and once', () => {
-    const host = timed((world) => {
+  test('fire once when due, one per step', () => {
+    const host = hostWithTimers((world) => {
       world.set('tock', 20);
       world.set('tick', 10);
     });
@@ -176,14 +176,14 @@ describe('timers', () => {
     expect(host.nextDeadline()).toBe(110);
     expect(step(host, undefined, 109)).toBe('idle');
     expect(step(host, undefined, 130)).toBe('tick');
-    expect(done).toEqual(['b: tick']);
+    expect(effects).toEqual(['b: tick']);
     expect(host.nextDeadline()).toBe(130);
     expect(step(host)).toBe('tock');
     expect([step(host), host.nextDeadline()]).toEqual(['idle', Number.POSITIVE_INFINITY]);
   });
 
-  test('can be cancelled, and set anew', () => {
-    const host = timed((world) => {
+  test('can be cancelled and restarted', () => {
+    const host = hostWithTimers((world) => {
       world.set('tick', 10);
       world.set('tock', 10);
       world.cancel('tock');
@@ -194,8 +194,8 @@ describe('timers', () => {
     expect([step(host, undefined, 15), step(host)]).toEqual(['tick', 'idle']);
   });
 
-  test('run for a time within their range, which differs', () => {
-    const host = timed((world) => world.set('tick', [150, 300]));
+  test('get varying durations within their range', () => {
+    const host = hostWithTimers((world) => world.set('tick', [150, 300]));
     const times = Array.from({ length: 50 }, (_, index) => {
       step(host, 'x', index * 1_000);
       return host.nextDeadline() - index * 1_000;
@@ -205,8 +205,8 @@ describe('timers', () => {
     expect(new Set(times).size).toBeGreaterThan(25);
   });
 
-  test('go off although the clock was set back', () => {
-    const host = timed((world) => world.set('tick', 10));
+  test('fire even if the clock is set back', () => {
+    const host = hostWithTimers((world) => world.set('tick', 10));
     step(host, 'x', 1_000);
     step(host, '', 500);
     expect(host.nextDeadline()).toBeLessThanOrEqual(500);
@@ -214,17 +214,17 @@ describe('timers', () => {
   });
 
   test('can be set when the host starts', () => {
-    const host = timed(() => {}, { start: (world) => world.set('tick', 10) });
+    const host = hostWithTimers(() => {}, { start: (world) => world.set('tick', 10) });
     expect(host.nextDeadline()).toBe(Number.NEGATIVE_INFINITY);
     expect(step(host, undefined, 300)).toBe('idle');
     expect(host.nextDeadline()).toBe(310);
     expect(step(host, undefined, 310)).toBe('tick');
   });
 
-  test('go along with actions', () => {
-    let left = 2;
-    const act = () => (left-- > 0 ? 'tock' : undefined);
-    const host = timed((world) => world.set('tick', 10), { act });
+  test('interleave with spontaneous actions', () => {
+    let remaining = 2;
+    const act = () => (remaining-- > 0 ? 'tock' : undefined);
+    const host = hostWithTimers((world) => world.set('tick', 10), { act });
     step(host, 'x', 0);
     expect([step(host), step(host), step(host)]).toEqual(['tock', 'tock', 'idle']);
     expect(host.nextDeadline()).toBe(10);
@@ -236,12 +236,12 @@ describe('timers', () => {
     [(world: World) => world.set('tack', 10), /sets the timer tack, which .* it has tick, tock/],
     [(world: World) => world.set('tick', [20, 10]), /the timer tick is set for \[20,10\]/],
     [(world: World) => world.set('tick', Number.NaN), /the timer tick is set for null/],
-  ])('are refused where they make no sense', (receive, words) => {
-    expect(() => step(timed(receive), 'x')).toThrow(words);
+  ])('are rejected if the name or duration is invalid', (receive, expected) => {
+    expect(() => step(hostWithTimers(receive), 'x')).toThrow(expected);
   });
 });
 
-describe('a mistake in a host is told:', () => {
+describe('a bug in a host is reported when', () => {
   const receive = () => {};
 
   test('it throws', () => {
@@ -253,34 +253,36 @@ describe('a mistake in a host is told:', () => {
     );
   });
 
-  test('it names an action that is none', () => {
+  test('it returns an unknown action name', () => {
     const act = () => 'tack';
     expect(() => step(hostOf({ receive, act }))).toThrow(
-      /`act` gives the name tack, which .* tick/,
+      /`act` returns the name tack, which .* tick/,
     );
   });
 
-  test('it sets a timer, and does nothing when that goes off', () => {
+  test('it sets a timer without a timer method', () => {
     const sets = (_: string, __: Uint8Array, world: World) => world.set('tick', 1);
     expect(() => step(hostOf({ receive: sets }), 'x')).toThrow(/must have a method `timer`/);
   });
 
-  test('it waits', () => {
-    const later = async () => {};
-    expect(() => step(hostOf({ receive: later }), 'x')).toThrow(/`receive` gives a promise/);
+  test('it is asynchronous', () => {
+    const asyncReceive = async () => {};
+    expect(() => step(hostOf({ receive: asyncReceive }), 'x')).toThrow(
+      /`receive` returns a promise/,
+    );
   });
 
-  test('it sends what is no bytes', () => {
+  test('it sends something other than bytes', () => {
     const receive = (from, _, world) => world.send(from, { type: 'answer' });
-    expect(() => step(hostOf({ receive }), 'x')).toThrow(/a host sends bytes/);
+    expect(() => step(hostOf({ receive }), 'x')).toThrow(/a host must send bytes/);
   });
 
   test('it sends after its step', () => {
     let world: World | undefined;
-    const keep = (_: string, __: Uint8Array, given: World) => {
-      world = given;
+    const captureWorld = (_: string, __: Uint8Array, stepWorld: World) => {
+      world = stepWorld;
     };
-    step(hostOf({ receive: keep }), 'x');
+    step(hostOf({ receive: captureWorld }), 'x');
     expect(() => world?.send('b', Buffer.from('late'))).toThrow(/`send` after its step has ended/);
   });
 });

@@ -1,8 +1,8 @@
 /**
- * # The fields of a host's state that are on disk
+ * # A host's durable fields
  *
- * Compares the state of a host with what is on disk, and writes what has changed. Each record is a {@link Delta} of
- * all fields together, as JSON text; a whole state consists of such records, too.
+ * Compares a host's state with the state on disk and writes the difference. Each record is one {@link Delta} over all
+ * fields, as JSON text. A snapshot is a sequence of such records.
  */
 import { tooDeepError } from '../../spec/framework/kind.ts';
 import { UsageError } from '../commandLine/usageError.ts';
@@ -10,16 +10,16 @@ import { applyDelta, chunkedDeltas, computeDelta, type Delta } from './delta.ts'
 import type { Storage } from './durable.ts';
 import { fromJson, toJson, UnknownKindError } from './json.ts';
 
-export type Fields = Readonly<Record<string, unknown>>;
+export type StateFields = Readonly<Record<string, unknown>>;
 
-const NOTHING: Fields = {};
+const NO_FIELDS: StateFields = {};
 
 export class StoredFields {
   readonly #names: readonly string[];
   readonly #storage: Storage;
-  /** What is on disk. */
-  #fields = NOTHING;
-  /** Whether it is being saved as a whole, so that its parts must not change. */
+  /** The values on disk. */
+  #fields = NO_FIELDS;
+  /** True while a snapshot is being saved. `#fields` must not be mutated then. */
   #isSaving = false;
 
   constructor(names: readonly string[], storage: Storage) {
@@ -27,38 +27,38 @@ export class StoredFields {
     this.#storage = storage;
   }
 
-  /** A copy of all fields; nothing if none were ever written. */
-  get copy(): Fields | undefined {
-    if (this.#fields === NOTHING) return undefined;
+  /** A deep copy of the stored fields, or `undefined` if none was ever written. */
+  get copy(): StateFields | undefined {
+    if (this.#fields === NO_FIELDS) return undefined;
     const stored = this.#names.filter((name) => Object.hasOwn(this.#fields, name));
     return Object.fromEntries(stored.map((name) => [name, fromJson(toJson(this.#fields[name]))]));
   }
 
-  /** The name of a field that differs in this state from what is on disk; nothing if none does. */
-  differing(state: Fields): string | undefined {
-    return Object.keys(this.copy ?? NOTHING).find((name) => this.#changeOf(name, state[name]));
+  /** Returns the name of a field whose value in `state` differs from the one on disk, if any. */
+  findChangedField(state: StateFields): string | undefined {
+    return Object.keys(this.copy ?? NO_FIELDS).find((name) => this.#deltaOf(name, state[name]));
   }
 
-  /** Returns when the fields of this state are on disk. Throws if that fails, or if one cannot be stored. */
-  write(state: Fields): void {
-    const inside: [string, Delta][] = [];
+  /** Blocks until the durable fields of `state` are on disk. Throws if the write fails or a field cannot be encoded. */
+  write(state: StateFields): void {
+    const deltas: [string, Delta][] = [];
     for (const name of this.#names) {
-      const change = this.#changeOf(name, state[name]);
-      if (change !== undefined) inside.push([name, change]);
+      const delta = this.#deltaOf(name, state[name]);
+      if (delta !== undefined) deltas.push([name, delta]);
     }
-    if (inside.length === 0) return;
-    const record = written({ in: inside });
+    if (deltas.length === 0) return;
+    const record = encodeDelta({ in: deltas });
     this.#storage.write([record]);
-    // As a restart reads it, so that a mistake in writing shows in the next step.
+    // Apply the record as recovery would, so that an encoding bug shows in the next step.
     this.redo(record);
     if (!this.#storage.isLong) return;
     this.#isSaving = true;
-    this.#storage.save(piecesOfFields(this.#fields), () => {
+    this.#storage.save(snapshotChunks(this.#fields), () => {
       this.#isSaving = false;
     });
   }
 
-  #changeOf(name: string, value: unknown): Delta | undefined {
+  #deltaOf(name: string, value: unknown): Delta | undefined {
     try {
       if (!Object.hasOwn(this.#fields, name)) return { is: toJson(value) };
       return computeDelta(this.#fields[name], value);
@@ -68,12 +68,15 @@ export class StoredFields {
     }
   }
 
-  /** Takes over a record from disk. Throws a {@link UsageError} if its kind is unknown, and a RangeError if it does not fit. */
+  /**
+   * Applies a record. Throws a {@link UsageError} if its kind is unknown, and a RangeError if it does not fit the
+   * stored values.
+   */
   redo(record: Uint8Array): void {
-    let change: Delta | undefined;
+    let delta: Delta | undefined;
     try {
-      change = JSON.parse(Buffer.from(record).toString()) as Delta;
-      this.#fields = applyDelta(this.#fields, change, this.#isSaving) as Fields;
+      delta = JSON.parse(Buffer.from(record).toString()) as Delta;
+      this.#fields = applyDelta(this.#fields, delta, this.#isSaving) as StateFields;
     } catch (error) {
       const { message } = error as Error;
       if (error instanceof UnknownKindError) {
@@ -82,16 +85,16 @@ export class StoredFields {
             + 'wrote it, or a later one',
         );
       }
-      const fields = change?.in?.map(([name]) => `\`${name}\``).join(', ');
+      const fields = delta?.in?.map(([name]) => `\`${name}\``).join(', ');
       throw new RangeError(`a record ${fields ? `of ${fields}` : 'is malformed:'} ${message}`);
     }
   }
 }
 
-function* piecesOfFields(fields: Fields): Generator<Uint8Array> {
+function* snapshotChunks(fields: StateFields): Generator<Uint8Array> {
   for (const [name, value] of Object.entries(fields)) {
-    for (const change of chunkedDeltas(value)) yield written({ in: [[name, change]] });
+    for (const delta of chunkedDeltas(value)) yield encodeDelta({ in: [[name, delta]] });
   }
 }
 
-const written = (change: Delta): Uint8Array => Buffer.from(JSON.stringify(change));
+const encodeDelta = (delta: Delta): Uint8Array => Buffer.from(JSON.stringify(delta));

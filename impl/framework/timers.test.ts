@@ -11,8 +11,8 @@ afterEach(() => {
 });
 
 test.each([
-  ['a usual time', 20],
-  ['a time longer than a timer of the system can wait', 30 * DAY],
+  ['a short delay', 20],
+  ['a delay beyond the maximum of setTimeout', 30 * DAY],
 ])('calls back after %s, and not before', (_, milliseconds) => {
   const callback = vi.fn();
   const signal = abortAfter(milliseconds);
@@ -23,7 +23,7 @@ test.each([
   expect([callback.mock.calls.length, signal.aborted]).toEqual([1, true]);
 });
 
-test('calls back at once when a deadline has passed', () => {
+test('calls back immediately if the deadline has passed', () => {
   const callback = vi.fn();
   systemTimers.after(-0.001, callback);
   vi.advanceTimersByTime(0);

@@ -1,59 +1,61 @@
 /**
- * # Time, for what waits
+ * # Injectable timers
  *
- * A clock and an alarm, handed to whoever waits for something. Programs use the system's; a test
- * hands over its own, in which time passes when the test says so.
+ * A clock and timeouts behind an interface. Production code uses the system's. Tests inject virtual timers and advance
+ * them by hand.
  */
 
 export interface Timers {
-  /** Milliseconds of a clock that never goes back; only differences mean anything. */
+  /** A monotonic clock, in milliseconds. Only differences are meaningful. */
   now(): number;
   /**
-   * Calls back once, after at least this time; a negative one, of a deadline that has passed, is 0.
-   * Returns a function that cancels the call.
+   * Calls back once, after at least this delay. A negative delay, from a past deadline, counts as 0. Returns a function
+   * that cancels the call.
    */
   after(milliseconds: number, callback: () => void): () => void;
-  /** In place of the system's end of the turn; see {@link atEndOfTurn}. */
+  /** Replaces `process.nextTick` in {@link atEndOfTurn}. */
   soon?(callback: () => void): void;
 }
 
-/** The longest time that a timer of Node can wait, in milliseconds; a longer one is over at once. */
-const LONGEST = 2 ** 31 - 1;
+/** The maximum delay of a Node timer. Longer timers fire immediately. */
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
-/** Calls `callback` after this time, or `next` with what is left of it after the longest. */
-const begin = (left: number, callback: () => void, next: (left: number) => void): NodeJS.Timeout =>
-  left > LONGEST
-    ? setTimeout(next, LONGEST, left - LONGEST)
-    : setTimeout(callback, Math.max(left, 0));
+/** Schedules `callback`. If the delay exceeds Node's maximum, schedules `next` with the remainder instead. */
+const startTimer = (
+  remainingMs: number,
+  callback: () => void,
+  next: (remainingMs: number) => void,
+): NodeJS.Timeout =>
+  remainingMs > MAX_TIMEOUT_MS
+    ? setTimeout(next, MAX_TIMEOUT_MS, remainingMs - MAX_TIMEOUT_MS)
+    : setTimeout(callback, Math.max(remainingMs, 0));
 
 export const systemTimers: Timers = {
   now: () => performance.now(),
   after(milliseconds, callback) {
     let timer: NodeJS.Timeout;
-    const wait = (left: number): void => {
-      timer = begin(left, callback, wait);
+    const wait = (remainingMs: number): void => {
+      timer = startTimer(remainingMs, callback, wait);
     };
     wait(milliseconds);
     return () => clearTimeout(timer);
   },
 };
 
-/**
- * Calls back when the present callback of the event loop has ended, and with it all promises that it has
- * settled. Time has not passed by then.
- */
+/** Calls back after the current event loop callback and the promises that it settled, without any time passing. */
 export function atEndOfTurn(timers: Timers, callback: () => void): void {
   if (timers.soon === undefined) process.nextTick(callback);
   else timers.soon(callback);
 }
 
 /**
- * A signal that aborts after this time, which may be months: `AbortSignal.timeout` ends those at
- * once. It keeps no process running either.
+ * Like `AbortSignal.timeout`, but supports delays of months, which that would abort immediately. Does not keep the
+ * process alive.
  */
 export function abortAfter(milliseconds: number): AbortSignal {
-  const end = new AbortController();
-  const wait = (left: number): void => void begin(left, () => end.abort(), wait).unref();
+  const controller = new AbortController();
+  const wait = (remainingMs: number): void =>
+    void startTimer(remainingMs, () => controller.abort(), wait).unref();
   wait(milliseconds);
-  return end.signal;
+  return controller.signal;
 }

@@ -7,7 +7,7 @@
  * connection's owner gets them.
  */
 import type { Socket } from 'node:net';
-import { decodePiece, isPieceFrame, type PieceFrame } from '../framework/pieces.ts';
+import { type ChunkFrame, decodeChunk, isChunkFrame } from '../framework/chunkedTransfer.ts';
 import { endGently } from './farewell.ts';
 import type { FrameReader } from './frame.ts';
 import { GreetingReader, type Hello, isGreeting } from './hello.ts';
@@ -32,7 +32,7 @@ export interface ConnectionListener {
   /** The peer's first frame was a message, and no greeting. */
   omittedGreeting(): void;
   /** A piece of a message, or an answer to one, has come. */
-  hearPiece(connection: Connection, piece: PieceFrame): void;
+  hearPiece(connection: Connection, piece: ChunkFrame): void;
   /** Messages have come; gives those that the host is to receive. */
   hearMessages(connection: Connection, messages: readonly Uint8Array[]): readonly Uint8Array[];
   /** A frame with relayed messages has come. */
@@ -212,7 +212,7 @@ export class Connection implements InboxOwner {
   #deliver(): void {
     const frames = this.#frames;
     for (let frame = this.#reader.next(); frame; frame = this.#reader.next()) {
-      if (isPieceFrame(frame) && this.isGreeted) this.#hearPiece(frame);
+      if (isChunkFrame(frame) && this.isGreeted) this.#hearPiece(frame);
       else if (isRelayFrame(frame) && this.#listener.standing === 'server') {
         this.#listener.hearRelayed(frame);
       } else if (!isGreeting(frame)) frames.push(frame);
@@ -236,7 +236,7 @@ export class Connection implements InboxOwner {
   }
 
   #hearPiece(frame: Uint8Array): void {
-    const piece = decodePiece(frame);
+    const piece = decodeChunk(frame);
     if (piece !== undefined) this.#listener.hearPiece(this, piece);
   }
 

@@ -33,7 +33,7 @@ export interface Hello {
   readonly parameters?: NamedParameters | undefined;
   /** The longest message that the server takes from a client, in bytes. */
   readonly longestRequest?: number | undefined;
-  /** Whether the server takes messages in pieces; see `impl/framework/pieces.ts`. */
+  /** Whether the server takes messages in pieces; see `impl/framework/chunkedTransfer.ts`. */
   readonly takesPieces?: boolean | undefined;
   /** Whether it takes every long message so; see `impl/network/longMessage.ts`. */
   readonly takesLong?: boolean | undefined;

@@ -1,12 +1,12 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { allocateAround, allocatePadded, LONG_BYTES } from '../framework/allocate.ts';
-import { decodePiece, encodePiece, type PieceFrame } from '../framework/pieces.ts';
+import { type ChunkFrame, decodeChunk, encodeChunk } from '../framework/chunkedTransfer.ts';
 import { Inboxes } from './inboxes.ts';
 import { LongReceiver, LongSender } from './longMessage.ts';
 import { DEFAULT_LIMITS, newCounters } from './transportLimits.ts';
 
-const read = (frame: Uint8Array): PieceFrame => decodePiece(frame) as PieceFrame;
+const read = (frame: Uint8Array): ChunkFrame => decodeChunk(frame) as ChunkFrame;
 
 /** Two servers, with a connection that can break. */
 class Pair {
@@ -104,7 +104,7 @@ test('bytes that no message needs are forgotten, and others have their turn', as
 });
 
 test('a receiver takes nothing that does not fit', () => {
-  const answers: PieceFrame[] = [];
+  const answers: ChunkFrame[] = [];
   const inboxes = new Inboxes(DEFAULT_LIMITS, newCounters());
   const receiver = new LongReceiver('a', inboxes, 1000, (frame) => answers.push(read(frame)));
   const length = (value: number): Buffer => {
@@ -112,9 +112,9 @@ test('a receiver takes nothing that does not fit', () => {
     bytes.writeBigUInt64BE(BigInt(value));
     return bytes;
   };
-  const take = (kind: PieceFrame['kind'], place: number, bytes: Uint8Array, transfer = 1n) => {
+  const take = (kind: ChunkFrame['kind'], place: number, bytes: Uint8Array, transfer = 1n) => {
     answers.length = 0;
-    receiver.take(read(encodePiece(kind, transfer, place, [bytes])));
+    receiver.take(read(encodeChunk(kind, transfer, place, [bytes])));
     return answers.at(-1)?.kind;
   };
   expect(take('begin', 0, length(1001))).toBe('cancel');

@@ -2,7 +2,7 @@
  * # Long messages between servers
  *
  * A long message travels in pieces, as those that are written while they are sent; see
- * `impl/framework/pieces.ts`. So others pass, and it goes on where its connection broke. The first frame
+ * `impl/framework/chunkedTransfer.ts`. So others pass, and it goes on where its connection broke. The first frame
  * tells how long it is, and its bytes go straight to their places.
  *
  * Most long messages carry what a client has sent. Those bytes go *ahead*, before there is a message: the
@@ -17,13 +17,13 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { LONG_BYTES, PADDING_BYTES } from '../framework/allocate.ts';
 import {
-  type Channel,
-  encodePiece,
-  type PieceFrame,
-  PieceSender,
+  type ChunkFrame,
+  ChunkSender,
+  encodeChunk,
+  type FrameChannel,
   type Transfer,
   type TransferFrame,
-} from '../framework/pieces.ts';
+} from '../framework/chunkedTransfer.ts';
 import type { Inbox, Inboxes, InboxOwner } from './inboxes.ts';
 
 /** So many bytes at the beginning of a client's message are not sent ahead: its header becomes another. */
@@ -107,12 +107,12 @@ function number(value: number): Uint8Array {
 
 /** Sends one server long messages, one after the other. */
 export class LongSender {
-  readonly #sender: PieceSender;
+  readonly #sender: ChunkSender;
   /** The first is on its way. */
   readonly #messages: LongMessage[] = [];
 
-  constructor(channel: () => Channel | undefined) {
-    this.#sender = new PieceSender(channel);
+  constructor(channel: () => FrameChannel | undefined) {
+    this.#sender = new ChunkSender(channel);
   }
 
   get isBusy(): boolean {
@@ -142,8 +142,8 @@ export class LongSender {
     };
   }
 
-  hear(frame: PieceFrame): void {
-    this.#sender.hear(frame);
+  hear(frame: ChunkFrame): void {
+    this.#sender.onReply(frame);
   }
 
   /** There is another connection. */
@@ -215,11 +215,11 @@ export class LongReceiver implements InboxOwner {
   }
 
   /** Whether a frame is for this receiver. */
-  takes({ kind, transfer }: PieceFrame): boolean {
+  takes({ kind, transfer }: ChunkFrame): boolean {
     return kind === 'begin' || transfer === this.#transfer;
   }
 
-  take({ kind, transfer, place, bytes }: PieceFrame): void {
+  take({ kind, transfer, place, bytes }: ChunkFrame): void {
     if (kind === 'cancel') {
       this.forget();
       return;
@@ -229,7 +229,7 @@ export class LongReceiver implements InboxOwner {
     if (isNew) {
       if (!this.#add(kind, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))) {
         this.forget();
-        this.#answer(encodePiece('cancel', transfer, 0));
+        this.#answer(encodeChunk('cancel', transfer, 0));
         return;
       }
       this.#count++;
@@ -238,7 +238,7 @@ export class LongReceiver implements InboxOwner {
     const isMore = this.#buffer !== undefined && this.#at < this.#buffer.byteLength - PADDING_BYTES;
     if (isNew && isMore && this.#at - this.#confirmedAt < CONFIRMED_BYTES) return;
     this.#confirmedAt = this.#at;
-    const confirmation = encodePiece('confirm', transfer, this.#count);
+    const confirmation = encodeChunk('confirm', transfer, this.#count);
     if (this.#inbox !== undefined && this.#inboxes.isFull(this.#inbox) && kind !== 'end') {
       this.#owed = confirmation;
     } else {
@@ -277,7 +277,7 @@ export class LongReceiver implements InboxOwner {
   }
 
   /** Takes the next frame; says whether it is one. */
-  #add(kind: PieceFrame['kind'], bytes: Buffer): boolean {
+  #add(kind: ChunkFrame['kind'], bytes: Buffer): boolean {
     if (kind === 'begin') {
       if (this.#count > 0 || bytes.length !== 8) return false;
       const length = Number(bytes.readBigUInt64BE());

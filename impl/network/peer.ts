@@ -12,8 +12,8 @@
  * and in that a connection that seems stuck is not relied upon.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { type ChunkFrame, ChunkSender } from '../framework/chunkedTransfer.ts';
 import type { ChunkedMessage } from '../framework/io.ts';
-import { type PieceFrame, PieceSender } from '../framework/pieces.ts';
 import type { ServerIdentity } from '../identity/identity.ts';
 import { Connection, type ConnectionListener } from './connection.ts';
 import { Dialler, type DiallerOwner } from './dialler.ts';
@@ -191,7 +191,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
     return true;
   }
 
-  hearPiece(connection: Connection, piece: PieceFrame): void {
+  hearPiece(connection: Connection, piece: ChunkFrame): void {
     if (this.server !== undefined) this.#pieces.hear(connection, piece);
   }
 
@@ -411,7 +411,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
 
 /**
  * What a server is sent and sends in pieces. Messages that are written while they are sent, one at a time, and long
- * ones; see `impl/framework/pieces.ts` and `longMessage.ts`.
+ * ones; see `impl/framework/chunkedTransfer.ts` and `longMessage.ts`.
  */
 export class PeerPieces {
   /** Whether the server takes messages in pieces, by its last greeting. */
@@ -420,7 +420,7 @@ export class PeerPieces {
   takesLong = false;
   readonly #endPoint: EndPoint;
   readonly #context: PeerContext;
-  readonly #written: PieceSender;
+  readonly #written: ChunkSender;
   readonly #long: LongSender;
   /** Long messages since the last flush. */
   #longOutbox: Uint8Array[] = [];
@@ -433,7 +433,7 @@ export class PeerPieces {
   ) {
     this.#endPoint = endPoint;
     this.#context = context;
-    this.#written = new PieceSender(openConnection);
+    this.#written = new ChunkSender(openConnection);
     this.#long = new LongSender(openConnection);
     const { inboxes, limits } = context;
     this.#arriving = new LongReceiver(endPoint, inboxes, limits.payloadBytes, (frame) =>
@@ -474,15 +474,15 @@ export class PeerPieces {
     return this.#long.sendAhead(bytes, onKnown);
   }
 
-  hear(connection: Connection, piece: PieceFrame): void {
-    this.#written.hear(piece);
+  hear(connection: Connection, piece: ChunkFrame): void {
+    this.#written.onReply(piece);
     this.#long.hear(piece);
     if (piece.kind === 'confirm') return;
     if (this.#arriving.takes(piece)) {
       this.#arriving.take(piece);
       return;
     }
-    const answer = this.#context.pieces.take(this.#endPoint, piece);
+    const answer = this.#context.pieces.receive(this.#endPoint, piece);
     if (answer !== undefined) connection.write([answer]);
   }
 

@@ -2,7 +2,7 @@
  * # What all peers of a transport share
  */
 
-import type { PieceReceiver } from '../framework/pieces.ts';
+import type { ChunkReceiver } from '../framework/chunkedTransfer.ts';
 import type { Gate } from './gate.ts';
 import type { Greeter } from './greeter.ts';
 import type { Handshake } from './handshake.ts';
@@ -18,7 +18,7 @@ export interface PeerContext {
   readonly counters: TransportCounters;
   readonly silenceTimes: SilenceTimes;
   readonly inboxes: Inboxes;
-  readonly pieces: PieceReceiver;
+  readonly pieces: ChunkReceiver;
   readonly relay: Relay;
   readonly handshake: Handshake;
   /** Without it no greeting is sent, and those that come are ignored. */

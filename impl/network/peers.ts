@@ -12,7 +12,7 @@
 import type { Socket } from 'node:net';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
-import { PieceReceiver } from '../framework/pieces.ts';
+import { ChunkReceiver } from '../framework/chunkedTransfer.ts';
 import { describeEndPoint, type ServerIdentity } from '../identity/identity.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
 import { Farewells } from './farewell.ts';
@@ -38,7 +38,7 @@ export class Peers implements PeerContext, ListenerOwner {
   readonly counters: TransportCounters;
   readonly silenceTimes: SilenceTimes;
   readonly inboxes: Inboxes;
-  readonly pieces: PieceReceiver;
+  readonly pieces: ChunkReceiver;
   readonly relay: Relay;
   readonly handshake: Handshake;
   readonly greeter: Greeter | undefined;
@@ -79,7 +79,7 @@ export class Peers implements PeerContext, ListenerOwner {
     this.inboxes = shared.inboxes;
     const { silenceMs } = shared.limits;
     this.silenceTimes = { silenceMs, checkMs: silenceMs / 2, heartbeatMs: options.heartbeatMs };
-    this.pieces = new PieceReceiver(shared.limits.payloadBytes);
+    this.pieces = new ChunkReceiver(shared.limits.payloadBytes);
     this.relay = new Relay(shared, this.#peers);
     this.handshake = shared.handshake;
     this.greeter = shared.greeter;

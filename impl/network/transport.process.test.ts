@@ -9,7 +9,7 @@ import {
   textOf,
   until,
 } from '../../harness/testing/transports.ts';
-import { encodePiece, isPieceFrame } from '../framework/pieces.ts';
+import { encodeChunk, isChunkFrame } from '../framework/chunkedTransfer.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';
 import { encodeHello } from './hello.ts';
@@ -222,9 +222,9 @@ describe('sending', () => {
       socket.on('data', (chunk) => {
         reader.feed(chunk);
         for (let frame = reader.next(); frame; frame = reader.next()) {
-          if (!isPieceFrame(frame)) continue;
+          if (!isChunkFrame(frame)) continue;
           questions++;
-          if (answers) socket.write(encodeFrame(encodePiece('cancel', 0n, 0)));
+          if (answers) socket.write(encodeFrame(encodeChunk('cancel', 0n, 0)));
         }
       });
       if (accepted.length > 1) return;

@@ -10,8 +10,8 @@ import {
   until,
 } from '../../harness/testing/transports.ts';
 import { allocateAround, keepOnly } from '../framework/allocate.ts';
+import { joinChunks } from '../framework/chunkedTransfer.ts';
 import type { ChunkedMessage } from '../framework/io.ts';
-import { joinPieces } from '../framework/pieces.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 import type { Transport } from './transport.ts';
 
@@ -72,7 +72,7 @@ test('a message in pieces lets others pass, and goes on where its connection bro
   }
   expect(cuts).toBe(2);
   expect(texts.length).toBeGreaterThan(10);
-  expect(Buffer.compare(whole, joinPieces(message(200)) as Uint8Array)).toBe(0);
+  expect(Buffer.compare(whole, joinChunks(message(200)) as Uint8Array)).toBe(0);
   expect(link.carried - before).toBeLessThan(1.35 * whole.length);
   link.close();
 });

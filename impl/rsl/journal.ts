@@ -19,12 +19,12 @@ import {
   tuple,
   u64,
 } from '../framework/marshal.ts';
-import { sized } from '../framework/wholeState.ts';
+import { lengthPrefixed } from '../framework/snapshotChunks.ts';
 import { BATCH, type Batch } from './batch.ts';
 import { BALLOT, type Ballot, type Vote } from './messages.ts';
 import type { Parameters } from './parameters.ts';
 
-const EXECUTED = tuple({ operation: u64, batch: sized(BATCH) });
+const EXECUTED = tuple({ operation: u64, batch: lengthPrefixed(BATCH) });
 
 const OWN_RECORD = taggedUnion({
   startPhase1: { ballot: BALLOT },

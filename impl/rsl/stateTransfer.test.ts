@@ -3,8 +3,8 @@ import type { Travelling } from '../../harness/testing/hostsInMemory.ts';
 import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { KeyValueService } from '../apps/keyValue.ts';
+import { joinChunks } from '../framework/chunkedTransfer.ts';
 import type { ChunkedMessage, Io, ReceivedPacket } from '../framework/io.ts';
-import { joinPieces } from '../framework/pieces.ts';
 import { type Message, marshal, parse } from './messages.ts';
 import { COMPATIBLE, DEFAULT } from './parameters.ts';
 
@@ -112,9 +112,9 @@ test('a state is written while the replica goes on, and is that of the time when
   };
   expect(cluster.hosts[0].step(io, 'packet')).toBe('supplyState');
   const [now, later] = begun as [ChunkedMessage, ChunkedMessage];
-  const told = joinPieces(now) as Uint8Array;
+  const told = joinChunks(now) as Uint8Array;
   for (const [index, key] of ['a', 'd', 'b'].entries()) set(index + 4, key);
-  expect(joinPieces(later)).toEqual(told);
+  expect(joinChunks(later)).toEqual(told);
   expect(parse(told, false)).toMatchObject({ type: 'appStateSupply', operation: 3 });
 });
 

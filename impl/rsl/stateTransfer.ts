@@ -8,8 +8,8 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service } from '../apps/service.ts';
 import { deserializeInSteps, snapshotOf } from '../apps/snapshots.ts';
+import { sendChunked } from '../framework/chunkedTransfer.ts';
 import type { ChunkedMessage, Io } from '../framework/io.ts';
-import { sendInPieces } from '../framework/pieces.ts';
 import { isBelow } from './ballot.ts';
 import type { Configuration } from './configuration.ts';
 import type { Executing } from './executor.ts';
@@ -65,7 +65,7 @@ export function supplyState(
 ): string {
   const { operationsComplete, maxBallotReflected } = r.executor;
   if (isBelow(ballot, maxBallotReflected) || operationsComplete < operation) return 'ignore';
-  sendInPieces(io, src, () => new StateInPieces(r));
+  sendChunked(io, src, () => new StateInPieces(r));
   return 'supplyState';
 }
 

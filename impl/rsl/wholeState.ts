@@ -20,7 +20,7 @@ import {
   tuple,
   u64,
 } from '../framework/marshal.ts';
-import { inGroups, sized } from '../framework/wholeState.ts';
+import { inGroups, lengthPrefixed } from '../framework/snapshotChunks.ts';
 import type { Acceptor } from './acceptor.ts';
 import { BATCH, EMPTY_BATCH } from './batch.ts';
 import { CONFIGURATIONS, type Configuration } from './configuration.ts';
@@ -36,7 +36,7 @@ const BYTES = byteArray(Number.POSITIVE_INFINITY);
 
 const PIECE = taggedUnion({
   ballots: { started: BALLOT, promised: BALLOT, logTruncationPoint: u64 },
-  vote: { operation: u64, ballot: BALLOT, batch: sized(BATCH) },
+  vote: { operation: u64, ballot: BALLOT, batch: lengthPrefixed(BATCH) },
   /** Those served longest ago first; each as the message that tells it. */
   replies: { replies: array(tuple({ client: endPoint, message: BYTES })) },
   /** The last piece before those of the service. */

@@ -16,7 +16,7 @@ import {
   tuple,
   u64,
 } from '../framework/marshal.ts';
-import { inGroups, sized } from '../framework/wholeState.ts';
+import { inGroups, lengthPrefixed } from '../framework/snapshotChunks.ts';
 import { DelegationMap } from './delegationMap.ts';
 import type { PeerState, PendingMessage } from './hostState.ts';
 import { CONTENT, KEY_INF, MESSAGE, type ShardCommand, valueBytes } from './messages.ts';
@@ -41,7 +41,7 @@ const restrictTo = <T extends { readonly type: string }, Type extends T['type']>
   codec: Codec<T>,
   type: Type,
 ) =>
-  sized({
+  lengthPrefixed({
     ...codec,
     read(input) {
       const value = codec.read(input);

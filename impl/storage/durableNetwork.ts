@@ -5,10 +5,10 @@
  * remember of them is on disk. Between the host's turns it writes whole states, in small pieces.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { sendChunked } from '../framework/chunkedTransfer.ts';
 import type { DurableHost } from '../framework/durable.ts';
 import type { HostNetwork } from '../framework/hostRunner.ts';
 import type { ChunkedMessage, ReceivedPacket } from '../framework/io.ts';
-import { sendInPieces } from '../framework/pieces.ts';
 import type { DurableStore } from './durableStore.ts';
 import { WriteAhead } from './writeAhead.ts';
 
@@ -76,7 +76,7 @@ export class DurableNetwork implements HostNetwork {
   }
 
   sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
-    sendInPieces(this.#network, dst, begin);
+    sendChunked(this.#network, dst, begin);
   }
 
   flush(): void {

@@ -25,9 +25,9 @@ import { hostname, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { UsageError } from '../commandLine/usageError.ts';
+import { sendChunked } from '../framework/chunkedTransfer.ts';
 import type { HostNetwork } from '../framework/hostRunner.ts';
 import type { ChunkedMessage, ReceivedPacket } from '../framework/io.ts';
-import { sendInPieces } from '../framework/pieces.ts';
 import {
   expires,
   LEASE_TIMES,
@@ -304,7 +304,7 @@ export class LockedNetwork implements HostNetwork {
 
   sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
     this.#lock.require();
-    sendInPieces(this.#network, dst, begin);
+    sendChunked(this.#network, dst, begin);
   }
 
   flush(): void {

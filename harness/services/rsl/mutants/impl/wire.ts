@@ -134,8 +134,8 @@ export const decoding: readonly ServiceMutant[] = [
   }),
 ];
 
-const SENDER = 'impl/framework/pieces.ts';
-const RECEIVER = 'impl/framework/pieces.ts';
+const SENDER = 'impl/framework/chunkedTransfer.ts';
+const RECEIVER = 'impl/framework/chunkedTransfer.ts';
 
 const LOST = by('a message in pieces arrives as it was sent', {}, 'messages in pieces');
 

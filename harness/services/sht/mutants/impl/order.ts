@@ -74,7 +74,7 @@ export const clocks: readonly ServiceMutant[] = [
 const CAN_RECOVER = 'a host can recover from what its disk has kept';
 
 export const durable: readonly ServiceMutant[] = [
-  ...bugsIn('impl/framework/wholeState.ts', by([RECOVERS, CAN_RECOVER], DURABLE), {
+  ...bugsIn('impl/framework/snapshotChunks.ts', by([RECOVERS, CAN_RECOVER], DURABLE), {
     'recovery: saves no entries but those of the last piece': [
       'if (bytes < most) continue;\n    yield group;\n',
       'if (bytes < 99) continue;\n',

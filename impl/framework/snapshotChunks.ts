@@ -1,14 +1,14 @@
 /**
- * # A whole state in pieces
+ * # Snapshot chunks
  *
- * What durable hosts need to write all that they must remember, some at a time.
+ * Helpers with which durable hosts write their snapshots incrementally.
  */
 import { byteArray, type Codec, parse, u64 } from './marshal.ts';
 
-/** The items in their order, in groups of about `most` bytes. */
+/** Splits items, in order, into groups of about `targetBytes`. */
 export function* inGroups<Item>(
   items: Iterable<Item>,
-  most: number,
+  targetBytes: number,
   sizeOf: (item: Item) => number,
 ): Generator<readonly Item[]> {
   let group: Item[] = [];
@@ -16,7 +16,7 @@ export function* inGroups<Item>(
   for (const item of items) {
     group.push(item);
     bytes += sizeOf(item);
-    if (bytes < most) continue;
+    if (bytes < targetBytes) continue;
     yield group;
     group = [];
     bytes = 0;
@@ -26,14 +26,14 @@ export function* inGroups<Item>(
 
 const BYTES = byteArray(Number.POSITIVE_INFINITY);
 
-/** A value after its length, which must be exactly that. */
-export const sized = <T>(codec: Codec<T>): Codec<T> => ({
+/** Prefixes a value with its encoded length. On reading, the length must match exactly. */
+export const lengthPrefixed = <T>(codec: Codec<T>): Codec<T> => ({
   minSize: 8 + codec.minSize,
   size: (value) => 8 + codec.size(value),
-  write(value, bytes, at) {
-    const start = at + 8;
+  write(value, bytes, offset) {
+    const start = offset + 8;
     const end = codec.write(value, bytes, start);
-    u64.write(end - start, bytes, at);
+    u64.write(end - start, bytes, offset);
     return end;
   },
   read(input) {

@@ -1,0 +1,204 @@
+import { setImmediate as turn } from 'node:timers/promises';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import {
+  type ChunkFrame,
+  ChunkReceiver,
+  ChunkSender,
+  decodeChunk,
+  encodeChunk,
+  isChunkFrame,
+  joinChunks,
+} from './chunkedTransfer.ts';
+import type { ChunkedMessage } from './io.ts';
+
+const decode = (frame: Uint8Array): ChunkFrame => {
+  expect(isChunkFrame(frame)).toBe(true);
+  return decodeChunk(frame) as ChunkFrame;
+};
+
+/** A message with chunks of the given lengths. Its header holds the number of chunks pulled. */
+class FakeMessage implements ChunkedMessage {
+  readonly pieces: Iterator<Uint8Array>;
+  pullCount = 0;
+  hasReturned = false;
+  canBeSent = true;
+
+  constructor(lengths: readonly number[]) {
+    this.pieces = {
+      next: () => {
+        const length = lengths[this.pullCount];
+        if (length === undefined) return { done: true, value: undefined };
+        return { done: false, value: new Uint8Array(length).fill(++this.pullCount) };
+      },
+      return: () => {
+        this.hasReturned = true;
+        return { done: true, value: undefined };
+      },
+    };
+  }
+
+  header(): Uint8Array | undefined {
+    return this.canBeSent ? Uint8Array.of(0, this.pullCount) : undefined;
+  }
+}
+
+/** A connection whose frames the test delivers by hand. Undelivered frames are lost when it is replaced. */
+class FakeChannel {
+  readonly frames: Uint8Array[] = [];
+  writeFrames(frames: readonly (readonly Uint8Array[])[]): void {
+    this.frames.push(...frames.map((parts) => Buffer.concat(parts)));
+  }
+}
+
+const LENGTHS = fc.array(fc.constantFrom(0, 1, 1000, 65_535, 65_536, 65_537, 300_000), {
+  maxLength: 20,
+});
+
+describe('a chunked message', () => {
+  test('arrives intact, wherever connections break', async () => {
+    const schedules = fc.array(fc.record({ deliver: fc.nat(8), breaks: fc.boolean() }));
+    await fc.assert(
+      fc.asyncProperty(LENGTHS, schedules, async (lengths, schedule) => {
+        let link = new FakeChannel();
+        const sender = new ChunkSender(() => link);
+        const receiver = new ChunkReceiver(10_000_000);
+        const delivered: Uint8Array[] = [];
+        receiver.deliver = ({ bytes }) => delivered.push(bytes);
+        sender.send(new FakeMessage(lengths));
+        const deliver = () => {
+          const frame = link.frames.shift();
+          const answer = frame && receiver.receive('a', decode(frame));
+          if (answer) sender.onReply(decode(answer));
+        };
+        for (const { deliver: count, breaks } of schedule) {
+          await turn();
+          for (let index = 0; index < count; index++) deliver();
+          if (!breaks) continue;
+          link = new FakeChannel();
+          sender.resume();
+        }
+        while (sender.isBusy) {
+          deliver();
+          await turn();
+        }
+        while (receiver.isReceiving) await turn();
+        // A single-frame message may be duplicated, like any packet.
+        const sent = joinChunks(new FakeMessage(lengths)) as Uint8Array;
+        for (const message of delivered) expect(Buffer.compare(message, sent)).toBe(0);
+        expect(delivered.length).toBeGreaterThan(0);
+      }),
+      { numRuns: 60 },
+    );
+  });
+
+  test('is serialised only as far as the window allows', async () => {
+    const link = new FakeChannel();
+    const sender = new ChunkSender(() => link);
+    const message = new FakeMessage(Array.from({ length: 1000 }, () => 60_000));
+    sender.send(message);
+    for (let index = 0; index < 100; index++) await turn();
+    expect(message.pullCount).toBeLessThan(20);
+    sender.end();
+    expect(message.hasReturned).toBe(true);
+  });
+
+  test('is cancelled if the receiver missed its first chunk or has started another transfer', () => {
+    const receiver = new ChunkReceiver(100);
+    const answer = (src: string, frame: Uint8Array) => {
+      const reply = receiver.receive(src, decode(frame));
+      return reply && [decode(reply).kind, decode(reply).place];
+    };
+    const chunk = (transfer: bigint, index: number, length = 10) =>
+      encodeChunk('chunk', transfer, index, [new Uint8Array(length)]);
+    expect(answer('a', chunk(1n, 3))).toEqual(['cancel', 0]);
+    expect(answer('a', chunk(1n, 0))).toEqual(['confirm', 1]);
+    expect(answer('b', chunk(1n, 1))).toEqual(['cancel', 0]);
+    expect(answer('a', chunk(1n, 2))).toEqual(['confirm', 1]);
+    expect(answer('a', chunk(1n, 0))).toEqual(['confirm', 1]);
+    expect(receiver.isReceiving).toBe(true);
+    expect(answer('b', chunk(2n, 0))).toEqual(['confirm', 1]);
+    expect(answer('a', chunk(1n, 1))).toEqual(['cancel', 0]);
+    expect(answer('b', chunk(2n, 1, 91))).toEqual(['cancel', 0]);
+    expect(receiver.isReceiving).toBe(false);
+    expect(answer('b', chunk(3n, 0))).toEqual(['confirm', 1]);
+    expect(answer('b', encodeChunk('cancel', 3n, 0))).toBeUndefined();
+    expect(receiver.isReceiving).toBe(false);
+  });
+
+  test('is prepared incrementally before delivery, unless it is discarded', async () => {
+    const receiver = new ChunkReceiver(100);
+    const events: string[] = [];
+    receiver.deliver = ({ src, bytes }) => events.push(`${bytes.length} bytes from ${src}`);
+    let steps = 0;
+    receiver.prepare = function* ({ bytes }) {
+      events.push(`prepares ${bytes.length} bytes`);
+      while (steps-- > 0) yield;
+      events.push('is prepared');
+    };
+    const send = (transfer: bigint) => {
+      receiver.receive('a', decode(encodeChunk('chunk', transfer, 0, [new Uint8Array(10)])));
+      receiver.receive('a', decode(encodeChunk('header', transfer, 1, [new Uint8Array(2)])));
+    };
+    steps = 1000;
+    send(1n);
+    while (receiver.isReceiving) await turn();
+    expect(events.splice(0)).toEqual(['prepares 12 bytes', 'is prepared', '12 bytes from a']);
+    steps = Number.POSITIVE_INFINITY;
+    send(2n);
+    while (events.length === 0) await turn();
+    expect(receiver.isReceiving).toBe(true);
+    receiver.discard();
+    steps = 0;
+    await turn();
+    expect(events).toEqual(['prepares 12 bytes']);
+  });
+
+  test('gets a larger window as long as throughput increases', () => {
+    /** Runs a transfer in which each frame adds `frameMs` to the round trip. */
+    const peakFramesInFlight = (frameMs: number): number => {
+      let now = 0;
+      const turns: (() => void)[] = [];
+      const link = new FakeChannel();
+      const sender = new ChunkSender(
+        () => link,
+        (turn) => turns.push(turn),
+        () => now,
+      );
+      const receiver = new ChunkReceiver(1e9);
+      sender.send(new FakeMessage(Array.from({ length: 2000 }, () => 65_536)));
+      let peak = 0;
+      for (let trips = 0; trips < 10; trips++) {
+        while (turns.length > 0) turns.shift()?.();
+        const frames = link.frames.splice(0);
+        peak = Math.max(peak, frames.length);
+        now += 20 + frameMs * frames.length;
+        for (const frame of frames)
+          sender.onReply(decode(receiver.receive('a', decode(frame)) ?? frame));
+      }
+      sender.end();
+      receiver.discard();
+      return peak;
+    };
+    expect(peakFramesInFlight(0)).toBe(256);
+    expect(peakFramesInFlight(60)).toBe(16);
+  });
+
+  test('is cancelled by the sender if it has no header', async () => {
+    const link = new FakeChannel();
+    const sender = new ChunkSender(() => link);
+    const message = new FakeMessage([5]);
+    message.canBeSent = false;
+    sender.send(message);
+    while (sender.isBusy) await turn();
+    expect(link.frames.map((frame) => decode(frame).kind)).toEqual(['chunk', 'cancel']);
+  });
+
+  test('is recognised by its magic bytes, and frames of unknown kinds are ignored', () => {
+    const frame = encodeChunk('chunk', 1n, 0);
+    frame[7] = 9;
+    expect([isChunkFrame(frame), decodeChunk(frame)]).toEqual([true, undefined]);
+    expect(isChunkFrame(frame.subarray(0, 20))).toBe(false);
+    expect(isChunkFrame(new Uint8Array(40))).toBe(false);
+  });
+});

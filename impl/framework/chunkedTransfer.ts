@@ -1,0 +1,483 @@
+/**
+ * # Chunked transfer
+ *
+ * Sent as one frame, a long message would be slow to serialise, block all messages behind it, and start over if its
+ * connection broke. Servers that both support it send chunks instead, one per frame, interleaved with other messages.
+ * The receiver confirms each chunk. The sender limits unconfirmed data to a window, and resends that data after a
+ * reconnect. The host receives the message once it is complete.
+ *
+ * Like hellos, these frames start with magic bytes that no message starts with:
+ *
+ *     magic (7 bytes), kind (1), transfer id (8), chunk index or number of chunks received (8)
+ */
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { ChunkedMessage, Io, ReceivedPacket } from './io.ts';
+import { nonce } from './nonce.ts';
+
+/** Sends a message in chunks, or as a single packet if `io` does not support chunks. */
+export function sendChunked(
+  io: Omit<Io, 'readClock'>,
+  dst: EndPoint,
+  begin: () => ChunkedMessage,
+): void {
+  if (io.sendInPieces !== undefined) {
+    io.sendInPieces(dst, begin);
+    return;
+  }
+  const message = joinChunks(begin());
+  if (message !== undefined) io.send(dst, message);
+}
+
+/** Concatenates the header and all chunks. Returns `undefined` if the message cannot be sent. */
+export function joinChunks(message: ChunkedMessage): Uint8Array | undefined {
+  const { pieces: chunks } = message;
+  const body: Uint8Array[] = [];
+  for (let next = chunks.next(); !next.done; next = chunks.next()) body.push(next.value);
+  const header = message.header();
+  return header && Buffer.concat([header, ...body]);
+}
+
+/**
+ * `chunk` carries data, `header` is sent last, `confirm` acknowledges, and `cancel` aborts the transfer. `begin` and
+ * `end` delimit a long message that is already serialised; see `impl/network/longMessage.ts`.
+ */
+export type ChunkKind = 'chunk' | 'header' | 'confirm' | 'cancel' | 'begin' | 'end';
+
+export interface ChunkFrame {
+  readonly kind: ChunkKind;
+  readonly transfer: bigint;
+  /** The chunk's index or, in a confirmation, the number of chunks received. */
+  readonly place: number;
+  readonly bytes: Uint8Array;
+}
+
+const MAGIC = new TextEncoder().encode('Pieces:');
+const KINDS: readonly ChunkKind[] = ['chunk', 'header', 'confirm', 'cancel', 'begin', 'end'];
+const HEADER_BYTES = MAGIC.length + 17;
+
+/** True if a frame belongs to a chunked transfer. */
+export function isChunkFrame(frame: Uint8Array): boolean {
+  if (frame[0] !== MAGIC[0]) return false; // Fast path for ordinary messages.
+  return frame.length >= HEADER_BYTES && MAGIC.every((byte, index) => frame[index] === byte);
+}
+
+/** Encodes the header that precedes a frame's payload. */
+export function chunkHeader(kind: ChunkKind, transfer: bigint, index: number): Uint8Array {
+  const header = Buffer.allocUnsafe(HEADER_BYTES);
+  header.set(MAGIC);
+  header[MAGIC.length] = KINDS.indexOf(kind);
+  header.writeBigUInt64BE(transfer, MAGIC.length + 1);
+  header.writeBigUInt64BE(BigInt(index), MAGIC.length + 9);
+  return header;
+}
+
+/** Encodes a frame whose payload is the concatenation of `parts`. */
+export const encodeChunk = (
+  kind: ChunkKind,
+  transfer: bigint,
+  index: number,
+  parts: readonly Uint8Array[] = [],
+): Uint8Array => Buffer.concat([chunkHeader(kind, transfer, index), ...parts]);
+
+/** Decodes a frame that satisfies {@link isChunkFrame}. Returns `undefined` if its kind is unknown. */
+export function decodeChunk(frame: Uint8Array): ChunkFrame | undefined {
+  const kind = KINDS[frame[MAGIC.length] as number];
+  const { buffer, byteOffset } = frame;
+  const view = new DataView(buffer, byteOffset);
+  const place = Number(view.getBigUint64(MAGIC.length + 9));
+  const transfer = view.getBigUint64(MAGIC.length + 1);
+  return kind && { kind, transfer, place, bytes: frame.subarray(HEADER_BYTES) };
+}
+
+/**
+ * Minimum and maximum window of unconfirmed bytes. Other messages queue behind these bytes, so the window grows only
+ * while that increases throughput and queueing delay stays low.
+ */
+const WINDOW = [512 * 1024, 16 * 1024 * 1024] as const;
+
+/** Throughput must change by this factor to count as faster or slower. */
+const RATE_CHANGE_FACTOR = 1.25;
+
+/** The window shrinks when the round-trip time exceeds its minimum by this much. */
+const MAX_QUEUEING_DELAY_MS = 20;
+
+/** A frame holds up to this much of one chunk, or of several short ones. */
+const FRAME_PAYLOAD_BYTES = 64 * 1024;
+
+/** How long chunks are processed before yielding to the event loop. */
+const TIME_SLICE_MS = 1;
+
+/** A transfer is abandoned after this long without a confirmation. */
+const STALL_TIMEOUT_MS = 30_000;
+
+/** A connection that delivers frames in order until it breaks. */
+export interface FrameChannel {
+  /** Writes frames, each given as a list of parts. */
+  writeFrames(frames: readonly (readonly Uint8Array[])[]): void;
+}
+
+/** A frame of a transfer. The kind `cancel` aborts it. */
+export interface TransferFrame {
+  readonly kind: ChunkKind;
+  readonly parts: readonly Uint8Array[];
+  readonly isLast?: boolean;
+}
+
+/** The source of a transfer's frames. */
+export interface Transfer {
+  /** Returns the next frame, or `undefined` if it is not available yet. Called only when the window is open. */
+  next(): TransferFrame | undefined;
+  /** Called when the receiver has confirmed all frames so far. */
+  arrived?(): void;
+  /** Called when the transfer completes or is abandoned. */
+  end(): void;
+}
+
+/**
+ * Sends chunked messages to one server, one at a time. Chunks are pulled only when the window is open and other pending
+ * work has run, so the host stays responsive during a large transfer.
+ */
+export class ChunkSender {
+  /** Returns the current connection. */
+  readonly #channel: () => FrameChannel | undefined;
+  #source: Transfer | undefined;
+  #transferId = 0n;
+  /** Frames that have been written but not confirmed. */
+  #unconfirmed: (readonly Uint8Array[])[] = [];
+  #unconfirmedBytes = 0;
+  #confirmed = 0;
+  #window: number = WINDOW[0];
+  /** When each unconfirmed frame was written. */
+  #writtenAt: number[] = [];
+  #lastRttMs = 0;
+  #minRttMs = Number.POSITIVE_INFINITY;
+  /** Bytes confirmed in the current throughput sample. `#rate` is the previous sample, in bytes per millisecond. */
+  #sampleBytes = 0;
+  #sampleStartedAt = 0;
+  #rate = 0;
+  #isComplete = false;
+  #isCancelled = false;
+  /** The connection to which the unconfirmed frames were written. */
+  #lastChannel: FrameChannel | undefined;
+  #isWriteScheduled = false;
+  /** Runs a callback after other pending work. */
+  readonly #defer: (write: () => void) => void;
+  readonly #now: () => number;
+  #stallTimer: NodeJS.Timeout | undefined;
+
+  constructor(
+    channel: () => FrameChannel | undefined,
+    defer: (write: () => void) => void = setImmediate,
+    now = () => performance.now(),
+  ) {
+    this.#channel = channel;
+    this.#defer = defer;
+    this.#now = now;
+  }
+
+  /** True while a transfer is in progress. */
+  get isBusy(): boolean {
+    return this.#source !== undefined;
+  }
+
+  /** Starts sending a message. The sender must not be busy. */
+  send(message: ChunkedMessage): void {
+    this.begin(new ChunkedMessageTransfer(message));
+  }
+
+  begin(source: Transfer): void {
+    this.#source = source;
+    this.#transferId = nonce();
+    this.#stallTimer = setTimeout(() => this.end(), STALL_TIMEOUT_MS).unref();
+    this.#window = WINDOW[0];
+    this.#sampleBytes = 0;
+    this.#sampleStartedAt = this.#now();
+    this.#rate = 0;
+    this.resume();
+  }
+
+  /** Handles a confirmation or cancellation from the receiver. */
+  onReply({ kind, transfer, place: index }: ChunkFrame): void {
+    if (!this.isBusy || transfer !== this.#transferId) return;
+    if (kind === 'cancel') {
+      this.end();
+      return;
+    }
+    const newlyConfirmed = index - this.#confirmed;
+    if (!(newlyConfirmed > 0 && newlyConfirmed <= this.#unconfirmed.length)) return;
+    const before = this.#unconfirmedBytes;
+    for (const frame of this.#unconfirmed.splice(0, newlyConfirmed))
+      this.#unconfirmedBytes -= lengthOf(frame);
+    this.#confirmed = index;
+    this.#lastRttMs = this.#now() - (this.#writtenAt.splice(0, newlyConfirmed).at(-1) ?? 0);
+    this.#minRttMs = Math.min(this.#minRttMs, this.#lastRttMs);
+    this.#sampleBytes += before - this.#unconfirmedBytes;
+    if (this.#sampleBytes >= this.#window) this.#adaptWindow();
+    this.#stallTimer?.refresh();
+    if (this.#unconfirmed.length === 0) this.#source?.arrived?.();
+    if (this.#isComplete && this.#unconfirmed.length === 0) this.end();
+    else this.resume();
+  }
+
+  /** Schedules a write. Call when the window has opened or the connection has changed. */
+  resume(): void {
+    if (!this.isBusy || this.#isWriteScheduled) return;
+    this.#isWriteScheduled = true;
+    this.#defer(this.#write);
+  }
+
+  /** Aborts the transfer and notifies the receiver, which discards what it has. */
+  cancel(): void {
+    this.#channel()?.writeFrames([[chunkHeader('cancel', this.#transferId, 0)]]);
+    this.end();
+  }
+
+  /** Releases the current transfer, complete or not. */
+  end(): void {
+    clearTimeout(this.#stallTimer);
+    const source = this.#source;
+    this.#source = undefined;
+    this.#unconfirmed = [];
+    this.#writtenAt = [];
+    this.#unconfirmedBytes = 0;
+    this.#confirmed = 0;
+    this.#isComplete = false;
+    this.#isCancelled = false;
+    this.#lastChannel = undefined;
+    source?.end();
+  }
+
+  /** Resizes the window. Called each time a window's worth of bytes has been confirmed. */
+  #adaptWindow(): void {
+    const now = this.#now();
+    const rate = this.#sampleBytes / (now - this.#sampleStartedAt);
+    const isLate = this.#lastRttMs > this.#minRttMs + MAX_QUEUEING_DELAY_MS;
+    if (isLate || RATE_CHANGE_FACTOR * rate < this.#rate)
+      this.#window = Math.max(this.#window / 2, WINDOW[0]);
+    else if (rate > RATE_CHANGE_FACTOR * this.#rate)
+      this.#window = Math.min(2 * this.#window, WINDOW[1]);
+    this.#rate = rate;
+    this.#sampleBytes = 0;
+    this.#sampleStartedAt = now;
+  }
+
+  readonly #write = (): void => {
+    this.#isWriteScheduled = false;
+    const channel = this.isBusy ? this.#channel() : undefined;
+    if (channel === undefined) return;
+    if (channel !== this.#lastChannel) {
+      this.#lastChannel = channel;
+      channel.writeFrames(this.#unconfirmed);
+    }
+    const frames = this.#nextFrames();
+    if (frames.length > 0) channel.writeFrames(frames);
+    if (this.#isCancelled) this.end();
+  };
+
+  /** Pulls as many frames as the window and the time slice allow. */
+  #nextFrames(): readonly (readonly Uint8Array[])[] {
+    const frames: (readonly Uint8Array[])[] = [];
+    const deadline = this.#now() + TIME_SLICE_MS;
+    while (!this.#isComplete && this.#unconfirmedBytes < this.#window) {
+      const next = this.#source?.next();
+      if (next === undefined) break;
+      const index = this.#confirmed + this.#unconfirmed.length;
+      const frame = [chunkHeader(next.kind, this.#transferId, index), ...next.parts];
+      frames.push(frame);
+      this.#isCancelled = next.kind === 'cancel';
+      if (this.#isCancelled) break;
+      this.#isComplete = next.isLast === true;
+      this.#unconfirmed.push(frame);
+      this.#writtenAt.push(this.#now());
+      this.#unconfirmedBytes += lengthOf(frame);
+      if (this.#now() < deadline) continue;
+      this.resume();
+      break;
+    }
+    return frames;
+  }
+}
+
+const lengthOf = (frame: readonly Uint8Array[]): number =>
+  frame.reduce((sum, { length }) => sum + length, 0);
+
+/** Packs the chunks of a {@link ChunkedMessage} into frames. */
+class ChunkedMessageTransfer implements Transfer {
+  readonly #message: ChunkedMessage;
+  /** The remainder of a chunk that did not fit into the previous frame. */
+  #rest: Uint8Array | undefined;
+  #isWritten = false;
+
+  constructor(message: ChunkedMessage) {
+    this.#message = message;
+  }
+
+  next(): TransferFrame {
+    const parts = this.#nextParts();
+    if (parts.length > 0) return { kind: 'chunk', parts };
+    this.#isWritten = true;
+    const header = this.#message.header();
+    if (header === undefined) return { kind: 'cancel', parts };
+    return { kind: 'header', parts: [header], isLast: true };
+  }
+
+  end(): void {
+    if (!this.#isWritten) this.#message.pieces.return?.();
+  }
+
+  /** Returns the next frame's payload, which is empty after the last chunk. */
+  #nextParts(): readonly Uint8Array[] {
+    const parts: Uint8Array[] = [];
+    for (let freeBytes = FRAME_PAYLOAD_BYTES; freeBytes > 0; ) {
+      const next = this.#rest ?? this.#nextChunk();
+      if (next === undefined) break;
+      this.#rest = next.length > freeBytes ? next.subarray(freeBytes) : undefined;
+      parts.push(next.subarray(0, freeBytes));
+      freeBytes -= next.length;
+    }
+    return parts;
+  }
+
+  #nextChunk(): Uint8Array | undefined {
+    const next = this.#message.pieces.next();
+    return next.done ? undefined : next.value;
+  }
+}
+
+/** After this long without a chunk, a message no longer counts as arriving. */
+const IDLE_MS = 5000;
+
+/** An incomplete message is discarded after this long. Exceeds the sender's stall timeout. */
+const EXPIRY_MS = 60_000;
+
+interface IncomingMessage {
+  readonly src: EndPoint;
+  readonly transfer: bigint;
+  readonly pieces: Uint8Array[];
+  bytes: number;
+  lastReceivedAt: number;
+  /** True once all chunks have arrived. */
+  isComplete: boolean;
+}
+
+/**
+ * Reassembles chunked messages. Accepts one at a time across all servers, so that at most one incomplete message is in
+ * memory. A new transfer replaces the current one, whose sender gets a cancellation.
+ *
+ * A complete message may need seconds of preparation before the host can receive it. That work is time-sliced, so the
+ * host keeps running.
+ */
+export class ChunkReceiver {
+  readonly #maxBytes: number;
+  readonly #now: () => number;
+  /** Runs a callback after other pending work. */
+  readonly #defer: (work: () => void) => void;
+  #incoming: IncomingMessage | undefined;
+  #expiryTimer: NodeJS.Timeout | undefined;
+  /** Returns incremental work to run before a message is delivered. */
+  prepare: (packet: ReceivedPacket) => Iterator<unknown> | undefined = () => undefined;
+  deliver: (packet: ReceivedPacket) => void = () => {};
+
+  constructor(
+    maxBytes: number,
+    defer: (work: () => void) => void = setImmediate,
+    now = () => performance.now(),
+  ) {
+    this.#maxBytes = maxBytes;
+    this.#defer = defer;
+    this.#now = now;
+  }
+
+  /** Whether a message is arriving, or being prepared. */
+  get isReceiving(): boolean {
+    const incoming = this.#incoming;
+    return (
+      incoming !== undefined
+      && (incoming.isComplete || this.#now() - incoming.lastReceivedAt < IDLE_MS)
+    );
+  }
+
+  /** Discards the current message. Its sender gets a cancellation in reply to the next chunk. */
+  discard(): void {
+    clearTimeout(this.#expiryTimer);
+    this.#incoming = undefined;
+  }
+
+  /** Handles a chunk, header or cancellation. Returns the reply frame, if any. */
+  receive(
+    src: EndPoint,
+    { kind, transfer, place: index, bytes }: ChunkFrame,
+  ): Uint8Array | undefined {
+    const isKnown = this.#incoming?.transfer === transfer && this.#incoming.src === src;
+    if (kind === 'cancel') {
+      if (isKnown) this.discard();
+      return undefined;
+    }
+    if (!isKnown && index === 0) {
+      this.discard();
+      this.#expiryTimer = setTimeout(() => this.discard(), EXPIRY_MS).unref();
+      this.#incoming = {
+        src,
+        transfer,
+        pieces: [],
+        bytes: 0,
+        lastReceivedAt: 0,
+        isComplete: false,
+      };
+    }
+    const incoming = isKnown || index === 0 ? this.#incoming : undefined;
+    if (incoming === undefined) return encodeChunk('cancel', transfer, 0);
+    const { pieces: chunks } = incoming;
+    // Ignore duplicates, which are resent after a reconnect.
+    if (index === chunks.length && !incoming.isComplete) {
+      incoming.bytes += bytes.length;
+      if (incoming.bytes > this.#maxBytes) {
+        this.discard();
+        return encodeChunk('cancel', transfer, 0);
+      }
+      chunks.push(bytes);
+      if (kind === 'header') this.#finish(incoming);
+    }
+    incoming.lastReceivedAt = this.#now();
+    if (!incoming.isComplete) this.#expiryTimer?.refresh();
+    return encodeChunk('confirm', transfer, chunks.length);
+  }
+
+  /** Schedules the assembly of a complete message. */
+  #finish(incoming: IncomingMessage): void {
+    incoming.isComplete = true;
+    clearTimeout(this.#expiryTimer);
+    const steps = this.#assemble(incoming);
+    const work = (): void => {
+      const deadline = this.#now() + TIME_SLICE_MS;
+      while (this.#incoming === incoming) {
+        if (steps.next().done || this.#now() < deadline) continue;
+        this.#defer(work);
+        return;
+      }
+    };
+    this.#defer(work);
+  }
+
+  /** Assembles, prepares and delivers a message, yielding between units of work. */
+  *#assemble({ src, pieces: chunks, bytes: length }: IncomingMessage): Generator<void> {
+    const bytes = Buffer.allocUnsafeSlow(length);
+    const header = chunks.at(-1) ?? EMPTY;
+    bytes.set(header);
+    let offset = header.length;
+    for (let index = 0; index < chunks.length - 1; index++) {
+      const chunk = chunks[index] ?? EMPTY;
+      bytes.set(chunk, offset);
+      offset += chunk.length;
+      chunks[index] = EMPTY;
+      yield;
+    }
+    const packet = { src, bytes };
+    const preparation = this.prepare(packet);
+    while (preparation?.next().done === false) yield;
+    this.discard();
+    this.deliver(packet);
+  }
+}
+
+const EMPTY = new Uint8Array(0);
