@@ -7,7 +7,7 @@
 import { once } from 'node:events';
 import { createServer, connect as dial, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Address } from '../../impl/network/listener.ts';
+import type { SocketAddress } from '../../impl/network/listener.ts';
 
 /** A connection and its continuation. */
 interface Pair {
@@ -19,18 +19,18 @@ export class CuttingProxy {
   /** How many bytes it has carried, both ways. */
   carried = 0;
   readonly #server: Server;
-  readonly #target: Address;
+  readonly #target: SocketAddress;
   readonly #pairs = new Set<Pair>();
   #bytesPerSecond = Number.POSITIVE_INFINITY;
 
-  private constructor(server: Server, target: Address) {
+  private constructor(server: Server, target: SocketAddress) {
     this.#server = server;
     this.#target = target;
     server.on('connection', (accepted) => this.#accept(accepted));
   }
 
   /** A link from a port of loopback that the system chooses. */
-  static async open(target: Address): Promise<CuttingProxy> {
+  static async open(target: SocketAddress): Promise<CuttingProxy> {
     // A peer may have said its last word and still listen.
     const server = createServer({ allowHalfOpen: true });
     server.listen(0, '127.0.0.1');

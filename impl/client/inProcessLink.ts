@@ -4,7 +4,7 @@
  * Messages go straight to the server's inbox. If the server drops queued messages, the client sees a broken connection.
  */
 import type { Timers } from '../framework/timers.ts';
-import type { InnerClient } from '../network/innerClient.ts';
+import type { InProcessClient } from '../network/inProcessClient.ts';
 import type { Transport } from '../network/transport.ts';
 import type { NetworkListener } from './network.ts';
 import type { ClientLink } from './serverLinks.ts';
@@ -20,7 +20,7 @@ export class InProcessLink implements ClientLink {
   readonly #timers: Timers;
   readonly #listener: NetworkListener;
   readonly #transport: Transport;
-  readonly #client: InnerClient;
+  readonly #client: InProcessClient;
   #cancelConnect: () => void;
 
   /** `client` is the client's own end point. */

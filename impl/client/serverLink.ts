@@ -14,17 +14,22 @@ import type { Socket } from 'node:net';
 import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import type { Timers } from '../framework/timers.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
-import { endGently } from '../network/farewell.ts';
 import { encodeFrame } from '../network/frame.ts';
+import { closeGracefully } from '../network/gracefulClose.ts';
 import type { Handshake } from '../network/handshake.ts';
 import {
   encodeHello,
-  GreetingReader,
   type Hello,
-  isGreeting,
-  MAX_GREETING_FRAME,
+  HelloReader,
+  isHello,
+  MAX_HELLO_FRAME,
 } from '../network/hello.ts';
-import type { Opened, Opening, OpeningFailure, OpeningListener } from '../network/opening.ts';
+import type {
+  HandshakeFailure,
+  HandshakeListener,
+  IdentifiedSocket,
+  PendingConnection,
+} from '../network/pendingConnection.ts';
 import { type Movement, SocketWriter } from '../network/socketWriter.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { NetworkListener } from './network.ts';
@@ -90,7 +95,7 @@ interface Connection {
   receivedAt: number;
 }
 
-export class ServerLink implements OpeningListener {
+export class ServerLink implements HandshakeListener {
   readonly hearsStrangers: boolean;
   /** The server's latest hello. */
   greeting: Hello | undefined;
@@ -103,7 +108,7 @@ export class ServerLink implements OpeningListener {
   #connection: Connection | undefined;
   #outbox: Uint8Array[] = [];
   #outboxBytes = 0;
-  #opening: Pick<Opening, 'fail'> | undefined;
+  #opening: Pick<PendingConnection, 'fail'> | undefined;
   #dialledAt = 0;
   #cancelRedial: (() => void) | undefined;
   #helloTimedOut = false;
@@ -168,7 +173,7 @@ export class ServerLink implements OpeningListener {
     this.#opening = this.#context.handshake.dial(this.#server, this);
   }
 
-  opened(opened: Opened): void {
+  opened(opened: IdentifiedSocket): void {
     const { listener, timers, told: onServiceFile, greeting } = this.#context;
     if (opened.peer !== this.#server.endPoint) {
       this.#opening = new UnexpectedServer(opened, timers, onServiceFile, (failure) =>
@@ -195,11 +200,11 @@ export class ServerLink implements OpeningListener {
     this.#connection = connection;
     reader.limit = MAX_MESSAGE;
     connection.writer.write(encodeHello(greeting));
-    const helloReader = new GreetingReader();
+    const helloReader = new HelloReader();
     const receive = (): void => {
       for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
         if (this.#connection !== connection) return;
-        if (isGreeting(frame)) {
+        if (isHello(frame)) {
           this.#onHello(helloReader.read(frame));
         } else {
           this.#markReady();
@@ -236,7 +241,7 @@ export class ServerLink implements OpeningListener {
     receive(); // Frames may have arrived with the handshake.
   }
 
-  failed({ reason, detail, address }: OpeningFailure): void {
+  failed({ reason, detail, address }: HandshakeFailure): void {
     this.#opening = undefined;
     if (this.#closed) return;
     this.#lastError = detail;
@@ -353,30 +358,30 @@ const WRONG_KEY = 'its key is not the one in the service file';
  * administrator and so can be trusted from any server.
  */
 export class UnexpectedServer {
-  readonly #opened: Opened;
-  readonly #failed: (failure: OpeningFailure) => void;
+  readonly #opened: IdentifiedSocket;
+  readonly #failed: (failure: HandshakeFailure) => void;
   readonly #cancel: () => void;
   #isClosed = false;
 
   /** `failed` is called once, when the connection is closed. */
   constructor(
-    opened: Opened,
+    opened: IdentifiedSocket,
     timers: Timers,
     onServiceFile: (members: string) => void,
-    failed: (failure: OpeningFailure) => void,
+    failed: (failure: HandshakeFailure) => void,
   ) {
     this.#opened = opened;
     this.#failed = failed;
     const { socket, reader } = opened;
-    const helloReader = new GreetingReader();
+    const helloReader = new HelloReader();
     const close = (): void => this.fail('wrongKey', WRONG_KEY);
     this.#cancel = timers.after(UNEXPECTED_HELLO_TIMEOUT_MS, close);
-    reader.limit = MAX_GREETING_FRAME;
+    reader.limit = MAX_HELLO_FRAME;
     socket.on('error', () => {}); // A `close` event follows.
     socket.once('close', close);
     const read = (): void => {
       for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
-        const hello = isGreeting(frame) ? helloReader.read(frame) : {};
+        const hello = isHello(frame) ? helloReader.read(frame) : {};
         if (hello === undefined) continue; // The hello is still incomplete.
         if (hello.members !== undefined && !this.#isClosed) onServiceFile(hello.members);
         close();
@@ -391,11 +396,11 @@ export class UnexpectedServer {
     read(); // Frames may have arrived with the handshake.
   }
 
-  fail(reason: OpeningFailure['reason'], detail: string): void {
+  fail(reason: HandshakeFailure['reason'], detail: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#cancel();
-    endGently(this.#opened.socket, DEFAULT_LIMITS);
+    closeGracefully(this.#opened.socket, DEFAULT_LIMITS);
     this.#failed({ reason, detail, address: this.#opened.address });
   }
 }

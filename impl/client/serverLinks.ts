@@ -13,7 +13,7 @@ import type { Timers } from '../framework/timers.ts';
 import type { Credentials } from '../identity/certificate.ts';
 import { describe, type ServerIdentity, type ServiceIdentity } from '../identity/identity.ts';
 import { withAddressRotation } from '../network/addressRotation.ts';
-import { handshakeOf } from '../network/handshake.ts';
+import { createHandshake } from '../network/handshake.ts';
 import type { Hello } from '../network/hello.ts';
 import { KnownService } from '../network/knownService.ts';
 import type { Movement } from '../network/socketWriter.ts';
@@ -52,7 +52,7 @@ export class ServerLinks implements ClientNetwork {
     this.#makeLink = makeLink;
     this.#known = new KnownService(service);
     this.#context = {
-      handshake: withAddressRotation(handshakeOf(service, me, DEFAULT_LIMITS), this.#known),
+      handshake: withAddressRotation(createHandshake(service, me, DEFAULT_LIMITS), this.#known),
       timers,
       listener,
       log: new RateLimitedLog(log, timers.now),
@@ -138,7 +138,7 @@ export class ServerLinks implements ClientNetwork {
     if (listener.membersChanged === undefined) return;
     const { file } = this;
     const previousMembership = this.servers.map((_, server) => this.isMember(server));
-    const problem = this.#known.hear(members);
+    const problem = this.#known.receiveFile(members);
     if (problem !== undefined)
       log.line(`Ignored a service file received from a server: it ${problem}`);
     if (this.file === file) return;

@@ -3,9 +3,9 @@ import type { ServerIdentity } from '../identity/identity.ts';
 import { withAddressRotation } from './addressRotation.ts';
 import type { Handshake } from './handshake.ts';
 import { KnownService } from './knownService.ts';
-import type { Opened, OpeningListener } from './opening.ts';
+import type { HandshakeListener, IdentifiedSocket } from './pendingConnection.ts';
 
-const at = (host: string): ServerIdentity => ({
+const serverAt = (host: string): ServerIdentity => ({
   friendlyName: 'server1',
   publicKey: new Uint8Array(0),
   endPoint: 'key',
@@ -13,17 +13,17 @@ const at = (host: string): ServerIdentity => ({
   port: 1,
 });
 
-test('a server is dialled at each address until its key is there, and then there first', () => {
+test('dials each address until one presents the right key, then prefers that address', () => {
   const known = new KnownService({
     friendlyName: 'S',
     serviceType: 'T',
-    servers: [at('given')],
+    servers: [serverAt('given')],
     useSsl: true,
   });
   const dialled: string[] = [];
-  let answer = (_listener: OpeningListener): void => {};
+  let answer = (_listener: HandshakeListener): void => {};
   const handshake = {
-    dial(server: ServerIdentity, listener: OpeningListener) {
+    dial(server: ServerIdentity, listener: HandshakeListener) {
       dialled.push(server.host);
       answer(listener);
     },
@@ -34,10 +34,10 @@ test('a server is dialled at each address until its key is there, and then there
       if (peer === undefined) {
         listener.failed({ reason: 'unreachable', detail: '', address: '' });
       } else {
-        listener.opened({ peer } as Opened);
+        listener.opened({ peer } as IdentifiedSocket);
       }
     };
-    rotating.dial(at('signed'), { opened() {}, failed() {} });
+    rotating.dial(serverAt('signed'), { opened() {}, failed() {} });
     return dialled.at(-1);
   };
   expect([dial(), dial(), dial('another key'), dial('key')]).toEqual([

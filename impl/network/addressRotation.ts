@@ -1,16 +1,16 @@
 /**
  * # Address rotation
  *
- * The service files that a program knows can name several addresses for one server; see knownService.ts. A
- * server is dialled at each in turn until one leads to its key, and at that one first the next time.
+ * The known service files may list several addresses for one server; see knownService.ts. They are dialled in turn
+ * until one presents the server's key. That address is tried first the next time.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Handshake } from './handshake.ts';
 import type { KnownService } from './knownService.ts';
 
-/** A handshake that dials each server at all its addresses, one at each attempt. */
+/** Wraps a handshake so that each attempt dials the server's next address. */
 export function withAddressRotation(handshake: Handshake, known: KnownService): Handshake {
-  /** Attempts since a server was reached last. */
+  /** Attempts per server since it was last reached. */
   const attempts = new Map<EndPoint, number>();
   return {
     accept: (socket, listener) => handshake.accept(socket, listener),
@@ -28,7 +28,7 @@ export function withAddressRotation(handshake: Handshake, known: KnownService): 
         opened(connection) {
           if (connection.peer === endPoint) {
             attempts.delete(endPoint);
-            known.noteReached(candidate);
+            known.recordAddress(candidate);
           }
           listener.opened(connection);
         },

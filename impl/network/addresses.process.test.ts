@@ -17,25 +17,25 @@ afterEach(async () => {
   await bench.close();
 });
 
-/** Two servers, of which the second has a name. */
+/** Two servers. The second is addressed by host name. */
 async function benchWithName(useSsl: boolean): Promise<Bench> {
   const identities = (await makeIdentities(2)) as [PrivateIdentity, PrivateIdentity];
   return new Bench([identities[0], { ...identities[1], host: 'two.example' }], useSsl);
 }
 
-/** From now on every name has two addresses. */
-function nameTwoAddresses(): void {
+/** Makes every host name resolve to two addresses. */
+function mockTwoAddresses(): void {
   const addresses = ['127.0.0.2', '127.0.0.1'].map((address) => ({ address, family: 4 }));
-  const lookup = (_name: string, _options: unknown, done: (...found: unknown[]) => void): void =>
+  const lookup = (_name: string, _options: unknown, done: (...results: unknown[]) => void): void =>
     done(null, addresses);
   vi.spyOn(dns, 'lookup').mockImplementation(lookup as typeof dns.lookup);
 }
 
-test.each([true, false])('each address has its reason, with TLS: %s', async (useSsl) => {
+test.each([true, false])('logs the error for each address (TLS: %s)', async (useSsl) => {
   bench = await benchWithName(useSsl);
   const server = await bench.start(0, { host: '127.0.0.1' });
   await bench.vacate(1);
-  nameTwoAddresses();
+  mockTwoAddresses();
   sendText(server, bench.identities[1]?.endPoint ?? '', 'hello');
   await until(() => bench.log.length > 0);
   expect(bench.log[0]).toMatch(
@@ -47,7 +47,7 @@ test('the second address is tried when the first refuses', async () => {
   bench = await benchWithName(true);
   const server = await bench.start(0, { host: '127.0.0.1' });
   const named = await bench.start(1, { host: '127.0.0.1' });
-  nameTwoAddresses();
+  mockTwoAddresses();
   sendText(server, bench.identities[1]?.endPoint ?? '', 'hello');
   expect(textOf(await nextPacket(named))).toBe('hello');
 });

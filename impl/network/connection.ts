@@ -1,47 +1,46 @@
 /**
- * # A connection
+ * # A connection to an identified peer
  *
- * A socket whose peer is known. Frames that arrive go to an inbox; when that is full, the
- * connection stops reading until the host has emptied it, so that the peer has to wait. Frames go
- * out as one write for all that is sent at once. Greetings and pieces are no messages: the
- * connection's owner gets them.
+ * Incoming messages go to an inbox. When it is full, the connection stops reading until the host has drained it, which
+ * applies backpressure to the peer. Outgoing frames are batched into one write. Hellos and chunks bypass the inbox and
+ * go to the connection's listener.
  */
 import type { Socket } from 'node:net';
 import { type ChunkFrame, decodeChunk, isChunkFrame } from '../framework/chunkedTransfer.ts';
-import { endGently } from './farewell.ts';
 import type { FrameReader } from './frame.ts';
-import { GreetingReader, type Hello, isGreeting } from './hello.ts';
-import type { Inbox, Inboxes, InboxOwner, Standing } from './inboxes.ts';
-import type { Opened } from './opening.ts';
+import { closeGracefully } from './gracefulClose.ts';
+import { type Hello, HelloReader, isHello } from './hello.ts';
+import type { Inbox, Inboxes, InboxOwner, PeerRole } from './inboxes.ts';
+import type { IdentifiedSocket } from './pendingConnection.ts';
 import { isRelayFrame } from './relay.ts';
 import { SocketWriter } from './socketWriter.ts';
 import type { TransportCounters, TransportLimits } from './transportLimits.ts';
 
-/** How many greetings may come over one connection, and in how many milliseconds. */
-const GREETINGS = 32;
-const GREETINGS_MS = 1000;
+/** Rate limit for hellos on one connection. */
+const MAX_HELLOS = 32;
+const HELLO_WINDOW_MS = 1000;
 
-/** Who wants to know what becomes of a connection. */
+/** Callbacks for a connection's events. */
 export interface ConnectionListener {
-  /** What the peer is to the service. */
-  readonly standing: Standing;
-  /** The peer has sent something. */
+  /** The peer's role in the service. */
+  readonly standing: PeerRole;
+  /** Bytes arrived from the peer. */
   heard(): void;
-  /** The peer has told about itself, or has news. */
-  greeted(connection: Connection, greeting: Hello): void;
-  /** The peer's first frame was a message, and no greeting. */
+  /** The peer sent its first hello, or an updated one. */
+  greeted(connection: PeerConnection, hello: Hello): void;
+  /** The peer's first frame was a message instead of a hello. */
   omittedGreeting(): void;
-  /** A piece of a message, or an answer to one, has come. */
-  hearPiece(connection: Connection, piece: ChunkFrame): void;
-  /** Messages have come; gives those that the host is to receive. */
-  hearMessages(connection: Connection, messages: readonly Uint8Array[]): readonly Uint8Array[];
-  /** A frame with relayed messages has come. */
+  /** A chunk, or a reply to one, arrived. */
+  hearPiece(connection: PeerConnection, chunk: ChunkFrame): void;
+  /** Messages arrived. Returns the ones to deliver to the host. */
+  hearMessages(connection: PeerConnection, messages: readonly Uint8Array[]): readonly Uint8Array[];
+  /** A frame of relayed messages arrived. */
   hearRelayed(frame: Uint8Array): void;
-  /** The socket is gone. `trouble` says what the peer did wrong, if it did. */
-  closed(connection: Connection, trouble: string | undefined): void;
+  /** The socket closed. `reason` is set if the peer exceeded a limit. */
+  closed(connection: PeerConnection, reason: string | undefined): void;
 }
 
-export class Connection implements InboxOwner {
+export class PeerConnection implements InboxOwner {
   /** When it was opened, by `performance.now()`. */
   readonly openedAt = performance.now();
   readonly #socket: Socket;
@@ -51,28 +50,25 @@ export class Connection implements InboxOwner {
   readonly #inbox: Inbox;
   readonly #counters: TransportCounters;
   readonly #listener: ConnectionListener;
-  /** What one chunk brought: the same array again and again, for most chunks bring one frame. */
+  /** The frames from one socket read. Reused, because a read typically contains only one. */
   readonly #frames: Uint8Array[] = [];
-  readonly #greetings = new GreetingReader();
-  /** How many greetings have come, and how many of them since when. */
-  #greeted = 0;
-  #greetedLately = 0;
-  #greetedSince = 0;
-  /** Whether the peer may be greeted again. */
-  #takesNews = false;
-  /** The greeting that was sent last. */
-  #told: readonly Uint8Array[] | undefined;
-  /** Whether a frame has come. */
-  #hasBegun = false;
-  #isRefused = false;
+  readonly #helloReader = new HelloReader();
+  #helloCount = 0;
+  #hellosInWindow = 0;
+  #windowStartedAt = 0;
+  /** True if the peer accepts further hellos on this connection. */
+  #acceptsUpdates = false;
+  #lastSentHello: readonly Uint8Array[] | undefined;
+  #hasReceivedFrame = false;
+  #isRejected = false;
   /** How many messages have been written. */
   #written = 0;
   #isPaused = false;
   #isHeld = false;
-  #trouble: string | undefined;
+  #closeReason: string | undefined;
 
   constructor(
-    opened: Opened,
+    opened: IdentifiedSocket,
     inboxes: Inboxes,
     counters: TransportCounters,
     listener: ConnectionListener,
@@ -85,50 +81,49 @@ export class Connection implements InboxOwner {
     this.#counters = counters;
     this.#listener = listener;
     counters.connectionsOpened++;
-    // Whatever the error, the socket closes, and that is what counts.
+    // Every error is followed by `close`, which handles it.
     opened.socket.on('error', () => {});
     opened.socket.once('close', () => this.#onClose());
   }
 
-  /** Starts to read. Whoever owns the connection must be ready for what comes, answers included. */
+  /** Starts reading. The listener must be ready to receive and reply immediately. */
   start(): void {
     this.#socket.on('data', (chunk: Uint8Array) => {
-      if (this.#isRefused) return;
+      if (this.#isRejected) return;
       this.#listener.heard();
       this.#reader.feed(chunk);
       this.#deliver();
     });
-    this.#deliver(); // What came together with the handshake.
+    this.#deliver(); // Frames may have arrived with the handshake.
   }
 
-  /** Whether something written now has a chance to arrive. */
+  /** True if the connection is still writable. */
   get isOpen(): boolean {
     return this.#writer.isOpen;
   }
 
-  /** The bytes that have been written and not yet been taken by the system. */
+  /** Bytes written but not yet accepted by the kernel. */
   get backlog(): number {
     return this.#writer.backlog;
   }
 
-  /** When the system last took a piece of a long message. */
+  /** When the kernel last accepted part of a long message. */
   get movedAt(): number {
     return this.#writer.movement.at;
   }
 
-  /** Whether what the peer sends is read, and does not wait for room. */
+  /** False while reading is paused by backpressure. */
   get isReading(): boolean {
     return !this.#isPaused && !this.#isHeld;
   }
 
-  /** Whether the peer has sent anything. */
-  get hasBegun(): boolean {
-    return this.#hasBegun;
+  get hasReceivedFrame(): boolean {
+    return this.#hasReceivedFrame;
   }
 
-  /** Whether a peer that understands greetings is at the other end. */
-  get isGreeted(): boolean {
-    return this.#greeted > 0;
+  /** True once the peer has sent a hello, which shows that it understands them. */
+  get hasReceivedHello(): boolean {
+    return this.#helloCount > 0;
   }
 
   write(payloads: readonly Uint8Array[]): void {
@@ -137,34 +132,38 @@ export class Connection implements InboxOwner {
     this.#writer.write(payloads);
   }
 
-  /** Writes frames, each of these parts. */
+  /** Writes frames, each given as a list of parts. */
   writeFrames(frames: readonly (readonly Uint8Array[])[]): void {
     this.#counters.framesOut += frames.length;
     this.#written += frames.length;
     this.#writer.writeInParts(frames);
   }
 
-  /** Writes a frame that is no message. */
+  /** Writes a control frame, which is not counted as a message. */
   tell(frame: Uint8Array): void {
     this.#writer.write([frame]);
   }
 
-  /** Tells the peer about this program, unless it has been told the same, or takes no news. */
-  greet(frames: readonly Uint8Array[]): void {
-    if (this.#told === frames || (this.#told !== undefined && !this.#takesNews)) return;
-    this.#told = frames;
+  /** Sends a hello, unless it repeats the last one or the peer accepts no updates. */
+  sendHello(frames: readonly Uint8Array[]): void {
+    if (
+      this.#lastSentHello === frames
+      || (this.#lastSentHello !== undefined && !this.#acceptsUpdates)
+    )
+      return;
+    this.#lastSentHello = frames;
     this.#writer.write(frames);
   }
 
   /**
-   * Ends the connection once what has been written is with the peer, and passes on nothing more that
-   * comes. Gives how many messages have been written, none of which counts as received.
+   * Closes gracefully after `finalFrames`, and ignores further input. Returns the number of messages written, all of
+   * which count as dropped.
    */
-  refuse(limits: TransportLimits, farewell: readonly Uint8Array[] = []): number {
-    this.#isRefused = true;
-    this.#writer.write(farewell);
+  reject(limits: TransportLimits, finalFrames: readonly Uint8Array[] = []): number {
+    this.#isRejected = true;
+    this.#writer.write(finalFrames);
     const end = (): void => void this.#socket.end();
-    endGently(this.#socket, limits, () => this.#writer.end(end));
+    closeGracefully(this.#socket, limits, () => this.#writer.end(end));
     return this.#written;
   }
 
@@ -174,7 +173,7 @@ export class Connection implements InboxOwner {
     if (!this.#isHeld) this.#socket.resume();
   }
 
-  /** Nothing more is read until the connection is released, whatever room its inbox has. */
+  /** Stops reading until `release`, even if the inbox has capacity. */
   hold(): void {
     this.#isHeld = true;
     this.#socket.pause();
@@ -186,21 +185,22 @@ export class Connection implements InboxOwner {
   }
 
   overdrawn(): void {
-    this.#fail('all connections together hold too much, and this peer had to make room');
+    this.#fail('all connections together hold too much, and this peer was evicted');
   }
 
   /**
-   * Ends the connection once what has been written is with the system. A peer that has not sent
-   * anything may still be busy with the end of the handshake, which must not fail.
+   * Closes once the kernel has accepted all writes. A peer that has sent nothing may still be finishing its handshake,
+   * which must not fail.
    */
   end(limits: TransportLimits): void {
-    if (this.#hasBegun) this.#writer.end();
-    else endGently(this.#socket, limits, () => this.#writer.end(() => void this.#socket.end()));
+    if (this.#hasReceivedFrame) this.#writer.end();
+    else
+      closeGracefully(this.#socket, limits, () => this.#writer.end(() => void this.#socket.end()));
   }
 
-  /** Makes room for a newer connection. */
+  /** Closes the connection because a newer one replaces it. */
   retire(limits: TransportLimits): void {
-    if (this.#hasBegun) this.destroy();
+    if (this.#hasReceivedFrame) this.destroy();
     else this.end(limits);
   }
 
@@ -208,24 +208,24 @@ export class Connection implements InboxOwner {
     this.#socket.destroy();
   }
 
-  /** Moves the frames that have come to the inbox. */
+  /** Dispatches the complete frames, and queues the messages in the inbox. */
   #deliver(): void {
     const frames = this.#frames;
     for (let frame = this.#reader.next(); frame; frame = this.#reader.next()) {
-      if (isChunkFrame(frame) && this.isGreeted) this.#hearPiece(frame);
+      if (isChunkFrame(frame) && this.hasReceivedHello) this.#handleChunk(frame);
       else if (isRelayFrame(frame) && this.#listener.standing === 'server') {
         this.#listener.hearRelayed(frame);
-      } else if (!isGreeting(frame)) frames.push(frame);
-      else if (!this.#hearGreeting(frame)) break;
+      } else if (!isHello(frame)) frames.push(frame);
+      else if (!this.#handleHello(frame)) break;
     }
-    if (!this.#hasBegun && frames.length > 0) {
-      this.#hasBegun = true;
+    if (!this.#hasReceivedFrame && frames.length > 0) {
+      this.#hasReceivedFrame = true;
       this.#listener.omittedGreeting();
     }
     const received = frames.length > 0 ? this.#listener.hearMessages(this, frames) : frames;
     this.#inboxes.put(this.#inbox, received, this.#reader.incomplete);
     frames.length = 0;
-    if (this.#isRefused) return;
+    if (this.#isRejected) return;
     if (this.#reader.failure !== undefined) {
       this.#counters.droppedOversized++;
       this.#fail(this.#reader.failure);
@@ -235,34 +235,34 @@ export class Connection implements InboxOwner {
     }
   }
 
-  #hearPiece(frame: Uint8Array): void {
-    const piece = decodeChunk(frame);
-    if (piece !== undefined) this.#listener.hearPiece(this, piece);
+  #handleChunk(frame: Uint8Array): void {
+    const chunk = decodeChunk(frame);
+    if (chunk !== undefined) this.#listener.hearPiece(this, chunk);
   }
 
-  /** Says whether to go on. */
-  #hearGreeting(frame: Uint8Array): boolean {
-    this.#hasBegun = true;
-    const greeting = this.#greetings.read(frame);
-    if (greeting === undefined) return true;
+  /** Returns false if no more frames should be processed. */
+  #handleHello(frame: Uint8Array): boolean {
+    this.#hasReceivedFrame = true;
+    const hello = this.#helloReader.read(frame);
+    if (hello === undefined) return true;
     const now = performance.now();
-    if (now - this.#greetedSince >= GREETINGS_MS) {
-      this.#greetedSince = now;
-      this.#greetedLately = 0;
+    if (now - this.#windowStartedAt >= HELLO_WINDOW_MS) {
+      this.#windowStartedAt = now;
+      this.#hellosInWindow = 0;
     }
-    if (++this.#greetedLately > GREETINGS) {
-      this.#fail('it greets too often');
+    if (++this.#hellosInWindow > MAX_HELLOS) {
+      this.#fail('it sends too many hellos');
       return false;
     }
-    this.#greeted++;
-    // Clients have always taken news.
-    this.#takesNews = greeting.takesNews === true || this.#listener.standing === 'client';
-    this.#listener.greeted(this, greeting);
-    return !this.#isRefused;
+    this.#helloCount++;
+    // Clients of every release accept updated hellos.
+    this.#acceptsUpdates = hello.takesNews === true || this.#listener.standing === 'client';
+    this.#listener.greeted(this, hello);
+    return !this.#isRejected;
   }
 
-  #fail(trouble: string): void {
-    this.#trouble = trouble;
+  #fail(reason: string): void {
+    this.#closeReason = reason;
     this.#socket.destroy();
   }
 
@@ -270,6 +270,6 @@ export class Connection implements InboxOwner {
     this.#counters.connectionsClosed++;
     if (this.#reader.incomplete > 0) this.#counters.droppedTruncated++;
     this.#inboxes.close(this.#inbox);
-    this.#listener.closed(this, this.#trouble);
+    this.#listener.closed(this, this.#closeReason);
   }
 }

@@ -1,45 +1,50 @@
 /**
  * # Dialling a server
  *
- * One attempt to connect at a time. Attempts keep a distance from each other, which grows up to a second
- * while the server is not heard, so that a dead one costs next to nothing. In the original they do not.
+ * Makes one connection attempt at a time. While the server is unresponsive, attempts back off exponentially up to a
+ * second, so a dead server costs almost nothing. The original has no back-off.
  */
 
 import type { ServerIdentity } from '../identity/identity.ts';
-import type { Greeter } from './greeter.ts';
 import type { Handshake } from './handshake.ts';
-import type { Opened, Opening, OpeningFailure, OpeningListener } from './opening.ts';
+import type { HelloExchange } from './helloExchange.ts';
+import type {
+  HandshakeFailure,
+  HandshakeListener,
+  IdentifiedSocket,
+  PendingConnection,
+} from './pendingConnection.ts';
 import type { TransportLimits } from './transportLimits.ts';
 
-/** Who wants the connection. */
+/** The peer on whose behalf a dialler connects. */
 export interface DiallerOwner {
-  /** Why the server is refused, if it is; then it is dialled rarely. */
+  /** Set if the server is rejected, with the reason. It is then dialled less often. */
   readonly refusal: string | undefined;
-  /** Whether a connection is still wanted when the time for the next attempt has come. */
+  /** Checked before a delayed attempt. */
   readonly wantsConnection: boolean;
-  opened(connection: Opened): void;
-  /** An attempt has failed; `again` if that was so already since the server was last heard. */
-  dialFailed(failure: OpeningFailure, again: boolean): void;
+  opened(connection: IdentifiedSocket): void;
+  /** An attempt failed. `isRepeat` is true unless it was the first since the server last sent data. */
+  dialFailed(failure: HandshakeFailure, isRepeat: boolean): void;
 }
 
-/** What all diallers of a transport share. */
+/** Shared by all diallers of a transport. */
 interface DiallerContext {
   readonly handshake: Handshake;
   readonly limits: TransportLimits;
-  readonly greeter: Pick<Greeter, 'isFirst'> | undefined;
+  readonly greeter: Pick<HelloExchange, 'initiates'> | undefined;
 }
 
-export class Dialler implements OpeningListener {
+export class Dialler implements HandshakeListener {
   readonly survivesBrokenHandshakes: boolean;
   readonly #server: ServerIdentity;
   readonly #handshake: Handshake;
   readonly #limits: TransportLimits;
   readonly #owner: DiallerOwner;
-  #opening: Opening | undefined;
-  #next: NodeJS.Timeout | undefined;
-  #last = Number.NEGATIVE_INFINITY;
-  /** Attempts since the server was last heard. */
-  #fruitless = 0;
+  #opening: PendingConnection | undefined;
+  #retryTimer: NodeJS.Timeout | undefined;
+  #lastAttemptAt = Number.NEGATIVE_INFINITY;
+  /** Attempts since the server last sent data. */
+  #attempts = 0;
   #stopped = false;
 
   constructor(
@@ -47,60 +52,60 @@ export class Dialler implements OpeningListener {
     { handshake, limits, greeter }: DiallerContext,
     owner: DiallerOwner,
   ) {
-    // With servers of the original this one would not greet first.
-    this.survivesBrokenHandshakes = greeter?.isFirst === true;
+    // A server sends its hello first only if the service has none of the original's servers.
+    this.survivesBrokenHandshakes = greeter?.initiates === true;
     this.#server = server;
     this.#handshake = handshake;
     this.#limits = limits;
     this.#owner = owner;
   }
 
-  /** Connects to the server, as soon as the last attempt is long enough ago. */
+  /** Connects to the server once the back-off has elapsed. */
   dial(): void {
-    if (this.#stopped || this.#opening !== undefined || this.#next !== undefined) return;
-    const wait = this.#last + this.#pause() - performance.now();
-    if (wait <= 0) {
+    if (this.#stopped || this.#opening !== undefined || this.#retryTimer !== undefined) return;
+    const delayMs = this.#lastAttemptAt + this.#backoffMs() - performance.now();
+    if (delayMs <= 0) {
       this.#dialNow();
       return;
     }
-    this.#next = setTimeout(() => {
-      this.#next = undefined;
+    this.#retryTimer = setTimeout(() => {
+      this.#retryTimer = undefined;
       if (this.#owner.wantsConnection) this.#dialNow();
-    }, wait);
+    }, delayMs);
   }
 
-  /** The server has said something. */
-  heard(): void {
-    this.#fruitless = 0;
+  /** Call when data arrives from the server. */
+  resetBackoff(): void {
+    this.#attempts = 0;
   }
 
   stop(): void {
     this.#stopped = true;
-    clearTimeout(this.#next);
+    clearTimeout(this.#retryTimer);
     this.#opening?.fail('brokenHandshake', 'the connection is no longer needed');
   }
 
-  opened(connection: Opened): void {
+  opened(connection: IdentifiedSocket): void {
     this.#opening = undefined;
     this.#owner.opened(connection);
   }
 
-  failed(failure: OpeningFailure): void {
+  failed(failure: HandshakeFailure): void {
     this.#opening = undefined;
-    if (!this.#stopped) this.#owner.dialFailed(failure, this.#fruitless > 1);
+    if (!this.#stopped) this.#owner.dialFailed(failure, this.#attempts > 1);
   }
 
-  /** How long to wait from the last attempt to connect to the next, in milliseconds. */
-  #pause(): number {
+  /** Returns the delay between the last attempt and the next. */
+  #backoffMs(): number {
     const { redialMs, redialRefusedMs } = this.#limits;
-    const [shortest, longest] = redialMs;
+    const [minMs, maxMs] = redialMs;
     if (this.#owner.refusal !== undefined) return redialRefusedMs;
-    return this.#fruitless === 0 ? 0 : Math.min(shortest * 2 ** (this.#fruitless - 1), longest);
+    return this.#attempts === 0 ? 0 : Math.min(minMs * 2 ** (this.#attempts - 1), maxMs);
   }
 
   #dialNow(): void {
-    this.#last = performance.now();
-    this.#fruitless++;
+    this.#lastAttemptAt = performance.now();
+    this.#attempts++;
     this.#opening = this.#handshake.dial(this.#server, this);
   }
 }

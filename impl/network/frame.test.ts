@@ -6,13 +6,15 @@ import { encodeFrame, FrameReader, joinFrames } from './frame.ts';
 const FUZZ_RUNS = Number(process.env['FUZZ_RUNS'] ?? 50_000);
 
 const payloads = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 20 });
-/** Where a stream is cut into chunks, as shares of its length. */
+/** Split points of a stream, as fractions of its length. */
 const cuts = fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { maxLength: 12 });
 
-const plain = (arrays: readonly Uint8Array[]): number[][] => arrays.map((bytes) => [...bytes]);
+const toArrays = (arrays: readonly Uint8Array[]): number[][] => arrays.map((bytes) => [...bytes]);
 
-function chunksOf(stream: Uint8Array, shares: readonly number[]): Uint8Array[] {
-  const ends = shares.map((share) => Math.round(share * stream.length)).sort((a, b) => a - b);
+function chunksOf(stream: Uint8Array, fractions: readonly number[]): Uint8Array[] {
+  const ends = fractions
+    .map((fraction) => Math.round(fraction * stream.length))
+    .sort((a, b) => a - b);
   return [...ends, stream.length].map((end, index) => stream.subarray(ends[index - 1] ?? 0, end));
 }
 
@@ -41,12 +43,12 @@ describe('frames', () => {
     ]);
   });
 
-  test('come out as they went in, however the stream is cut into chunks', () => {
+  test('round-trip however the stream is split into chunks', () => {
     fc.assert(
-      fc.property(payloads, cuts, (frames, shares) => {
+      fc.property(payloads, cuts, (frames, fractions) => {
         const stream = Buffer.concat(frames.map(encodeFrame));
         const reader = new FrameReader();
-        expect(plain(readAll(reader, chunksOf(stream, shares)))).toEqual(plain(frames));
+        expect(toArrays(readAll(reader, chunksOf(stream, fractions)))).toEqual(toArrays(frames));
         expect(reader.failure).toBeUndefined();
         expect(reader.incomplete).toBe(0);
       }),
@@ -54,14 +56,14 @@ describe('frames', () => {
     );
   });
 
-  test('come out as they went in, byte by byte', () => {
+  test('round-trip when fed byte by byte', () => {
     const frames = [Uint8Array.of(1), new Uint8Array(0), new Uint8Array(1000).fill(5)];
     const stream = Buffer.concat(frames.map(encodeFrame));
-    const crumbs = [...stream].map((byte) => Uint8Array.of(byte));
-    expect(plain(readAll(new FrameReader(), crumbs))).toEqual(plain(frames));
+    const singleBytes = [...stream].map((byte) => Uint8Array.of(byte));
+    expect(toArrays(readAll(new FrameReader(), singleBytes))).toEqual(toArrays(frames));
   });
 
-  test('joined are the frames one after another, short and long alike', () => {
+  test('are encoded by joinFrames as by encodeFrame, at any length', () => {
     const sizes = fc.array(fc.constantFrom(0, 1, 65_536, 65_537, 100_000), { maxLength: 30 });
     fc.assert(
       fc.property(sizes, (lengths) => {
@@ -73,14 +75,14 @@ describe('frames', () => {
     );
   });
 
-  test('joined copy no long payload and need one piece for a batch of short ones', () => {
+  test('share one buffer if short, and are not copied if long', () => {
     const long = new Uint8Array(1_000_000);
     expect(joinFrames([Uint8Array.of(1), long, Uint8Array.of(2)]).includes(long)).toBe(true);
     expect(joinFrames(Array.from({ length: 1000 }, () => new Uint8Array(100)))).toHaveLength(1);
     expect(joinFrames([])).toEqual([]);
   });
 
-  test('of one chunk are views of it, not copies', () => {
+  test('within one chunk are views of it, not copies', () => {
     const stream = Buffer.concat([encodeFrame(Uint8Array.of(1)), encodeFrame(Uint8Array.of(2, 3))]);
     for (const frame of readAll(new FrameReader(), [stream])) {
       expect(frame.buffer).toBe(stream.buffer);
@@ -89,7 +91,7 @@ describe('frames', () => {
 });
 
 describe('a reader', () => {
-  test('accepts a payload of its limit and refuses a longer one', () => {
+  test('accepts a payload at its limit and rejects a longer one', () => {
     const reader = new FrameReader(5);
     expect(readAll(reader, [encodeFrame(new Uint8Array(5))])).toHaveLength(1);
     expect(readAll(reader, [encodeFrame(new Uint8Array(6))])).toEqual([]);
@@ -101,35 +103,35 @@ describe('a reader', () => {
     ['of 2^53 + 1', 0x20_0000, 1],
     ['of 2^63', 0x8000_0000, 0],
     ['of 2^64 - 1', 0xffff_ffff, 0xffff_ffff],
-  ])('refuses a length %s even without a limit', (_, high, low) => {
+  ])('rejects a length %s even without a limit', (_, high, low) => {
     const reader = new FrameReader(Number.MAX_SAFE_INTEGER);
-    const whole = header(high, low);
-    expect(readAll(reader, [whole.subarray(0, 3), whole.subarray(3)])).toEqual([]);
+    const bytes = header(high, low);
+    expect(readAll(reader, [bytes.subarray(0, 3), bytes.subarray(3)])).toEqual([]);
     expect(reader.failure).toMatch(/^a frame claims/);
   });
 
-  test('gives the frames before a refused one, and nothing after it', () => {
+  test('returns the frames before a rejected one, and none after it', () => {
     const good = encodeFrame(Uint8Array.of(1));
     const reader = new FrameReader(100);
     const stream = Buffer.concat([good, header(0, 101), good]);
-    expect(plain(readAll(reader, [stream, good]))).toEqual([[1]]);
+    expect(toArrays(readAll(reader, [stream, good]))).toEqual([[1]]);
     expect(reader.failure).toBeDefined();
     expect(reader.incomplete).toBe(0);
   });
 
-  test('holds no more than twice what has come, whatever length was promised', () => {
+  test('holds at most twice the bytes received, whatever the declared length', () => {
     const reader = new FrameReader(Number.MAX_SAFE_INTEGER);
-    let come = 8;
+    let receivedBytes = 8;
     readAll(reader, [header(0x1f_ffff, 0xffff_ffff)]);
     for (const size of [1, 10, 1, 5000, 3, 100_000, 7]) {
       readAll(reader, [new Uint8Array(size)]);
-      come += size;
-      expect(reader.incomplete).toBeGreaterThanOrEqual(come);
-      expect(reader.incomplete).toBeLessThanOrEqual(2 * come);
+      receivedBytes += size;
+      expect(reader.incomplete).toBeGreaterThanOrEqual(receivedBytes);
+      expect(reader.incomplete).toBeLessThanOrEqual(2 * receivedBytes);
     }
   });
 
-  test('takes a limit that changes between frames', () => {
+  test('allows the limit to change between frames', () => {
     const reader = new FrameReader(1);
     reader.feed(Buffer.concat([encodeFrame(Uint8Array.of(1)), encodeFrame(Uint8Array.of(2, 3))]));
     expect(reader.next()).toHaveLength(1);
@@ -143,32 +145,33 @@ describe('a reader', () => {
     expect(() => reader.feed(Uint8Array.of(0))).toThrow();
   });
 
-  /** A small generator of its own: fast-check would spend the time on remembering how to shrink. */
+  /** Uses a small PRNG, because fast-check would spend the time on bookkeeping for shrinking. */
   test(`survives ${FUZZ_RUNS} mutated streams and agrees on each, however it is cut`, () => {
     let state = 0x9e37_79b9;
-    const below = (bound: number): number => {
+    const randomBelow = (bound: number): number => {
       state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
       return Math.floor((state / 2 ** 32) * bound);
     };
-    const whole = new Uint8Array(120);
+    const bytes = new Uint8Array(120);
     for (let run = 0; run < FUZZ_RUNS; run++) {
       let length = 0;
       while (length < 80) {
-        const size = below(30);
-        whole.set(encodeFrame(new Uint8Array(size).fill(run)), length);
+        const size = randomBelow(30);
+        bytes.set(encodeFrame(new Uint8Array(size).fill(run)), length);
         length += 8 + size;
       }
-      for (let mutations = below(4); mutations >= 0; mutations--) whole[below(length)] = below(256);
-      const stream = whole.slice(0, length - below(10));
-      const cut = below(stream.length);
+      for (let mutations = randomBelow(4); mutations >= 0; mutations--)
+        bytes[randomBelow(length)] = randomBelow(256);
+      const stream = bytes.slice(0, length - randomBelow(10));
+      const cut = randomBelow(stream.length);
       const uncut = new FrameReader(64);
       const frames = readAll(uncut, [stream]);
       const halved = new FrameReader(64);
       const sameFrames = readAll(halved, [stream.subarray(0, cut), stream.subarray(cut)]);
-      // Expectations cost more than all the rest: there is one only if there is something to tell.
+      // `expect` would dominate the run time, so call it only on a mismatch.
       const same = Buffer.concat(frames).equals(Buffer.concat(sameFrames));
       if (halved.failure !== uncut.failure || sameFrames.length !== frames.length || !same) {
-        expect([halved.failure, plain(sameFrames)]).toEqual([uncut.failure, plain(frames)]);
+        expect([halved.failure, toArrays(sameFrames)]).toEqual([uncut.failure, toArrays(frames)]);
       }
     }
   }, 3_600_000);

@@ -1,144 +1,148 @@
 /**
  * # Frames
  *
- * A connection carries messages as frames: 8 bytes, big-endian, that say how long the payload is,
- * then the payload. Any length from 0 on is legal, up to a limit that the reader sets.
+ * A connection carries messages as frames: an 8-byte big-endian length, then the payload. Any length from 0 up to the
+ * reader's limit is valid.
  *
- * Follows the framing of IoFramework.cs of IronFleet; departs from it in that a reader refuses
- * lengths above its limit, and that what it allocates depends on the bytes that came, not on the
- * length that was promised.
+ * Follows the framing of IoFramework.cs of IronFleet. Unlike there, the reader rejects lengths above its limit, and
+ * allocates according to the bytes received instead of the declared length.
  */
 
 import { allocatePadded } from '../framework/allocate.ts';
 
-const HEADER = 8;
-const NOTHING: Uint8Array = new Uint8Array(0);
+const HEADER_BYTES = 8;
+const EMPTY: Uint8Array = new Uint8Array(0);
 
 /**
- * The longest payload accepted unless a service says otherwise: 64 MiB, in bytes. The longest
- * messages are application states that a server hands to one that lags behind; several of this size
- * fit into the memory of a small machine.
+ * The default maximum payload, in bytes. The longest messages are application snapshots sent to a lagging server.
+ * Several of this size fit into the memory of a small machine.
  */
 export const MAX_PAYLOAD = 64 * 1024 * 1024;
 
 /**
- * Payloads longer than this are handed to the socket as they are; shorter ones are copied together.
- * Copying so much takes a few microseconds, and less than a write of several pieces costs more.
+ * Shorter payloads are copied into one buffer, and longer ones are passed to the socket uncopied. Copying this much
+ * takes a few microseconds, less than the overhead of writing several buffers.
  */
-const WORTH_COPYING = 64 * 1024;
-/** So short payloads are copied by hand: to ask the platform takes longer. */
-const SHORT = 32;
-/** From so many bytes on a long frame has room for all of it. */
-const MUCH = 16 * 1024 * 1024;
-/** A buffer of frames copied together is closed once it has reached this size. */
-const PIECE = 256 * 1024;
+const MAX_COPIED_BYTES = 64 * 1024;
+/** Up to this length, a loop is faster than a native copy. */
+const MAX_LOOP_COPY_BYTES = 32;
+/** Once the buffer of a partial frame reaches this size, the full frame is allocated. */
+const FULL_ALLOCATION_BYTES = 16 * 1024 * 1024;
+/** A buffer of packed frames is finished once it reaches this size. */
+const BATCH_BYTES = 256 * 1024;
 
 /** One payload as a frame, header and payload in one array. */
 export function encodeFrame(payload: Uint8Array): Uint8Array {
-  const frame = Buffer.allocUnsafe(HEADER + payload.length);
+  const frame = Buffer.allocUnsafe(HEADER_BYTES + payload.length);
   writeLength(frame, 0, payload.length);
-  frame.set(payload, HEADER);
+  frame.set(payload, HEADER_BYTES);
   return frame;
 }
 
 /**
- * The frames of all `payloads`, in order, in few pieces: short payloads are copied together, long
- * ones follow their header uncopied. Writing the pieces one after another writes the frames.
+ * Frames all `payloads` as a few buffers, to be written in order. Short payloads are packed together; long ones follow
+ * their header uncopied.
  */
 export function joinFrames(payloads: readonly Uint8Array[]): Uint8Array[] {
-  const pieces: Uint8Array[] = [];
+  const buffers: Uint8Array[] = [];
   let first = 0;
   let size = 0;
   for (let index = 0; index < payloads.length; index++) {
     const payload = payloads[index] as Uint8Array;
-    const long = payload.length > WORTH_COPYING;
-    size += long ? HEADER : HEADER + payload.length;
-    if (!long && size < PIECE) continue;
-    pieces.push(copyTogether(payloads, first, index + 1, Buffer.allocUnsafe(size)));
-    if (long) pieces.push(payload);
+    const isLong = payload.length > MAX_COPIED_BYTES;
+    size += isLong ? HEADER_BYTES : HEADER_BYTES + payload.length;
+    if (!isLong && size < BATCH_BYTES) continue;
+    buffers.push(packFrames(payloads, first, index + 1, Buffer.allocUnsafe(size)));
+    if (isLong) buffers.push(payload);
     first = index + 1;
     size = 0;
   }
   if (size > 0) {
-    pieces.push(copyTogether(payloads, first, payloads.length, Buffer.allocUnsafe(size)));
+    buffers.push(packFrames(payloads, first, payloads.length, Buffer.allocUnsafe(size)));
   }
-  return pieces;
+  return buffers;
 }
 
-/** All frames together, at the beginning of `memory`; nothing if there are none or they do not fit. */
+/** Packs all frames at the start of `memory`. Returns `undefined` if there are none or they do not fit. */
 export function joinFramesIn(
   memory: Uint8Array,
   payloads: readonly Uint8Array[],
 ): Uint8Array | undefined {
   let size = 0;
-  for (const { length } of payloads) size += HEADER + length;
+  for (const { length } of payloads) size += HEADER_BYTES + length;
   if (size === 0 || size > memory.length) return undefined;
-  return copyTogether(payloads, 0, payloads.length, memory.subarray(0, size));
+  return packFrames(payloads, 0, payloads.length, memory.subarray(0, size));
 }
 
-/** Frames whose payloads come in parts, the first of them short: the others are not copied. */
+/** Frames multi-part payloads. Only the first part of each is copied, so it should be short. */
 export function framesOfParts(payloads: readonly (readonly Uint8Array[])[]): Uint8Array[] {
-  const pieces: Uint8Array[] = [];
-  for (const [first = NOTHING, ...others] of payloads) {
-    const start = Buffer.allocUnsafe(HEADER + first.length);
+  const buffers: Uint8Array[] = [];
+  for (const [first = EMPTY, ...others] of payloads) {
+    const start = Buffer.allocUnsafe(HEADER_BYTES + first.length);
     let length = first.length;
     for (const part of others) length += part.length;
     writeLength(start, 0, length);
-    start.set(first, HEADER);
-    pieces.push(start, ...others);
+    start.set(first, HEADER_BYTES);
+    buffers.push(start, ...others);
   }
-  return pieces;
+  return buffers;
 }
 
-function copyTogether(
+function packFrames(
   payloads: readonly Uint8Array[],
   first: number,
   end: number,
-  piece: Uint8Array,
+  buffer: Uint8Array,
 ): Uint8Array {
-  let at = 0;
+  let offset = 0;
   for (let index = first; index < end; index++) {
-    const payload = payloads[index] ?? NOTHING;
-    writeLength(piece, at, payload.length);
-    at += HEADER;
-    if (payload.length > WORTH_COPYING) continue;
-    copy(payload, 0, payload.length, piece, at);
-    at += payload.length;
+    const payload = payloads[index] ?? EMPTY;
+    writeLength(buffer, offset, payload.length);
+    offset += HEADER_BYTES;
+    if (payload.length > MAX_COPIED_BYTES) continue;
+    copy(payload, 0, payload.length, buffer, offset);
+    offset += payload.length;
   }
-  return piece;
+  return buffer;
 }
 
-/** Copies these bytes to a place in others. */
-function copy(from: Uint8Array, start: number, end: number, into: Uint8Array, at: number): void {
-  if (end - start <= SHORT) {
-    for (let i = start; i < end; i++) into[at + i - start] = from[i] as number;
+/** Copies the range `[start, end)` of `from` to `offset` in `into`. */
+function copy(
+  from: Uint8Array,
+  start: number,
+  end: number,
+  into: Uint8Array,
+  offset: number,
+): void {
+  if (end - start <= MAX_LOOP_COPY_BYTES) {
+    for (let i = start; i < end; i++) into[offset + i - start] = from[i] as number;
   } else {
-    into.set(start === 0 && end === from.length ? from : from.subarray(start, end), at);
+    into.set(start === 0 && end === from.length ? from : from.subarray(start, end), offset);
   }
 }
 
 /**
- * Cuts a stream of bytes, which arrives in chunks of any size, into the payloads of its frames.
- * After each {@link feed}, call {@link next} until it gives nothing.
+ * Splits a byte stream, which arrives in chunks of any size, into frame payloads. After each {@link feed}, call
+ * {@link next} until it returns `undefined`.
  *
- * A payload that lies within one chunk is a view of that chunk; one that is spread over several is
- * copied once or, if it comes in crumbs, a few times.
+ * A payload within one chunk is a view of that chunk. A payload that spans chunks is copied once, or a few times if the
+ * chunks are small.
  */
 export class FrameReader {
   /** The longest payload that is accepted, in bytes. It may change between frames. */
   limit: number;
   #failure: string | undefined;
-  #chunk: Uint8Array = NOTHING;
+  #chunk: Uint8Array = EMPTY;
   #offset = 0;
-  /** The beginning of a frame whose end has not come yet: `#filled` bytes, and room to grow. */
-  #partial: Uint8Array = NOTHING;
+  /** Buffer for an incomplete frame. Its first `#filled` bytes are valid. */
+  #partial: Uint8Array = EMPTY;
   #filled = 0;
 
   constructor(limit = MAX_PAYLOAD) {
     this.limit = limit;
   }
 
-  /** Why the stream cannot be read any further: from then on nothing in it can be trusted. */
+  /** The error that stopped the reader, if any. The rest of the stream cannot be trusted. */
   get failure(): string | undefined {
     return this.#failure;
   }
@@ -156,9 +160,9 @@ export class FrameReader {
     this.#offset = 0;
   }
 
-  /** The next payload, or nothing until more is fed. */
+  /** Returns the next payload, or `undefined` if more input is needed. */
   next(): Uint8Array | undefined {
-    const start = this.#offset + HEADER;
+    const start = this.#offset + HEADER_BYTES;
     if (this.#filled > 0 || start > this.#chunk.length) return this.#assemble();
     const length = readLength(this.#chunk, this.#offset);
     if (length > this.limit) return this.#fail(length);
@@ -168,72 +172,71 @@ export class FrameReader {
     return this.#chunk.subarray(start, end);
   }
 
-  /** The slow way, for a frame that the chunk at hand does not hold whole. */
+  /** Slow path, for a frame that spans chunks. */
   #assemble(): Uint8Array | undefined {
-    if (!this.#fill(HEADER)) return undefined;
+    if (!this.#fill(HEADER_BYTES)) return undefined;
     const length = readLength(this.#partial, 0);
     if (length > this.limit) return this.#fail(length);
-    if (!this.#fill(HEADER + length)) return undefined;
-    const payload = this.#partial.subarray(HEADER);
-    this.#partial = NOTHING;
+    if (!this.#fill(HEADER_BYTES + length)) return undefined;
+    const payload = this.#partial.subarray(HEADER_BYTES);
+    this.#partial = EMPTY;
     this.#filled = 0;
     return payload;
   }
 
   /**
-   * Moves bytes from the chunk until the partial frame has `goal` of them; says whether it has.
-   * Room is at most doubled at a time, so it is never more than twice what has come, and never more
-   * than the goal. Once there is much, the rest of the room is had at once: the system gives no memory
-   * for it before it is filled.
+   * Moves bytes from the chunk to the partial frame. Returns true once it has `targetLength` bytes. The buffer grows by
+   * doubling, so it exceeds neither twice the bytes received nor the target. From `FULL_ALLOCATION_BYTES` on it is
+   * allocated in full, since the operating system commits memory only when it is written.
    */
-  #fill(goal: number): boolean {
-    const count = Math.min(goal - this.#filled, this.#chunk.length - this.#offset);
+  #fill(targetLength: number): boolean {
+    const count = Math.min(targetLength - this.#filled, this.#chunk.length - this.#offset);
     if (count > 0) {
       const filled = this.#filled + count;
       if (filled > this.#partial.length) {
         const doubled = Math.max(filled, 2 * this.#partial.length);
-        const isWhole = doubled >= goal || doubled >= MUCH;
-        const roomier = isWhole ? allocatePadded(goal) : new Uint8Array(doubled);
-        copy(this.#partial, 0, this.#filled, roomier, 0);
-        this.#partial = roomier;
+        const allocatesAll = doubled >= targetLength || doubled >= FULL_ALLOCATION_BYTES;
+        const grown = allocatesAll ? allocatePadded(targetLength) : new Uint8Array(doubled);
+        copy(this.#partial, 0, this.#filled, grown, 0);
+        this.#partial = grown;
       }
       const end = this.#offset + count;
       copy(this.#chunk, this.#offset, end, this.#partial, this.#filled);
       this.#filled = filled;
       this.#offset = end;
     }
-    if (this.#offset === this.#chunk.length) this.#chunk = NOTHING;
-    if (this.#chunk === NOTHING) this.#offset = 0;
-    return this.#filled >= goal;
+    if (this.#offset === this.#chunk.length) this.#chunk = EMPTY;
+    if (this.#chunk === EMPTY) this.#offset = 0;
+    return this.#filled >= targetLength;
   }
 
   #fail(length: number): undefined {
     this.#failure = `a frame claims ${length} bytes, more than the limit of ${this.limit}`;
-    this.#chunk = NOTHING;
+    this.#chunk = EMPTY;
     this.#offset = 0;
-    this.#partial = NOTHING;
+    this.#partial = EMPTY;
     this.#filled = 0;
   }
 }
 
-function writeLength(into: Uint8Array, at: number, length: number): void {
-  writeWord(into, at, Math.floor(length / 2 ** 32));
-  writeWord(into, at + 4, length);
+function writeLength(into: Uint8Array, offset: number, length: number): void {
+  writeWord(into, offset, Math.floor(length / 2 ** 32));
+  writeWord(into, offset + 4, length);
 }
 
-function writeWord(into: Uint8Array, at: number, word: number): void {
-  into[at] = word >>> 24;
-  into[at + 1] = word >>> 16;
-  into[at + 2] = word >>> 8;
-  into[at + 3] = word;
+function writeWord(into: Uint8Array, offset: number, word: number): void {
+  into[offset] = word >>> 24;
+  into[offset + 1] = word >>> 16;
+  into[offset + 2] = word >>> 8;
+  into[offset + 3] = word;
 }
 
 /** Exact up to 2^53; beyond, rounded, but still beyond every limit that a caller may set. */
-function readLength(from: Uint8Array, at: number): number {
-  return readWord(from, at) * 2 ** 32 + readWord(from, at + 4);
+function readLength(from: Uint8Array, offset: number): number {
+  return readWord(from, offset) * 2 ** 32 + readWord(from, offset + 4);
 }
 
-function readWord(from: Uint8Array, at: number): number {
-  const [a, b, c, d] = [from[at], from[at + 1], from[at + 2], from[at + 3]];
+function readWord(from: Uint8Array, offset: number): number {
+  const [a, b, c, d] = [from[offset], from[offset + 1], from[offset + 2], from[offset + 3]];
   return (((a ?? 0) << 24) | ((b ?? 0) << 16) | ((c ?? 0) << 8) | (d ?? 0)) >>> 0;
 }

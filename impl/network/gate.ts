@@ -1,19 +1,23 @@
 /**
  * # The gate for clients
  *
- * A service may have something between its clients and its host. That sees all that a client sends before the host does,
- * and before it is relayed.
+ * An optional filter between a service's clients and its host. It sees every client message before the message is
+ * delivered or relayed.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Hello } from './hello.ts';
 
 export interface Gate {
-  /** Why a client that greets like this is refused, if it is. */
-  objectionTo(client: EndPoint, greeting: Hello): string | undefined;
-  /** Gives what the host is to receive for these messages. `isInner` says that the client is in this process. */
-  pass(client: EndPoint, messages: readonly Uint8Array[], isInner: boolean): readonly Uint8Array[];
-  /** The host will receive this message, which has passed the gate of another server. */
+  /** Returns the reason for rejecting a client with this hello, or `undefined` to accept it. */
+  objectionTo(client: EndPoint, hello: Hello): string | undefined;
+  /** Filters a client's messages, and returns the messages to deliver to the host. */
+  pass(
+    client: EndPoint,
+    messages: readonly Uint8Array[],
+    isInProcess: boolean,
+  ): readonly Uint8Array[];
+  /** Called for a relayed message, which has passed another server's gate, before the host receives it. */
   noteRelayed(message: Uint8Array): void;
-  /** The client has no connection any more. */
+  /** Called when the client's last connection has closed. */
   noteGone(client: EndPoint): void;
 }

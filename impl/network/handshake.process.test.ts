@@ -19,9 +19,9 @@ let impostor: PrivateIdentity;
 let bench: Bench;
 
 beforeAll(async () => {
-  const made = await makeIdentities(3);
-  identities = made.slice(0, 2);
-  const [, second, third] = made as [PrivateIdentity, PrivateIdentity, PrivateIdentity];
+  const allIdentities = await makeIdentities(3);
+  identities = allIdentities.slice(0, 2);
+  const [, second, third] = allIdentities as [PrivateIdentity, PrivateIdentity, PrivateIdentity];
   impostor = { ...third, friendlyName: second.friendlyName };
 });
 
@@ -31,7 +31,7 @@ afterEach(async () => {
 
 const endPoint = (index: number): string => identities[index]?.endPoint ?? '';
 
-/** That the first two servers still talk to each other, in both directions. */
+/** Checks that two servers can still exchange messages in both directions. */
 async function expectUndisturbed(first: Transport, second: Transport): Promise<void> {
   sendText(first, endPoint(1), 'ping');
   expect(textOf(await nextPacket(second))).toBe('ping');
@@ -40,7 +40,7 @@ async function expectUndisturbed(first: Transport, second: Transport): Promise<v
 }
 
 describe('over TLS', () => {
-  test('a server with another key is refused, and nothing is sent to it', async () => {
+  test('a server with the wrong key is rejected, and nothing is sent to it', async () => {
     bench = new Bench(identities, true);
     const server = await bench.start(0, { limits: { redialMs: [1, 2] } });
     const other = await bench.start(1, { me: impostor });
@@ -52,10 +52,10 @@ describe('over TLS', () => {
     expect(bench.log.join()).toMatch(/Refused Test\.Transport\.server2 .*: its key is not the one/);
   });
 
-  test('a server under another name is refused by whoever it dials or is dialled by', async () => {
+  test('a server with the wrong name is rejected, whichever side dials', async () => {
     bench = new Bench(identities, true);
     const [first, second] = (await bench.startAll()) as [Transport, Transport];
-    bench.rename(1, 'Somebody.Else');
+    bench.rename(1, 'Wrong.Name');
     sendText(first, endPoint(1), 'to a wrong name');
     await until(() => first.counters.refused.wrongSubject === 1);
     sendText(second, endPoint(0), 'from a wrong name');
@@ -64,7 +64,7 @@ describe('over TLS', () => {
     expect(first.counters.connectionsOpened).toBe(0);
   });
 
-  test('a client without a certificate is refused, and the others go on', async () => {
+  test('a client without a certificate is rejected without affecting other peers', async () => {
     bench = new Bench(identities, true);
     const [first, second] = (await bench.startAll()) as [Transport, Transport];
     await expectUndisturbed(first, second);
@@ -78,7 +78,7 @@ describe('over TLS', () => {
     await expectUndisturbed(first, second);
   });
 
-  test('a stranger is a client, or refused where only servers are welcome', async () => {
+  test('an unknown peer is a client, or is rejected if only servers are accepted', async () => {
     bench = new Bench(identities, true);
     const [open, closed] = [await bench.start(0), await bench.start(1, { acceptClients: false })];
     const client = bench.client({ me: impostor });
@@ -90,7 +90,7 @@ describe('over TLS', () => {
     await expectUndisturbed(open, closed);
   });
 
-  test('whoever does not speak TLS is refused, and the others go on', async () => {
+  test('a peer without TLS is rejected without affecting other peers', async () => {
     bench = new Bench(identities, true);
     const [first, second] = (await bench.startAll()) as [Transport, Transport];
     const socket = await bench.dialAs(identities[1]?.publicKey ?? Uint8Array.of(), first);
@@ -99,7 +99,7 @@ describe('over TLS', () => {
     await expectUndisturbed(first, second);
   });
 
-  test('a private key that does not open is told in one line', async () => {
+  test('an unreadable private key is a usage error', async () => {
     bench = new Bench(identities, true);
     const me = { ...impostor, pkcs12: Uint8Array.of(1, 2, 3) };
     await expect(bench.start(0, { me })).rejects.toThrow(UsageError);
@@ -107,7 +107,7 @@ describe('over TLS', () => {
 });
 
 describe('without TLS', () => {
-  test('whoever speaks TLS is refused, for no key is that long', async () => {
+  test('a peer that uses TLS is rejected, because its first bytes read as an oversized key', async () => {
     bench = new Bench(identities, false);
     const server = await bench.start(0);
     const port = server.port ?? 0;
@@ -129,7 +129,7 @@ describe('without TLS', () => {
     expect(server.counters.connectionsOpened).toBe(1);
   });
 
-  test('frames that come together with the key are received', async () => {
+  test('frames that arrive together with the key are received', async () => {
     bench = new Bench(identities, false);
     const server = await bench.start(0);
     const socket = await bench.dial(server);

@@ -1,15 +1,13 @@
 /**
  * # Handshakes
  *
- * How the two ends of a fresh connection learn who the other is. Over TLS both show a certificate,
- * and what counts is its public key: the dialled server must have the key and the name that the
- * service file gives it; whoever dials may be a server of the service, then under its own name, or
- * else is an anonymous client. Without TLS, whoever dials sends its public key as the first frame
- * and is believed.
+ * A handshake identifies the two ends of a new connection. Over TLS both present a certificate, whose public key is
+ * their identity. The dialled server must have the key and name listed in the service file. The dialling side is either
+ * a server of the service, under its own name, or an anonymous client. Without TLS, the dialling side sends its public
+ * key as the first frame, unauthenticated.
  *
- * Follows Common/Native/IoFramework.cs of IronFleet; departs from it in that handshakes do not wait
- * for each other, that each has a time limit, and that certificates of other keys than RSA are
- * refused.
+ * Follows Common/Native/IoFramework.cs of IronFleet. Unlike there, handshakes run concurrently, each has a timeout, and
+ * non-RSA certificates are rejected.
  */
 import { constants, type X509Certificate } from 'node:crypto';
 import { connect as connectTcp, isIP, type OnReadOpts, type Socket } from 'node:net';
@@ -24,48 +22,45 @@ import {
   type ServiceIdentity,
 } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';
-import { Opening, type OpeningListener } from './opening.ts';
+import { type HandshakeListener, PendingConnection } from './pendingConnection.ts';
 import type { RefusalReason, TransportLimits } from './transportLimits.ts';
 
-/** One of the two ways of opening connections. */
+/** Opens connections, with or without TLS. */
 export interface Handshake {
-  dial(server: ServerIdentity, listener: OpeningListener): Opening;
-  accept(socket: Socket, listener: OpeningListener): Opening;
+  dial(server: ServerIdentity, listener: HandshakeListener): PendingConnection;
+  accept(socket: Socket, listener: HandshakeListener): PendingConnection;
 }
 
-/** Why a certificate is refused. */
-export interface Objection {
+/** Why a peer is rejected. */
+export interface HandshakeRejection {
   readonly reason: RefusalReason;
   readonly detail: string;
 }
 
 /** The longest public key that a peer may send without TLS, in bytes: the original's limit. */
-const MAX_KEY = 0xfffff;
+const MAX_KEY_BYTES = 0xfffff;
 
-/**
- * After so long without traffic the system asks whether the peer is still there, in milliseconds.
- */
+/** Idle time before TCP keep-alive probes start. */
 const KEEP_ALIVE_MS = 10_000;
 
 /**
- * How long each address of a server may take to answer before the next is tried, in milliseconds.
- * Many names have an IPv6 and an IPv4 address. Node gives the first a quarter of a second, which is
- * too short for a far server, or for one whose first packet is lost.
+ * Timeout for each address of a server before the next is tried. Many names have both an IPv6 and an IPv4 address.
+ * Node's default of 250 ms is too short for a distant server, or if the first packet is lost.
  */
-const ADDRESS_MS = 3000;
+const ADDRESS_TIMEOUT_MS = 3000;
 
 /**
- * The handshake that the service asks for. `servers` are those that must show their own names when they
- * connect; they may change. Throws a {@link UsageError} if the key cannot be used.
+ * Creates the handshake that the service is configured for. Peers in `servers` must connect under their own names; the
+ * map may change. Throws a {@link UsageError} if the key cannot be used.
  */
-export const handshakeOf = (
+export const createHandshake = (
   { useSsl }: Pick<ServiceIdentity, 'useSsl'>,
   me: Credentials,
   limits: TransportLimits,
   servers: ReadonlyMap<EndPoint, ServerIdentity> = new Map(),
-): Handshake => (useSsl ? tls(servers, me, limits) : plain(me, limits));
+): Handshake => (useSsl ? tlsHandshake(servers, me, limits) : plainHandshake(me, limits));
 
-function tls(
+function tlsHandshake(
   servers: ReadonlyMap<EndPoint, ServerIdentity>,
   me: Credentials,
   limits: TransportLimits,
@@ -75,62 +70,68 @@ function tls(
     dial(server, listener) {
       const socket = connectWithSharedReads((reads) =>
         connectTls({
-          ...addressOfServer(server),
+          ...connectOptions(server),
           ...reads,
           secureContext,
-          rejectUnauthorized: false, // Certificates sign themselves. What decides is below.
+          rejectUnauthorized: false, // Certificates are self-signed, and verified below.
           ...(isIP(server.friendlyName) === 0 && { servername: server.friendlyName }),
         }),
       );
-      const opening = new Opening(socket, limits, listener, describe(server), 'secureConnect');
-      socket.once('connect', () => tune(socket));
+      const opening = new PendingConnection(
+        socket,
+        limits,
+        listener,
+        describe(server),
+        'secureConnect',
+      );
+      socket.once('connect', () => configureSocket(socket));
       socket.once('secureConnect', () => {
         const certificate = socket.getPeerX509Certificate();
-        const objection = judgeServer(certificate, server);
-        const stranger =
-          objection?.reason === 'wrongKey' && listener.hearsStrangers
-            ? judgeClient(certificate, new Map())
+        const rejection = verifyServer(certificate, server);
+        const unexpectedPeer =
+          rejection?.reason === 'wrongKey' && listener.hearsStrangers
+            ? identifyPeer(certificate, new Map())
             : undefined;
-        if (typeof stranger === 'string') opening.succeed(stranger);
-        else if (objection) opening.fail(objection.reason, objection.detail);
+        if (typeof unexpectedPeer === 'string') opening.succeed(unexpectedPeer);
+        else if (rejection) opening.fail(rejection.reason, rejection.detail);
         else opening.succeed(server.endPoint);
       });
       return opening;
     },
     accept(raw, listener) {
       const address = addressOf(raw);
-      tune(raw);
+      configureSocket(raw);
       const options = { isServer: true, requestCert: true, rejectUnauthorized: false };
       const socket = new TLSSocket(raw, { ...options, secureContext });
-      const opening = new Opening(socket, limits, listener, address);
+      const opening = new PendingConnection(socket, limits, listener, address);
       socket.once('secure', () => {
-        const verdict = judgeClient(socket.getPeerX509Certificate(), servers);
-        if (typeof verdict === 'string') opening.succeed(verdict);
-        else opening.fail(verdict.reason, verdict.detail);
+        const result = identifyPeer(socket.getPeerX509Certificate(), servers);
+        if (typeof result === 'string') opening.succeed(result);
+        else opening.fail(result.reason, result.detail);
       });
       return opening;
     },
   };
 }
 
-function plain(me: Credentials, limits: TransportLimits): Handshake {
+function plainHandshake(me: Credentials, limits: TransportLimits): Handshake {
   return {
     dial(server, listener) {
       const socket = connectWithSharedReads((reads) =>
-        connectTcp({ ...addressOfServer(server), ...reads }),
+        connectTcp({ ...connectOptions(server), ...reads }),
       );
-      const opening = new Opening(socket, limits, listener, describe(server), 'connect');
+      const opening = new PendingConnection(socket, limits, listener, describe(server), 'connect');
       socket.once('connect', () => {
-        tune(socket);
+        configureSocket(socket);
         socket.write(encodeFrame(me.publicKey));
         opening.succeed(server.endPoint);
       });
       return opening;
     },
     accept(socket, listener) {
-      tune(socket);
-      const opening = new Opening(socket, limits, listener, addressOf(socket));
-      const reader = new FrameReader(MAX_KEY);
+      configureSocket(socket);
+      const opening = new PendingConnection(socket, limits, listener, addressOf(socket));
+      const reader = new FrameReader(MAX_KEY_BYTES);
       const readKey = (chunk: Uint8Array): void => {
         reader.feed(chunk);
         const key = reader.next();
@@ -145,44 +146,44 @@ function plain(me: Credentials, limits: TransportLimits): Handshake {
   };
 }
 
-/** Nothing if the certificate is that of `server`, under its name. */
-export function judgeServer(
+/** Returns a rejection unless the certificate has the key and name of `server`. */
+export function verifyServer(
   certificate: X509Certificate | undefined,
   server: ServerIdentity,
-): Objection | undefined {
+): HandshakeRejection | undefined {
   const key = publicKeyOf(certificate);
   if ('reason' in key) return key;
   if (endPointOf(key) !== server.endPoint) {
     return { reason: 'wrongKey', detail: 'its key is not the one in the service file' };
   }
-  return judgeName(certificate, server);
+  return verifyName(certificate, server);
 }
 
-/** The end point of whoever has this certificate, be it a server under its name or a client. */
-export function judgeClient(
+/** Returns the end point of the certificate's holder, or a rejection. A server's key must come with its name. */
+export function identifyPeer(
   certificate: X509Certificate | undefined,
   servers: ReadonlyMap<EndPoint, ServerIdentity>,
-): EndPoint | Objection {
+): EndPoint | HandshakeRejection {
   const key = publicKeyOf(certificate);
   if ('reason' in key) return key;
   const endPoint = endPointOf(key);
   const server = servers.get(endPoint);
-  return (server && judgeName(certificate, server)) ?? endPoint;
+  return (server && verifyName(certificate, server)) ?? endPoint;
 }
 
-function judgeName(
+function verifyName(
   certificate: X509Certificate | undefined,
   server: ServerIdentity,
-): Objection | undefined {
-  const wanted = `CN=${server.friendlyName}`;
-  if (certificate?.subject === wanted) return undefined;
+): HandshakeRejection | undefined {
+  const expected = `CN=${server.friendlyName}`;
+  if (certificate?.subject === expected) return undefined;
   return {
     reason: 'wrongSubject',
-    detail: `its certificate is for ${JSON.stringify(certificate?.subject)}, not for ${wanted}`,
+    detail: `its certificate is for ${JSON.stringify(certificate?.subject)}, not for ${expected}`,
   };
 }
 
-function publicKeyOf(certificate: X509Certificate | undefined): Uint8Array | Objection {
+function publicKeyOf(certificate: X509Certificate | undefined): Uint8Array | HandshakeRejection {
   if (certificate === undefined) {
     return { reason: 'noCertificate', detail: 'it shows no certificate' };
   }
@@ -192,9 +193,9 @@ function publicKeyOf(certificate: X509Certificate | undefined): Uint8Array | Obj
       return publicKey.export({ type: 'pkcs1', format: 'der' });
     }
   } catch {
-    // A key that cannot be read is as good as one of a wrong kind.
+    // Treat an unreadable key like a key of the wrong type.
   }
-  return { reason: 'notRsa', detail: 'the key in its certificate is no RSA key' };
+  return { reason: 'notRsa', detail: 'the key in its certificate is not an RSA key' };
 }
 
 function secureContextOf(me: Credentials): ReturnType<typeof createSecureContext> {
@@ -214,40 +215,38 @@ function secureContextOf(me: Credentials): ReturnType<typeof createSecureContext
   }
 }
 
-function tune(socket: Socket): void {
+function configureSocket(socket: Socket): void {
   socket.setNoDelay(true);
   socket.setKeepAlive(true, KEEP_ALIVE_MS);
 }
 
-/** Where to connect, and how. */
-const addressOfServer = ({ host, port }: ServerIdentity) => ({
+const connectOptions = ({ host, port }: ServerIdentity) => ({
   host,
   port,
   autoSelectFamily: true,
-  autoSelectFamilyAttemptTimeout: ADDRESS_MS,
+  autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS,
 });
 
 const addressOf = (socket: Socket): string => `${socket.remoteAddress}:${socket.remotePort}`;
 
-// Reading into one buffer. Node allocates 64 KiB for each read of a socket, however little comes. A socket that this
-// program dials reads into a buffer that all of them share. What has come is copied, because messages are kept for a
-// while. Node has no such option for sockets that it accepts.
+// Node allocates 64 KiB for each socket read, however little arrives. So outgoing connections share one read buffer.
+// The data is copied out, because messages are retained for a while. Node has no such option for accepted sockets.
 
-const shared = Buffer.allocUnsafeSlow(64 * 1024);
+const readBuffer = Buffer.allocUnsafeSlow(64 * 1024);
 
 /**
- * Connects a socket, which emits `data` as any other does. Data that comes while there is no listener is lost, so one
- * is needed as soon as the socket is connected.
+ * Connects a socket that uses the shared buffer and still emits `data`. Data is lost while there is no listener, so
+ * attach one as soon as the socket connects.
  */
 export function connectWithSharedReads<S extends Socket>(
   connect: (options: { readonly onread: OnReadOpts }) => S,
 ): S {
   const callback = (length: number): true => {
     const chunk = Buffer.allocUnsafe(length);
-    shared.copy(chunk, 0, 0, length);
+    readBuffer.copy(chunk, 0, 0, length);
     socket.emit('data', chunk);
     return true;
   };
-  const socket = connect({ onread: { buffer: shared, callback } });
+  const socket = connect({ onread: { buffer: readBuffer, callback } });
   return socket;
 }

@@ -9,10 +9,7 @@ import { systemTimers } from '../framework/timers.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 import { Transport } from './transport.ts';
 
-/**
- * A server of the original's kind: it does one handshake after the other, and the first that fails
- * is its last.
- */
+/** Imitates the original's server, which performs handshakes sequentially and stops listening after one fails. */
 class OriginalListener {
   accepted = 0;
   finished = 0;
@@ -26,10 +23,10 @@ class OriginalListener {
   constructor(me: PrivateIdentity, useSsl: boolean, delayMs: number) {
     this.#me = me;
     this.#delayMs = delayMs;
-    const greet = useSsl ? (socket: Socket) => this.#authenticate(socket) : readKey;
+    const handshake = useSsl ? (socket: Socket) => this.#authenticate(socket) : readKey;
     this.#server = createServer({ pauseOnConnect: true }, (socket) => {
       this.accepted++;
-      this.#queue = this.#queue.then(() => this.#accept(socket, greet));
+      this.#queue = this.#queue.then(() => this.#accept(socket, handshake));
     });
   }
 
@@ -44,10 +41,10 @@ class OriginalListener {
     this.#server.close();
   }
 
-  async #accept(socket: Socket, greet: (socket: Socket) => Promise<void>): Promise<void> {
+  async #accept(socket: Socket, handshake: (socket: Socket) => Promise<void>): Promise<void> {
     await sleep(this.#delayMs);
     try {
-      await greet(socket);
+      await handshake(socket);
       this.finished++;
     } catch (error) {
       this.failures.push(String(error));
@@ -100,7 +97,7 @@ const serviceAt = (port: number, useSsl: boolean) => ({
 });
 
 describe.each([true, false])('a server of the original, with TLS: %s', (useSsl) => {
-  test('never sees a handshake that is cut, whenever a client is closed', async () => {
+  test('never sees an aborted handshake, whenever a client transport is closed', async () => {
     listener = new OriginalListener(server, useSsl, 1);
     const service = serviceAt(await listener.listen(), useSsl);
     for (let round = 0; round < 40; round++) {
@@ -112,7 +109,7 @@ describe.each([true, false])('a server of the original, with TLS: %s', (useSsl) 
     expect(listener.failures).toEqual([]);
   });
 
-  test('nor of a client of the library', async () => {
+  test('never sees an aborted handshake from the client library', async () => {
     listener = new OriginalListener(server, useSsl, 1);
     const service = serviceAt(await listener.listen(), useSsl);
     const ignore = (): void => {};
@@ -127,7 +124,7 @@ describe.each([true, false])('a server of the original, with TLS: %s', (useSsl) 
   });
 });
 
-test('a handshake that takes too long is finished, too', async () => {
+test('a handshake that times out is still completed', async () => {
   listener = new OriginalListener(server, true, 300);
   const service = serviceAt(await listener.listen(), true);
   const limits = { openingMs: 100, redialMs: [60_000, 60_000] as const };
@@ -138,7 +135,7 @@ test('a handshake that takes too long is finished, too', async () => {
   await transport.close();
 });
 
-test('a client that is closed waits for a server that is busy', async () => {
+test('a closing client completes its handshake with a busy server', async () => {
   listener = new OriginalListener(server, true, 100);
   const service = serviceAt(await listener.listen(), true);
   const transport = Transport.connect({ service, me: client });

@@ -1,20 +1,17 @@
 /**
- * # Greetings
+ * # Hellos
  *
- * What programs of this project tell each other when they connect, before any message. A server tells
- * the parameters that all servers of a service must share, and the longest request that it accepts.
- * A program that refuses the other tells the reason. When something has changed, a server greets again
- * those who understand it.
+ * This project's programs exchange hellos when they connect, before any message. A server's hello has the parameters
+ * that all servers must share, and its maximum request length. A rejection is a hello with the reason. When something
+ * changes, a server sends a new hello to peers that accept updates.
  *
- * A greeting is JSON in UTF-8 and ends with a newline. It travels in ordinary frames that begin with
- * {@link MARK}, in one if the receiver takes frames of that length. As a number, the mark is none of
- * the cases that messages begin with, so the original's programs ignore these frames as invalid
- * messages.
+ * A hello is UTF-8 JSON terminated by a newline. It is sent in ordinary frames that start with {@link MAGIC}, in a
+ * single one if the receiver's limit allows. Read as a number, the magic is not a valid message tag, so the original's
+ * programs ignore these frames as invalid messages.
  *
- * Every field may be missing, and unknown ones are ignored, so that later releases can add some.
- * A parameter that a later release adds must be left out where it has the value that stands for the
- * earlier behaviour, as those are that say `since` in their table: {@link difference} objects to one
- * that only one side names.
+ * All fields are optional and unknown ones are ignored, so later releases can add more. A new parameter (marked `since`
+ * in its table) must be omitted while its value means the earlier behaviour, because {@link parameterMismatch} reports
+ * any parameter that only one side has.
  */
 import { z } from 'zod';
 import { oneLine } from '../commandLine/rateLimitedLog.ts';
@@ -29,108 +26,108 @@ export type NamedParameters = Readonly<Record<string, ParameterValue>>;
 export interface Hello {
   /** The version of the program. */
   readonly version?: string | undefined;
-  /** What all servers of the service must be given alike. */
+  /** Parameters that must be equal on all servers of the service. */
   readonly parameters?: NamedParameters | undefined;
-  /** The longest message that the server takes from a client, in bytes. */
+  /** The longest message that the server accepts from a client, in bytes. */
   readonly longestRequest?: number | undefined;
-  /** Whether the server takes messages in pieces; see `impl/framework/chunkedTransfer.ts`. */
+  /** The server accepts chunked messages; see `impl/framework/chunkedTransfer.ts`. */
   readonly takesPieces?: boolean | undefined;
-  /** Whether it takes every long message so; see `impl/network/longMessage.ts`. */
+  /** The server accepts any long message in chunks; see `impl/network/longMessage.ts`. */
   readonly takesLong?: boolean | undefined;
-  /** Whether it answers other servers that ask whether it is still there; see `impl/network/silence.ts`. */
+  /** The server answers liveness probes from other servers; see `impl/network/silence.ts`. */
   readonly takesQuestions?: boolean | undefined;
-  /** Whether a replica of the server takes requests as reads; see `impl/rsl/reads.ts`. */
+  /** The server's replica accepts read requests; see `impl/rsl/reads.ts`. */
   readonly takesReads?: boolean | undefined;
-  /** Whether a host of the server takes several requests in one message; see `impl/sht/batchedRequests.ts`. */
+  /** The server's host accepts batched requests; see `impl/sht/batchedRequests.ts`. */
   readonly takesAsks?: boolean | undefined;
-  /** Whether a replica takes proposals that say what is chosen; see `impl/rsl/proposer.ts`. */
+  /** The replica accepts proposals that also announce chosen operations; see `impl/rsl/proposer.ts`. */
   readonly takesChosen?: boolean | undefined;
-  /** Whether the server relays messages of clients, and takes those that others relay; see `relay.ts`. */
+  /** The server relays client messages and accepts relayed ones; see `relay.ts`. */
   readonly takesRelayed?: boolean | undefined;
-  /** Whether the client wants the server to relay its requests to the leader. */
+  /** The client wants the server to relay its requests to the leader. */
   readonly wantsRelay?: boolean | undefined;
-  /** Whether the program may be greeted again over the same connection. */
+  /** The sender accepts updated hellos on the same connection. */
   readonly takesNews?: boolean | undefined;
   /** The ids of the stores that the server knows, its own among them; see `impl/storage/peerStores.ts`. */
   readonly stores?: Readonly<Record<string, string>> | undefined;
   /** The newest service file, if the servers have changed; see `impl/identity/signedService.ts`. */
   readonly members?: string | undefined;
-  /** How the server is doing, in numbers: what each is of, says its name. */
+  /** The server's health, as named gauges. */
   readonly health?: Readonly<Record<string, number>> | undefined;
-  /** The same for administrators, who decide by it. */
+  /** The host's status, sent only to administrators. */
   readonly status?: Readonly<Record<string, unknown>> | undefined;
   /** The latest version of the store's requests that the server knows; see `impl/store/upgrade.ts`. */
   readonly knowsRequests?: number | undefined;
   /** The ids of the latest starts with the server's data; see `impl/rsl/client/rollbacks.ts`. */
   readonly starts?: readonly string[] | undefined;
-  /** Which key the client has besides that of its connection; see `impl/identity/proof.ts`. */
+  /** Proof that the client holds a key other than its connection's; see `impl/identity/proof.ts`. */
   readonly proof?: string | undefined;
-  /** Why the connection is refused, if it is: it closes next. */
+  /** If set, the reason why the peer is rejected. The connection then closes. */
   readonly refusal?: string | undefined;
 }
 
-/** The first eight bytes of each frame of a greeting. */
-const MARK = new TextEncoder().encode('Greeting');
+/** The first eight bytes of each hello frame. */
+const MAGIC = new TextEncoder().encode('Greeting');
 
 const FORMAT = 1;
 
-/** The longest greeting that is read, in bytes, and the longest frame of one. */
-const MAX_GREETING = 64 * 1024;
-export const MAX_GREETING_FRAME = MARK.length + MAX_GREETING;
+/** Maximum size of a hello, in bytes. */
+const MAX_HELLO = 64 * 1024;
+export const MAX_HELLO_FRAME = MAGIC.length + MAX_HELLO;
 
 /**
- * How much is kept of one that has not come whole, in bytes. Only services whose messages are all
- * short need several frames for a greeting, and they have little to tell.
+ * Maximum bytes buffered for an incomplete hello. Only services with a small payload limit split hellos into several
+ * frames, and their hellos are short.
  */
 const MAX_INCOMPLETE = 4096;
 
 const NEWLINE = 0x0a;
-const NOTHING: Uint8Array = new Uint8Array(0);
+const EMPTY: Uint8Array = new Uint8Array(0);
 
-/** Whether a frame belongs to a greeting; messages do not begin like one. */
-export function isGreeting(frame: Uint8Array): boolean {
-  if (frame[0] !== MARK[0]) return false; // The answer for every message.
-  return MARK.every((byte, index) => frame[index] === byte);
+/** True if a frame belongs to a hello. No message starts with the same bytes. */
+export function isHello(frame: Uint8Array): boolean {
+  if (frame[0] !== MAGIC[0]) return false; // Fast path for ordinary messages.
+  return MAGIC.every((byte, index) => frame[index] === byte);
 }
 
-/** The payloads that carry a greeting to a peer that takes none longer than `longest` bytes. */
-export function encodeHello(greeting: Hello, longest = Number.POSITIVE_INFINITY): Uint8Array[] {
-  const content = { format: FORMAT, version: RELEASE, ...greeting };
+/** Encodes a hello as frame payloads of at most `maxBytes` each. */
+export function encodeHello(hello: Hello, maxBytes = Number.POSITIVE_INFINITY): Uint8Array[] {
+  const content = { format: FORMAT, version: RELEASE, ...hello };
   const text = new TextEncoder().encode(`${JSON.stringify(content)}\n`);
-  const room = Math.min(longest - MARK.length, MAX_GREETING);
-  if (room < 1) throw new RangeError(`no greeting fits into frames of ${longest} bytes`);
+  const capacity = Math.min(maxBytes - MAGIC.length, MAX_HELLO);
+  if (capacity < 1) throw new RangeError(`no hello fits into frames of ${maxBytes} bytes`);
   const frames: Uint8Array[] = [];
-  for (let at = 0; at < text.length; at += room) {
-    frames.push(Buffer.concat([MARK, text.subarray(at, at + room)]));
+  for (let offset = 0; offset < text.length; offset += capacity) {
+    frames.push(Buffer.concat([MAGIC, text.subarray(offset, offset + capacity)]));
   }
   return frames;
 }
 
-/** Whether a reader takes a greeting in these frames. */
+/** True if a {@link HelloReader} can reassemble these frames. */
 export const isReadable = (frames: readonly Uint8Array[]): boolean =>
   frames.length === 1 || frames.reduce((sum, { length }) => sum + length, 0) <= MAX_INCOMPLETE;
 
-/** Puts greetings together from their frames. */
-export class GreetingReader {
-  /** What has come of the next one; a copy, which keeps no chunk of the stream in memory. */
-  #text: Uint8Array = NOTHING;
+/** Reassembles hellos from their frames. */
+export class HelloReader {
+  /** The incomplete hello. Copied, so that it does not retain a socket buffer. */
+  #text: Uint8Array = EMPTY;
 
-  /** Takes a frame that {@link isGreeting}; gives the greeting when this completes it. */
+  /** Consumes a frame that satisfies {@link isHello}. Returns the hello once it is complete. */
   read(frame: Uint8Array): Hello | undefined {
-    const piece = frame.subarray(MARK.length);
-    const isWhole = piece.at(-1) === NEWLINE;
-    const size = this.#text.length + piece.length;
-    const isMalformed = piece.length === 0 || size > (isWhole ? MAX_GREETING : MAX_INCOMPLETE);
-    const text = isMalformed ? NOTHING : Buffer.concat([this.#text, piece]);
-    this.#text = isWhole ? NOTHING : text;
-    return isWhole || isMalformed ? parseGreeting(text) : undefined;
+    const chunk = frame.subarray(MAGIC.length);
+    const isComplete = chunk.at(-1) === NEWLINE;
+    const size = this.#text.length + chunk.length;
+    const isMalformed = chunk.length === 0 || size > (isComplete ? MAX_HELLO : MAX_INCOMPLETE);
+    const text = isMalformed ? EMPTY : Buffer.concat([this.#text, chunk]);
+    this.#text = isComplete ? EMPTY : text;
+    return isComplete || isMalformed ? parseHello(text) : undefined;
   }
 }
 
-/** Text of a peer, which is shown to people. */
+/** Untrusted text, escaped for display. */
 const text = z.string().transform(oneLine);
 
-const greetingShape = z.object({
+const helloSchema = z.object({
   version: text.optional().catch(undefined),
   parameters: z
     .record(text, z.union([text, z.number(), z.boolean()]))
@@ -156,35 +153,41 @@ const greetingShape = z.object({
   refusal: text.optional().catch(undefined),
 });
 
-/** What cannot be read says nothing. */
-function parseGreeting(bytes: Uint8Array): Hello {
+/** Returns an empty hello if the input is malformed. */
+function parseHello(bytes: Uint8Array): Hello {
   try {
-    return greetingShape.parse(JSON.parse(new TextDecoder().decode(bytes)));
+    return helloSchema.parse(JSON.parse(new TextDecoder().decode(bytes)));
   } catch {
     return {};
   }
 }
 
 /**
- * In what the parameters of another server differ from one's own, as the end of a sentence that
- * begins with its name; nothing if they agree.
+ * Describes how another server's parameters differ from the local ones, as a phrase to follow its name. Returns
+ * `undefined` if they match.
  */
-export function difference(own: NamedParameters, greeting: Hello): string | undefined {
-  const { parameters, version } = greeting;
-  if (parameters === undefined) return 'does not tell its parameters';
-  const [here, there] = [new Map(Object.entries(own)), new Map(Object.entries(parameters))];
-  const names = new Set([...here.keys(), ...there.keys()]);
-  const different = [...names].filter((name) => here.get(name) !== there.get(name));
+export function parameterMismatch(
+  localParameters: NamedParameters,
+  hello: Hello,
+): string | undefined {
+  const { parameters, version } = hello;
+  if (parameters === undefined) return 'does not report its parameters';
+  const [local, remote] = [
+    new Map(Object.entries(localParameters)),
+    new Map(Object.entries(parameters)),
+  ];
+  const names = new Set([...local.keys(), ...remote.keys()]);
+  const different = [...names].filter((name) => local.get(name) !== remote.get(name));
   if (different.length === 0) return undefined;
-  // With compatible=true all others have other values, too.
-  const told = different.includes('compatible') ? ['compatible'] : different;
-  const list = (values: ReadonlyMap<string, ParameterValue>): string =>
-    told
+  // `compatible` changes the other parameters too, so report only the cause.
+  const reportedNames = different.includes('compatible') ? ['compatible'] : different;
+  const format = (values: ReadonlyMap<string, ParameterValue>): string =>
+    reportedNames
       .map((name) => (values.has(name) ? `${name}=${values.get(name)}` : `no ${name}=`))
       .join(' ');
   const releases =
     version === undefined || version === RELEASE
       ? ''
       : ` (it is of release ${version}, this one of ${RELEASE})`;
-  return `runs with ${list(there)}, and this server with ${list(here)}${releases}`;
+  return `runs with ${format(remote)}, and this server with ${format(local)}${releases}`;
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
-import { type Inbox, Inboxes, type InboxOwner, type Standing } from './inboxes.ts';
+import { type Inbox, Inboxes, type InboxOwner, type PeerRole } from './inboxes.ts';
 import {
   DEFAULT_LIMITS,
   FRAME_OVERHEAD,
@@ -8,7 +8,7 @@ import {
   type TransportCounters,
 } from './transportLimits.ts';
 
-/** Room for three frames of ten bytes in one inbox, and for ten in all together. */
+/** Capacity for three ten-byte frames per inbox, and ten in total. */
 const LIMITS = {
   ...DEFAULT_LIMITS,
   inboxBytes: 3 * (10 + FRAME_OVERHEAD),
@@ -17,27 +17,26 @@ const LIMITS = {
 
 let counters: TransportCounters;
 let inboxes: Inboxes;
-/** What the owners of inboxes were told. */
-let told: string[];
+let ownerEvents: string[];
 
 beforeEach(() => {
   counters = newCounters();
   inboxes = new Inboxes(LIMITS, counters);
-  told = [];
+  ownerEvents = [];
 });
 
 const owner = (name: string): InboxOwner => ({
-  drained: () => told.push(`${name} drained`),
-  overdrawn: () => told.push(`${name} overdrawn`),
+  drained: () => ownerEvents.push(`${name} drained`),
+  overdrawn: () => ownerEvents.push(`${name} overdrawn`),
 });
 
-const open = (name: string, standing: Standing = 'client'): Inbox =>
-  inboxes.open(name, standing, owner(name));
+const open = (name: string, role: PeerRole = 'client'): Inbox =>
+  inboxes.open(name, role, owner(name));
 
 const frames = (...firstBytes: number[]): Uint8Array[] =>
   firstBytes.map((first) => Uint8Array.of(first, 0, 0, 0, 0, 0, 0, 0, 0, 0));
 
-/** Receives `count` packets; each as its source and its first byte. */
+/** Receives `count` packets, and formats each as its source and first byte. */
 const receive = (count: number): string[] =>
   Array.from({ length: count }, () => {
     const packet = inboxes.receive();
@@ -45,16 +44,16 @@ const receive = (count: number): string[] =>
   });
 
 describe('inboxes', () => {
-  test('take turns by peer, each in its own order', () => {
+  test('serve peers round-robin, each in FIFO order', () => {
     const [a, b] = [open('a'), open('b')];
     inboxes.put(a, frames(1, 2, 3), 0);
     inboxes.put(b, frames(4, 5), 0);
     expect(inboxes.waiting).toBe(5);
     expect(receive(6)).toEqual(['a1', 'a2', 'a3', 'b4', 'b5', 'nothing']);
-    expect(told).toEqual(['a drained', 'b drained']);
+    expect(ownerEvents).toEqual(['a drained', 'b drained']);
   });
 
-  test('know for a moment that a server is sending long messages', () => {
+  test('report for a limited time that a server is sending long messages', () => {
     vi.useFakeTimers({ toFake: ['performance'] });
     inboxes = new Inboxes(DEFAULT_LIMITS, counters);
     try {
@@ -76,7 +75,7 @@ describe('inboxes', () => {
     }
   });
 
-  test('take turns of at most 16 frames, however many wait', () => {
+  test('deliver at most 16 frames per turn', () => {
     inboxes = new Inboxes(DEFAULT_LIMITS, counters);
     const [a, b] = [open('a'), open('b')];
     inboxes.put(a, frames(...Array.from({ length: 40 }, (_, index) => index)), 0);
@@ -87,20 +86,20 @@ describe('inboxes', () => {
     expect(peers).toBe(`${'a'.repeat(16)}bb${'a'.repeat(24)}`);
   });
 
-  test('give a peer with many connections the turns of one', () => {
+  test('grant no extra turns to a peer with several connections', () => {
     inboxes = new Inboxes(DEFAULT_LIMITS, counters);
-    const [a, again, b] = [open('a'), open('a'), open('b')];
+    const [a, secondA, b] = [open('a'), open('a'), open('b')];
     inboxes.put(a, frames(...Array.from({ length: 12 }, () => 1)), 0);
-    inboxes.put(again, frames(...Array.from({ length: 12 }, () => 2)), 0);
+    inboxes.put(secondA, frames(...Array.from({ length: 12 }, () => 2)), 0);
     inboxes.put(b, frames(3), 0);
     const expected = ['a1', 'a2', 'b3', 'a2'].flatMap((packet, index) =>
       Array.from({ length: [12, 4, 1, 8][index] ?? 0 }, () => packet),
     );
     expect(receive(25)).toEqual(expected);
-    expect(told).toEqual(['a drained', 'b drained', 'a drained']);
+    expect(ownerEvents).toEqual(['a drained', 'b drained', 'a drained']);
   });
 
-  test('give every frame once and in order, however puts and receives interleave', () => {
+  test('deliver every frame once and in order, however puts and receives interleave', () => {
     const script = fc.array(fc.oneof(fc.constantFrom('a', 'b', 'c'), fc.constant('receive')));
     fc.assert(
       fc.property(script, (commands) => {
@@ -133,7 +132,7 @@ describe('inboxes', () => {
     );
   });
 
-  test('say that something waits once, and again only after nothing did', () => {
+  test('call onWaiting only when they become non-empty', () => {
     const a = open('a');
     let calls = 0;
     inboxes.onWaiting = () => calls++;
@@ -147,7 +146,7 @@ describe('inboxes', () => {
     expect(calls).toBe(2);
   });
 
-  test('are full at the limit of one', () => {
+  test('are full at the per-inbox limit', () => {
     const a = open('a');
     inboxes.put(a, frames(1, 2), 0);
     expect(inboxes.isFull(a)).toBe(false);
@@ -163,14 +162,14 @@ describe('inboxes', () => {
     expect(inboxes.isFull(a)).toBe(true);
   });
 
-  test('that hold too much together lose those of the peer that holds most', () => {
+  test('evict the largest peer when over the total limit', () => {
     const [a, b, c] = [open('a'), open('b'), open('c')];
     inboxes.put(a, frames(1, 2, 3), 0);
     inboxes.put(b, frames(4, 5, 6, 7), 0);
     inboxes.put(c, frames(8, 9), 0);
-    expect(told).toEqual([]);
+    expect(ownerEvents).toEqual([]);
     inboxes.put(c, frames(10, 11), 0);
-    expect(told).toEqual(['b overdrawn']);
+    expect(ownerEvents).toEqual(['b overdrawn']);
     expect(counters.droppedQueueFull).toBe(4);
     expect(inboxes.waiting).toBe(7);
     expect(receive(8)).toEqual(['a1', 'a2', 'a3', 'c8', 'c9', 'c10', 'c11', 'nothing']);
@@ -180,42 +179,42 @@ describe('inboxes', () => {
     const b = open('b');
     inboxes.put(b, frames(1, 2, 3, 4), 0);
     for (const first of [5, 7, 9]) inboxes.put(open('a'), frames(first, first + 1), 0);
-    expect(told).toEqual([]);
+    expect(ownerEvents).toEqual([]);
     inboxes.put(b, frames(11), 0);
-    expect(told).toEqual(['a overdrawn', 'a overdrawn', 'a overdrawn']);
+    expect(ownerEvents).toEqual(['a overdrawn', 'a overdrawn', 'a overdrawn']);
     expect(receive(6)).toEqual(['b1', 'b2', 'b3', 'b4', 'b11', 'nothing']);
   });
 
-  test('of a client make room before those of a server', () => {
+  test('evict clients before servers', () => {
     const [server, client] = [open('server', 'server'), open('client')];
     inboxes.put(client, frames(1), 0);
     inboxes.put(server, frames(2, 3, 4, 5, 6, 7, 8, 9, 10, 11), 0);
-    expect([inboxes.waiting, told]).toEqual([10, ['client overdrawn']]);
+    expect([inboxes.waiting, ownerEvents]).toEqual([10, ['client overdrawn']]);
     const another = open('another', 'server');
     inboxes.put(another, frames(12), 0);
-    expect([inboxes.waiting, told]).toEqual([1, ['client overdrawn', 'server overdrawn']]);
+    expect([inboxes.waiting, ownerEvents]).toEqual([1, ['client overdrawn', 'server overdrawn']]);
   });
 
-  test('of the receiver itself are neither counted nor emptied', () => {
-    const [self, pretender] = [open('me', 'self'), open('me')];
+  test('neither count nor evict messages from the host to itself', () => {
+    const [self, impostor] = [open('me', 'self'), open('me')];
     inboxes.put(self, frames(...Array(20).keys()), 0);
-    inboxes.put(pretender, frames(...Array(10).keys()), 0);
-    expect([inboxes.waiting, told]).toEqual([30, []]);
-    inboxes.put(pretender, frames(10), 0);
-    expect([inboxes.waiting, told]).toEqual([20, ['me overdrawn']]);
+    inboxes.put(impostor, frames(...Array(10).keys()), 0);
+    expect([inboxes.waiting, ownerEvents]).toEqual([30, []]);
+    inboxes.put(impostor, frames(10), 0);
+    expect([inboxes.waiting, ownerEvents]).toEqual([20, ['me overdrawn']]);
   });
 
-  test('count what is not complete as held, but not as waiting', () => {
+  test('count incomplete frames towards the limit, but not as waiting', () => {
     const [a, b] = [open('a'), open('b')];
     inboxes.put(a, frames(1), 300);
     inboxes.put(a, [], 400);
     inboxes.put(b, frames(2), LIMITS.heldBytes - 400 - 2 * (10 + FRAME_OVERHEAD));
-    expect([inboxes.waiting, told]).toEqual([2, []]);
+    expect([inboxes.waiting, ownerEvents]).toEqual([2, []]);
     inboxes.put(a, [], 401);
-    expect([inboxes.waiting, told]).toEqual([1, ['a overdrawn']]);
+    expect([inboxes.waiting, ownerEvents]).toEqual([1, ['a overdrawn']]);
   });
 
-  test('that are closed still give what they hold, and count as long as they do', () => {
+  test('that are closed still deliver their frames, which count until then', () => {
     const [a, b] = [open('a'), open('b')];
     inboxes.put(a, frames(1, 2, 3, 4, 5), 74);
     inboxes.close(a);
@@ -225,11 +224,11 @@ describe('inboxes', () => {
     expect(inboxes.waiting).toBe(9);
     inboxes.put(b, frames(12), 0);
     inboxes.put(b, frames(13), 0);
-    expect([inboxes.waiting, told]).toEqual([3, ['b overdrawn']]);
+    expect([inboxes.waiting, ownerEvents]).toEqual([3, ['b overdrawn']]);
     expect(receive(4)).toEqual(['a3', 'a4', 'a5', 'nothing']);
   });
 
-  test('that are closed count with their peer, and are emptied with it', () => {
+  test('that are closed are counted and evicted with their peer', () => {
     const b = open('b');
     inboxes.put(b, frames(1, 2, 3, 4), 0);
     for (const first of [5, 7, 9]) {
@@ -238,26 +237,26 @@ describe('inboxes', () => {
       inboxes.close(closed);
     }
     inboxes.put(b, frames(11), 0);
-    expect([inboxes.waiting, told]).toEqual([5, []]);
+    expect([inboxes.waiting, ownerEvents]).toEqual([5, []]);
     expect(receive(5)).toEqual(['b1', 'b2', 'b3', 'b4', 'b11']);
   });
 
-  test('keep balanced books and lose nothing of the receiver itself, whatever happens', () => {
+  test('keep exact accounts and never drop loopback messages, for any commands', () => {
     const command = fc.record({
-      what: fc.constantFrom('put', 'put', 'put', 'receive', 'close'),
+      action: fc.constantFrom('put', 'put', 'put', 'receive', 'close'),
       // Two clients and a server with two connections each, and the receiver.
-      whose: fc.constantFrom(0, 1, 2, 3),
-      which: fc.constantFrom(0, 1),
+      peer: fc.constantFrom(0, 1, 2, 3),
+      connection: fc.constantFrom(0, 1),
       count: fc.nat(6),
       incomplete: fc.nat(200),
     });
-    const standings: readonly Standing[] = ['client', 'client', 'server', 'self'];
+    const roles: readonly PeerRole[] = ['client', 'client', 'server', 'self'];
     fc.assert(
       fc.property(fc.array(command, { maxLength: 60 }), (commands) => {
         inboxes = new Inboxes(LIMITS, newCounters());
-        const reopen = (whose: number) => open(`${whose}`, standings[whose]);
-        const boxes = standings.map((_, whose) =>
-          whose === 3 ? [reopen(whose)] : [reopen(whose), reopen(whose)],
+        const reopen = (peer: number) => open(`${peer}`, roles[peer]);
+        const boxes = roles.map((_, peer) =>
+          peer === 3 ? [reopen(peer)] : [reopen(peer), reopen(peer)],
         );
         let [sent, received] = [0, 0];
         const receiveOne = () => {
@@ -265,30 +264,30 @@ describe('inboxes', () => {
           if (packet?.src === '3') expect(packet.bytes[0]).toBe(received++ % 256);
           return packet;
         };
-        for (const { what, whose, which, count, incomplete } of commands) {
-          const box = boxes[whose]?.[which];
+        for (const { action, peer, connection, count, incomplete } of commands) {
+          const box = boxes[peer]?.[connection];
           if (box === undefined) continue;
-          if (what === 'receive') {
+          if (action === 'receive') {
             receiveOne();
-          } else if (whose === 3) {
+          } else if (peer === 3) {
             inboxes.put(box, frames(...Array.from({ length: count }, () => sent++)), 0);
-          } else if (what === 'put') {
+          } else if (action === 'put') {
             inboxes.put(box, frames(...Array(count).fill(0)), incomplete);
           } else {
             inboxes.close(box);
-            boxes[whose]?.splice(which, 1, reopen(whose));
+            boxes[peer]?.splice(connection, 1, reopen(peer));
           }
         }
         for (const box of boxes.flat()) inboxes.close(box);
         while (receiveOne());
         expect([received, inboxes.waiting]).toEqual([sent, 0]);
-        // Nothing is held any more: there is room for exactly as much as at the beginning.
+        // All memory is released, so exactly the initial capacity is available.
         const last = open('last');
-        told = [];
+        ownerEvents = [];
         inboxes.put(last, [], LIMITS.heldBytes);
-        expect(told).toEqual([]);
+        expect(ownerEvents).toEqual([]);
         inboxes.put(last, [], LIMITS.heldBytes + 1);
-        expect(told).toEqual(['last overdrawn']);
+        expect(ownerEvents).toEqual(['last overdrawn']);
       }),
       { includeErrorInReport: true },
     );

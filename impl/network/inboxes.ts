@@ -1,16 +1,15 @@
 /**
  * # Inboxes
  *
- * Received frames wait for the host in one queue for each peer. The peers take turns, however many
- * connections each has, so a peer that floods delays only itself. Frames of one connection stay in
- * order; there is no order between connections, as in any network.
+ * Received frames wait for the host in one queue per peer. Peers are served round-robin, however many connections each
+ * has, so a peer that floods delays only itself. Frames of one connection stay in order. There is no order between
+ * connections.
  *
- * The host can stop reading from a peer for a time (*hold* it). Its inboxes then fill up, and after
- * that its connections are no longer read, so TCP slows the peer down. The same happens while a long
- * message of a client goes to other servers, before the host has it.
+ * The host can pause a peer (*hold* it). The peer's inboxes then fill up and its connections are no longer read, so TCP
+ * slows it down. A client is also held while its long message is sent ahead to other servers.
  *
- * If all inboxes together exceed their limit, those of whole peers are emptied: of clients before
- * servers, and of the peer with the most bytes first.
+ * If the inboxes exceed their total limit, peers are evicted and lose all queued frames: clients before servers, and
+ * the largest first.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { Fifo } from '../framework/fifo.ts';
@@ -20,89 +19,86 @@ import { FRAME_OVERHEAD, type TransportCounters, type TransportLimits } from './
 
 /** The connection that fills an inbox. */
 export interface InboxOwner {
-  /** The inbox has become empty: there is room again. */
+  /** The inbox is empty again. */
   drained(): void;
-  /** All inboxes together hold too much, and those of its peer have been emptied for that. */
+  /** The total limit was exceeded, and this peer's queued frames were dropped. */
   overdrawn(): void;
 }
 
 /**
- * What a sender is to the receiver: no server of the service, one of its servers, or the receiver
- * itself. What a host sends itself is bounded where it is sent, and never dropped here.
+ * A sender's role, from the receiver's point of view. A host's messages to itself are bounded when sent, and never
+ * dropped here.
  */
-export type Standing = 'client' | 'server' | 'self';
+export type PeerRole = 'client' | 'server' | 'self';
 
-/** What one connection has waiting. */
+/** Memory accounting for one connection. */
 export interface Inbox {
   readonly sender: Sender;
   readonly owner: InboxOwner;
-  /** What the waiting frames cost. */
+  /** Bytes of queued frames, including overhead. */
   cost: number;
-  /** What is held for a frame that has not come whole yet. */
+  /** Bytes buffered for an incomplete frame. */
   incomplete: number;
 }
 
 /**
- * How many frames of a peer a turn has at most. What a peer has sent at once is answered at once,
- * by one write instead of many: that is most of the cost where many peers have many requests under
- * way. Yet a peer that floods gets no more than any other that does.
+ * Maximum frames delivered from one peer per turn. A burst of requests is then answered in one write, and writes
+ * dominate the cost when many peers have many requests in flight. Flooding peers still get equal shares.
  */
-const TURN = 16;
+const FRAMES_PER_TURN = 16;
 
-/** A message is long if as much of it comes before its end, in bytes. Pieces of others are shorter. */
+/** A message counts as long once this much of it is buffered. Frames of chunked messages are shorter. */
 const LONG_BYTES = 128 * 1024;
 
-/** Between two long messages of a peer that sends several there is less time, in milliseconds. */
-const GAP_MS = 500;
+/** Maximum expected gap between consecutive long messages from a peer. */
+const MESSAGE_GAP_MS = 500;
 
-/** Between two parts of one there is less, though both peers are busy. */
-const SILENT_MS = 5000;
+/** Maximum expected gap between parts of one long message, even if both peers are busy. */
+const PART_GAP_MS = 5000;
 
-/** A packet that waits, and where it came in. */
-interface Frame extends ReceivedPacket {
+interface QueuedFrame extends ReceivedPacket {
   readonly inbox: Inbox;
 }
 
 /** A peer with all its connections. */
 interface Sender {
   readonly src: EndPoint;
-  /** That of its newest connection: a client can become a server. */
-  standing: Standing;
-  readonly frames: Fifo<Frame>;
+  /** The role on its newest connection: a client can become a server. */
+  standing: PeerRole;
+  readonly frames: Fifo<QueuedFrame>;
   /** The inboxes that are not closed. */
   readonly open: Set<Inbox>;
-  /** What all its inboxes hold, the closed ones included. */
+  /** Bytes in all its inboxes, including closed ones. */
   held: number;
-  /** Whether it is its turn, or it stands in the line of those whose turn will come. */
+  /** True if it is the current sender or in the ready queue. */
   inLine: boolean;
-  /** For how many reasons its frames are kept from the host: then they do not count as waiting. */
+  /** Number of active holds. While positive, its frames do not count as waiting. */
   holds: number;
 }
 
 export class Inboxes implements FlowControl {
-  /** Called when there is something to receive after there was nothing. */
+  /** Called when `waiting` rises above zero. */
   onWaiting: () => void = () => {};
   /**
-   * Is given each long message of a client. Says whether other servers get it first; calls back when they
-   * have it.
+   * Called for each long client message. Returns true if it is being sent ahead to other servers, and then calls
+   * `onShared` once they have it.
    */
   share: (packet: ReceivedPacket, onShared: () => void) => boolean = () => false;
   readonly #limits: TransportLimits;
   readonly #counters: TransportCounters;
-  readonly #line = new Fifo<Sender>();
-  /** Whose turn it is, and how many of its frames may come before it is the next one's. */
-  #turnOf: Sender | undefined;
-  #left = 0;
-  /** All peers that are connected or hold something. */
+  readonly #readyQueue = new Fifo<Sender>();
+  #currentSender: Sender | undefined;
+  #framesLeft = 0;
+  /** All peers that are connected or have queued data. */
   readonly #peers = new Map<EndPoint, Sender>();
-  /** Whoever is held, whether connected or not: leaving and coming back does not help. */
+  /** Held peers, connected or not, so that reconnecting does not escape a hold. */
   readonly #onHold = new Set<EndPoint>();
   /** The clients that wait for {@link admitClients}; undefined while new ones need not wait. */
   #deferred: Set<Sender> | undefined;
   #waiting = 0;
-  /** What all of `#peers` hold. */
-  #held = 0;
-  /** Until when more of a long message of a server is expected, or another. */
+  /** Bytes buffered for all of `#peers`. */
+  #totalBytes = 0;
+  /** Until when more long-message data is expected from a server. */
   #longUntil = Number.NEGATIVE_INFINITY;
 
   constructor(limits: TransportLimits, counters: TransportCounters) {
@@ -110,7 +106,7 @@ export class Inboxes implements FlowControl {
     this.#counters = counters;
   }
 
-  /** How many frames wait to be received, and may be. */
+  /** Number of queued frames, excluding those of held peers. */
   get waiting(): number {
     return this.#waiting;
   }
@@ -120,8 +116,8 @@ export class Inboxes implements FlowControl {
     return performance.now() < this.#longUntil;
   }
 
-  open(src: EndPoint, standing: Standing, owner: InboxOwner): Inbox {
-    const sender = standing === 'self' ? newSender(src, standing, 0) : this.#peer(src, standing);
+  open(src: EndPoint, role: PeerRole, owner: InboxOwner): Inbox {
+    const sender = role === 'self' ? newSender(src, role, 0) : this.#peer(src, role);
     const inbox = { sender, owner, cost: 0, incomplete: 0 };
     sender.open.add(inbox);
     return inbox;
@@ -129,13 +125,13 @@ export class Inboxes implements FlowControl {
 
   /** The oldest frame of the peer whose turn it is. */
   receive(): ReceivedPacket | undefined {
-    for (let sender = this.#whoseTurn(); sender !== undefined; sender = this.#whoseTurn()) {
+    for (let sender = this.#nextSender(); sender !== undefined; sender = this.#nextSender()) {
       const frame = sender.holds > 0 ? undefined : sender.frames.shift();
       if (frame === undefined) {
-        this.#endTurn(); // It has no more, or was held, or its frames were dropped.
+        this.#endTurn(); // The sender is empty, held or evicted.
         continue;
       }
-      this.#left--;
+      this.#framesLeft--;
       const { inbox, bytes } = frame;
       const cost = bytes.length + FRAME_OVERHEAD;
       inbox.cost -= cost;
@@ -151,31 +147,31 @@ export class Inboxes implements FlowControl {
     return undefined;
   }
 
-  #whoseTurn(): Sender | undefined {
-    const current = this.#turnOf;
+  #nextSender(): Sender | undefined {
+    const current = this.#currentSender;
     if (current !== undefined) {
-      if (this.#left > 0) return current;
+      if (this.#framesLeft > 0) return current;
       this.#endTurn();
     }
-    this.#turnOf = this.#line.shift();
-    this.#left = TURN;
-    return this.#turnOf;
+    this.#currentSender = this.#readyQueue.shift();
+    this.#framesLeft = FRAMES_PER_TURN;
+    return this.#currentSender;
   }
 
-  /** Whoever has more to say stands in line again. */
+  /** Requeues the current sender if it has more deliverable frames. */
   #endTurn(): void {
-    const sender = this.#turnOf;
-    this.#turnOf = undefined;
+    const sender = this.#currentSender;
+    this.#currentSender = undefined;
     if (sender === undefined) return;
     sender.inLine = sender.holds === 0 && sender.frames.length > 0;
-    if (sender.inLine) this.#line.push(sender);
+    if (sender.inLine) this.#readyQueue.push(sender);
   }
 
   isFull(inbox: Inbox): boolean {
     return inbox.cost >= this.#limits.inboxBytes;
   }
 
-  /** Puts `frames` into the inbox, and notes what is held for the one that is not complete. */
+  /** Queues `frames`, and records the bytes buffered for the connection's incomplete frame. */
   put(inbox: Inbox, frames: readonly Uint8Array[], incomplete: number): void {
     const { sender } = inbox;
     let cost = 0;
@@ -183,24 +179,24 @@ export class Inboxes implements FlowControl {
       sender.frames.push({ src: sender.src, bytes, inbox });
       cost += bytes.length + FRAME_OVERHEAD;
     }
-    if (sender.standing === 'server') this.#noteLong(inbox.incomplete, incomplete);
+    if (sender.standing === 'server') this.#trackLongMessage(inbox.incomplete, incomplete);
     this.#charge(sender, cost + incomplete - inbox.incomplete);
     inbox.cost += cost;
     inbox.incomplete = incomplete;
     this.#counters.framesIn += frames.length;
-    const wereWaiting = this.#waiting;
-    if (sender.holds === 0) this.#letIn(sender, frames.length);
+    const waitingBefore = this.#waiting;
+    if (sender.holds === 0) this.#markReady(sender, frames.length);
     if (sender.standing === 'client') this.#shareLong(sender, frames);
-    if (this.#held > this.#limits.heldBytes) this.#makeRoom();
-    if (wereWaiting === 0 && this.#waiting > 0) this.onWaiting();
+    if (this.#totalBytes > this.#limits.heldBytes) this.#evictUntilWithinLimit();
+    if (waitingBefore === 0 && this.#waiting > 0) this.onWaiting();
   }
 
-  #noteLong(before: number, now: number): void {
-    if (now >= LONG_BYTES) this.#longUntil = performance.now() + SILENT_MS;
-    else if (before >= LONG_BYTES) this.#longUntil = performance.now() + GAP_MS;
+  #trackLongMessage(previousBytes: number, currentBytes: number): void {
+    if (currentBytes >= LONG_BYTES) this.#longUntil = performance.now() + PART_GAP_MS;
+    else if (previousBytes >= LONG_BYTES) this.#longUntil = performance.now() + MESSAGE_GAP_MS;
   }
 
-  /** What the receiver sends itself is never held, whoever else claims its name. */
+  /** Never holds the host's messages to itself, even if a peer claims its end point. */
   hold(src: EndPoint): void {
     if (this.#onHold.has(src)) return;
     this.#onHold.add(src);
@@ -231,9 +227,9 @@ export class Inboxes implements FlowControl {
 
   #release(sender: Sender): void {
     if (--sender.holds > 0) return;
-    const wereWaiting = this.#waiting;
-    this.#letIn(sender, sender.frames.length);
-    if (wereWaiting === 0 && this.#waiting > 0) this.onWaiting();
+    const waitingBefore = this.#waiting;
+    this.#markReady(sender, sender.frames.length);
+    if (waitingBefore === 0 && this.#waiting > 0) this.onWaiting();
   }
 
   #shareLong(sender: Sender, frames: readonly Uint8Array[]): void {
@@ -244,40 +240,40 @@ export class Inboxes implements FlowControl {
     }
   }
 
-  /** Nothing more will come into this inbox. What it holds is still received. */
+  /** Closes an inbox to new frames. Queued frames are still delivered. */
   close(inbox: Inbox): void {
     this.#charge(inbox.sender, -inbox.incomplete);
-    this.#noteLong(inbox.incomplete, 0);
+    this.#trackLongMessage(inbox.incomplete, 0);
     inbox.incomplete = 0;
     inbox.sender.open.delete(inbox);
     this.#forgetIfGone(inbox.sender);
   }
 
-  /** Without TLS a peer may claim to be the receiver itself; it is a peer all the same. */
-  #peer(src: EndPoint, standing: Standing): Sender {
-    const known = this.#peers.get(src);
-    if (known) {
-      known.standing = standing;
-      if (standing === 'server' && this.#deferred?.delete(known)) this.#release(known);
-      return known;
+  /** Finds or creates a peer. Without TLS one may claim the receiver's end point; it is still treated as a peer. */
+  #peer(src: EndPoint, role: PeerRole): Sender {
+    const existing = this.#peers.get(src);
+    if (existing) {
+      existing.standing = role;
+      if (role === 'server' && this.#deferred?.delete(existing)) this.#release(existing);
+      return existing;
     }
-    const peer = newSender(src, standing, this.#onHold.has(src) ? 1 : 0);
+    const peer = newSender(src, role, this.#onHold.has(src) ? 1 : 0);
     this.#peers.set(src, peer);
-    if (standing === 'client' && this.#deferred?.add(peer)) this.#hold(peer);
+    if (role === 'client' && this.#deferred?.add(peer)) this.#hold(peer);
     return peer;
   }
 
-  /** So many frames of a peer, which are in its queue, may be received when it has its turn. */
-  #letIn(sender: Sender, count: number): void {
+  /** Makes `count` of a sender's queued frames deliverable, and schedules its turn. */
+  #markReady(sender: Sender, count: number): void {
     this.#waiting += count;
     if (count === 0 || sender.inLine) return;
     sender.inLine = true;
-    this.#line.push(sender);
+    this.#readyQueue.push(sender);
   }
 
   #charge(sender: Sender, amount: number): void {
     sender.held += amount;
-    if (sender.standing !== 'self') this.#held += amount;
+    if (sender.standing !== 'self') this.#totalBytes += amount;
   }
 
   #forgetIfGone(sender: Sender): void {
@@ -286,17 +282,17 @@ export class Inboxes implements FlowControl {
     this.#deferred?.delete(sender);
   }
 
-  #makeRoom(): void {
+  #evictUntilWithinLimit(): void {
     const holders = [...this.#peers.values()].filter(({ held }) => held > 0);
     const rank = ({ standing }: Sender) => (standing === 'client' ? 0 : 1);
     holders.sort((a, b) => rank(a) - rank(b) || b.held - a.held);
     for (const sender of holders) {
-      if (this.#held <= this.#limits.heldBytes) return;
-      this.#empty(sender);
+      if (this.#totalBytes <= this.#limits.heldBytes) return;
+      this.#evict(sender);
     }
   }
 
-  #empty(sender: Sender): void {
+  #evict(sender: Sender): void {
     this.#counters.droppedQueueFull += sender.frames.length;
     if (sender.holds === 0) this.#waiting -= sender.frames.length;
     sender.frames.clear();
@@ -310,7 +306,7 @@ export class Inboxes implements FlowControl {
   }
 }
 
-const newSender = (src: EndPoint, standing: Standing, holds: number): Sender => ({
+const newSender = (src: EndPoint, standing: PeerRole, holds: number): Sender => ({
   src,
   standing,
   frames: new Fifo(),

@@ -1,158 +1,157 @@
 /**
- * # What is known of a service
+ * # The latest known service file
  *
- * Begins with the service file that a program was given, and takes each newer one that is genuine in its
- * place; see `impl/identity/signedService.ts`.
+ * Starts with the service file that the program was given, and adopts each newer one with a valid signature; see
+ * `impl/identity/signedService.ts`.
  *
- * The newest file decides which keys are the servers. Where a server is found is another question: when
- * machines get other addresses, operators edit their files, which are not signed then. So the file that was
- * given counts for that, too.
+ * The newest file determines which keys are servers. Addresses come from the initial file too, because when machines
+ * move, operators edit their local files without signing them.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { type ServerIdentity, type ServiceIdentity, serversByIndex } from '../identity/identity.ts';
 import { isNewer, readSigned, type SignedService } from '../identity/signedService.ts';
-import type { Address } from './listener.ts';
+import type { SocketAddress } from './listener.ts';
 
 export class KnownService {
-  /**
-   * The present servers, but for those whose address a new one has taken over. This map stays the same
-   * when they change.
-   */
+  /** The current servers, except any whose address a newer server has taken over. Changes mutate this same map. */
   readonly servers: ReadonlyMap<EndPoint, ServerIdentity>;
-  /** Called when another file has taken the place of the last. */
+  /** Called when a newer file is adopted or joining servers are added. */
   onChanged: () => void = () => {};
   readonly #servers = new Map<EndPoint, ServerIdentity>();
-  /** The file that was given. */
-  readonly #first: ServiceIdentity;
-  /** The newest file. */
+  /** The file that the program was started with. */
+  readonly #initial: ServiceIdentity;
   #newest: ServiceIdentity;
-  /** The same, with the likeliest address of each server. */
+  /** The newest file, with the likeliest address of each server. */
   #service: ServiceIdentity;
-  /** Where servers were reached last. */
-  readonly #reached = new Map<EndPoint, Address>();
+  /** The address at which each server was last reached. */
+  readonly #lastAddresses = new Map<EndPoint, SocketAddress>();
   #file: string | undefined;
 
   constructor(service: ServiceIdentity) {
-    this.#first = service;
+    this.#initial = service;
     this.#newest = service;
     this.#service = service;
     this.servers = this.#servers;
-    this.#index();
+    this.#rebuildServers();
   }
 
-  /** The service by its newest file, with each server at its likeliest address. */
+  /** The newest service file, with each server at its likeliest address. */
   get service(): ServiceIdentity {
     return this.#service;
   }
 
   /**
-   * Where a server may be, the likeliest address first: where it was reached last, and what the files say.
-   * Of these the signed one comes first if it is newer than the one that was given.
+   * Returns a server's candidate addresses, likeliest first: the last one that worked, then those in the files. The
+   * signed file precedes the initial one if it is newer.
    */
-  addressesOf(server: ServerIdentity): readonly Address[] {
-    const files = isNewer(this.#newest, this.#first)
-      ? [this.#newest, this.#first]
-      : [this.#first, this.#newest];
-    const places = files.flatMap(({ servers }) =>
+  addressesOf(server: ServerIdentity): readonly SocketAddress[] {
+    const files = isNewer(this.#newest, this.#initial)
+      ? [this.#newest, this.#initial]
+      : [this.#initial, this.#newest];
+    const listed = files.flatMap(({ servers }) =>
       servers.filter(({ endPoint }) => endPoint === server.endPoint),
     );
-    const all = [this.#reached.get(server.endPoint) ?? [], places, server].flat();
-    return [...new Map(all.map(({ host, port }) => [`${host}:${port}`, { host, port }])).values()];
+    const candidates = [this.#lastAddresses.get(server.endPoint) ?? [], listed, server].flat();
+    return [
+      ...new Map(candidates.map(({ host, port }) => [`${host}:${port}`, { host, port }])).values(),
+    ];
   }
 
-  /** A server was reached at this address. */
-  noteReached({ endPoint, host, port }: ServerIdentity): void {
-    this.#reached.set(endPoint, { host, port });
-    this.#service = this.#located();
+  /** Records that a server was reached at this address. */
+  recordAddress({ endPoint, host, port }: ServerIdentity): void {
+    this.#lastAddresses.set(endPoint, { host, port });
+    this.#service = this.#withBestAddresses();
   }
 
-  /** Whether a server of the file that was given is none of the service any more. */
+  /** True if a server is in the initial file but no longer a member. */
   hasRemoved(server: EndPoint): boolean {
-    const isThere = this.#servers.has(server);
-    return !isThere && this.#first.servers.some(({ endPoint }) => endPoint === server);
+    const isMember = this.#servers.has(server);
+    return !isMember && this.#initial.servers.some(({ endPoint }) => endPoint === server);
   }
 
-  /** Whether a peer may give orders; without TLS anybody could claim to be an administrator. */
+  /** True if a peer may send administrative commands. Always false without TLS, where identities can be forged. */
   isAdministrator(peer: EndPoint): boolean {
     const { administrators = [], useSsl } = this.#service;
     return useSsl && administrators.some(({ endPoint }) => endPoint === peer);
   }
 
   /**
-   * The newest signed file, which may be told to others; nothing before one was heard. The file that a
-   * program was given is not told: its servers may never have become members.
+   * The newest signed file, for forwarding to peers, or `undefined` if none was received. The initial file is not
+   * forwarded, because its servers may never have become members.
    */
   get file(): string | undefined {
     return this.#file;
   }
 
-  /** Takes a file that a peer has told. Gives the reason if it is not to be believed. */
-  hear(file: string): string | undefined {
+  /** Handles a file from a peer. Returns the reason if it cannot be trusted. */
+  receiveFile(file: string): string | undefined {
     if (file === this.#file) return undefined;
     const signed = readSigned(file, this.#service);
     if ('problem' in signed) return signed.problem;
-    this.#take(signed, false);
+    this.#adopt(signed, false);
     return undefined;
   }
 
   /**
-   * Takes the file of a configuration that the service has decided on; if that is not in force yet, only
-   * its new servers are added. Gives its servers by their places, or the reason if it is not to be
-   * believed. The first configuration has an empty file.
+   * Applies the file of a decided configuration. If it is not in force yet, only adds its new servers. Returns its
+   * servers by index, or the reason if it cannot be trusted. The first configuration has an empty file.
    */
-  meet(
+  applyConfiguration(
     file: Uint8Array,
     isInForce: boolean,
   ): ReadonlyMap<number, EndPoint> | { readonly problem: string } {
     if (file.length === 0) {
-      const { change, servers } = this.#first;
+      const { change, servers } = this.#initial;
       const founders = change?.founders ?? servers.length;
-      return new Map([...placesOf(this.#first)].filter(([place]) => place < founders));
+      return new Map([...endPointsByIndex(this.#initial)].filter(([index]) => index < founders));
     }
     const signed = readSigned(file, this.#service);
     if ('problem' in signed) return signed;
-    if (isInForce) this.#take(signed, true);
-    else this.#expect(signed.service);
-    return placesOf(signed.service);
+    if (isInForce) this.#adopt(signed, true);
+    else this.#addJoiningServers(signed.service);
+    return endPointsByIndex(signed.service);
   }
 
-  /** These will be the servers: those that are new are known from now on. */
-  #expect(service: ServiceIdentity): void {
+  /** Adds the new servers of a configuration that is not in force yet. */
+  #addJoiningServers(service: ServiceIdentity): void {
     const joining = service.servers.filter(({ endPoint }) => !this.#servers.has(endPoint));
     if (joining.length === 0 || !isNewer(service, this.#service)) return;
     for (const server of joining) this.#servers.set(server.endPoint, server);
     this.onChanged();
   }
 
-  /** Of two files with one number, that counts which the service has decided on. */
-  #take({ text, service }: SignedService, isDecided: boolean): void {
+  /** Adopts a newer file. Between two files with the same number, the decided one wins. */
+  #adopt({ text, service }: SignedService, isDecided: boolean): void {
     if (isNewer(this.#service, service)) return;
     const replaces = this.#file === undefined || (isDecided && text !== this.#file);
     if (!replaces && !isNewer(service, this.#service)) return;
     this.#file = text;
     this.#newest = service;
-    this.#service = this.#located();
-    this.#index();
+    this.#service = this.#withBestAddresses();
+    this.#rebuildServers();
     this.onChanged();
   }
 
   /** The newest file, with the likeliest addresses. */
-  #located(): ServiceIdentity {
-    const servers = this.#newest.servers.map((one) => ({ ...one, ...this.addressesOf(one)[0] }));
+  #withBestAddresses(): ServiceIdentity {
+    const servers = this.#newest.servers.map((server) => ({
+      ...server,
+      ...this.addressesOf(server)[0],
+    }));
     return { ...this.#newest, servers };
   }
 
-  #index(): void {
+  #rebuildServers(): void {
     const isChanged = this.#newest.change !== undefined;
     const latest = new Map<unknown, ServerIdentity>();
-    for (const [place, server] of [...serversByIndex(this.#newest)].sort(([a], [b]) => a - b)) {
+    for (const [index, server] of [...serversByIndex(this.#newest)].sort(([a], [b]) => a - b)) {
       // A new server often gets the address of the lost one that it replaces.
-      latest.set(isChanged ? `${server.host}:${server.port}` : place, server);
+      latest.set(isChanged ? `${server.host}:${server.port}` : index, server);
     }
     this.#servers.clear();
     for (const server of latest.values()) this.#servers.set(server.endPoint, server);
   }
 }
 
-const placesOf = (service: ServiceIdentity): ReadonlyMap<number, EndPoint> =>
-  new Map([...serversByIndex(service)].map(([place, { endPoint }]) => [place, endPoint]));
+const endPointsByIndex = (service: ServiceIdentity): ReadonlyMap<number, EndPoint> =>
+  new Map([...serversByIndex(service)].map(([index, { endPoint }]) => [index, endPoint]));

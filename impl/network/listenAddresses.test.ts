@@ -27,8 +27,8 @@ const listen = (host: string, ...others: readonly string[]) =>
 test.each([
   ['an address', '127.0.0.1', '127.0.0.1'],
   ['all addresses of a name', 'plain', 'fd00::1', '10.9.0.1', '10.8.0.1'],
-  ['the address of several that others reach', 'both', '10.9.0.1'],
-  ['localhost, which is meant to be this machine alone', 'localhost', '127.0.0.1'],
+  ['only the non-loopback addresses of a name', 'both', '10.9.0.1'],
+  ['only the loopback address for localhost', 'localhost', '127.0.0.1'],
 ])('a server listens on %s', async (_, host, ...addresses) => {
   expect(await listen(host, 'far')).toEqual({ addresses });
 });
@@ -36,26 +36,23 @@ test.each([
 test.each([
   ['far', '10.9.0.1'],
   ['farSix', 'fd00::1'],
-])(
-  'a name that leads to the machine itself does not hide the server from %s',
-  async (far, outer) => {
-    const { addresses, warning } = await listen('debian', 'near', 'unknown', 'unreachable', far);
-    expect(addresses).toEqual(['127.0.1.1', outer]);
-    expect(warning).toMatch(`The name debian leads to 127.0.1.1 on this machine`);
-    expect(warning).toMatch(`this server listens on ${outer}, too`);
-  },
-);
+])('a server whose name resolves to loopback is still reachable from %s', async (far, outbound) => {
+  const { addresses, warning } = await listen('debian', 'near', 'unknown', 'unreachable', far);
+  expect(addresses).toEqual(['127.0.1.1', outbound]);
+  expect(warning).toMatch(`The name debian leads to 127.0.1.1 on this machine`);
+  expect(warning).toMatch(`this server listens on ${outbound}, too`);
+});
 
-test('if all servers are on one machine, or no way is known, people are told', async () => {
+test('warns if all servers are on one machine, or no route is known', async () => {
   for (const others of [[], ['near'], ['unknown', 'near'], ['unreachable']]) {
     const { addresses, warning, mayGrow } = await listen('debian', ...others);
     expect(addresses).toEqual(['127.0.1.1']);
-    // Names that are not known yet, and ways to them, may come later.
+    // Names may resolve later, and routes may appear.
     expect(mayGrow).toBe(others.some((other) => other !== 'near'));
     expect(warning).toMatch(/no other machine reaches it\. If others should, .* with addr=$/);
   }
 });
 
-test('a name that nobody knows is refused', async () => {
+test('rejects a name that does not resolve', async () => {
   await expect(listen('unknown')).rejects.toThrow('Cannot listen on unknown: no such host');
 });

@@ -1,42 +1,42 @@
 /**
- * # Where a server listens
+ * # Choosing listen addresses
  *
- * On the addresses that its name leads to, where the others look for it. But installers of Debian and Ubuntu
- * have a machine's own name lead to 127.0.1.1, which no other machine reaches. So a server with such a
- * name listens there, for programs of its machine, and on the address from which it reaches the others.
+ * A server listens on the addresses that its host name resolves to, since peers dial those. But Debian and Ubuntu map a
+ * machine's own name to 127.0.1.1, which other machines cannot reach. In that case the server listens there, for local
+ * programs, and also on the address from which it reaches the other servers.
  */
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { TransientUsageError } from '../commandLine/usageError.ts';
-import type { Address } from './listener.ts';
+import type { SocketAddress } from './listener.ts';
 
 export interface ListenAddresses {
   readonly addresses: readonly string[];
-  /** What people should know about it. */
+  /** A warning for the operator. */
   readonly warning?: string;
-  /** Whether there may be another address once the names of others are known, and the way to them. */
+  /** True if another address may appear once the other servers are resolvable and routable. */
   readonly mayGrow?: boolean;
 }
 
-/** What the system knows of the network. */
+/** The operating system's name resolution and routing. */
 export interface Routes {
-  /** The addresses that a name leads to; none if it is unknown. */
+  /** Resolves a host name. Returns an empty list if it is unknown. */
   resolve(host: string): Promise<readonly string[]>;
-  /** The address that this machine has for another, if there is a way there. */
-  from(there: Address): Promise<string | undefined>;
+  /** Returns the local source address for a destination, or `undefined` if there is no route. */
+  from(destination: SocketAddress): Promise<string | undefined>;
 }
 
 const systemRoutes: Routes = {
   async resolve(host) {
-    const found = await lookup(host, { all: true }).catch(() => []);
-    return found.map(({ address }) => address);
+    const results = await lookup(host, { all: true }).catch(() => []);
+    return results.map(({ address }) => address);
   },
   async from({ host, port }) {
     const socket = createSocket(isIP(host) === 6 ? 'udp6' : 'udp4');
     try {
-      // To connect a socket of UDP sends nothing; the system only chooses the way.
+      // Connecting a UDP socket sends nothing; the kernel only selects a route.
       socket.connect(port, host);
       await once(socket, 'connect');
       return socket.address().address;
@@ -48,66 +48,71 @@ const systemRoutes: Routes = {
   },
 };
 
-/** Where the server of a name listens among `others`. Throws a {@link TransientUsageError} if the name is unknown. */
+/**
+ * Returns the addresses to listen on for `host`, given the other servers. Throws a {@link TransientUsageError} if the
+ * name does not resolve.
+ */
 export async function listenAddresses(
   host: string,
-  others: readonly Address[],
+  others: readonly SocketAddress[],
   routes: Routes = systemRoutes,
 ): Promise<ListenAddresses> {
   if (isIP(host) > 0) return { addresses: [host] };
-  const all = await routes.resolve(host);
-  const reachable = all.filter((one) => !isLoopback(one));
+  const resolvedAddresses = await routes.resolve(host);
+  const reachable = resolvedAddresses.filter((candidate) => !isLoopback(candidate));
   if (reachable.length > 0) return { addresses: reachable };
-  const address = preferred(all);
+  const address = preferred(resolvedAddresses);
   if (address === undefined) {
     throw new TransientUsageError(
       `Cannot listen on ${host}: no such host; check the name, or give addr=`,
     );
   }
   if (/^(?:.*\.)?localhost\.?$/i.test(host)) return { addresses: [address] };
-  const leads = `WARNING - The name ${host} leads to ${address} on this machine, where no other machine reaches it`;
-  const toChoose = 'correct /etc/hosts, or give the right address with addr=';
-  const outer = await outerAddress(others, routes);
-  if (outer !== undefined) {
+  const problem = `WARNING - The name ${host} leads to ${address} on this machine, where no other machine reaches it`;
+  const advice = 'correct /etc/hosts, or give the right address with addr=';
+  const outbound = await outboundAddress(others, routes);
+  if (outbound !== undefined) {
     return {
-      addresses: [address, outer],
-      warning: `${leads}; so this server listens on ${outer}, too. If that is wrong, ${toChoose}`,
+      addresses: [address, outbound],
+      warning: `${problem}; so this server listens on ${outbound}, too. If that is wrong, ${advice}`,
     };
   }
   return {
     addresses: [address],
-    warning: `${leads}. If others should, ${toChoose}`,
-    mayGrow: !(await areHere(others, routes)),
+    warning: `${problem}. If others should, ${advice}`,
+    mayGrow: !(await areAllLocal(others, routes)),
   };
 }
 
-/** Whether all names lead to this machine itself. Otherwise there may be a way to others later. */
-async function areHere(others: readonly Address[], routes: Routes): Promise<boolean> {
-  const found = await Promise.all(others.map(({ host }) => routes.resolve(host)));
-  return found.every((addresses) => addresses.length > 0 && addresses.every(isLoopback));
+/** True if all names resolve to loopback addresses. Otherwise a route may appear later. */
+async function areAllLocal(others: readonly SocketAddress[], routes: Routes): Promise<boolean> {
+  const results = await Promise.all(others.map(({ host }) => routes.resolve(host)));
+  return results.every((addresses) => addresses.length > 0 && addresses.every(isLoopback));
 }
 
 /** The address from which this machine reaches other machines of the service, if there are some. */
-export async function outerAddress(
-  others: readonly Address[],
+export async function outboundAddress(
+  others: readonly SocketAddress[],
   routes: Routes = systemRoutes,
 ): Promise<string | undefined> {
   const resolved = others.map(async ({ host, port }) => {
-    const address = preferred((await routes.resolve(host)).filter((one) => !isLoopback(one)));
+    const address = preferred(
+      (await routes.resolve(host)).filter((candidate) => !isLoopback(candidate)),
+    );
     return address === undefined ? undefined : routes.from({ host: address, port });
   });
-  return (await Promise.all(resolved)).find((one) => one !== undefined);
+  return (await Promise.all(resolved)).find((candidate) => candidate !== undefined);
 }
 
 /**
- * What a socket is told to listen there. With no address it takes both families, as `::` should, or IPv4 alone
- * on a machine without IPv6, where `::` would be refused.
+ * Returns the `host` option for `listen`. `::` is omitted: Node then binds both families, or IPv4 alone on a machine
+ * without IPv6, where an explicit `::` would fail.
  */
-export const bindingTo = (address: string): string | undefined =>
+export const bindHost = (address: string): string | undefined =>
   address === '::' ? undefined : address;
 
-/** Whether it may be possible later to listen where that fails with this code now. */
-export const mayPass = (code: string | undefined): boolean =>
+/** True if listening may succeed later after failing with this code. */
+export const isTransientListenError = (code: string | undefined): boolean =>
   ['EADDRINUSE', 'EADDRNOTAVAIL', 'ENOTFOUND', 'EAI_AGAIN'].includes(code ?? '');
 
 /** The first IPv4 address, or else the first. */

@@ -14,8 +14,8 @@ import { UsageError } from '../commandLine/usageError.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame } from './frame.ts';
 import type { Routes } from './listenAddresses.ts';
-import { Listener, type ListenerPlace } from './listener.ts';
-import { Opening, type OpeningListener } from './opening.ts';
+import { type ListenOptions, TcpListener } from './listener.ts';
+import { type HandshakeListener, PendingConnection } from './pendingConnection.ts';
 import { DEFAULT_LIMITS } from './transportLimits.ts';
 
 /** How many connections the fuzz test makes; each sends a few hundred bytes. */
@@ -36,7 +36,7 @@ const endPoint = (index: number): string => identities[index]?.endPoint ?? '';
 const key = (name: string): Uint8Array => Buffer.from(name);
 
 describe('an address', () => {
-  test('that is in use is told in one line', async () => {
+  test('that is in use is reported in one line', async () => {
     bench = new Bench(identities, false);
     const other = createServer().listen(0, '127.0.0.1');
     await once(other, 'listening');
@@ -50,39 +50,39 @@ describe('an address', () => {
     other.close();
   });
 
-  test('that is not of this machine is told in one line', async () => {
+  test('that is not local is reported in one line', async () => {
     bench = new Bench(identities, false);
-    const attempt = bench.start(0, { host: '192.0.2.1' }); // An address that only documents have.
+    const attempt = bench.start(0, { host: '192.0.2.1' }); // Reserved for documentation.
     await expect(attempt).rejects.toThrow(/^Cannot listen on 192\.0\.2\.1:0: .* with addr=$/);
   });
 });
 
-describe('a name that leads', () => {
-  /** On a machine that has 127.0.0.2 for the others. */
-  const place = (leadsTo: string): ListenerPlace => ({
+describe('a host name that resolves', () => {
+  /** Simulates a machine whose outbound address is 127.0.0.2. */
+  const optionsFor = (resolvesTo: string): ListenOptions => ({
     host: 'me',
     port: 0,
     others: [{ host: 'other', port: 1 }],
     routes: {
-      resolve: async (host) => [host === 'me' ? leadsTo : '192.0.2.2'],
+      resolve: async (host) => [host === 'me' ? resolvesTo : '192.0.2.2'],
       from: async () => '127.0.0.2',
     },
   });
   const accepted: (string | undefined)[] = [];
   const owner = {
-    accept(socket: Socket, listener: OpeningListener) {
+    accept(socket: Socket, listener: HandshakeListener) {
       accepted.push(socket.localAddress);
-      return new Opening(socket, DEFAULT_LIMITS, listener, 'a peer');
+      return new PendingConnection(socket, DEFAULT_LIMITS, listener, 'a peer');
     },
     opened() {},
     failed() {},
     exhausted() {},
   };
 
-  test('to the machine itself has the server listen for others, too, and say so', async () => {
+  test('to loopback also binds the outbound address, with a warning', async () => {
     const warnings: string[] = [];
     const warn = (line: string) => warnings.push(line);
-    const listener = await Listener.open(place('127.0.0.1'), DEFAULT_LIMITS, owner, warn);
+    const listener = await TcpListener.open(optionsFor('127.0.0.1'), DEFAULT_LIMITS, owner, warn);
     const { port } = listener;
     for (const host of ['127.0.0.1', '127.0.0.2']) await once(connect({ host, port }), 'connect');
     await until(() => accepted.length === 2);
@@ -94,36 +94,36 @@ describe('a name that leads', () => {
     }
   });
 
-  test('to the machine itself has it listen for others once the way to them is known', async () => {
+  test('to loopback binds the outbound address once a route appears', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-    let outer: string | undefined;
-    const routes = { ...place('127.0.0.1').routes, from: async () => outer } as Routes;
+    let outbound: string | undefined;
+    const routes = { ...optionsFor('127.0.0.1').routes, from: async () => outbound } as Routes;
     const warnings: string[] = [];
     const warn = (line: string) => warnings.push(line);
-    const listener = await Listener.open(
-      { ...place('127.0.0.1'), routes },
+    const listener = await TcpListener.open(
+      { ...optionsFor('127.0.0.1'), routes },
       DEFAULT_LIMITS,
       owner,
       warn,
     );
-    outer = '127.0.0.2';
+    outbound = '127.0.0.2';
     vi.advanceTimersByTime(5000);
     vi.useRealTimers();
     await until(() => warnings.length === 2);
-    await once(connect({ host: outer, port: listener.port }), 'connect');
+    await once(connect({ host: outbound, port: listener.port }), 'connect');
     await listener.close();
   });
 
-  test('to an address that the machine does not have is told with one that it has', async () => {
-    await expect(Listener.open(place('192.0.2.1'), DEFAULT_LIMITS, owner)).rejects.toThrow(
+  test('to a non-local address is an error that suggests a local one', async () => {
+    await expect(TcpListener.open(optionsFor('192.0.2.1'), DEFAULT_LIMITS, owner)).rejects.toThrow(
       'Cannot listen on me:0: the name leads to 192.0.2.1, which is not an address of this machine; '
         + 'give one that is with addr=, such as addr=127.0.0.2',
     );
   });
 });
 
-describe('peers that do not say who they are', () => {
-  test.each([true, false])('block nobody (TLS: %s)', async (useSsl) => {
+describe('peers that do not complete the handshake', () => {
+  test.each([true, false])('do not block others (TLS: %s)', async (useSsl) => {
     bench = new Bench(identities, useSsl);
     const server = await bench.start(0);
     for (let count = 0; count < 20; count++) await bench.dial(server);
@@ -133,16 +133,16 @@ describe('peers that do not say who they are', () => {
     expect(server.counters.connectionsOpened).toBe(1);
   });
 
-  test.each([true, false])('have to go in the end (TLS: %s)', async (useSsl) => {
+  test.each([true, false])('time out (TLS: %s)', async (useSsl) => {
     bench = new Bench(identities, useSsl);
     const server = await bench.start(0, { limits: { openingMs: 20 } });
     const silent = await Promise.all(Array.from({ length: 20 }, () => bench.dial(server)));
     await Promise.all(silent.map(gone));
     expect(server.counters.refused.tooSlow).toBe(20);
-    expect(bench.log).toHaveLength(10); // Of twenty.
+    expect(bench.log).toHaveLength(10); // The log is rate-limited.
   });
 
-  test('crowd out each other, the oldest first, but nobody else', async () => {
+  test('evict only each other, oldest first', async () => {
     bench = new Bench(identities, false);
     const server = await bench.start(0, { limits: { openings: 2 } });
     for (let count = 0; count < 3; count++) {
@@ -158,21 +158,21 @@ describe('peers that do not say who they are', () => {
     expect(textOf(await nextPacket(server))).toBe('not crowded out');
   });
 
-  test('break off at any point, and nothing comes of it', async () => {
+  test('open no connection, wherever they break off', async () => {
     bench = new Bench(identities, false);
     const server = await bench.start(0);
-    const greeting = encodeFrame(key('someone'));
-    for (let length = 0; length < greeting.length; length++) {
+    const keyFrame = encodeFrame(key('someone'));
+    for (let length = 0; length < keyFrame.length; length++) {
       const socket = await bench.dial(server);
-      socket.end(greeting.subarray(0, length));
+      socket.end(keyFrame.subarray(0, length));
     }
-    await until(() => server.counters.refused.brokenHandshake === greeting.length);
+    await until(() => server.counters.refused.brokenHandshake === keyFrame.length);
     expect(server.counters.connectionsOpened).toBe(0);
   });
 });
 
 describe('clients', () => {
-  test('are bounded in number; servers still get in, and leaving makes room', async () => {
+  test('are limited in number; servers are exempt, and a disconnect frees a slot', async () => {
     bench = new Bench(identities, false);
     const server = await bench.start(0, { limits: { clients: 2 } });
     const sockets = [
@@ -191,7 +191,7 @@ describe('clients', () => {
     await until(() => server.counters.connectionsOpened === 4);
   });
 
-  test('that connect again and again lose their oldest connections', async () => {
+  test('that connect repeatedly lose their oldest connections', async () => {
     bench = new Bench(identities, false);
     const server = await bench.start(0, { limits: { connectionsPerPeer: 2 } });
     const sockets = [];
@@ -204,7 +204,7 @@ describe('clients', () => {
     expect(textOf(await nextPacket(server))).toBe('still here');
   });
 
-  test('that send a frame too long are closed, but what came before it counts', async () => {
+  test('that send an oversized frame are disconnected, but earlier frames are delivered', async () => {
     bench = new Bench(identities, false);
     const server = await bench.start(0, { limits: { clientPayloadBytes: 1000 } });
     const [bad, good] = [
@@ -223,7 +223,7 @@ describe('clients', () => {
     expect(bench.log.join()).toMatch(/a frame claims 1001 bytes, more than the limit of 1000/);
   });
 
-  test('that never finish a long frame are closed when all together hold too much', async () => {
+  test('that never finish a long frame are disconnected at the total memory limit', async () => {
     bench = new Bench(identities, false);
     const server = await bench.start(0, { limits: { heldBytes: 1_000_000 } });
     const [small, large] = [
@@ -238,7 +238,7 @@ describe('clients', () => {
     expect(bench.log.join()).toMatch(/all connections together hold too much/);
   });
 
-  test('that end inside a frame are counted', async () => {
+  test('that disconnect in mid-frame are counted', async () => {
     bench = new Bench(identities, false);
     const server = await bench.start(0);
     const frame = encodeFrame(new Uint8Array(1000));
@@ -251,7 +251,7 @@ describe('clients', () => {
     expect([server.counters.framesIn, server.counters.droppedTruncated]).toEqual([1, 2]);
   });
 
-  test('that flood wait for themselves, while others are heard', async () => {
+  test('that flood delay only themselves', async () => {
     bench = new Bench(identities, false);
     const server = await bench.start(0, { limits: { inboxBytes: 10_000 } });
     const flooder = await bench.dialAs(key('flooder'), server);
@@ -261,42 +261,42 @@ describe('clients', () => {
     flooder.write(flood);
     await until(() => server.waiting > 0);
     const other = await bench.dialAs(key('other'), server);
-    other.write(encodeFrame(key('heard')));
+    other.write(encodeFrame(key('delivered')));
     await until(() => server.counters.connectionsOpened === 2);
-    let [received, heardAfter, mostWaiting] = [0, Number.POSITIVE_INFINITY, 0];
+    let [received, otherPosition, maxWaiting] = [0, Number.POSITIVE_INFINITY, 0];
     while (received < 100_001) {
       await until(() => server.waiting > 0);
-      mostWaiting = Math.max(mostWaiting, server.waiting);
+      maxWaiting = Math.max(maxWaiting, server.waiting);
       for (let packet = server.receive(); packet; packet = server.receive()) {
-        if (packet.src === endPointOf(key('other'))) heardAfter = received;
+        if (packet.src === endPointOf(key('other'))) otherPosition = received;
         received++;
       }
     }
     // One full inbox, and the chunk of 64 KiB that filled it.
-    expect(mostWaiting).toBeLessThan((10_000 + 65_536) / 9);
-    expect(heardAfter).toBeLessThan(50_000);
+    expect(maxWaiting).toBeLessThan((10_000 + 65_536) / 9);
+    expect(otherPosition).toBeLessThan(50_000);
     expect(server.counters.droppedQueueFull).toBe(0);
   });
 
-  test('that say anything at all, in any order, do the server no harm', async () => {
+  test('that send arbitrary bytes do not harm the server', async () => {
     bench = new Bench(identities, false);
     const server = await bench.start(0, { limits: { clientPayloadBytes: 300 } });
     server.onWaiting = () => {
       while (server.receive());
     };
     let state = 1;
-    const below = (bound: number): number => {
+    const randomBelow = (bound: number): number => {
       state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
       return Math.floor((state / 2 ** 32) * bound);
     };
     for (let count = 0; count < FUZZ_CONNECTIONS; count++) {
-      const frames = Array.from({ length: 10 }, () => encodeFrame(new Uint8Array(below(60))));
+      const frames = Array.from({ length: 10 }, () => encodeFrame(new Uint8Array(randomBelow(60))));
       const stream = Buffer.concat(frames);
-      for (let mutations = below(3); mutations > 0; mutations--) {
-        stream[below(stream.length)] = below(256);
+      for (let mutations = randomBelow(3); mutations > 0; mutations--) {
+        stream[randomBelow(stream.length)] = randomBelow(256);
       }
       const socket = await bench.dial(server);
-      socket.end(stream.subarray(0, below(stream.length + 1)));
+      socket.end(stream.subarray(0, randomBelow(stream.length + 1)));
     }
     const { refused } = server.counters;
     await until(() => {

@@ -1,88 +1,91 @@
 /**
  * # The listener
  *
- * Accepts connections where a server should listen and opens them side by side: a silent peer keeps
- * nobody waiting. How many may be in the middle of their handshake is bounded; when one more comes,
- * the oldest has to go, for a peer in good faith needs only milliseconds.
+ * Accepts connections and runs their handshakes concurrently, so a silent peer blocks no others. The number of pending
+ * handshakes is bounded. At the limit the oldest is dropped, since a well-behaved peer needs only milliseconds.
  */
 import { once } from 'node:events';
 import { createServer, isIP, type Server, type Socket } from 'node:net';
 import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { hostAndPort } from '../identity/hostAddress.ts';
 import {
-  bindingTo,
+  bindHost,
+  isTransientListenError,
   listenAddresses,
-  mayPass,
-  outerAddress,
+  outboundAddress,
   type Routes,
 } from './listenAddresses.ts';
-import type { Opened, Opening, OpeningListener } from './opening.ts';
+import type {
+  HandshakeListener,
+  IdentifiedSocket,
+  PendingConnection,
+} from './pendingConnection.ts';
 import type { TransportLimits } from './transportLimits.ts';
 
 /**
- * After how long it is seen again whether there are more addresses to listen on, in milliseconds: when all
- * machines of a site start at once, names and addresses come late.
+ * Interval between checks for more addresses to listen on. When all machines of a site boot together, names and
+ * addresses become available late.
  */
-const LOOK_AGAIN_MS = 5000;
+const RETRY_MS = 5000;
 
-/** Where to listen: a name or an address, and a port. */
-export interface Address {
+/** A host name or IP address, and a port. */
+export interface SocketAddress {
   readonly host: string;
   readonly port: number;
 }
 
 /** Where one server of a service listens. */
-export interface ListenerPlace extends Address {
-  /** Where the others are. */
-  readonly others: readonly Address[];
-  /** The system's, unless this says otherwise. */
+export interface ListenOptions extends SocketAddress {
+  /** Addresses of the other servers. */
+  readonly others: readonly SocketAddress[];
+  /** Defaults to the operating system's. */
   readonly routes?: Routes;
 }
 
-/** Who wants to know what comes in. */
-export interface ListenerOwner extends OpeningListener {
+/** Callbacks for incoming connections. */
+export interface ListenerOwner extends HandshakeListener {
   /** Starts the handshake on an accepted connection. */
-  accept(socket: Socket, listener: OpeningListener): Opening;
-  /** A connection could not be accepted, for want of resources. */
+  accept(socket: Socket, listener: HandshakeListener): PendingConnection;
+  /** A connection could not be accepted because resources are exhausted. */
   exhausted(error: Error): void;
 }
 
-export class Listener {
-  /** By their addresses. */
+export class TcpListener {
+  /** Listening sockets, by address. */
   readonly #servers = new Map<string, Server>();
-  readonly #place: ListenerPlace;
+  readonly #options: ListenOptions;
   readonly #limits: TransportLimits;
   readonly #owner: ListenerOwner;
   readonly #warn: (line: string) => void;
-  #warned: string | undefined;
-  #next: NodeJS.Timeout | undefined;
+  #lastWarning: string | undefined;
+  #retryTimer: NodeJS.Timeout | undefined;
   /** Oldest first. */
-  readonly #openings = new Set<Opening>();
+  readonly #handshakes = new Set<PendingConnection>();
   #closing = false;
 
   private constructor(
-    place: ListenerPlace,
+    options: ListenOptions,
     limits: TransportLimits,
     owner: ListenerOwner,
     warn: (line: string) => void,
   ) {
-    this.#place = place;
+    this.#options = options;
     this.#limits = limits;
     this.#owner = owner;
     this.#warn = warn;
   }
 
   /**
-   * Listens where the others look for the server, and warns if they may not find it. Throws a
-   * {@link UsageError} if it cannot, which is a {@link TransientUsageError} if it may be able to later.
+   * Starts listening, and warns if other servers may be unable to reach this one. Throws a {@link UsageError} on
+   * failure, or a {@link TransientUsageError} if a retry may succeed.
    */
   static async open(
-    place: ListenerPlace,
+    options: ListenOptions,
     limits: TransportLimits,
     owner: ListenerOwner,
     warn: (line: string) => void = () => {},
-  ): Promise<Listener> {
-    const listener = new Listener(place, limits, owner, warn);
+  ): Promise<TcpListener> {
+    const listener = new TcpListener(options, limits, owner, warn);
     try {
       await listener.#listen();
     } catch (error) {
@@ -92,28 +95,28 @@ export class Listener {
     return listener;
   }
 
-  /** The same on all addresses. */
+  /** The port, which is the same on all addresses. */
   get port(): number {
     const [first] = this.#servers.values();
     const address = first?.address();
     return typeof address === 'object' && address !== null ? address.port : 0;
   }
 
-  /** Stops listening, and refuses those whose handshake is not complete. */
+  /** Stops listening and aborts pending handshakes. */
   async close(): Promise<void> {
     this.#closing = true;
-    clearTimeout(this.#next);
+    clearTimeout(this.#retryTimer);
     const servers = [...this.#servers.values()];
     const closed = servers.map((server) => new Promise((done) => server.close(done)));
-    for (const opening of this.#openings) {
-      opening.fail('brokenHandshake', 'the transport is closed');
+    for (const handshake of this.#handshakes) {
+      handshake.fail('brokenHandshake', 'the transport is closed');
     }
     await Promise.all(closed);
   }
 
-  /** Listens on all addresses that there are now. Those that the machine does not have yet may come later. */
+  /** Listens on all currently available addresses, and schedules a retry for the rest. */
   async #listen(): Promise<void> {
-    const { host, others, routes } = this.#place;
+    const { host, others, routes } = this.#options;
     const { addresses, warning, mayGrow } = await listenAddresses(host, others, routes);
     let problem: Error | undefined;
     for (const address of addresses) {
@@ -122,35 +125,41 @@ export class Listener {
         await this.#listenOn(address);
       } catch (error) {
         const { code } = error as NodeJS.ErrnoException;
-        const why = await explain(error as NodeJS.ErrnoException, this.#place, address);
-        const text = `Cannot listen on ${hostAndPort(this.#place)}: ${why}`;
-        problem = mayPass(code) ? new TransientUsageError(text) : new UsageError(text);
-        if (!isMissing(code)) throw problem;
+        const reason = await explainListenError(
+          error as NodeJS.ErrnoException,
+          this.#options,
+          address,
+        );
+        const text = `Cannot listen on ${hostAndPort(this.#options)}: ${reason}`;
+        problem = isTransientListenError(code)
+          ? new TransientUsageError(text)
+          : new UsageError(text);
+        if (!isAddressUnavailable(code)) throw problem;
       }
     }
     if (this.#servers.size === 0 && problem !== undefined) throw problem;
     if (warning !== undefined) this.#warnOnce(warning);
-    if ((problem !== undefined || mayGrow) && !this.#closing) this.#lookAgain();
+    if ((problem !== undefined || mayGrow) && !this.#closing) this.#scheduleRetry();
   }
 
-  #lookAgain(): void {
-    this.#next = setTimeout(() => {
+  #scheduleRetry(): void {
+    this.#retryTimer = setTimeout(() => {
       this.#listen().catch((error: Error) => {
         if (this.#closing) return;
         this.#warnOnce(`WARNING - Others may not reach this server yet. ${error.message}`);
-        this.#lookAgain();
+        this.#scheduleRetry();
       });
-    }, LOOK_AGAIN_MS).unref();
+    }, RETRY_MS).unref();
   }
 
   #warnOnce(line: string): void {
-    if (line !== this.#warned) this.#warn(line);
-    this.#warned = line;
+    if (line !== this.#lastWarning) this.#warn(line);
+    this.#lastWarning = line;
   }
 
   async #listenOn(address: string): Promise<void> {
     const server = createServer((socket) => this.#accept(socket));
-    server.listen({ host: bindingTo(address), port: this.port || this.#place.port });
+    server.listen({ host: bindHost(address), port: this.port || this.#options.port });
     await once(server, 'listening');
     server.on('error', (error) => this.#owner.exhausted(error));
     this.#servers.set(address, server);
@@ -158,45 +167,45 @@ export class Listener {
   }
 
   #accept(socket: Socket): void {
-    const [oldest] = this.#openings;
-    if (oldest && this.#openings.size >= this.#limits.openings) {
-      oldest.fail('crowdedOut', 'too many others had not said who they are either');
+    const [oldest] = this.#handshakes;
+    if (oldest && this.#handshakes.size >= this.#limits.openings) {
+      oldest.fail('crowdedOut', 'too many handshakes are pending');
     }
-    const opening = this.#owner.accept(socket, {
-      opened: (connection: Opened) => {
-        this.#openings.delete(opening);
+    const handshake = this.#owner.accept(socket, {
+      opened: (connection: IdentifiedSocket) => {
+        this.#handshakes.delete(handshake);
         this.#owner.opened(connection);
       },
       failed: (failure) => {
-        this.#openings.delete(opening);
+        this.#handshakes.delete(handshake);
         if (!this.#closing) this.#owner.failed(failure);
       },
     });
-    this.#openings.add(opening);
+    this.#handshakes.add(handshake);
   }
 }
 
 /** Whether the machine lacks the address, or addresses of its family. */
-const isMissing = (code: string | undefined): boolean =>
+const isAddressUnavailable = (code: string | undefined): boolean =>
   code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT';
 
-async function explain(
+async function explainListenError(
   error: NodeJS.ErrnoException,
-  { host, others, routes }: ListenerPlace,
+  { host, others, routes }: ListenOptions,
   address: string,
 ): Promise<string> {
   switch (error.code) {
     case 'EADDRINUSE':
       return 'the port is in use; end the program that uses it, or give another with port=';
     case 'EADDRNOTAVAIL': {
-      // In many clouds a machine does not have the public address that its name leads to.
-      const here = await outerAddress(others, routes);
-      const what =
+      // In many clouds, a machine's public address is not assigned to any of its interfaces.
+      const localAddress = await outboundAddress(others, routes);
+      const problem =
         isIP(host) > 0
           ? 'the address is not one of this machine'
           : `the name leads to ${address}, which is not an address of this machine`;
-      const such = here === undefined ? '' : `, such as addr=${here}`;
-      return `${what}; give one that is with addr=${such}`;
+      const example = localAddress === undefined ? '' : `, such as addr=${localAddress}`;
+      return `${problem}; give one that is with addr=${example}`;
     }
     case 'EACCES':
       return 'this user may not use that port; give one above 1023 with port=';

@@ -1,17 +1,15 @@
 /**
  * # Long messages between servers
  *
- * A long message travels in pieces, as those that are written while they are sent; see
- * `impl/framework/chunkedTransfer.ts`. So others pass, and it goes on where its connection broke. The first frame
- * tells how long it is, and its bytes go straight to their places.
+ * A long message is sent in chunks; see `impl/framework/chunkedTransfer.ts`. Other messages can overtake it, and it resumes
+ * after a reconnect. The first frame has its length, so each chunk is copied straight to its final offset.
  *
- * Most long messages carry what a client has sent. Those bytes go *ahead*, before there is a message: the
- * other servers have them by the time the host sends it, and then it is a short frame with what the message
- * has around them.
+ * A long message typically wraps a client's request. That body is sent *ahead*, before the message exists. By the time
+ * the host sends the message, the other servers have the body and need only a short frame with the prefix and suffix.
  *
- *     begin   how many bytes follow that are known (8)
- *     piece   the next of them, from {@link EDGE} on
- *     end     how much of this frame comes before them (8), that, and what comes after them
+ * - `begin`: the length of the body (8 bytes)
+ * - `chunk`: the next bytes of the body, starting at {@link HEADER_RESERVE}
+ * - `end`: the length of the prefix (8 bytes), the prefix, and the suffix
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -26,89 +24,91 @@ import {
 } from '../framework/chunkedTransfer.ts';
 import type { Inbox, Inboxes, InboxOwner } from './inboxes.ts';
 
-/** So many bytes at the beginning of a client's message are not sent ahead: its header becomes another. */
-export const EDGE = 64;
+/** This many leading bytes of a client's message are not sent ahead, because its header will be overwritten. */
+export const HEADER_RESERVE = 64;
 
-/** How much goes into one frame, in bytes: most frames arrive whole in one read, and are copied once. */
-const IN_FRAME = 16 * 1024 - 32;
+/** Small enough that a frame typically arrives in one read, and is copied only once. */
+const FRAME_PAYLOAD_BYTES = 16 * 1024 - 32;
 
 export const isLong = ({ length }: Uint8Array): boolean => length >= LONG_BYTES;
 
-/** A message of which some bytes are known, and all sooner or later. */
+/** A transfer whose body is known now, and whose enclosing message may be supplied later. */
 class LongMessage implements Transfer {
-  readonly known: Uint8Array;
-  #onKnown: () => void;
+  readonly body: Uint8Array;
+  #onDelivered: () => void;
   readonly #onEnd: (message: LongMessage) => void;
   #hasBegun = false;
-  #at = EDGE;
-  #whole: Uint8Array | undefined;
+  #offset = HEADER_RESERVE;
+  #message: Uint8Array | undefined;
 
-  constructor(known: Uint8Array, onKnown: () => void, onEnd: (message: LongMessage) => void) {
-    this.known = known;
-    this.#onKnown = onKnown;
+  constructor(body: Uint8Array, onDelivered: () => void, onEnd: (message: LongMessage) => void) {
+    this.body = body;
+    this.#onDelivered = onDelivered;
     this.#onEnd = onEnd;
   }
 
-  get isWhole(): boolean {
-    return this.#whole !== undefined;
+  get isComplete(): boolean {
+    return this.#message !== undefined;
   }
 
-  /** Whether this is the message in which the bytes are that are known. */
-  becomes(whole: Uint8Array): boolean {
-    const { buffer, byteOffset, length } = this.known;
-    const before = byteOffset - whole.byteOffset;
-    const after = whole.byteOffset + whole.length - (byteOffset + length);
-    const isAround = whole.buffer === buffer && before > -EDGE && before <= PADDING_BYTES;
-    if (this.#whole !== undefined || !isAround || after < 0 || after > PADDING_BYTES) return false;
-    this.#whole = whole;
+  /** Adopts `message` and returns true if it encloses the body in the same buffer. */
+  tryComplete(message: Uint8Array): boolean {
+    const { buffer, byteOffset, length } = this.body;
+    const before = byteOffset - message.byteOffset;
+    const after = message.byteOffset + message.length - (byteOffset + length);
+    const isAround =
+      message.buffer === buffer && before > -HEADER_RESERVE && before <= PADDING_BYTES;
+    if (this.#message !== undefined || !isAround || after < 0 || after > PADDING_BYTES)
+      return false;
+    this.#message = message;
     return true;
   }
 
   next(): TransferFrame | undefined {
-    const { buffer, byteOffset, length } = this.known;
+    const { buffer, byteOffset, length } = this.body;
     if (!this.#hasBegun) {
       this.#hasBegun = true;
-      return { kind: 'begin', parts: [number(length)] };
+      return { kind: 'begin', parts: [encodeU64(length)] };
     }
-    if (this.#at < length) {
-      const piece = this.known.subarray(this.#at, this.#at + IN_FRAME);
-      this.#at += piece.length;
-      return { kind: 'piece', parts: [piece] };
+    if (this.#offset < length) {
+      const chunk = this.body.subarray(this.#offset, this.#offset + FRAME_PAYLOAD_BYTES);
+      this.#offset += chunk.length;
+      return { kind: 'chunk', parts: [chunk] };
     }
-    if (this.#whole === undefined) return undefined;
-    const { byteOffset: from, length: size } = this.#whole;
-    const [start, end] = [byteOffset + EDGE, byteOffset + length];
+    if (this.#message === undefined) return undefined;
+    const { byteOffset: from, length: size } = this.#message;
+    const [start, end] = [byteOffset + HEADER_RESERVE, byteOffset + length];
     const before = new Uint8Array(buffer, from, start - from);
     const after = new Uint8Array(buffer, end, from + size - end);
-    return { kind: 'end', parts: [number(before.length), before, after], isLast: true };
+    return { kind: 'end', parts: [encodeU64(before.length), before, after], isLast: true };
   }
 
   arrived(): void {
-    if (this.#at >= this.known.length) this.#tell();
+    if (this.#offset >= this.body.length) this.#notifyDelivered();
   }
 
   end(): void {
-    this.#tell();
+    this.#notifyDelivered();
     this.#onEnd(this);
   }
 
-  #tell(): void {
-    const tell = this.#onKnown;
-    this.#onKnown = () => {};
-    tell();
+  #notifyDelivered(): void {
+    const callback = this.#onDelivered;
+    this.#onDelivered = () => {};
+    callback();
   }
 }
 
-function number(value: number): Uint8Array {
+function encodeU64(value: number): Uint8Array {
   const bytes = Buffer.allocUnsafe(8);
   bytes.writeBigUInt64BE(BigInt(value));
   return bytes;
 }
 
-/** Sends one server long messages, one after the other. */
+/** Sends long messages to one server, one at a time. */
 export class LongSender {
   readonly #sender: ChunkSender;
-  /** The first is on its way. */
+  /** The first is in flight. */
   readonly #messages: LongMessage[] = [];
 
   constructor(channel: () => FrameChannel | undefined) {
@@ -119,52 +119,52 @@ export class LongSender {
     return this.#messages.length > 0;
   }
 
-  /** How many bytes wait behind the message that is on its way. */
-  get waiting(): number {
-    return this.#messages.slice(1).reduce((sum, { known }) => sum + known.length, 0);
+  /** Bytes queued behind the message in flight. */
+  get queuedBytes(): number {
+    return this.#messages.slice(1).reduce((sum, { body }) => sum + body.length, 0);
   }
 
   send(message: Uint8Array): void {
-    if (this.#messages.some((ahead) => ahead.becomes(message))) this.#sender.resume();
-    else this.#add(message).becomes(message);
+    if (this.#messages.some((ahead) => ahead.tryComplete(message))) this.#sender.resume();
+    else this.#add(message).tryComplete(message);
   }
 
   /**
-   * Sends bytes that a message is likely to have. Calls back when the server has them, or will not; if no
-   * message has come of it by the time that the returned function is called, they are forgotten.
+   * Sends the likely body of a future message. Calls back when it is delivered or abandoned. The returned function
+   * discards the body unless a message has used it.
    */
-  sendAhead(bytes: Uint8Array, onKnown: () => void): () => void {
-    const message = this.#add(bytes, onKnown);
+  sendAhead(bytes: Uint8Array, onDelivered: () => void): () => void {
+    const message = this.#add(bytes, onDelivered);
     return () => {
-      if (message.isWhole || !this.#messages.includes(message)) return;
+      if (message.isComplete || !this.#messages.includes(message)) return;
       if (this.#messages[0] === message) this.#sender.cancel();
       else this.#messages.splice(this.#messages.indexOf(message), 1);
     };
   }
 
-  hear(frame: ChunkFrame): void {
+  onReply(frame: ChunkFrame): void {
     this.#sender.onReply(frame);
   }
 
-  /** There is another connection. */
+  /** Call when the connection has changed. */
   resume(): void {
     this.#sender.resume();
   }
 
-  /** Forgets all messages, sent or not. */
+  /** Drops all messages, in flight or queued. */
   end(): void {
     for (const message of this.#messages.splice(1)) message.end();
     this.#sender.end();
   }
 
-  #add(bytes: Uint8Array, onKnown = (): void => {}): LongMessage {
-    const message = new LongMessage(bytes, onKnown, (ended) => this.#next(ended));
+  #add(bytes: Uint8Array, onDelivered = (): void => {}): LongMessage {
+    const message = new LongMessage(bytes, onDelivered, (ended) => this.#startNext(ended));
     this.#messages.push(message);
     if (this.#messages.length === 1) this.#sender.begin(message);
     return message;
   }
 
-  #next(ended: LongMessage): void {
+  #startNext(ended: LongMessage): void {
     if (this.#messages[0] !== ended) return;
     this.#messages.shift();
     const [next] = this.#messages;
@@ -172,141 +172,145 @@ export class LongSender {
   }
 }
 
-/** After so many bytes frames are confirmed: less than a sender has on its way. */
-const CONFIRMED_BYTES = 128 * 1024;
+/** A confirmation is sent after this many bytes, which is less than the sender's window. */
+const CONFIRM_INTERVAL_BYTES = 128 * 1024;
 
-/** After how long without a frame what has come is forgotten, in milliseconds: longer than its sender tries. */
-const FORGOTTEN_MS = 60_000;
+/** An incomplete message is discarded after this long without a frame. Exceeds the sender's stall timeout. */
+const EXPIRY_MS = 60_000;
 
 /**
- * Receiving long messages of a server. One at a time; see longMessage.ts. It waits for the host in an inbox of its
- * own, and what has come of it counts there. While the host has not received it, no other is confirmed.
+ * Receives long messages from one server, one at a time. They have their own inbox, which also accounts for partial
+ * data. The next message is not confirmed until the host has received the previous one.
  */
 export class LongReceiver implements InboxOwner {
   readonly #src: EndPoint;
   readonly #inboxes: Inboxes;
-  readonly #longest: number;
-  readonly #answer: (frame: Uint8Array) => void;
-  /** While something arrives or waits for the host. */
+  readonly #maxBytes: number;
+  readonly #reply: (frame: Uint8Array) => void;
+  /** Open while a message is arriving or queued for the host. */
   #inbox: Inbox | undefined;
   #transfer: bigint | undefined;
-  /** How many frames of it have come. */
-  #count = 0;
-  /** Room for the bytes that are known, with more around them; nothing once the message is whole. */
+  /** Frames received in the current transfer. */
+  #frameCount = 0;
+  /** Padded buffer for the body. `undefined` once the message is complete. */
   #buffer: ArrayBuffer | undefined;
-  #at = 0;
-  /** Up to where they have been confirmed. */
-  #confirmedAt = 0;
-  /** The confirmation of a frame that came while the host had not received the message before. */
-  #owed: Uint8Array | undefined;
-  #forgetting: NodeJS.Timeout | undefined;
+  #offset = 0;
+  #confirmedOffset = 0;
+  /** Withheld until the host has received the previous message. */
+  #deferredConfirmation: Uint8Array | undefined;
+  #expiryTimer: NodeJS.Timeout | undefined;
 
-  /** `longest` is the longest message that is taken, in bytes. */
   constructor(
     src: EndPoint,
     inboxes: Inboxes,
-    longest: number,
-    answer: (frame: Uint8Array) => void,
+    maxBytes: number,
+    reply: (frame: Uint8Array) => void,
   ) {
     this.#src = src;
     this.#inboxes = inboxes;
-    this.#longest = longest;
-    this.#answer = answer;
+    this.#maxBytes = maxBytes;
+    this.#reply = reply;
   }
 
   /** Whether a frame is for this receiver. */
-  takes({ kind, transfer }: ChunkFrame): boolean {
+  accepts({ kind, transfer }: ChunkFrame): boolean {
     return kind === 'begin' || transfer === this.#transfer;
   }
 
-  take({ kind, transfer, place, bytes }: ChunkFrame): void {
+  receive({ kind, transfer, place, bytes }: ChunkFrame): void {
     if (kind === 'cancel') {
-      this.forget();
+      this.discard();
       return;
     }
     if (transfer !== this.#transfer) this.#begin(transfer);
-    const isNew = place === this.#count; // What is sent again over another connection is known.
+    const isNew = place === this.#frameCount; // Frames are resent after a reconnect.
     if (isNew) {
       if (!this.#add(kind, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))) {
-        this.forget();
-        this.#answer(encodeChunk('cancel', transfer, 0));
+        this.discard();
+        this.#reply(encodeChunk('cancel', transfer, 0));
         return;
       }
-      this.#count++;
+      this.#frameCount++;
     }
-    this.#forgetting?.refresh();
-    const isMore = this.#buffer !== undefined && this.#at < this.#buffer.byteLength - PADDING_BYTES;
-    if (isNew && isMore && this.#at - this.#confirmedAt < CONFIRMED_BYTES) return;
-    this.#confirmedAt = this.#at;
-    const confirmation = encodeChunk('confirm', transfer, this.#count);
+    this.#expiryTimer?.refresh();
+    const expectsMore =
+      this.#buffer !== undefined && this.#offset < this.#buffer.byteLength - PADDING_BYTES;
+    if (isNew && expectsMore && this.#offset - this.#confirmedOffset < CONFIRM_INTERVAL_BYTES)
+      return;
+    this.#confirmedOffset = this.#offset;
+    const confirmation = encodeChunk('confirm', transfer, this.#frameCount);
     if (this.#inbox !== undefined && this.#inboxes.isFull(this.#inbox) && kind !== 'end') {
-      this.#owed = confirmation;
+      this.#deferredConfirmation = confirmation;
     } else {
-      this.#answer(confirmation);
+      this.#reply(confirmation);
     }
   }
 
   drained(): void {
-    const owed = this.#owed;
-    this.#owed = undefined;
-    if (owed !== undefined) this.#answer(owed);
+    const confirmation = this.#deferredConfirmation;
+    this.#deferredConfirmation = undefined;
+    if (confirmation !== undefined) this.#reply(confirmation);
     else if (this.#buffer === undefined) this.#close();
   }
 
-  /** The sender is told with the next frame. */
+  /** The sender gets a cancellation in reply to its next frame. */
   overdrawn(): void {
-    this.forget();
+    this.discard();
   }
 
-  /** Forgets what has come of a message. One that is whole stays to be received. */
-  forget(): void {
-    clearTimeout(this.#forgetting);
+  /** Discards a partial message. A complete one stays in the inbox. */
+  discard(): void {
+    clearTimeout(this.#expiryTimer);
     this.#transfer = undefined;
     this.#buffer = undefined;
-    this.#owed = undefined;
+    this.#deferredConfirmation = undefined;
     this.#close();
   }
 
   #begin(transfer: bigint): void {
     this.#transfer = transfer;
-    this.#count = 0;
+    this.#frameCount = 0;
     this.#buffer = undefined;
-    clearTimeout(this.#forgetting);
-    this.#forgetting = setTimeout(() => this.forget(), FORGOTTEN_MS).unref();
+    clearTimeout(this.#expiryTimer);
+    this.#expiryTimer = setTimeout(() => this.discard(), EXPIRY_MS).unref();
     this.#inbox ??= this.#inboxes.open(this.#src, 'server', this);
   }
 
-  /** Takes the next frame; says whether it is one. */
+  /** Applies the next frame. Returns false if it is invalid. */
   #add(kind: ChunkFrame['kind'], bytes: Buffer): boolean {
     if (kind === 'begin') {
-      if (this.#count > 0 || bytes.length !== 8) return false;
+      if (this.#frameCount > 0 || bytes.length !== 8) return false;
       const length = Number(bytes.readBigUInt64BE());
-      if (length < EDGE || length > this.#longest) return false;
+      if (length < HEADER_RESERVE || length > this.#maxBytes) return false;
       this.#buffer = new ArrayBuffer(PADDING_BYTES + length + PADDING_BYTES);
-      this.#at = PADDING_BYTES + EDGE;
-      this.#confirmedAt = this.#at;
+      this.#offset = PADDING_BYTES + HEADER_RESERVE;
+      this.#confirmedOffset = this.#offset;
       return true;
     }
     if (this.#buffer === undefined || this.#inbox === undefined) return false;
     const end = this.#buffer.byteLength - PADDING_BYTES;
-    if (kind === 'piece') {
-      if (this.#at + bytes.length > end) return false;
-      new Uint8Array(this.#buffer, this.#at).set(bytes);
-      this.#at += bytes.length;
-      this.#inboxes.put(this.#inbox, [], this.#at - PADDING_BYTES);
+    if (kind === 'chunk') {
+      if (this.#offset + bytes.length > end) return false;
+      new Uint8Array(this.#buffer, this.#offset).set(bytes);
+      this.#offset += bytes.length;
+      this.#inboxes.put(this.#inbox, [], this.#offset - PADDING_BYTES);
       return true;
     }
     const before = bytes.length < 8 ? Number.NaN : Number(bytes.readBigUInt64BE());
     const after = bytes.length - 8 - before;
-    const from = PADDING_BYTES + EDGE - before;
-    if (kind !== 'end' || this.#at !== end || !(from >= 0 && after >= 0 && after <= PADDING_BYTES))
+    const from = PADDING_BYTES + HEADER_RESERVE - before;
+    if (
+      kind !== 'end'
+      || this.#offset !== end
+      || !(from >= 0 && after >= 0 && after <= PADDING_BYTES)
+    )
       return false;
-    const whole = new Uint8Array(this.#buffer, from, end + after - from);
-    if (whole.length > this.#longest) return false;
-    whole.set(bytes.subarray(8, 8 + before));
-    whole.set(bytes.subarray(8 + before), end - from);
+    const message = new Uint8Array(this.#buffer, from, end + after - from);
+    if (message.length > this.#maxBytes) return false;
+    message.set(bytes.subarray(8, 8 + before));
+    message.set(bytes.subarray(8 + before), end - from);
     this.#buffer = undefined;
-    this.#inboxes.put(this.#inbox, [whole], 0);
+    this.#inboxes.put(this.#inbox, [message], 0);
     return true;
   }
 

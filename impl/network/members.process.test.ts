@@ -10,16 +10,16 @@ import {
 import { fingerprint, type PrivateIdentity, type ServiceIdentity } from '../identity/identity.ts';
 import { signService } from '../identity/signService.ts';
 import { encodeFrame } from './frame.ts';
-import { handshakeOf } from './handshake.ts';
-import { encodeHello, GreetingReader, type Hello, isGreeting } from './hello.ts';
-import type { Opened } from './opening.ts';
+import { createHandshake } from './handshake.ts';
+import { encodeHello, type Hello, HelloReader, isHello } from './hello.ts';
+import type { IdentifiedSocket } from './pendingConnection.ts';
 import type { Transport } from './transport.ts';
 import { DEFAULT_LIMITS } from './transportLimits.ts';
 
 /** Three servers, the administrator, and a client. */
 let identities: readonly PrivateIdentity[];
 let bench: Bench;
-let first: ServiceIdentity;
+let initial: ServiceIdentity;
 const warnings: string[] = [];
 
 beforeAll(async () => {
@@ -32,7 +32,7 @@ beforeEach(async () => {
   bench = new Bench(identities, true);
   for (const index of [0, 1, 2]) await bench.vacate(index);
   const { servers } = bench.service;
-  first = { ...bench.service, servers: servers.slice(0, 2), administrators: servers.slice(3, 4) };
+  initial = { ...bench.service, servers: servers.slice(0, 2), administrators: servers.slice(3, 4) };
 });
 
 afterEach(() => bench.close());
@@ -40,7 +40,7 @@ afterEach(() => bench.close());
 const identity = (index: number): PrivateIdentity => identities[index] as PrivateIdentity;
 const endPoint = (index: number): string => identity(index).endPoint;
 
-const start = (index: number, service = first): Promise<Transport> =>
+const start = (index: number, service = initial): Promise<Transport> =>
   bench.start(index, {
     service,
     limits: { silenceMs: 100 },
@@ -48,28 +48,28 @@ const start = (index: number, service = first): Promise<Transport> =>
   });
 
 /** The signed service file of a configuration with these servers. */
-function fileOf(number: number, places: readonly number[], of = bench.service) {
-  const change = { number, first: fingerprint(first), founders: 2 };
-  const all = of.servers.map((server, place) => ({ ...server, number: place }));
-  const servers = all.filter((_, place) => places.includes(place));
-  return signService({ ...first, servers, change }, first, identity(3));
+function fileOf(number: number, indices: readonly number[], base = bench.service) {
+  const change = { number, first: fingerprint(initial), founders: 2 };
+  const all = base.servers.map((server, index) => ({ ...server, number: index }));
+  const servers = all.filter((_, index) => indices.includes(index));
+  return signService({ ...initial, servers, change }, initial, identity(3));
 }
 
-const meet = (server: Transport, { text }: { readonly text: string }) =>
+const applyFile = (server: Transport, { text }: { readonly text: string }) =>
   server.meet(Buffer.from(text), true);
 
-/** A bare connection with the first server, and the greetings that come back. */
-async function greet(me: PrivateIdentity, greeting: Hello) {
-  const [server] = first.servers;
+/** Opens a raw connection to the first server, sends a hello, and collects the server's hellos. */
+async function connectWithHello(me: PrivateIdentity, hello: Hello) {
+  const [server] = initial.servers;
   if (server === undefined) throw new Error('there is no server');
-  const { socket, reader } = await new Promise<Opened>((opened, failed) => {
-    handshakeOf(first, me, DEFAULT_LIMITS).dial(server, { opened, failed });
+  const { socket, reader } = await new Promise<IdentifiedSocket>((opened, failed) => {
+    createHandshake(initial, me, DEFAULT_LIMITS).dial(server, { opened, failed });
   });
-  const greetings: (Hello | undefined)[] = [];
-  const texts = new GreetingReader();
+  const hellos: (Hello | undefined)[] = [];
+  const helloReader = new HelloReader();
   const read = (): void => {
     for (let frame = reader.next(); frame; frame = reader.next()) {
-      if (isGreeting(frame)) greetings.push(texts.read(frame));
+      if (isHello(frame)) hellos.push(helloReader.read(frame));
     }
   };
   socket.on('error', () => {}); // The server closes it at the end of the test.
@@ -78,9 +78,10 @@ async function greet(me: PrivateIdentity, greeting: Hello) {
     read();
   });
   read();
-  const say = (what: Hello) => encodeHello(what).map((one) => socket.write(encodeFrame(one)));
-  say(greeting);
-  return { socket, greetings, say };
+  const sendHello = (content: Hello) =>
+    encodeHello(content).map((one) => socket.write(encodeFrame(one)));
+  sendHello(hello);
+  return { socket, hellos, sendHello };
 }
 
 describe('servers', () => {
@@ -89,10 +90,12 @@ describe('servers', () => {
     await until(() => one.reached.size === 1 && two.reached.size === 1);
     const file = fileOf(1, [0, 1, 2]);
     const three = await start(2, file.service);
-    // It is a client of the others until they know better.
+    // The others treat it as a client until they get the new file.
     await until(() => three.reached.size === 2);
     expect(one.reached.size).toBe(1);
-    expect(meet(one, file)).toEqual(new Map([0, 1, 2].map((place) => [place, endPoint(place)])));
+    expect(applyFile(one, file)).toEqual(
+      new Map([0, 1, 2].map((index) => [index, endPoint(index)])),
+    );
     await until(() => one.reached.size === 2 && two.reached.size === 2 && three.reached.size === 2);
     expect(two.service).toEqual(file.service);
     sendText(two, endPoint(2), 'welcome');
@@ -102,20 +105,20 @@ describe('servers', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('hear one that was removed, and dial it no more', async () => {
+  test('stay connected to a removed server, but no longer dial it', async () => {
     const [one, two] = [await start(0), await start(1)];
     await until(() => one.reached.size === 1 && two.reached.size === 1);
-    meet(one, fileOf(1, [0]));
+    applyFile(one, fileOf(1, [0]));
     expect(one.reached.size).toBe(0);
     await until(() => two.service.change !== undefined);
     sendText(two, endPoint(0), 'farewell');
     expect(textOf(await nextPacket(one))).toBe('farewell');
     sendText(one, endPoint(1), 'thanks');
     expect(textOf(await nextPacket(two))).toBe('thanks');
-    // It gets no answers from now on, which is no reason to connect again.
+    // The removed server gets no more replies, and must not redial because of that.
     const { connectionsOpened } = two.counters;
     for (let count = 0; count < 10; count++) {
-      sendText(two, endPoint(0), 'is anybody there');
+      sendText(two, endPoint(0), 'ping');
       await nextPacket(one);
       await new Promise((resolve) => setTimeout(resolve, 30));
     }
@@ -127,12 +130,12 @@ describe('servers', () => {
     expect(one.counters.dialsFailed).toBe(dialsFailed);
   });
 
-  test('that were away for several changes find those that are there now', async () => {
+  test('that missed several changes find the current members', async () => {
     const [one, three] = [await start(0), await start(2, fileOf(1, [0, 1, 2]).service)];
-    meet(one, fileOf(1, [0, 1, 2]));
-    meet(one, fileOf(2, [0, 1, 2]));
+    applyFile(one, fileOf(1, [0, 1, 2]));
+    applyFile(one, fileOf(2, [0, 1, 2]));
     const latest = fileOf(3, [1, 2]);
-    meet(one, latest);
+    applyFile(one, latest);
     await until(() => three.service.change?.number === 3);
     await one.close();
     const two = await start(1);
@@ -141,18 +144,18 @@ describe('servers', () => {
   });
 
   test.each(['signed', 'given'])(
-    'are found if only the file that was %s is right',
+    'are reached if only the %s file has the right address',
     async (right) => {
-      const dead = bench.service.servers[2]?.port ?? 0; // Nobody listens there.
+      const closedPort = bench.service.servers[2]?.port ?? 0; // No process listens there.
       const moved = (service: ServiceIdentity): ServiceIdentity => ({
         ...service,
         servers: service.servers.map((server, index) =>
-          index === 1 ? { ...server, port: dead } : server,
+          index === 1 ? { ...server, port: closedPort } : server,
         ),
       });
-      const one = await start(0, right === 'given' ? first : moved(first));
-      meet(one, fileOf(1, [0, 1], right === 'signed' ? bench.service : moved(bench.service)));
-      const two = await bench.start(1); // It dials nobody by itself.
+      const one = await start(0, right === 'given' ? initial : moved(initial));
+      applyFile(one, fileOf(1, [0, 1], right === 'signed' ? bench.service : moved(bench.service)));
+      const two = await bench.start(1); // It never dials.
       await until(() => one.counters.connectionsOpened === 1);
       sendText(one, endPoint(1), 'found');
       expect(textOf(await nextPacket(two))).toBe('found');
@@ -160,83 +163,83 @@ describe('servers', () => {
     },
   );
 
-  test('go by the newest file, and of two with one number by that in the log', async () => {
+  test('use the newest file, and the decided one if two have the same number', async () => {
     const one = await start(0);
     const [older, newer, other] = [fileOf(1, [0]), fileOf(2, [0, 2]), fileOf(2, [0, 1])];
-    meet(one, newer);
-    expect(meet(one, older)).toEqual(new Map([[0, endPoint(0)]]));
+    applyFile(one, newer);
+    expect(applyFile(one, older)).toEqual(new Map([[0, endPoint(0)]]));
     expect(one.service).toEqual(newer.service);
-    meet(one, other);
+    applyFile(one, other);
     expect(one.service).toEqual(other.service);
     expect(one.meet(new Uint8Array(0), true)).toEqual(
-      new Map([0, 1].map((at) => [at, endPoint(at)])),
+      new Map([0, 1].map((index) => [index, endPoint(index)])),
     );
     expect(one.meet(Buffer.from('{}'), true)).toBe(undefined);
     expect(warnings.join()).toContain('is not signed');
   });
 });
 
-describe('somebody who has greeted', () => {
-  test('is told the newest file, and again when there is a newer one', async () => {
+describe('a peer that has sent a hello', () => {
+  test('receives the newest file, and later updates', async () => {
     const one = await start(0);
-    const { greetings } = await greet(identity(4), {});
-    await until(() => greetings.length === 1);
-    expect(greetings[0]?.members).toBe(undefined);
+    const { hellos } = await connectWithHello(identity(4), {});
+    await until(() => hellos.length === 1);
+    expect(hellos[0]?.members).toBe(undefined);
     const files = [1, 2, 3].map((number) => fileOf(number, [0, 1]).text);
-    for (const text of files) meet(one, { text });
-    await until(() => greetings.at(-1)?.members === files[2]);
-    expect(greetings).toHaveLength(2);
+    for (const text of files) applyFile(one, { text });
+    await until(() => hellos.at(-1)?.members === files[2]);
+    expect(hellos).toHaveLength(2);
   });
 
-  test('is told nothing more if it is a server of a release that would not understand', async () => {
+  test('receives no updates if it is a server that does not support them', async () => {
     const one = await start(0);
     const [old, later] = [
-      await greet(identity(1), { parameters: { compatible: false } }),
-      await greet(identity(1), { parameters: { compatible: false }, takesNews: true }),
+      await connectWithHello(identity(1), { parameters: { compatible: false } }),
+      await connectWithHello(identity(1), { parameters: { compatible: false }, takesNews: true }),
     ];
-    await until(() => old.greetings.length === 1 && later.greetings.length === 1);
-    meet(one, fileOf(1, [0, 1]));
-    await until(() => later.greetings.length === 2);
-    expect(old.greetings).toHaveLength(1);
+    await until(() => old.hellos.length === 1 && later.hellos.length === 1);
+    applyFile(one, fileOf(1, [0, 1]));
+    await until(() => later.hellos.length === 2);
+    expect(old.hellos).toHaveLength(1);
   });
 
-  test('is not believed if the file is forged', async () => {
+  test('is ignored if its service file is forged', async () => {
     const one = await start(0);
-    const { say } = await greet(identity(4), {});
-    say({ members: fileOf(1, [0, 2]).text.replace('"Test"', '"Tests"') });
+    const { sendHello } = await connectWithHello(identity(4), {});
+    sendHello({ members: fileOf(1, [0, 2]).text.replace('"Test"', '"Tests"') });
     const forged = /Ignored a service file from .*: it is not as .* has signed it/;
     await until(() => bench.log.some((line) => forged.test(line)));
-    expect(one.service).toEqual(first);
-    say({ members: fileOf(1, [0, 2]).text });
-    await until(() => one.service !== first);
+    expect(one.service).toEqual(initial);
+    sendHello({ members: fileOf(1, [0, 2]).text });
+    await until(() => one.service !== initial);
   });
 
-  test('is let in as an administrator, however many clients there are', async () => {
+  test('is exempt from the client limit if it is an administrator', async () => {
     const limits = { clients: 1 };
     const terms = { parameters: { compatible: false }, warn: () => {} };
-    await bench.start(0, { service: first, limits, terms });
+    await bench.start(0, { service: initial, limits, terms });
     const refusals = [];
     for (const index of [4, 2, 3]) {
-      const { greetings } = await greet(identity(index), {});
-      await until(() => greetings.length === 1);
-      refusals.push(greetings[0]?.refusal);
+      const { hellos } = await connectWithHello(identity(index), {});
+      await until(() => hellos.length === 1);
+      refusals.push(hellos[0]?.refusal);
     }
     expect(refusals).toEqual([undefined, 'the limit of 1 clients is reached', undefined]);
   });
 
-  test('is told the status of the host if it is an administrator, as often as it asks', async () => {
+  test('receives the host status for each hello if it is an administrator', async () => {
     const one = await start(0);
-    let asked = 0;
-    one.host = { status: () => ({ members: { voters: [asked++] } }) };
-    const client = await greet(identity(4), {});
-    const administrator = await greet(identity(3), {});
-    await until(() => administrator.greetings.length === 1 && client.greetings.length === 1);
-    administrator.say({});
-    await until(() => administrator.greetings.length === 2);
-    expect(administrator.greetings.map((greeting) => greeting?.status)).toEqual([
+    let statusCalls = 0;
+    one.host = { status: () => ({ members: { voters: [statusCalls++] } }) };
+    const client = await connectWithHello(identity(4), {});
+    const administrator = await connectWithHello(identity(3), {});
+    await until(() => administrator.hellos.length === 1 && client.hellos.length === 1);
+    administrator.sendHello({});
+    await until(() => administrator.hellos.length === 2);
+    expect(administrator.hellos.map((hello) => hello?.status)).toEqual([
       { members: { voters: [0] } },
       { members: { voters: [1] } },
     ]);
-    expect(client.greetings[0]).not.toHaveProperty('status');
+    expect(client.hellos[0]).not.toHaveProperty('status');
   });
 });

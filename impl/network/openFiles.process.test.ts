@@ -17,7 +17,7 @@ afterEach(() => {
   killServers();
 });
 
-test('a server says that its limit of open files is too low, and that it is reached', async () => {
+test('a server warns when its open file limit is too low, and when it is reached', async () => {
   const limited = ['sh', '-c', 'ulimit -n 150; exec "$@"', 'sh'];
   const server = service.start(1, [], { prefix: limited });
   await server.printed('[[READY]]');

@@ -2,12 +2,17 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { withDirectory } from '../../harness/testing/traces.ts';
-import { isExhaustion, openFileLimit, raiseLimit, shortageFor } from './openFiles.ts';
+import {
+  isOutOfDescriptors,
+  lowLimitWarning,
+  openFileLimit,
+  raiseLimitAdvice,
+} from './openFiles.ts';
 
-test('the limit is read from what the system tells of the process', () => {
+test('reads the limit from the process limits file', () => {
   withDirectory((directory) => {
     const path = join(directory, 'limits');
-    // A shell tells it where the system has no such file.
+    // Falls back to a shell if the file does not exist.
     expect(openFileLimit(path)).toBe(openFileLimit());
     writeFileSync(path, 'Max processes   7  7  processes\nMax open files   1024   4096   files\n');
     expect(openFileLimit(path)).toBe(1024);
@@ -16,18 +21,18 @@ test('the limit is read from what the system tells of the process', () => {
   });
 });
 
-test('a limit that is too low for the clients is told, with what to do', () => {
-  expect(shortageFor(1000, 1099)).toMatch(
+test('warns, with advice, if the limit is too low for the clients', () => {
+  expect(lowLimitWarning(1000, 1099)).toMatch(
     /^WARNING - .* 1099 files open, .* about 999 clients and not for 1000; .*prlimit --nofile=/,
   );
-  expect(shortageFor(1000, 1100)).toBeUndefined();
-  expect(shortageFor(1000, 10)).toContain('about 0 clients');
-  expect(raiseLimit('darwin')).toContain('ulimit -n');
+  expect(lowLimitWarning(1000, 1100)).toBeUndefined();
+  expect(lowLimitWarning(1000, 10)).toContain('about 0 clients');
+  expect(raiseLimitAdvice('darwin')).toContain('ulimit -n');
 });
 
-test('errors that say that there are no more files are known', () => {
+test('recognises errors caused by running out of file descriptors', () => {
   const failure = (code: string): Error => Object.assign(new Error(code), { code });
-  expect(isExhaustion(failure('EMFILE'))).toBe(true);
-  expect(isExhaustion(failure('ENFILE'))).toBe(true);
-  expect(isExhaustion(failure('ECONNREFUSED'))).toBe(false);
+  expect(isOutOfDescriptors(failure('EMFILE'))).toBe(true);
+  expect(isOutOfDescriptors(failure('ENFILE'))).toBe(true);
+  expect(isOutOfDescriptors(failure('ECONNREFUSED'))).toBe(false);
 });

@@ -1,70 +1,67 @@
 /**
- * # The limit of open files
+ * # The open file limit
  *
- * Every connection takes one of the files that a process may have open. When there are no more, the
- * system accepts connections and closes them at once, and no program hears of it. So a server says at
- * its start if the limit is too low for its clients, and every program that runs for long looks now
- * and then whether it is reached.
+ * Each connection uses a file descriptor. When they run out, connections are accepted and closed immediately, without
+ * any error reaching the program. So a server warns at startup if the limit is too low for its clients, and
+ * long-running programs poll whether it has been reached.
  *
- * Node raises the limit as far as the process may. Beyond that, only an administrator can.
+ * Node raises the soft limit to the hard limit. Only an administrator can raise it further.
  */
 import { execFileSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 
-/** Files for all else: servers, handshakes, a trace, and what Node needs. */
-const OTHERS = 100;
+/** Descriptors for everything but clients: servers, handshakes, a trace, and Node itself. */
+const RESERVED_FILES = 100;
 
-const EVERY_MS = 2_000;
-/** From one warning to the next. */
-const PAUSE_MS = 60_000;
+const POLL_INTERVAL_MS = 2_000;
+const WARNING_INTERVAL_MS = 60_000;
 
-/** Whether an error says that there are no more files to open. */
-export const isExhaustion = ({ code }: NodeJS.ErrnoException): boolean =>
+export const isOutOfDescriptors = ({ code }: NodeJS.ErrnoException): boolean =>
   code === 'EMFILE' || code === 'ENFILE';
 
-/** What to do about the limit. Only Linux lets it be raised while a program runs. */
-export const raiseLimit = (platform = process.platform): string =>
+/** Only Linux allows raising the limit of a running process. */
+export const raiseLimitAdvice = (platform = process.platform): string =>
   platform === 'linux'
     ? `raise its limit, as with: sudo prlimit --nofile=65536 --pid ${process.pid}`
     : 'start it again with a higher limit, after: ulimit -n 65536';
 
-/** How many files this process may have open; nothing where there is no limit or the system does not tell. */
+/** Returns this process's open file limit, or `undefined` if it is unlimited or unknown. */
 export function openFileLimit(path = '/proc/self/limits'): number | undefined {
   try {
     const [, limit] = existsSync(path)
       ? (/^Max open files\s+(\d+)/m.exec(readFileSync(path, 'utf8')) ?? [])
-      : (/^(\d+)/.exec(limitOfChild()) ?? []);
+      : (/^(\d+)/.exec(limitFromShell()) ?? []);
     return limit === undefined ? undefined : Number(limit);
   } catch {
     return undefined;
   }
 }
 
-/** Only Linux tells it in a file. A child has the same limit, and every shell tells its own. */
-const limitOfChild = (): string => execFileSync('sh', ['-c', 'ulimit -n'], { encoding: 'utf8' });
+/** Only Linux exposes the limit in a file. Elsewhere, query a child shell, which inherits it. */
+const limitFromShell = (): string => execFileSync('sh', ['-c', 'ulimit -n'], { encoding: 'utf8' });
 
 /** A warning if the limit does not allow this number of clients. */
-export function shortageFor(clients: number, limit = openFileLimit()): string | undefined {
-  if (limit === undefined || limit >= clients + OTHERS) return undefined;
-  const room = Math.max(0, limit - OTHERS);
+export function lowLimitWarning(clients: number, limit = openFileLimit()): string | undefined {
+  if (limit === undefined || limit >= clients + RESERVED_FILES) return undefined;
+  const capacity = Math.max(0, limit - RESERVED_FILES);
   return (
-    `WARNING - This process may have ${limit} files open, which is enough for about ${room} clients `
-    + `and not for ${clients}; ${raiseLimit()}`
+    `WARNING - This process may have ${limit} files open, which is enough for about ${capacity} clients `
+    + `and not for ${clients}; ${raiseLimitAdvice()}`
   );
 }
 
-/** Warns when no more files can be opened; gives what ends that. */
+/** Warns when no more files can be opened. Returns a function that stops polling. */
 export function watchOpenFiles(warn: (line: string) => void): () => void {
   let warnedAt = Number.NEGATIVE_INFINITY;
-  const look = (): void => {
-    if (performance.now() - warnedAt < PAUSE_MS || canOpenMore()) return;
+  const poll = (): void => {
+    if (performance.now() - warnedAt < WARNING_INTERVAL_MS || canOpenMore()) return;
     warnedAt = performance.now();
     warn(
       'WARNING - This process has as many files open as it may, and connections fail; '
-        + raiseLimit(),
+        + raiseLimitAdvice(),
     );
   };
-  const timer = setInterval(look, EVERY_MS).unref();
+  const timer = setInterval(poll, POLL_INTERVAL_MS).unref();
   return () => clearInterval(timer);
 }
 
@@ -73,6 +70,6 @@ function canOpenMore(): boolean {
     closeSync(openSync('/dev/null', 'r'));
     return true;
   } catch (error) {
-    return !isExhaustion(error as NodeJS.ErrnoException);
+    return !isOutOfDescriptors(error as NodeJS.ErrnoException);
   }
 }

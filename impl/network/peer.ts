@@ -15,14 +15,14 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { type ChunkFrame, ChunkSender } from '../framework/chunkedTransfer.ts';
 import type { ChunkedMessage } from '../framework/io.ts';
 import type { ServerIdentity } from '../identity/identity.ts';
-import { Connection, type ConnectionListener } from './connection.ts';
+import { type ConnectionListener, PeerConnection } from './connection.ts';
 import { Dialler, type DiallerOwner } from './dialler.ts';
-import type { Greeter } from './greeter.ts';
 import { encodeHello, type Hello } from './hello.ts';
-import type { Standing } from './inboxes.ts';
+import type { HelloExchange } from './helloExchange.ts';
+import type { PeerRole } from './inboxes.ts';
 import { isLong, LongReceiver, LongSender } from './longMessage.ts';
-import type { Opened, OpeningFailure } from './opening.ts';
 import type { PeerContext } from './peerContext.ts';
+import type { HandshakeFailure, IdentifiedSocket } from './pendingConnection.ts';
 import { isRelayFrame } from './relay.ts';
 import { QUESTION_BYTES, Silence } from './silence.ts';
 import { FRAME_OVERHEAD } from './transportLimits.ts';
@@ -42,7 +42,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
   /** Whether to keep a connection at all times, and not only when there is something to send. */
   readonly #eager: boolean;
   /** Newest first. */
-  readonly #connections: Connection[] = [];
+  readonly #connections: PeerConnection[] = [];
   /** Sent since the last flush. */
   #outbox: Uint8Array[] = [];
   /** Flushed while there was no connection. */
@@ -81,7 +81,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
     this.#pieces = new PeerPieces(endPoint, context, () => this.#openConnection());
   }
 
-  get standing(): Standing {
+  get standing(): PeerRole {
     return this.server ? 'server' : 'client';
   }
 
@@ -122,7 +122,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
   }
 
   /** The connection over which relayed messages go to a server, if it takes them. */
-  get relayConnection(): Connection | undefined {
+  get relayConnection(): PeerConnection | undefined {
     const isTaking = this.#told?.takesRelayed === true && this.#refusal === undefined;
     return isTaking ? this.#openConnection() : undefined;
   }
@@ -130,7 +130,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
   /** Whether there is a connection that carries messages, and not only in one direction. */
   get isReached(): boolean {
     const isHeard = this.#refusal === undefined && !this.#silence.isSilent;
-    return isHeard && this.#openConnection()?.hasBegun === true;
+    return isHeard && this.#openConnection()?.hasReceivedFrame === true;
   }
 
   /**
@@ -145,7 +145,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
     }
     if (this.#context.greeter === undefined) return true;
     const age = performance.now() - connection.openedAt;
-    return connection.hasBegun || age >= this.#context.limits.greetingMs;
+    return connection.hasReceivedFrame || age >= this.#context.limits.greetingMs;
   }
 
   /**
@@ -191,11 +191,11 @@ export class Peer implements ConnectionListener, DiallerOwner {
     return true;
   }
 
-  hearPiece(connection: Connection, piece: ChunkFrame): void {
+  hearPiece(connection: PeerConnection, piece: ChunkFrame): void {
     if (this.server !== undefined) this.#pieces.hear(connection, piece);
   }
 
-  hearMessages(from: Connection, heard: readonly Uint8Array[]): readonly Uint8Array[] {
+  hearMessages(from: PeerConnection, heard: readonly Uint8Array[]): readonly Uint8Array[] {
     const { gate, relay } = this.#context;
     const messages = gate && !this.server ? gate.pass(this.endPoint, heard, false) : heard;
     return this.relaying && messages.length > 0 ? relay.pass(this, from, messages) : messages;
@@ -229,17 +229,17 @@ export class Peer implements ConnectionListener, DiallerOwner {
   }
 
   /** From now on this connection, the newest, is the one to send over. */
-  attach(opened: Opened): void {
+  attach(opened: IdentifiedSocket): void {
     const { inboxes, counters, limits, greeter } = this.#context;
     opened.reader.limit = this.server
       ? Math.max(limits.payloadBytes, QUESTION_BYTES)
       : limits.clientPayloadBytes;
-    const connection = new Connection(opened, inboxes, counters, this);
+    const connection = new PeerConnection(opened, inboxes, counters, this);
     this.#connections.unshift(connection);
     this.#wasConnected = true;
     this.#isGone = false;
     this.#connections[limits.connectionsPerPeer]?.retire(limits);
-    if (this.server && greeter?.isFirst) connection.greet(greeter.greetingFor(this));
+    if (this.server && greeter?.initiates) connection.sendHello(greeter.helloFor(this));
     if (this.#refusal !== undefined) {
       this.#pardon ??= setTimeout(() => this.#setRefusal(undefined), limits.greetingMs);
     }
@@ -286,10 +286,11 @@ export class Peer implements ConnectionListener, DiallerOwner {
   }
 
   /** Tells the peer what is new, if it has greeted and takes what it is sent. */
-  tellNews(greeter: Greeter): void {
+  tellNews(greeter: HelloExchange): void {
     if (this.queued >= this.#limit) return;
     for (const connection of this.#connections) {
-      if (connection.isGreeted && connection.isOpen) connection.greet(greeter.greetingFor(this));
+      if (connection.hasReceivedHello && connection.isOpen)
+        connection.sendHello(greeter.helloFor(this));
     }
   }
 
@@ -299,7 +300,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
   }
 
   heard(): void {
-    this.#dialler?.heard();
+    this.#dialler?.resetBackoff();
     if (this.#silence.heard()) this.#context.reachChanged();
   }
 
@@ -312,7 +313,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
     if (this.#silence.isSilent && !this.#context.isRemoved) this.dial();
   }
 
-  greeted(connection: Connection, greeting: Hello): void {
+  greeted(connection: PeerConnection, greeting: Hello): void {
     const { greeter, limits, counters } = this.#context;
     if (greeter === undefined) return;
     if (greeting.members !== undefined) this.#context.hearMembers(this, greeting.members);
@@ -322,11 +323,11 @@ export class Peer implements ConnectionListener, DiallerOwner {
       : this.#context.gate?.objectionTo(this.endPoint, greeting);
     if (objection !== undefined) {
       counters.refused.unknownKey++;
-      connection.refuse(limits, encodeHello({ refusal: objection }));
+      connection.reject(limits, encodeHello({ refusal: objection }));
       return;
     }
-    const refusal = this.server && greeter.objectionTo(this.server, greeting);
-    connection.greet(greeter.greetingFor(this));
+    const refusal = this.server && greeter.checkHello(this.server, greeting);
+    connection.sendHello(greeter.helloFor(this));
     if (this.server === undefined && greeting.wantsRelay) this.relaying ??= 'wanted';
     if (this.server === undefined) return;
     this.#setRefusal(refusal);
@@ -335,12 +336,12 @@ export class Peer implements ConnectionListener, DiallerOwner {
     if (this.#refusal === undefined) return;
     this.#pieces.end();
     counters.refused.otherParameters++;
-    counters.droppedRefused += connection.refuse(limits);
+    counters.droppedRefused += connection.reject(limits);
   }
 
   omittedGreeting(): void {
     if (this.server === undefined) return;
-    this.#context.greeter?.noteOmission(this.server);
+    this.#context.greeter?.onMissingHello(this.server);
     this.#pieces.greeted({});
     this.#told = {};
     this.#pieces.end();
@@ -350,12 +351,12 @@ export class Peer implements ConnectionListener, DiallerOwner {
   /** Tells a client why it is refused, if it understands, and then ends its connections. */
   refuse(farewell: readonly Uint8Array[]): void {
     for (const connection of this.#connections) {
-      if (!connection.isGreeted || !connection.isOpen) continue;
-      connection.refuse(this.#context.limits, farewell);
+      if (!connection.hasReceivedHello || !connection.isOpen) continue;
+      connection.reject(this.#context.limits, farewell);
     }
   }
 
-  closed(connection: Connection, trouble: string | undefined): void {
+  closed(connection: PeerConnection, trouble: string | undefined): void {
     this.#connections.splice(this.#connections.indexOf(connection), 1);
     this.#context.reachChanged();
     if (trouble !== undefined) this.#context.troubled(this, trouble);
@@ -366,11 +367,11 @@ export class Peer implements ConnectionListener, DiallerOwner {
     if (this.#eager) this.dial();
   }
 
-  opened(connection: Opened): void {
+  opened(connection: IdentifiedSocket): void {
     this.#context.opened(connection);
   }
 
-  dialFailed(failure: OpeningFailure, again: boolean): void {
+  dialFailed(failure: HandshakeFailure, again: boolean): void {
     this.#context.counters.dialsFailed++;
     this.#context.dialFailed(failure, again);
     if (failure.isRefused && this.#wasConnected && !this.isConnected && !this.#isGone) {
@@ -403,7 +404,7 @@ export class Peer implements ConnectionListener, DiallerOwner {
   }
 
   /** The newest that something can be written to. */
-  #openConnection(): Connection | undefined {
+  #openConnection(): PeerConnection | undefined {
     for (const connection of this.#connections) if (connection.isOpen) return connection;
     return undefined;
   }
@@ -429,7 +430,7 @@ export class PeerPieces {
   constructor(
     endPoint: EndPoint,
     context: PeerContext,
-    openConnection: () => Connection | undefined,
+    openConnection: () => PeerConnection | undefined,
   ) {
     this.#endPoint = endPoint;
     this.#context = context;
@@ -462,7 +463,7 @@ export class PeerPieces {
    * count with them, but with those that wait behind it.
    */
   sendLong(bytes: Uint8Array): boolean {
-    if (this.#long.waiting < this.#context.limits.outboxBytes) {
+    if (this.#long.queuedBytes < this.#context.limits.outboxBytes) {
       return this.#longOutbox.push(bytes) === 1;
     }
     this.#context.counters.droppedQueueFull++;
@@ -474,12 +475,12 @@ export class PeerPieces {
     return this.#long.sendAhead(bytes, onKnown);
   }
 
-  hear(connection: Connection, piece: ChunkFrame): void {
+  hear(connection: PeerConnection, piece: ChunkFrame): void {
     this.#written.onReply(piece);
-    this.#long.hear(piece);
+    this.#long.onReply(piece);
     if (piece.kind === 'confirm') return;
-    if (this.#arriving.takes(piece)) {
-      this.#arriving.take(piece);
+    if (this.#arriving.accepts(piece)) {
+      this.#arriving.receive(piece);
       return;
     }
     const answer = this.#context.pieces.receive(this.#endPoint, piece);
@@ -506,6 +507,6 @@ export class PeerPieces {
   /** Forgets what is on its way from it as well. */
   close(): void {
     this.end();
-    this.#arriving.forget();
+    this.#arriving.discard();
   }
 }

@@ -4,11 +4,11 @@
 
 import type { ChunkReceiver } from '../framework/chunkedTransfer.ts';
 import type { Gate } from './gate.ts';
-import type { Greeter } from './greeter.ts';
 import type { Handshake } from './handshake.ts';
+import type { HelloExchange } from './helloExchange.ts';
 import type { Inboxes } from './inboxes.ts';
-import type { Opened, OpeningFailure } from './opening.ts';
 import type { Peer } from './peer.ts';
+import type { HandshakeFailure, IdentifiedSocket } from './pendingConnection.ts';
 import type { Relay } from './relay.ts';
 import type { SilenceTimes } from './silence.ts';
 import type { TransportCounters, TransportLimits } from './transportLimits.ts';
@@ -22,17 +22,17 @@ export interface PeerContext {
   readonly relay: Relay;
   readonly handshake: Handshake;
   /** Without it no greeting is sent, and those that come are ignored. */
-  readonly greeter: Greeter | undefined;
+  readonly greeter: HelloExchange | undefined;
   readonly gate?: Gate | undefined;
   /** Whether this program's own server was removed: the others have nothing to say to it. */
   readonly isRemoved: boolean;
   /** A connection was dialled, and is now open. */
-  opened(connection: Opened): void;
+  opened(connection: IdentifiedSocket): void;
   /**
    * A server could not be reached, or is not what it should be; `again` if that was so already
    * since it was last heard.
    */
-  dialFailed(failure: OpeningFailure, again: boolean): void;
+  dialFailed(failure: HandshakeFailure, again: boolean): void;
   /** The peer has told a service file that may be newer than the one that is known here. */
   hearMembers(peer: Peer, file: string): void;
   /** The last connection with the peer has ended. */

@@ -15,17 +15,22 @@ import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import { ChunkReceiver } from '../framework/chunkedTransfer.ts';
 import { describeEndPoint, type ServerIdentity } from '../identity/identity.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
-import { Farewells } from './farewell.ts';
 import type { Gate } from './gate.ts';
-import type { Greeter, Versions } from './greeter.ts';
-import type { Handshake, Objection } from './handshake.ts';
+import { RejectedConnections } from './gracefulClose.ts';
+import type { Handshake, HandshakeRejection } from './handshake.ts';
 import { encodeHello } from './hello.ts';
+import type { HelloExchange, RequestVersions } from './helloExchange.ts';
 import type { Inboxes } from './inboxes.ts';
 import type { KnownService } from './knownService.ts';
 import type { ListenerOwner } from './listener.ts';
-import type { Opened, Opening, OpeningFailure, OpeningListener } from './opening.ts';
 import { Peer } from './peer.ts';
 import type { PeerContext } from './peerContext.ts';
+import type {
+  HandshakeFailure,
+  HandshakeListener,
+  IdentifiedSocket,
+  PendingConnection,
+} from './pendingConnection.ts';
 import { Relay } from './relay.ts';
 import type { SilenceTimes } from './silence.ts';
 import type { TransportCounters, TransportLimits } from './transportLimits.ts';
@@ -41,11 +46,11 @@ export class Peers implements PeerContext, ListenerOwner {
   readonly pieces: ChunkReceiver;
   readonly relay: Relay;
   readonly handshake: Handshake;
-  readonly greeter: Greeter | undefined;
+  readonly greeter: HelloExchange | undefined;
   gate: Gate | undefined;
   /** Called when {@link reached} or the servers themselves may have changed. */
   onReachChanged: () => void = () => {};
-  readonly #farewells: Farewells;
+  readonly #farewells: RejectedConnections;
   readonly #me: EndPoint;
   readonly #known: KnownService;
   readonly #acceptClients: boolean;
@@ -83,7 +88,7 @@ export class Peers implements PeerContext, ListenerOwner {
     this.relay = new Relay(shared, this.#peers);
     this.handshake = shared.handshake;
     this.greeter = shared.greeter;
-    this.#farewells = new Farewells(shared.limits);
+    this.#farewells = new RejectedConnections(shared.limits);
     this.#me = options.me;
     this.#known = known;
     this.#acceptClients = options.acceptClients;
@@ -117,10 +122,10 @@ export class Peers implements PeerContext, ListenerOwner {
   }
 
   /** Tells all peers which versions of requests this server knows and requires. */
-  tellVersions(versions: Versions): void {
+  tellVersions(versions: RequestVersions): void {
     if (this.greeter === undefined) return;
     this.greeter.versions = versions;
-    this.greeter.renew();
+    this.greeter.refresh();
     this.#tellNews();
   }
 
@@ -128,7 +133,7 @@ export class Peers implements PeerContext, ListenerOwner {
   announceStarts(starts: readonly string[]): void {
     if (this.greeter === undefined) return;
     this.greeter.starts = starts;
-    this.greeter.renew();
+    this.greeter.refresh();
     this.#tellNews();
   }
 
@@ -157,8 +162,8 @@ export class Peers implements PeerContext, ListenerOwner {
   }
 
   hearMembers(peer: Peer, file: string): void {
-    if (this.#closed || this.greeter?.isFirst !== true) return;
-    const problem = this.#known.hear(file);
+    if (this.#closed || this.greeter?.initiates !== true) return;
+    const problem = this.#known.receiveFile(file);
     if (problem === undefined) return;
     this.#log.line(`Ignored a service file from ${this.#nameOf(peer)}: it ${problem}`);
   }
@@ -191,15 +196,15 @@ export class Peers implements PeerContext, ListenerOwner {
     clearTimeout(timer);
   }
 
-  accept(socket: Socket, listener: OpeningListener): Opening {
+  accept(socket: Socket, listener: HandshakeListener): PendingConnection {
     return this.handshake.accept(socket, listener);
   }
 
-  opened(connection: Opened): void {
+  opened(connection: IdentifiedSocket): void {
     const known = this.#peers.get(connection.peer);
     const objection = known ? undefined : this.#objectionToStranger(connection.peer);
     if (objection) {
-      this.#farewells.refuse(connection, objection.detail);
+      this.#farewells.reject(connection, objection.detail);
       this.failed({ ...objection, address: connection.address });
       return;
     }
@@ -208,13 +213,13 @@ export class Peers implements PeerContext, ListenerOwner {
     peer.attach(connection);
   }
 
-  failed({ reason, detail, address }: OpeningFailure): void {
+  failed({ reason, detail, address }: HandshakeFailure): void {
     if (reason === 'unreachable') return;
     this.counters.refused[reason]++;
     this.#log.line(`Refused ${address}: ${detail}`);
   }
 
-  dialFailed(failure: OpeningFailure, again: boolean): void {
+  dialFailed(failure: HandshakeFailure, again: boolean): void {
     this.failed(failure);
     if (failure.reason !== 'unreachable' || again) return;
     this.#log.line(
@@ -237,7 +242,7 @@ export class Peers implements PeerContext, ListenerOwner {
   }
 
   /** Why another peer that is no server may not connect, if it may not. */
-  #objectionToStranger(stranger: EndPoint): Objection | undefined {
+  #objectionToStranger(stranger: EndPoint): HandshakeRejection | undefined {
     if (!this.#acceptClients) {
       return { reason: 'unknownKey', detail: 'its key is none of those in the service file' };
     }
@@ -283,7 +288,7 @@ export class Peers implements PeerContext, ListenerOwner {
       if (this.#eager && server.endPoint !== this.#me) peer.dial();
     }
     this.onReachChanged();
-    this.greeter?.renew();
+    this.greeter?.refresh();
     this.#news ??= setTimeout(
       () => this.#tellNews(),
       Math.max(0, this.#toldAt + NEWS_MS - performance.now()),

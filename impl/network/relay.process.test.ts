@@ -11,7 +11,7 @@ import {
 import type { ReceivedPacket } from '../framework/io.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';
-import { encodeHello, isGreeting } from './hello.ts';
+import { encodeHello, isHello } from './hello.ts';
 import { encodeRelayed } from './relay.ts';
 import type { Transport } from './transport.ts';
 import type { TransportLimits } from './transportLimits.ts';
@@ -63,7 +63,7 @@ async function connect(server: Transport, wantsRelay = true) {
   socket.on('data', (chunk: Uint8Array) => {
     reader.feed(chunk);
     for (let frame = reader.next(); frame; frame = reader.next()) {
-      if (isGreeting(frame)) isGreeted = true;
+      if (isHello(frame)) isGreeted = true;
       else heard.push(Buffer.from(frame).toString());
     }
   });

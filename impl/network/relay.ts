@@ -18,7 +18,7 @@ import { allocate } from '../framework/allocate.ts';
 import { endPoint } from '../framework/endPoints.ts';
 import type { Host } from '../framework/io.ts';
 import { byteArray, u64 } from '../framework/marshal.ts';
-import type { Connection } from './connection.ts';
+import type { PeerConnection } from './connection.ts';
 import type { Gate } from './gate.ts';
 import type { Inbox } from './inboxes.ts';
 import type { Peer } from './peer.ts';
@@ -44,10 +44,10 @@ export class Relay {
   readonly #context: Pick<PeerContext, 'limits' | 'counters' | 'inboxes'>;
   readonly #peers: ReadonlyMap<EndPoint, Peer>;
   /** Over which connection requests went to the leader last. */
-  #way: Connection | undefined;
+  #way: PeerConnection | undefined;
   readonly #outboxes = new Map<EndPoint, RelayOutbox>();
   /** Connections of clients that are not read from, because the way to the leader is full. */
-  readonly #held = new Set<Connection>();
+  readonly #held = new Set<PeerConnection>();
   #again: NodeJS.Timeout | undefined;
   /** The client that was heard least recently comes first, once there are many. */
   readonly #routes = new Map<EndPoint, Route>();
@@ -69,7 +69,7 @@ export class Relay {
    */
   pass(
     client: Peer,
-    connection: Connection,
+    connection: PeerConnection,
     messages: readonly Uint8Array[],
   ): readonly Uint8Array[] {
     this.#forget(client.endPoint);

@@ -7,7 +7,7 @@ import type { Server } from 'node:net';
 import { port, type ValueKind } from '../commandLine/keyValue.ts';
 import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { hostAddress, hostAndPort } from '../identity/hostAddress.ts';
-import { bindingTo, mayPass } from '../network/listenAddresses.ts';
+import { bindHost, isTransientListenError } from '../network/listenAddresses.ts';
 
 export interface PortAddress {
   readonly host: string;
@@ -37,9 +37,9 @@ export async function listenAt(
     server.once('error', ({ code, message }: NodeJS.ErrnoException) => {
       const why = code === 'EADDRINUSE' ? 'another program uses this port' : message;
       const text = `Cannot answer ${what} at ${hostAndPort(address)}: ${why}; give ${option}= another address`;
-      reject(mayPass(code) ? new TransientUsageError(text) : new UsageError(text));
+      reject(isTransientListenError(code) ? new TransientUsageError(text) : new UsageError(text));
     });
-    server.listen({ port, host: bindingTo(host) }, resolve);
+    server.listen({ port, host: bindHost(host) }, resolve);
   });
   // A connection that fails concerns only its peer.
   server.on('error', () => {});

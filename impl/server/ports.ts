@@ -5,7 +5,7 @@
  */
 import { REQUESTS_VERSION } from '../apps/service.ts';
 import { fingerprint } from '../identity/identity.ts';
-import { shortageFor } from '../network/openFiles.ts';
+import { lowLimitWarning } from '../network/openFiles.ts';
 import { Transport } from '../network/transport.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { RespServer } from '../resp/respServer.ts';
@@ -69,7 +69,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
       monitor?.metrics.addRedisClients(redis);
     }
     await whenPossible(listen, wait);
-    const shortage = acceptClients ? shortageFor(DEFAULT_LIMITS.clients) : undefined;
+    const shortage = acceptClients ? lowLimitWarning(DEFAULT_LIMITS.clients) : undefined;
     if (shortage !== undefined) tell(shortage);
     return { transport, monitor, redis, extension, close };
   } catch (error) {

@@ -10,7 +10,7 @@ import {
   encodeManagement,
   type ManagementRequest,
 } from '../../spec/apps/storeMessages.ts';
-import type { InnerClient } from '../network/innerClient.ts';
+import type { InProcessClient } from '../network/inProcessClient.ts';
 import type { Transport } from '../network/transport.ts';
 import { readReply, requestMessage, setNumber } from '../rsl/client/messages.ts';
 
@@ -21,7 +21,7 @@ const REPLY_MS = 2_000;
 export const NO_OP = { type: 'tick', from: 0, to: 0, seen: 0 } as const;
 
 export class OwnRequests {
-  readonly #client: InnerClient;
+  readonly #client: InProcessClient;
   #seqno = -1;
   #pending:
     | { readonly done: (isStored: boolean) => void; readonly timer: NodeJS.Timeout }

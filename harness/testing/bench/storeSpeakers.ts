@@ -7,7 +7,7 @@
  */
 import { u64 } from '../../../impl/framework/marshal.ts';
 import { encodeFrame, FrameReader } from '../../../impl/network/frame.ts';
-import { isGreeting } from '../../../impl/network/hello.ts';
+import { isHello } from '../../../impl/network/hello.ts';
 import {
   getRequest as keyValueGet,
   setRequest as keyValueSet,
@@ -87,7 +87,7 @@ export class KvSpeaker extends Speaker {
     const before = this.#latest;
     this.#frames.feed(chunk);
     for (let bytes = this.#frames.next(); bytes; bytes = this.#frames.next()) {
-      if (isGreeting(bytes)) continue;
+      if (isHello(bytes)) continue;
       const number = u64.read({ bytes, at: NUMBER - 8 }) ?? 0;
       // A reply may come again, if its acknowledgement was slow.
       if (number <= this.#latest) continue;

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { replyMessage } from '../../../harness/testing/fakeReplicas.ts';
 import { framed, onFrames } from '../../../harness/testing/originalSockets.ts';
 import { endPointOf } from '../../identity/identity.ts';
-import { isGreeting } from '../../network/hello.ts';
+import { isHello } from '../../network/hello.ts';
 import { RslClient } from './client.ts';
 
 test('the rest of a message of the original comes without waiting for an acknowledgement', async () => {
@@ -15,7 +15,7 @@ test('the rest of a message of the original comes without waiting for an acknowl
       for (const frame of frames) {
         const isRequest = frame.length === 32 && frame.readBigUInt64BE() === 0n;
         if (rest !== undefined) {
-          after.push(isGreeting(frame) ? 'a greeting' : 'something else');
+          after.push(isHello(frame) ? 'a greeting' : 'something else');
           socket.write(rest);
           rest = undefined;
         } else if (isRequest) {

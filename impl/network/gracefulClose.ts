@@ -1,18 +1,17 @@
 /**
- * # Farewells
+ * # Closing connections gracefully
  *
- * How a connection ends whose peer must still read something. To close a socket that has received
- * more than was read from it can cost the peer what was written last; so it is read until the peer
- * has gone too.
+ * Closing a socket with unread input can make the peer lose the data written last. So if the peer still has something
+ * to read, the socket is drained until the peer closes too.
  */
 import type { Socket } from 'node:net';
 import { joinFrames } from './frame.ts';
-import { encodeHello, GreetingReader, isGreeting, MAX_GREETING_FRAME } from './hello.ts';
-import type { Opened } from './opening.ts';
+import { encodeHello, HelloReader, isHello, MAX_HELLO_FRAME } from './hello.ts';
+import type { IdentifiedSocket } from './pendingConnection.ts';
 import type { TransportLimits } from './transportLimits.ts';
 
-/** Ends a connection after what has been written. The caller must go on reading from it. */
-export function endGently(
+/** Closes a connection after its pending writes. The caller must keep reading from it. */
+export function closeGracefully(
   socket: Socket,
   limits: TransportLimits,
   end = (): void => void socket.end(),
@@ -23,8 +22,8 @@ export function endGently(
   socket.resume();
 }
 
-/** Refused peers that have a moment to greet: those who do are told the reason. */
-export class Farewells {
+/** Keeps rejected peers connected briefly, so that any that send a hello can be sent the reason. */
+export class RejectedConnections {
   readonly #limits: TransportLimits;
   readonly #sockets = new Set<Socket>();
 
@@ -32,9 +31,9 @@ export class Farewells {
     this.#limits = limits;
   }
 
-  /** Closes the connection, after telling the peer why if it greets. */
-  refuse({ socket, reader }: Opened, refusal: string): void {
-    socket.on('error', () => {}); // What goes wrong from here on changes nothing.
+  /** Closes the connection. If the peer sends a hello in time, replies with the reason first. */
+  reject({ socket, reader }: IdentifiedSocket, reason: string): void {
+    socket.on('error', () => {}); // Errors no longer matter.
     if (this.#sockets.size >= this.#limits.refusals) {
       socket.destroy();
       return;
@@ -45,17 +44,17 @@ export class Farewells {
       clearTimeout(timer);
       this.#sockets.delete(socket);
     });
-    const greetings = new GreetingReader();
+    const helloReader = new HelloReader();
     const read = (): void => {
       for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
-        if (!isGreeting(frame)) {
+        if (!isHello(frame)) {
           socket.destroy();
           return;
         }
-        if (greetings.read(frame) === undefined) continue;
+        if (helloReader.read(frame) === undefined) continue;
         socket.off('data', onData);
-        for (const piece of joinFrames(encodeHello({ refusal }))) socket.write(piece);
-        endGently(socket, this.#limits);
+        for (const buffer of joinFrames(encodeHello({ refusal: reason }))) socket.write(buffer);
+        closeGracefully(socket, this.#limits);
         return;
       }
       if (reader.failure !== undefined) socket.destroy();
@@ -64,9 +63,9 @@ export class Farewells {
       reader.feed(chunk);
       read();
     };
-    reader.limit = MAX_GREETING_FRAME;
+    reader.limit = MAX_HELLO_FRAME;
     socket.on('data', onData);
-    read(); // What came together with the handshake.
+    read(); // Frames may have arrived with the handshake.
   }
 
   close(): void {

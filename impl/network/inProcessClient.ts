@@ -1,33 +1,33 @@
 /**
  * # A client in the server's own process
  *
- * Its requests wait in an inbox and take their turn there, and its replies leave with the next flush: a host cannot
- * tell it from any other client. Nothing is copied or encrypted.
+ * Its requests are queued in an inbox and its replies are delivered on the next flush, so to the host it looks like any
+ * other client. Nothing is copied or encrypted.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Gate } from './gate.ts';
 import type { Inbox, Inboxes, InboxOwner } from './inboxes.ts';
 
-/** Called after what has happened, and never from within the client or the host. */
-export interface InnerListener {
+/** Event callbacks. Always asynchronous: never called from within the client or the host. */
+export interface InProcessListener {
   received(message: Uint8Array): void;
-  /** There is room for requests again. */
+  /** The inbox can accept requests again. */
   drained(): void;
-  /** The server has dropped all that waited, and does not tell what. */
+  /** The server dropped all queued requests, without identifying them. */
   overdrawn(): void;
-  /** The service refuses this client. */
+  /** The service rejects this client. */
   refused(reason: string): void;
 }
 
-export class InnerClient implements InboxOwner {
+export class InProcessClient implements InboxOwner {
   readonly endPoint: EndPoint;
   readonly #inboxes: Inboxes;
   readonly #inbox: Inbox;
-  readonly #listener: InnerListener;
+  readonly #listener: InProcessListener;
   readonly #gate: Gate | undefined;
   #replies: Uint8Array[] = [];
 
-  constructor(endPoint: EndPoint, inboxes: Inboxes, listener: InnerListener, gate?: Gate) {
+  constructor(endPoint: EndPoint, inboxes: Inboxes, listener: InProcessListener, gate?: Gate) {
     this.#gate = gate;
     this.endPoint = endPoint;
     this.#inboxes = inboxes;
@@ -35,15 +35,15 @@ export class InnerClient implements InboxOwner {
     this.#listener = listener;
   }
 
-  /** Sends the server a request; says whether there is room for more. */
+  /** Sends a request to the server. Returns false if the inbox is now full. */
   send(message: Uint8Array): boolean {
     const messages = [message];
     this.#inboxes.put(this.#inbox, this.#gate?.pass(this.endPoint, messages, true) ?? messages, 0);
     return !this.#inboxes.isFull(this.#inbox);
   }
 
-  /** Takes what the server sends; says whether it is the first message since the last {@link flush}. */
-  take(reply: Uint8Array): boolean {
+  /** Queues a reply from the server. Returns true if it is the first since the last {@link flush}. */
+  queueReply(reply: Uint8Array): boolean {
     return this.#replies.push(reply) === 1;
   }
 
@@ -55,7 +55,7 @@ export class InnerClient implements InboxOwner {
     });
   }
 
-  refuse(reason: string): void {
+  reject(reason: string): void {
     queueMicrotask(() => this.#listener.refused(reason));
   }
 

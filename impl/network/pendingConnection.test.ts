@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Opening, type OpeningListener } from './opening.ts';
+import { type HandshakeListener, PendingConnection } from './pendingConnection.ts';
 import { DEFAULT_LIMITS } from './transportLimits.ts';
 import { unfinishedHandshakes } from './unfinishedHandshakes.ts';
 
@@ -9,22 +9,22 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 /** A connection that is closed in the middle of its handshake. */
-function cutShort(listener: Partial<OpeningListener> = {}) {
+function abandonHandshake(listener: Partial<HandshakeListener> = {}) {
   const unref = vi.fn();
   const socket = Object.assign(new PassThrough(), { connecting: false, unref });
-  const opening = new Opening(
+  const pending = new PendingConnection(
     socket as unknown as Socket,
     DEFAULT_LIMITS,
     { opened() {}, failed() {}, ...listener },
     'server',
     'secureConnect',
   );
-  opening.fail('brokenHandshake', 'the client is closed');
+  pending.fail('brokenHandshake', 'the client is closed');
   return { socket, unref };
 }
 
-test('a handshake is finished however busy the server is, and then the connection ends', () => {
-  const { socket, unref } = cutShort();
+test('an abandoned handshake with a slow server is completed before closing', () => {
+  const { socket, unref } = abandonHandshake();
   vi.advanceTimersByTime(29_000);
   expect([unref.mock.calls.length, unfinishedHandshakes.size]).toEqual([0, 1]);
   vi.advanceTimersByTime(200_000); // A program with other things to do waits for longer.
@@ -34,11 +34,17 @@ test('a handshake is finished however busy the server is, and then the connectio
   expect(socket.writableEnded).toBe(true);
 });
 
-test('a server that refuses the connection does not keep the program from ending', () => {
+test('a refused connection does not keep the process alive', () => {
   const socket = new PassThrough();
   const failed = vi.fn();
   const listener = { opened() {}, failed };
-  new Opening(socket as unknown as Socket, DEFAULT_LIMITS, listener, 'server', 'secureConnect');
+  new PendingConnection(
+    socket as unknown as Socket,
+    DEFAULT_LIMITS,
+    listener,
+    'server',
+    'secureConnect',
+  );
   socket.destroy();
   socket.emit('close');
   expect([failed.mock.calls.length, vi.getTimerCount(), unfinishedHandshakes.size]).toEqual([
@@ -46,14 +52,14 @@ test('a server that refuses the connection does not keep the program from ending
   ]);
 });
 
-test('a server that never finishes its handshake is given up', () => {
-  const { socket } = cutShort();
+test('an abandoned handshake eventually times out', () => {
+  const { socket } = abandonHandshake();
   vi.advanceTimersByTime(300_000);
   expect(socket.destroyed).toBe(true);
 });
 
-test('a server that survives broken handshakes does not keep the program from ending', () => {
-  const { socket, unref } = cutShort({ survivesBrokenHandshakes: true });
+test('a server that survives broken handshakes does not keep the process alive', () => {
+  const { socket, unref } = abandonHandshake({ survivesBrokenHandshakes: true });
   vi.advanceTimersByTime(1);
   expect([unref.mock.calls.length, unfinishedHandshakes.size, socket.destroyed]).toEqual([
     1,

@@ -1,0 +1,231 @@
+/**
+ * # Building a server's hellos and checking those of other servers
+ *
+ * All servers of a service must run with the same parameters. A server with different ones is rejected. A server that
+ * sends no hello, like the original's, is accepted. Both cases are logged.
+ */
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import { REQUESTS_VERSION } from '../apps/service.ts';
+import { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
+import type { HostStatus } from '../framework/io.ts';
+import { describe, type ServerIdentity } from '../identity/identity.ts';
+import type { PeerStores, StoreIds } from '../storage/peerStores.ts';
+import {
+  encodeHello,
+  type Hello,
+  isReadable,
+  type NamedParameters,
+  parameterMismatch,
+} from './hello.ts';
+import type { KnownService } from './knownService.ts';
+import type { Peer } from './peer.ts';
+import type { TransportLimits } from './transportLimits.ts';
+
+/** Information about the host that is included in hellos. */
+export interface HostInfo {
+  /** For administrators. */
+  status?(): HostStatus | undefined;
+  /** Named gauges, for all clients. */
+  health?(): Readonly<Record<string, number>>;
+}
+
+/** Request versions, for running alongside servers of earlier releases. */
+export interface RequestVersions {
+  /** The latest version that this server supports. */
+  readonly known: number;
+  /** This server and any server that lacks this version reject each other. */
+  readonly required: number;
+}
+
+/** How long the health figures in the hello for clients are cached. */
+const HEALTH_CACHE_MS = 100;
+
+/** Minimum interval between identical warnings about one server. */
+const WARNING_INTERVAL_MS = 60_000;
+
+export class HelloExchange {
+  host: HostInfo = {};
+  versions: RequestVersions | undefined;
+  starts: readonly string[] | undefined;
+  /** The encoded hellos for servers and for clients, cached until their content changes. */
+  #toServers: readonly Uint8Array[] = [];
+  #toClients: readonly Uint8Array[] = [];
+  #healthAt = Number.NEGATIVE_INFINITY;
+  /** True to send servers a hello on connecting. Otherwise hellos are only sent in reply. */
+  readonly initiates: boolean;
+  readonly #parameters: NamedParameters;
+  readonly #log: RateLimitedLog;
+  readonly #limits: TransportLimits;
+  readonly #known: KnownService;
+  #stores: PeerStores | undefined;
+  /** Store ids received before this server opened its own store. Peers do not send them again. */
+  readonly #pendingStoreIds = new Map<EndPoint, StoreIds>();
+  /** The last warning about each rejected server. */
+  readonly #lastWarnings = new Map<
+    EndPoint,
+    { readonly line: string; readonly loggedAt: number }
+  >();
+  /** Warning timers for servers that have sent messages but no hello. */
+  readonly #missingHelloTimers = new Map<EndPoint, NodeJS.Timeout>();
+
+  /** With `compatible=true`, the server sends only the original's bytes until it receives a hello. */
+  constructor(
+    parameters: NamedParameters,
+    limits: TransportLimits,
+    known: KnownService,
+    warn: (line: string) => void,
+  ) {
+    this.initiates = parameters['compatible'] !== true;
+    this.#parameters = parameters;
+    this.#limits = limits;
+    this.#known = known;
+    this.#log = new RateLimitedLog(warn);
+    this.refresh();
+  }
+
+  /** Includes the ids of this server's store and of known peer stores in later hellos to servers. */
+  set stores(stores: PeerStores) {
+    this.#stores = stores;
+    for (const [server, storeIds] of this.#pendingStoreIds) stores.hear(server, storeIds);
+    this.#pendingStoreIds.clear();
+    this.refresh();
+  }
+
+  /** Re-encodes the hellos after the service or the known stores have changed. */
+  refresh(): void {
+    const known = Object.entries(this.#stores?.told ?? {}).filter(([server]) =>
+      this.#known.servers.has(server),
+    );
+    const stores = this.#stores && { stores: Object.fromEntries(known) };
+    const capabilities = {
+      takesPieces: true,
+      takesLong: true,
+      takesChosen: true,
+      takesQuestions: true,
+    };
+    this.#toServers = this.#encode({ ...capabilities, ...stores }, this.#limits.payloadBytes);
+    this.#refreshForClients();
+  }
+
+  #refreshForClients(): void {
+    this.#healthAt = performance.now();
+    this.#toClients = this.#encode({ health: this.host.health?.(), starts: this.starts });
+  }
+
+  /** Returns the encoded hello for a peer. An administrator's is never cached. */
+  helloFor({ endPoint, server }: Pick<Peer, 'endPoint' | 'server'>): readonly Uint8Array[] {
+    if (server !== undefined) return this.#toServers;
+    const status = this.#known.isAdministrator(endPoint) ? this.host.status?.() : undefined;
+    if (status !== undefined) {
+      return this.#encode({
+        status: { ...status },
+        health: this.host.health?.(),
+        starts: this.starts,
+      });
+    }
+    if (performance.now() - this.#healthAt > HEALTH_CACHE_MS) this.#refreshForClients();
+    return this.#toClients;
+  }
+
+  /** The fields common to all hellos. */
+  get terms(): Hello {
+    const { clientPayloadBytes } = this.#limits;
+    const { known, required = 1 } = this.versions ?? {};
+    return {
+      parameters: { ...this.#parameters, ...(required > 1 && { [REQUESTS_VERSION]: required }) },
+      knowsRequests: known,
+      longestRequest: clientPayloadBytes,
+      takesReads: this.initiates,
+      takesAsks: this.initiates,
+      takesRelayed: this.initiates,
+      takesNews: true,
+    };
+  }
+
+  /** Encodes a hello. Omits the service file, and then the store ids, if it would be too long. */
+  #encode(extra: Hello, maxBytes?: number): readonly Uint8Array[] {
+    const hello = { ...this.terms, ...extra };
+    const members = this.#known.file;
+    for (const candidate of [{ ...hello, members }, hello]) {
+      const frames = encodeHello(candidate, maxBytes);
+      if (isReadable(frames)) return frames;
+    }
+    return encodeHello({ ...hello, stores: undefined }, maxBytes);
+  }
+
+  warn(line: string): void {
+    this.#log.line(line);
+  }
+
+  close(): void {
+    for (const timer of this.#missingHelloTimers.values()) clearTimeout(timer);
+  }
+
+  /** Returns the reason for rejecting a server with this hello, or `undefined` to accept it. */
+  checkHello(server: ServerIdentity, hello: Hello): string | undefined {
+    clearTimeout(this.#missingHelloTimers.get(server.endPoint));
+    this.#missingHelloTimers.delete(server.endPoint);
+    const versionMismatch = this.#checkVersion(hello);
+    const mismatch =
+      versionMismatch ?? parameterMismatch(this.#parameters, this.#withoutVersion(hello));
+    const rejection = mismatch ?? this.#checkStores(server, hello);
+    if (rejection === undefined) return undefined;
+    const advice =
+      mismatch === undefined
+        ? 'if its data is lost, leave it stopped'
+        : versionMismatch === undefined
+          ? 'all servers of a service must be given the same'
+          : 'upgrade the earlier one';
+    const line = `Refused ${describe(server)}: it ${rejection}; ${advice}`;
+    const now = performance.now();
+    const last = this.#lastWarnings.get(server.endPoint);
+    if (last?.line !== line || now - last.loggedAt >= WARNING_INTERVAL_MS) {
+      this.#lastWarnings.set(server.endPoint, { line, loggedAt: now });
+      this.#log.line(line);
+    }
+    return rejection;
+  }
+
+  #checkVersion({ knowsRequests = 1, parameters }: Hello): string | undefined {
+    if (this.versions === undefined) return undefined;
+    const { known, required } = this.versions;
+    if (knowsRequests < required)
+      return 'is of a release that lacks requests which this service uses';
+    const isLater = Number(parameters?.[REQUESTS_VERSION] ?? 1) > known;
+    return isLater ? 'uses requests that the release of this server lacks' : undefined;
+  }
+
+  #withoutVersion(hello: Hello): Hello {
+    if (this.versions === undefined || hello.parameters === undefined) return hello;
+    const { [REQUESTS_VERSION]: _, ...parameters } = hello.parameters;
+    return { ...hello, parameters };
+  }
+
+  /** Persists the hello's store ids before anything else is accepted from the server. */
+  #checkStores({ endPoint }: ServerIdentity, { stores }: Hello): string | undefined {
+    if (stores === undefined) return undefined;
+    if (this.#stores === undefined) {
+      this.#pendingStoreIds.set(endPoint, stores);
+      return undefined;
+    }
+    const { told: storeIds } = this.#stores;
+    const rejection = this.#stores.hear(endPoint, stores);
+    if (storeIds !== this.#stores.told) this.refresh();
+    return rejection;
+  }
+
+  /**
+   * Handles a server that sent a message before any hello. The warning is delayed, because servers with
+   * `compatible=true` send a hello only in reply.
+   */
+  onMissingHello(server: ServerIdentity): void {
+    if (!this.initiates || this.#missingHelloTimers.has(server.endPoint)) return;
+    const logWarning = () =>
+      this.#log.line(
+        `${describe(server)} speaks only the original's protocol and may not understand this `
+          + 'server; start this server with compatible=true if that one is a program of the '
+          + 'original, and else update that one',
+      );
+    this.#missingHelloTimers.set(server.endPoint, setTimeout(logWarning, this.#limits.greetingMs));
+  }
+}
