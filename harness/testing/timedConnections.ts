@@ -4,7 +4,7 @@
  * One client's connections with the servers of a service. The test says when they break and when they
  * are full.
  */
-import type { Movement } from '../../impl/network/socketWriter.ts';
+import type { TransferProgress } from '../../impl/network/socketWriter.ts';
 import { type HelloOf, SimulatedConnections } from '../simulation/connections.ts';
 import type { Random } from '../simulation/random.ts';
 import type { VirtualTimers } from '../simulation/virtualTimers.ts';
@@ -35,7 +35,7 @@ export class TimedConnections extends SimulatedConnections {
   readonly #timing: Timing;
   readonly #servers: Servers;
   readonly #full = new Set<number>();
-  readonly #movements: Movement[] = [];
+  readonly #movements: TransferProgress[] = [];
   /** When the latest message arrives at each server, and from it. */
   readonly #arrivals = new Map<string, number>();
 
@@ -63,7 +63,7 @@ export class TimedConnections extends SimulatedConnections {
     });
   }
 
-  movement(server: number): Movement | undefined {
+  movement(server: number): TransferProgress | undefined {
     return this.#movements[server];
   }
 

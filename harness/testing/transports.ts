@@ -13,7 +13,11 @@ import type {
   ServiceIdentity,
 } from '../../impl/identity/identity.ts';
 import { encodeFrame } from '../../impl/network/frame.ts';
-import { type ClientOptions, type ServerOptions, Transport } from '../../impl/network/transport.ts';
+import {
+  type ClientTransportOptions,
+  type ServerTransportOptions,
+  Transport,
+} from '../../impl/network/transport.ts';
 import { testCredentials } from './testKeys.ts';
 
 export const makeIdentities = (count: number): Promise<PrivateIdentity[]> =>
@@ -45,7 +49,7 @@ export class Bench {
   }
 
   /** Starts the server with this index. */
-  async start(index: number, options: Partial<ServerOptions> = {}): Promise<Transport> {
+  async start(index: number, options: Partial<ServerTransportOptions> = {}): Promise<Transport> {
     const { service } = this;
     const me = this.identities[index] as PrivateIdentity;
     const server = this.#server(index);
@@ -56,11 +60,11 @@ export class Bench {
     return transport;
   }
 
-  startAll(options: Partial<ServerOptions> = {}): Promise<Transport[]> {
+  startAll(options: Partial<ServerTransportOptions> = {}): Promise<Transport[]> {
     return Promise.all(this.identities.map((_, index) => this.start(index, options)));
   }
 
-  client(options: Pick<ClientOptions, 'me'> & Partial<ClientOptions>): Transport {
+  client(options: Pick<ClientTransportOptions, 'me'> & Partial<ClientTransportOptions>): Transport {
     const transport = Transport.connect({ service: this.service, ...options });
     this.#transports.push(transport);
     return transport;

@@ -9,7 +9,7 @@
  * {@link ServerLinks} implements this over sockets. Tests use fakes.
  */
 import type { Hello } from '../network/hello.ts';
-import type { Movement } from '../network/socketWriter.ts';
+import type { TransferProgress } from '../network/socketWriter.ts';
 
 export interface ServerConnections {
   /**
@@ -20,7 +20,7 @@ export interface ServerConnections {
   /** Tries to replace a connection that appears to have stalled. */
   renew(server: number): void;
   /** Transfer progress of long messages on the connection to this server, if known. */
-  movement?(server: number): Movement | undefined;
+  movement?(server: number): TransferProgress | undefined;
 }
 
 /** Network event callbacks. Never called from within a method of {@link ServerConnections}. */

@@ -30,7 +30,7 @@ import type {
   IdentifiedSocket,
   PendingConnection,
 } from '../network/pendingConnection.ts';
-import { type Movement, SocketWriter } from '../network/socketWriter.ts';
+import { SocketWriter, type TransferProgress } from '../network/socketWriter.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { NetworkListener } from './network.ts';
 
@@ -134,7 +134,7 @@ export class ServerLink implements HandshakeListener {
     return this.#connection?.isReady ? undefined : this.#lastError;
   }
 
-  get movement(): Movement | undefined {
+  get movement(): TransferProgress | undefined {
     if (this.#connection === undefined) return undefined;
     const { writer, receivedAt } = this.#connection;
     const { at, msPerByte } = writer.movement;

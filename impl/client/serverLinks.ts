@@ -16,7 +16,7 @@ import { withAddressRotation } from '../network/addressRotation.ts';
 import { createHandshake } from '../network/handshake.ts';
 import type { Hello } from '../network/hello.ts';
 import { KnownService } from '../network/knownService.ts';
-import type { Movement } from '../network/socketWriter.ts';
+import type { TransferProgress } from '../network/socketWriter.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { ClientNetwork, NetworkListener } from './network.ts';
 import { type LinkContext, ServerLink } from './serverLink.ts';
@@ -25,7 +25,7 @@ import { type LinkContext, ServerLink } from './serverLink.ts';
 export type ClientLink = Pick<
   ServerLink,
   'greeting' | 'hasFailed' | 'trouble' | 'send' | 'greet' | 'dial' | 'retire' | 'close'
-> & { readonly movement?: Movement | undefined };
+> & { readonly movement?: TransferProgress | undefined };
 
 /** Creates a custom link to a server, or returns `undefined` for the default {@link ServerLink}. */
 export type LinkFactory = (server: ServerIdentity, index: number) => ClientLink | undefined;
@@ -106,7 +106,7 @@ export class ServerLinks implements ClientNetwork {
     this.#links[server]?.dial();
   }
 
-  movement(server: number): Movement | undefined {
+  movement(server: number): TransferProgress | undefined {
     return this.#links[server]?.movement;
   }
 

@@ -23,7 +23,7 @@ import {
 } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';
 import { type HandshakeListener, PendingConnection } from './pendingConnection.ts';
-import type { RefusalReason, TransportLimits } from './transportLimits.ts';
+import type { PeerRejectionReason, TransportLimits } from './transportLimits.ts';
 
 /** Opens connections, with or without TLS. */
 export interface Handshake {
@@ -33,7 +33,7 @@ export interface Handshake {
 
 /** Why a peer is rejected. */
 export interface HandshakeRejection {
-  readonly reason: RefusalReason;
+  readonly reason: PeerRejectionReason;
   readonly detail: string;
 }
 

@@ -34,7 +34,7 @@ export interface Hello {
   readonly takesPieces?: boolean | undefined;
   /** The server accepts any long message in chunks; see `impl/network/longMessage.ts`. */
   readonly takesLong?: boolean | undefined;
-  /** The server answers liveness probes from other servers; see `impl/network/silence.ts`. */
+  /** The server answers liveness probes from other servers; see `impl/network/failureDetector.ts`. */
   readonly takesQuestions?: boolean | undefined;
   /** The server's replica accepts read requests; see `impl/rsl/reads.ts`. */
   readonly takesReads?: boolean | undefined;

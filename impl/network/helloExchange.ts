@@ -18,7 +18,7 @@ import {
   parameterMismatch,
 } from './hello.ts';
 import type { KnownService } from './knownService.ts';
-import type { Peer } from './peer.ts';
+import type { TransportPeer } from './peer.ts';
 import type { TransportLimits } from './transportLimits.ts';
 
 /** Information about the host that is included in hellos. */
@@ -113,7 +113,10 @@ export class HelloExchange {
   }
 
   /** Returns the encoded hello for a peer. An administrator's is never cached. */
-  helloFor({ endPoint, server }: Pick<Peer, 'endPoint' | 'server'>): readonly Uint8Array[] {
+  helloFor({
+    endPoint,
+    server,
+  }: Pick<TransportPeer, 'endPoint' | 'server'>): readonly Uint8Array[] {
     if (server !== undefined) return this.#toServers;
     const status = this.#known.isAdministrator(endPoint) ? this.host.status?.() : undefined;
     if (status !== undefined) {

@@ -1,15 +1,15 @@
 /**
  * # A peer
  *
- * Everything that goes to one end point. Messages wait until they are flushed, all in one write,
- * over the newest connection, whoever opened it. If there is none and the peer is a server, it is
- * dialled, and they wait for that; a message that has waited for three attempts in vain is dropped.
+ * Manages the connections and outgoing messages for one end point. Messages are queued until a flush, then written
+ * together to the newest connection, whichever side opened it. If a server has no connection, it is dialled while the
+ * messages wait. A message is dropped after three failed attempts.
  *
- * A server that runs with other parameters is refused. It is still dialled now and then, but until it
- * greets with the right ones nothing else is sent to it.
+ * A server that runs with different parameters is rejected. It is still dialled occasionally, but is sent no messages
+ * until its hello has the right parameters.
  *
- * Follows Common/Native/IoFramework.cs of IronFleet; departs from it in that what waits is bounded,
- * and in that a connection that seems stuck is not relied upon.
+ * Follows Common/Native/IoFramework.cs of IronFleet. Unlike there, queues are bounded, and a connection that appears
+ * stalled is replaced.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { type ChunkFrame, ChunkSender } from '../framework/chunkedTransfer.ts';
@@ -17,6 +17,7 @@ import type { ChunkedMessage } from '../framework/io.ts';
 import type { ServerIdentity } from '../identity/identity.ts';
 import { type ConnectionListener, PeerConnection } from './connection.ts';
 import { Dialler, type DiallerOwner } from './dialler.ts';
+import { FailureDetector, PROBE_BYTES } from './failureDetector.ts';
 import { encodeHello, type Hello } from './hello.ts';
 import type { HelloExchange } from './helloExchange.ts';
 import type { PeerRole } from './inboxes.ts';
@@ -24,18 +25,17 @@ import { isLong, LongReceiver, LongSender } from './longMessage.ts';
 import type { PeerContext } from './peerContext.ts';
 import type { HandshakeFailure, IdentifiedSocket } from './pendingConnection.ts';
 import { isRelayFrame } from './relay.ts';
-import { QUESTION_BYTES, Silence } from './silence.ts';
 import { FRAME_OVERHEAD } from './transportLimits.ts';
 
-interface Waiting {
+interface PendingMessage {
   readonly bytes: Uint8Array;
   /** Attempts to connect that have failed while it waited. */
   tries: number;
 }
 
-export class Peer implements ConnectionListener, DiallerOwner {
+export class TransportPeer implements ConnectionListener, DiallerOwner {
   readonly endPoint: EndPoint;
-  /** Where to dial it; unknown of clients. */
+  /** The server to dial, or `undefined` for a client. */
   readonly server: ServerIdentity | undefined;
   readonly #context: PeerContext;
   readonly #limit: number;
@@ -46,24 +46,24 @@ export class Peer implements ConnectionListener, DiallerOwner {
   /** Sent since the last flush. */
   #outbox: Uint8Array[] = [];
   /** Flushed while there was no connection. */
-  #waiting: Waiting[] = [];
-  /** What the messages in both cost. */
-  #cost = 0;
+  #waiting: PendingMessage[] = [];
+  /** Size of `#outbox` and `#waiting`, including frame overhead. */
+  #queuedBytes = 0;
   /** Missing for clients, and for servers that were removed. */
   #dialler: Dialler | undefined;
-  readonly #silence: Silence;
-  /** Why the peer is refused, by its last greeting. */
-  #refusal: string | undefined;
-  /** Ends the refusal if the peer is connected again and does not greet. */
-  #pardon: NodeJS.Timeout | undefined;
+  readonly #failureDetector: FailureDetector;
+  /** Why the peer's last hello was rejected. */
+  #rejection: string | undefined;
+  /** Lifts the rejection if the peer reconnects and sends no hello. */
+  #rejectionTimer: NodeJS.Timeout | undefined;
   #closed = false;
   #wasConnected = false;
   #isGone = false;
-  /** What a server has told last; nothing is in it if a message came first. */
-  #told: Hello | undefined;
+  /** A server's latest hello. Empty if it sent a message first. */
+  #hello: Hello | undefined;
   /** Whether a client wants to be relayed, and whether that has begun; see `relay.ts`. */
   relaying: 'wanted' | 'begun' | undefined;
-  readonly #pieces: PeerPieces;
+  readonly #transfers: PeerTransfers;
 
   constructor(
     endPoint: EndPoint,
@@ -77,68 +77,68 @@ export class Peer implements ConnectionListener, DiallerOwner {
     this.#limit = server ? context.limits.outboxBytes : context.limits.clientOutboxBytes;
     this.#eager = eager;
     this.#dialler = server && new Dialler(server, context, this);
-    this.#silence = new Silence(context.silenceTimes);
-    this.#pieces = new PeerPieces(endPoint, context, () => this.#openConnection());
+    this.#failureDetector = new FailureDetector(context.silenceTimes);
+    this.#transfers = new PeerTransfers(endPoint, context, () => this.#writableConnection());
   }
 
   get standing(): PeerRole {
     return this.server ? 'server' : 'client';
   }
 
-  /** Whether it is one of the service's present servers. */
+  /** True if the peer is a current member of the service. */
   get isMember(): boolean {
     return this.#dialler !== undefined;
   }
 
-  /** What is on its way to the peer, in bytes. */
+  /** Bytes queued for the peer, including the socket's backlog. */
   get queued(): number {
-    return this.#cost + (this.#connections[0]?.backlog ?? 0);
+    return this.#queuedBytes + (this.#connections[0]?.backlog ?? 0);
   }
 
-  /** Why the peer is refused, if it is. */
+  /** Why the peer is rejected, or `undefined` if it is accepted. */
   get refusal(): string | undefined {
-    return this.#refusal;
+    return this.#rejection;
   }
 
-  /** What a server has told last. */
-  get told(): Hello | undefined {
-    return this.#told;
+  /** A server's latest hello. */
+  get hello(): Hello | undefined {
+    return this.#hello;
   }
 
   /** Whether something waits for a connection, or there must always be one. */
   get wantsConnection(): boolean {
-    const isEmpty = this.#waiting.length === 0 && !this.#pieces.isSendingLong;
+    const isEmpty = this.#waiting.length === 0 && !this.#transfers.isSendingLong;
     return !isEmpty || (this.#eager && this.#connections.length === 0);
   }
 
-  /** Whether it was connected, and has refused connections since: its process has ended. */
+  /** True if the peer was connected and now refuses connections, which means that its process has exited. */
   get isGone(): boolean {
     return this.#isGone;
   }
 
-  /** Whether the peer takes proposals that say what is chosen, as far as it has told. */
+  /** True if the peer accepts proposals that announce chosen operations. Assumed until its hello arrives. */
   get takesChosen(): boolean {
-    return this.#told === undefined || this.#told.takesChosen === true;
+    return this.#hello === undefined || this.#hello.takesChosen === true;
   }
 
-  /** The connection over which relayed messages go to a server, if it takes them. */
+  /** The connection for relayed messages, if the server accepts them. */
   get relayConnection(): PeerConnection | undefined {
-    const isTaking = this.#told?.takesRelayed === true && this.#refusal === undefined;
-    return isTaking ? this.#openConnection() : undefined;
+    const acceptsRelayed = this.#hello?.takesRelayed === true && this.#rejection === undefined;
+    return acceptsRelayed ? this.#writableConnection() : undefined;
   }
 
-  /** Whether there is a connection that carries messages, and not only in one direction. */
+  /** True if a connection carries messages in both directions. */
   get isReached(): boolean {
-    const isHeard = this.#refusal === undefined && !this.#silence.isSilent;
-    return isHeard && this.#openConnection()?.hasReceivedFrame === true;
+    const isResponsive = this.#rejection === undefined && !this.#failureDetector.isSilent;
+    return isResponsive && this.#writableConnection()?.hasReceivedFrame === true;
   }
 
   /**
-   * Whether there is a connection on which the peer is not refused; if there is none, dials. A peer
-   * that says nothing for a while does not greet.
+   * Returns true if the peer is connected and accepted. Dials if there is no usable connection. A peer that stays
+   * silent for the hello timeout is assumed not to send hellos.
    */
   connect(): boolean {
-    const connection = this.#refusal === undefined ? this.#openConnection() : undefined;
+    const connection = this.#rejection === undefined ? this.#writableConnection() : undefined;
     if (connection === undefined) {
       this.dial();
       return false;
@@ -149,78 +149,79 @@ export class Peer implements ConnectionListener, DiallerOwner {
   }
 
   /**
-   * Queues a message. It is dropped if what is queued reaches the limit; below that there is room
-   * for a message of any size, lest a long one never gets a place in a queue that is always busy.
-   * Says whether it is the first since the last flush.
+   * Queues a message, or drops it if the queue is at its limit. Below the limit any size is accepted, so that a busy
+   * queue cannot starve long messages. Returns true for the first message since the last flush.
    */
   send(bytes: Uint8Array): boolean {
-    if (this.#refusal !== undefined) {
+    if (this.#rejection !== undefined) {
       this.#context.counters.droppedRefused++;
       return false;
     }
-    if (this.#pieces.takesLong && isLong(bytes) && !isRelayFrame(bytes)) {
-      return this.#pieces.sendLong(bytes);
+    if (this.#transfers.takesLong && isLong(bytes) && !isRelayFrame(bytes)) {
+      return this.#transfers.sendLong(bytes);
     }
     const cost = bytes.length + FRAME_OVERHEAD;
-    const hasSpareRoom = () => this.server === undefined && this.#context.takeSpareRoom(cost);
-    if (this.queued >= this.#limit && !hasSpareRoom()) {
+    const reserveSharedCapacity = () =>
+      this.server === undefined && this.#context.takeSpareRoom(cost);
+    if (this.queued >= this.#limit && !reserveSharedCapacity()) {
       this.#context.counters.droppedQueueFull++;
       return false;
     }
-    this.#cost += cost;
+    this.#queuedBytes += cost;
     return this.#outbox.push(bytes) === 1;
   }
 
   /**
-   * Sends bytes that a message to the peer is likely to have, and calls back when it has them, or will not.
-   * Gives a function that forgets them unless there is such a message; nothing if the peer takes no such bytes.
+   * Sends the likely body of a future message, and calls back when it is delivered or abandoned. Returns a function
+   * that discards the body if unused, or `undefined` if the peer cannot accept it.
    */
-  sendAhead(bytes: Uint8Array, onKnown: () => void): (() => void) | undefined {
-    const { takesLong } = this.#pieces;
-    return takesLong && this.isReached ? this.#pieces.sendAhead(bytes, onKnown) : undefined;
+  sendAhead(bytes: Uint8Array, onDelivered: () => void): (() => void) | undefined {
+    const { takesLong } = this.#transfers;
+    return takesLong && this.isReached ? this.#transfers.sendAhead(bytes, onDelivered) : undefined;
   }
 
   /**
-   * Sends a message in pieces, if the peer takes it so; says whether it does. It is lost if another
-   * is on its way.
+   * Sends a chunked message, or returns false if the peer does not support them. The message is dropped if another is
+   * in flight.
    */
-  sendInPieces(begin: () => ChunkedMessage): boolean {
-    if (!this.#pieces.isTaking) return false;
-    if (this.#refusal !== undefined) this.#context.counters.droppedRefused++;
-    else this.#pieces.send(begin);
+  sendChunked(begin: () => ChunkedMessage): boolean {
+    if (!this.#transfers.acceptsChunks) return false;
+    if (this.#rejection !== undefined) this.#context.counters.droppedRefused++;
+    else this.#transfers.send(begin);
     return true;
   }
 
-  hearPiece(connection: PeerConnection, piece: ChunkFrame): void {
-    if (this.server !== undefined) this.#pieces.hear(connection, piece);
+  hearPiece(connection: PeerConnection, chunk: ChunkFrame): void {
+    if (this.server !== undefined) this.#transfers.onChunk(connection, chunk);
   }
 
-  hearMessages(from: PeerConnection, heard: readonly Uint8Array[]): readonly Uint8Array[] {
+  hearMessages(from: PeerConnection, received: readonly Uint8Array[]): readonly Uint8Array[] {
     const { gate, relay } = this.#context;
-    const messages = gate && !this.server ? gate.pass(this.endPoint, heard, false) : heard;
-    return this.relaying && messages.length > 0 ? relay.pass(this, from, messages) : messages;
+    const messages = gate && !this.server ? gate.pass(this.endPoint, received, false) : received;
+    return this.relaying && messages.length > 0 ? relay.forward(this, from, messages) : messages;
   }
 
   hearRelayed(frame: Uint8Array): void {
-    if (this.isMember) this.#context.relay.hear(this.endPoint, frame);
+    if (this.isMember) this.#context.relay.onFrame(this.endPoint, frame);
   }
 
-  /** Writes what has been sent, or has it wait for a connection if there can be one. */
+  /** Writes the queued messages. Without a connection, keeps them for a member and drops them otherwise. */
   flush(): void {
-    this.#pieces.flush();
-    const connection = this.#openConnection();
+    this.#transfers.flush();
+    const connection = this.#writableConnection();
     if (connection) {
       if (this.#waiting.length > 0) connection.write(this.#waiting.map(({ bytes }) => bytes));
       if (this.#outbox.length > 0) connection.write(this.#outbox);
       this.#waiting = [];
       this.#outbox = [];
-      this.#cost = 0;
-      if (this.server && this.#silence.sent(connection) && !this.#context.isRemoved) this.dial();
+      this.#queuedBytes = 0;
+      if (this.server && this.#failureDetector.onSent(connection) && !this.#context.isRemoved)
+        this.dial();
       return;
     }
     if (!this.isMember) {
       this.#context.counters.droppedUnroutable += this.#outbox.length;
-      this.#cost = 0;
+      this.#queuedBytes = 0;
     } else {
       for (const bytes of this.#outbox) this.#waiting.push({ bytes, tries: 0 });
       if (this.wantsConnection) this.dial();
@@ -228,23 +229,23 @@ export class Peer implements ConnectionListener, DiallerOwner {
     this.#outbox = [];
   }
 
-  /** From now on this connection, the newest, is the one to send over. */
+  /** Adds a new connection and uses it for all further sends. */
   attach(opened: IdentifiedSocket): void {
-    const { inboxes, counters, limits, greeter } = this.#context;
+    const { inboxes, counters, limits, greeter: helloExchange } = this.#context;
     opened.reader.limit = this.server
-      ? Math.max(limits.payloadBytes, QUESTION_BYTES)
+      ? Math.max(limits.payloadBytes, PROBE_BYTES)
       : limits.clientPayloadBytes;
     const connection = new PeerConnection(opened, inboxes, counters, this);
     this.#connections.unshift(connection);
     this.#wasConnected = true;
     this.#isGone = false;
     this.#connections[limits.connectionsPerPeer]?.retire(limits);
-    if (this.server && greeter?.initiates) connection.sendHello(greeter.helloFor(this));
-    if (this.#refusal !== undefined) {
-      this.#pardon ??= setTimeout(() => this.#setRefusal(undefined), limits.greetingMs);
+    if (this.server && helloExchange?.initiates) connection.sendHello(helloExchange.helloFor(this));
+    if (this.#rejection !== undefined) {
+      this.#rejectionTimer ??= setTimeout(() => this.#setRejection(undefined), limits.greetingMs);
     }
     this.flush();
-    this.#pieces.resume();
+    this.#transfers.resume();
     connection.start();
   }
 
@@ -253,88 +254,84 @@ export class Peer implements ConnectionListener, DiallerOwner {
     this.#dialler?.dial();
   }
 
-  /** Forgets what has not been written, and ends all connections as soon as what has been is. */
+  /** Drops unwritten messages, and closes all connections after their pending writes. */
   close(): void {
     this.#stop();
     for (const connection of this.#connections) connection.end(this.#context.limits);
   }
 
-  /** Makes room for a peer of another kind with the same end point. */
-  makeWay(): void {
+  /** Closes this peer because its end point has a new role. */
+  closeForReplacement(): void {
     this.#stop();
     for (const connection of this.#connections) connection.retire(this.#context.limits);
   }
 
   #stop(): void {
     this.#closed = true;
-    this.#pieces.close();
+    this.#transfers.close();
     this.#dialler?.stop();
   }
 
-  /**
-   * The server is none of the service any more. It is not dialled from now on, but as long as it is
-   * connected, messages go both ways.
-   */
+  /** Stops dialling a server that is no longer a member. Existing connections still carry messages both ways. */
   retire(): void {
     this.#dialler?.stop();
     this.#dialler = undefined;
   }
 
-  /** Whether it has a connection. */
   get isConnected(): boolean {
     return this.#connections.length > 0;
   }
 
-  /** Tells the peer what is new, if it has greeted and takes what it is sent. */
-  tellNews(greeter: HelloExchange): void {
+  /** Sends the current hello on each connection that has received one, unless the queue is full. */
+  sendUpdatedHello(helloExchange: HelloExchange): void {
     if (this.queued >= this.#limit) return;
     for (const connection of this.#connections) {
       if (connection.hasReceivedHello && connection.isOpen)
-        connection.sendHello(greeter.helloFor(this));
+        connection.sendHello(helloExchange.helloFor(this));
     }
   }
 
-  /** Ends all connections at once. */
+  /** Closes all connections immediately. */
   destroy(): void {
     for (const connection of this.#connections) connection.destroy();
   }
 
   heard(): void {
     this.#dialler?.resetBackoff();
-    if (this.#silence.heard()) this.#context.reachChanged();
+    if (this.#failureDetector.onReceived()) this.#context.reachChanged();
   }
 
-  /** Sees whether a connected server still answers. */
-  checkSilence(): void {
-    const connection = this.#openConnection();
+  /** Checks whether a connected server still responds. */
+  checkLiveness(): void {
+    const connection = this.#writableConnection();
     if (connection === undefined) return;
-    const mayAsk = this.#told?.takesQuestions === true;
-    if (this.#silence.check(connection, mayAsk)) this.#context.reachChanged();
-    if (this.#silence.isSilent && !this.#context.isRemoved) this.dial();
+    const canProbe = this.#hello?.takesQuestions === true;
+    if (this.#failureDetector.check(connection, canProbe)) this.#context.reachChanged();
+    if (this.#failureDetector.isSilent && !this.#context.isRemoved) this.dial();
   }
 
-  greeted(connection: PeerConnection, greeting: Hello): void {
-    const { greeter, limits, counters } = this.#context;
-    if (greeter === undefined) return;
-    if (greeting.members !== undefined) this.#context.hearMembers(this, greeting.members);
-    if (this.#closed) return; // That made it a peer of another kind.
-    const objection = this.server
+  greeted(connection: PeerConnection, hello: Hello): void {
+    const { greeter: helloExchange, limits, counters } = this.#context;
+    if (helloExchange === undefined) return;
+    if (hello.members !== undefined) this.#context.hearMembers(this, hello.members);
+    if (this.#closed) return; // The new service file changed this peer's role.
+    const gateRejection = this.server
       ? undefined
-      : this.#context.gate?.objectionTo(this.endPoint, greeting);
-    if (objection !== undefined) {
+      : this.#context.gate?.objectionTo(this.endPoint, hello);
+    if (gateRejection !== undefined) {
       counters.refused.unknownKey++;
-      connection.reject(limits, encodeHello({ refusal: objection }));
+      connection.reject(limits, encodeHello({ refusal: gateRejection }));
       return;
     }
-    const refusal = this.server && greeter.checkHello(this.server, greeting);
-    connection.sendHello(greeter.helloFor(this));
-    if (this.server === undefined && greeting.wantsRelay) this.relaying ??= 'wanted';
+    const rejection = this.server && helloExchange.checkHello(this.server, hello);
+    connection.sendHello(helloExchange.helloFor(this));
+    if (this.server === undefined && hello.wantsRelay) this.relaying ??= 'wanted';
     if (this.server === undefined) return;
-    this.#setRefusal(refusal);
-    this.#pieces.greeted(greeting);
-    this.#told = greeting;
-    if (this.#refusal === undefined) return;
-    this.#pieces.end();
+    this.#setRejection(rejection);
+    this.#transfers.onHello(hello);
+    this.#hello = hello;
+    if (this.#rejection === undefined) return;
+    this.#transfers.end();
     counters.refused.otherParameters++;
     counters.droppedRefused += connection.reject(limits);
   }
@@ -342,27 +339,27 @@ export class Peer implements ConnectionListener, DiallerOwner {
   omittedGreeting(): void {
     if (this.server === undefined) return;
     this.#context.greeter?.onMissingHello(this.server);
-    this.#pieces.greeted({});
-    this.#told = {};
-    this.#pieces.end();
-    this.#setRefusal(undefined);
+    this.#transfers.onHello({});
+    this.#hello = {};
+    this.#transfers.end();
+    this.#setRejection(undefined);
   }
 
-  /** Tells a client why it is refused, if it understands, and then ends its connections. */
-  refuse(farewell: readonly Uint8Array[]): void {
+  /** Sends a rejection on each connection that supports hellos, and closes it. */
+  reject(finalFrames: readonly Uint8Array[]): void {
     for (const connection of this.#connections) {
       if (!connection.hasReceivedHello || !connection.isOpen) continue;
-      connection.reject(this.#context.limits, farewell);
+      connection.reject(this.#context.limits, finalFrames);
     }
   }
 
-  closed(connection: PeerConnection, trouble: string | undefined): void {
+  closed(connection: PeerConnection, reason: string | undefined): void {
     this.#connections.splice(this.#connections.indexOf(connection), 1);
     this.#context.reachChanged();
-    if (trouble !== undefined) this.#context.troubled(this, trouble);
-    this.#pieces.resume();
+    if (reason !== undefined) this.#context.troubled(this, reason);
+    this.#transfers.resume();
     if (this.#connections.length > 0) return;
-    this.#endWait();
+    this.#cancelRejectionTimer();
     this.#context.abandoned(this);
     if (this.#eager) this.dial();
   }
@@ -371,9 +368,9 @@ export class Peer implements ConnectionListener, DiallerOwner {
     this.#context.opened(connection);
   }
 
-  dialFailed(failure: HandshakeFailure, again: boolean): void {
+  dialFailed(failure: HandshakeFailure, isRepeat: boolean): void {
     this.#context.counters.dialsFailed++;
-    this.#context.dialFailed(failure, again);
+    this.#context.dialFailed(failure, isRepeat);
     if (failure.isRefused && this.#wasConnected && !this.isConnected && !this.#isGone) {
       this.#isGone = true;
       this.#context.inboxes.onWaiting();
@@ -385,128 +382,128 @@ export class Peer implements ConnectionListener, DiallerOwner {
         this.#waiting.push(message);
       } else {
         this.#context.counters.droppedAfterRetries++;
-        this.#cost -= message.bytes.length + FRAME_OVERHEAD;
+        this.#queuedBytes -= message.bytes.length + FRAME_OVERHEAD;
       }
     }
     if (this.wantsConnection) this.dial();
   }
 
-  /** The peer has greeted, or seems not to do that. */
-  #setRefusal(refusal: string | undefined): void {
-    this.#refusal = refusal;
-    this.#endWait();
+  /** Called after the peer's hello, or once it appears not to send one. */
+  #setRejection(rejection: string | undefined): void {
+    this.#rejection = rejection;
+    this.#cancelRejectionTimer();
     this.#context.reachChanged();
   }
 
-  #endWait(): void {
-    clearTimeout(this.#pardon);
-    this.#pardon = undefined;
+  #cancelRejectionTimer(): void {
+    clearTimeout(this.#rejectionTimer);
+    this.#rejectionTimer = undefined;
   }
 
-  /** The newest that something can be written to. */
-  #openConnection(): PeerConnection | undefined {
+  /** Returns the newest writable connection. */
+  #writableConnection(): PeerConnection | undefined {
     for (const connection of this.#connections) if (connection.isOpen) return connection;
     return undefined;
   }
 }
 
 /**
- * What a server is sent and sends in pieces. Messages that are written while they are sent, one at a time, and long
- * ones; see `impl/framework/chunkedTransfer.ts` and `longMessage.ts`.
+ * Chunked transfers to and from one server: incrementally serialised messages, one at a time, and long messages. See
+ * `impl/framework/chunkedTransfer.ts` and `longMessage.ts`.
  */
-export class PeerPieces {
-  /** Whether the server takes messages in pieces, by its last greeting. */
-  isTaking = false;
-  /** Whether it takes every long message so. */
+export class PeerTransfers {
+  /** True if the server accepts chunked messages, according to its last hello. */
+  acceptsChunks = false;
+  /** True if it accepts any long message in chunks. */
   takesLong = false;
   readonly #endPoint: EndPoint;
   readonly #context: PeerContext;
-  readonly #written: ChunkSender;
-  readonly #long: LongSender;
+  readonly #chunkSender: ChunkSender;
+  readonly #longSender: LongSender;
   /** Long messages since the last flush. */
   #longOutbox: Uint8Array[] = [];
-  readonly #arriving: LongReceiver;
+  readonly #longReceiver: LongReceiver;
 
   constructor(
     endPoint: EndPoint,
     context: PeerContext,
-    openConnection: () => PeerConnection | undefined,
+    writableConnection: () => PeerConnection | undefined,
   ) {
     this.#endPoint = endPoint;
     this.#context = context;
-    this.#written = new ChunkSender(openConnection);
-    this.#long = new LongSender(openConnection);
+    this.#chunkSender = new ChunkSender(writableConnection);
+    this.#longSender = new LongSender(writableConnection);
     const { inboxes, limits } = context;
-    this.#arriving = new LongReceiver(endPoint, inboxes, limits.payloadBytes, (frame) =>
-      openConnection()?.write([frame]),
+    this.#longReceiver = new LongReceiver(endPoint, inboxes, limits.payloadBytes, (frame) =>
+      writableConnection()?.write([frame]),
     );
   }
 
-  /** Whether a long message is on its way. */
+  /** True while a long message is in flight. */
   get isSendingLong(): boolean {
-    return this.#long.isBusy;
+    return this.#longSender.isBusy;
   }
 
-  greeted({ takesPieces, takesLong }: Hello): void {
-    this.isTaking = takesPieces === true;
+  onHello({ takesPieces: acceptsChunks, takesLong }: Hello): void {
+    this.acceptsChunks = acceptsChunks === true;
     this.takesLong = takesLong === true;
   }
 
-  /** Sends a message that is written meanwhile. It is lost if another is on its way. */
+  /** Sends a chunked message, or drops it if another is in flight. */
   send(begin: () => ChunkedMessage): void {
-    if (this.#written.isBusy) this.#context.counters.droppedQueueFull++;
-    else this.#written.send(begin());
+    if (this.#chunkSender.isBusy) this.#context.counters.droppedQueueFull++;
+    else this.#chunkSender.send(begin());
   }
 
   /**
-   * Queues a long message; says whether it is the first since the last flush. Others pass it, so it does not
-   * count with them, but with those that wait behind it.
+   * Queues a long message. Returns true if it is the first since the last flush. Short messages overtake long ones, so
+   * the limit applies to each queue separately.
    */
   sendLong(bytes: Uint8Array): boolean {
-    if (this.#long.queuedBytes < this.#context.limits.outboxBytes) {
+    if (this.#longSender.queuedBytes < this.#context.limits.outboxBytes) {
       return this.#longOutbox.push(bytes) === 1;
     }
     this.#context.counters.droppedQueueFull++;
     return false;
   }
 
-  /** See {@link Peer.sendAhead}. */
-  sendAhead(bytes: Uint8Array, onKnown: () => void): () => void {
-    return this.#long.sendAhead(bytes, onKnown);
+  /** See {@link TransportPeer.sendAhead}. */
+  sendAhead(bytes: Uint8Array, onDelivered: () => void): () => void {
+    return this.#longSender.sendAhead(bytes, onDelivered);
   }
 
-  hear(connection: PeerConnection, piece: ChunkFrame): void {
-    this.#written.onReply(piece);
-    this.#long.onReply(piece);
-    if (piece.kind === 'confirm') return;
-    if (this.#arriving.accepts(piece)) {
-      this.#arriving.receive(piece);
+  onChunk(connection: PeerConnection, chunk: ChunkFrame): void {
+    this.#chunkSender.onReply(chunk);
+    this.#longSender.onReply(chunk);
+    if (chunk.kind === 'confirm') return;
+    if (this.#longReceiver.accepts(chunk)) {
+      this.#longReceiver.receive(chunk);
       return;
     }
-    const answer = this.#context.pieces.receive(this.#endPoint, piece);
-    if (answer !== undefined) connection.write([answer]);
+    const reply = this.#context.pieces.receive(this.#endPoint, chunk);
+    if (reply !== undefined) connection.write([reply]);
   }
 
   flush(): void {
-    for (const bytes of this.#longOutbox) this.#long.send(bytes);
+    for (const bytes of this.#longOutbox) this.#longSender.send(bytes);
     this.#longOutbox = [];
   }
 
-  /** Goes on over another connection. */
+  /** Resumes the transfers on another connection. */
   resume(): void {
-    this.#written.resume();
-    this.#long.resume();
+    this.#chunkSender.resume();
+    this.#longSender.resume();
   }
 
-  /** Forgets what is on its way to the server. */
+  /** Abandons the outgoing transfers. */
   end(): void {
-    this.#written.end();
-    this.#long.end();
+    this.#chunkSender.end();
+    this.#longSender.end();
   }
 
-  /** Forgets what is on its way from it as well. */
+  /** Abandons the transfers in both directions. */
   close(): void {
     this.end();
-    this.#arriving.discard();
+    this.#longReceiver.discard();
   }
 }

@@ -13,7 +13,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { FrameReader } from './frame.ts';
 import { closeGracefully } from './gracefulClose.ts';
 import { isOutOfDescriptors, raiseLimitAdvice } from './openFiles.ts';
-import type { RefusalReason, TransportLimits } from './transportLimits.ts';
+import type { PeerRejectionReason, TransportLimits } from './transportLimits.ts';
 import { unfinishedHandshakes } from './unfinishedHandshakes.ts';
 
 /** A socket whose peer is known. Any bytes already read from it are in `reader`. */
@@ -38,7 +38,7 @@ export interface HandshakeListener {
 
 export interface HandshakeFailure {
   /** A server that could not even be reached is `unreachable`. */
-  readonly reason: RefusalReason | 'unreachable';
+  readonly reason: PeerRejectionReason | 'unreachable';
   readonly detail: string;
   readonly address: string;
   /** True if the TCP connection was refused: the machine is up, but no process is listening. */
@@ -123,7 +123,7 @@ export class PendingConnection {
     this.#listener.opened({ socket: this.#socket, address: this.#address, peer, reader });
   }
 
-  fail(reason: RefusalReason, detail: string): void {
+  fail(reason: PeerRejectionReason, detail: string): void {
     if (!this.#settle()) return;
     this.#socket.on('error', () => {}); // Errors no longer matter.
     // If the peer has closed the socket, there is no handshake left to finish.

@@ -22,7 +22,7 @@ const CLIENT = endPointOf(KEY);
 
 let identities: PrivateIdentity[];
 let bench: Bench;
-/** The first leads. */
+/** Server 0. */
 let leader: Transport;
 let follower: Transport;
 
@@ -40,7 +40,7 @@ afterEach(async () => {
 
 const endPoint = (index: number): string => identities[index]?.endPoint ?? '';
 
-/** Starts both servers; of what clients send, only the leader is to receive what begins with "read". */
+/** Starts both servers. Requests that start with "read" are for the leader only. */
 async function start(limits: Partial<TransportLimits> = {}): Promise<void> {
   await bench.vacate(0);
   await bench.vacate(1);
@@ -54,79 +54,79 @@ async function start(limits: Partial<TransportLimits> = {}): Promise<void> {
   await until(() => leader.reached.size + follower.reached.size === 2);
 }
 
-/** Connects a client, which hears texts. */
+/** Connects a client that collects the messages it receives as text. */
 async function connect(server: Transport, wantsRelay = true) {
   const socket = await bench.dialAs(KEY, server);
-  const heard: string[] = [];
+  const received: string[] = [];
   const reader = new FrameReader();
-  let isGreeted = false;
+  let hasHello = false;
   socket.on('data', (chunk: Uint8Array) => {
     reader.feed(chunk);
     for (let frame = reader.next(); frame; frame = reader.next()) {
-      if (isHello(frame)) isGreeted = true;
-      else heard.push(Buffer.from(frame).toString());
+      if (isHello(frame)) hasHello = true;
+      else received.push(Buffer.from(frame).toString());
     }
   });
   for (const frame of encodeHello({ wantsRelay })) socket.write(encodeFrame(frame));
-  await until(() => isGreeted);
+  await until(() => hasHello);
   const send = (...texts: readonly string[]): void => {
     socket.write(Buffer.concat(texts.map((text) => encodeFrame(Buffer.from(text)))));
   };
-  return { heard, send, socket };
+  return { received, send, socket };
 }
 
-const shown = (packet: ReceivedPacket): readonly string[] => [packet.src, textOf(packet)];
+const sourceAndText = (packet: ReceivedPacket): readonly string[] => [packet.src, textOf(packet)];
 
 describe('a client that is relayed', () => {
-  test('is heard by the leader as by the server that it asks, and is answered', async () => {
+  test('reaches both its own server and the leader, and gets the reply', async () => {
     await start();
     const client = await connect(follower);
     client.send('one', 'read two');
-    expect(shown(await nextPacket(follower))).toEqual([CLIENT, 'one']);
+    expect(sourceAndText(await nextPacket(follower))).toEqual([CLIENT, 'one']);
     follower.flush();
-    expect(shown(await nextPacket(leader))).toEqual([CLIENT, 'one']);
-    expect(shown(await nextPacket(leader))).toEqual([CLIENT, 'read two']);
+    expect(sourceAndText(await nextPacket(leader))).toEqual([CLIENT, 'one']);
+    expect(sourceAndText(await nextPacket(leader))).toEqual([CLIENT, 'read two']);
     expect(follower.waiting).toBe(0);
     // Both requests took one frame.
     expect(follower.counters.framesOut).toBe(1);
     sendText(leader, CLIENT, 'done');
-    await until(() => client.heard.length > 0);
-    expect(client.heard).toEqual(['done']);
+    await until(() => client.received.length > 0);
+    expect(client.received).toEqual(['done']);
   });
 
-  test('is answered on the way on which it was heard last', async () => {
+  test('is answered along the route of its latest request', async () => {
     await start();
     const [direct, relayed] = [await connect(leader), await connect(follower)];
-    for (const [way, other] of [
+    for (const [route, other] of [
       [relayed, direct],
       [direct, relayed],
     ] as const) {
-      way.send('question');
-      if (way === relayed) await nextPacket(follower);
+      route.send('request');
+      if (route === relayed) await nextPacket(follower);
       follower.flush();
       await nextPacket(leader);
       sendText(leader, CLIENT, 'answer');
-      await until(() => way.heard.length > 0);
-      expect(way.heard).toEqual(['answer']);
-      way.heard.length = 0;
-      expect(other.heard).toEqual([]);
+      await until(() => route.received.length > 0);
+      expect(route.received).toEqual(['answer']);
+      route.received.length = 0;
+      expect(other.received).toEqual([]);
     }
   });
 
-  test('is answered directly once the server is gone over which it was heard', async () => {
+  test('is answered directly once the relaying server is gone', async () => {
     await start();
     const [direct, relayed] = [await connect(leader), await connect(follower)];
-    relayed.send('question');
+    relayed.send('request');
     await nextPacket(follower);
     follower.flush();
     await nextPacket(leader);
     await follower.close();
     await until(() => leader.reached.size === 0);
     sendText(leader, CLIENT, 'answer');
-    await until(() => direct.heard.length > 0);
+    await until(() => direct.received.length > 0);
   });
 
-  test('is not read from while the way to the leader is full', async () => {
+  test('is paused while the connection to the leader is full', async () => {
     await start({ clientOutboxBytes: 500 });
     const client = await connect(follower);
     client.send('x'.repeat(600));
@@ -141,7 +141,7 @@ describe('a client that is relayed', () => {
     expect(textOf(await nextPacket(leader))).toBe('two');
   });
 
-  test('is disconnected if very much waits for the way to the leader', async () => {
+  test('is disconnected if the queue to the leader overflows', async () => {
     await start({ outboxBytes: 2000 });
     const client = await connect(follower);
     client.send('x'.repeat(8000));
@@ -152,7 +152,7 @@ describe('a client that is relayed', () => {
     expect(follower.waiting).toBe(0);
   });
 
-  test('is disconnected when another server leads, for the first may not have heard all', async () => {
+  test('is disconnected when the leader changes, since requests may have been lost', async () => {
     await start();
     const [client, idle] = [await connect(follower), await connect(follower)];
     client.send('one');
@@ -163,7 +163,7 @@ describe('a client that is relayed', () => {
     expect(idle.socket.closed).toBe(true); // It is the same client.
   });
 
-  test('loses what finds too much waiting at the leader, which is counted', async () => {
+  test('has requests dropped and counted if its inbox at the leader overflows', async () => {
     await start({ heldBytes: 4000 });
     const client = await connect(follower);
     client.send('x'.repeat(1000), 'too much');
@@ -176,17 +176,17 @@ describe('a client that is relayed', () => {
 });
 
 describe('nothing is relayed', () => {
-  test('of a client that does not want it', async () => {
+  test('for a client that has not opted in', async () => {
     await start();
     const client = await connect(follower, false);
     client.send('one');
-    expect(shown(await nextPacket(follower))).toEqual([CLIENT, 'one']);
+    expect(sourceAndText(await nextPacket(follower))).toEqual([CLIENT, 'one']);
     follower.flush();
     sendText(follower, endPoint(0), 'after it');
-    expect(shown(await nextPacket(leader))).toEqual([endPoint(1), 'after it']);
+    expect(sourceAndText(await nextPacket(leader))).toEqual([endPoint(1), 'after it']);
   });
 
-  test('by a client, nor in the name of a server', async () => {
+  test('by a client, or on behalf of a server', async () => {
     await start();
     const frame = (client: string) =>
       encodeRelayed([{ client, bytes: Buffer.from('forged'), isReply: false }]);
@@ -195,11 +195,11 @@ describe('nothing is relayed', () => {
     expect((await nextPacket(leader)).src).toBe(CLIENT);
     follower.send(endPoint(0), frame(endPoint(1)));
     sendText(follower, endPoint(0), 'after it');
-    expect(shown(await nextPacket(leader))).toEqual([endPoint(1), 'after it']);
+    expect(sourceAndText(await nextPacket(leader))).toEqual([endPoint(1), 'after it']);
   });
 });
 
-test('of more relayed clients than may be connected, the one heard least recently is forgotten', async () => {
+test('the oldest route is evicted when relayed clients exceed the client limit', async () => {
   await start({ clients: 2 });
   const relay = (...clients: readonly string[]): void => {
     const messages = clients.map((client) => ({ client, bytes: Buffer.from('x'), isReply: false }));

@@ -8,7 +8,7 @@ const MESSAGES = [
   { client: 'ff', bytes: new Uint8Array(0), isReply: true },
 ];
 
-test('relayed messages are read as they were written', () => {
+test('relayed messages round-trip', () => {
   const frame = encodeRelayed(MESSAGES);
   expect(isRelayFrame(frame)).toBe(true);
   expect(decodeRelayed(frame)).toEqual(MESSAGES);
@@ -16,14 +16,14 @@ test('relayed messages are read as they were written', () => {
   expect(others.map(isRelayFrame)).toEqual([false, false]);
 });
 
-test('of a frame that was cut, the whole messages are read', () => {
+test('only the complete messages of a truncated frame are decoded', () => {
   const frame = encodeRelayed(MESSAGES);
   for (let length = 0; length < frame.length; length++) {
-    const cut = frame.subarray(0, length);
-    expect(isRelayFrame(cut)).toBe(length >= 8);
+    const truncated = frame.subarray(0, length);
+    expect(isRelayFrame(truncated)).toBe(length >= 8);
     if (length < 8) continue;
-    const read = decodeRelayed(cut);
-    expect(read).toEqual(MESSAGES.slice(0, read.length));
-    expect(read.length).toBeLessThan(2);
+    const decoded = decodeRelayed(truncated);
+    expect(decoded).toEqual(MESSAGES.slice(0, decoded.length));
+    expect(decoded.length).toBeLessThan(2);
   }
 });

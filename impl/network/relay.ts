@@ -1,17 +1,16 @@
 /**
  * # Relayed clients
  *
- * Most of a leader's time goes into reading from and writing to the socket of each client. So a client may ask
- * to be relayed: it sends its requests to any server, which passes them on to the leader's server together with
- * those of others, and the replies come back that way. To the hosts that is the network: a packet of the client
- * has reached two of them, one of them on a longer way.
+ * Socket IO with individual clients dominates a leader's time. So a client may opt into relaying: it sends its requests
+ * to any server, which forwards them to the leader in batches, and replies return along the same route. To the hosts
+ * this is ordinary network behaviour: a client's packet reaches two of them, one by a longer path.
  *
- * The leader's server remembers over which server a client was heard last. One that sends to it directly is
- * answered directly.
+ * The leader's server remembers through which server each client's latest request arrived. A client that sends directly
+ * is answered directly.
  *
- * The leader must not hear a request of a client before those that the client made earlier. So where some may
- * be lost, because the way to the leader is another than before, the client is disconnected, and sends all again.
- * If the way is full, clients are not read from. What hosts say to each other waits for little of that.
+ * The leader must receive a client's requests in order. When the connection to the leader changes, some may have been
+ * lost, so the client is disconnected and resends them all. When that connection is full, reading from clients pauses,
+ * so that protocol messages queue behind little relayed data.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { allocate } from '../framework/allocate.ts';
@@ -21,63 +20,63 @@ import { byteArray, u64 } from '../framework/marshal.ts';
 import type { PeerConnection } from './connection.ts';
 import type { Gate } from './gate.ts';
 import type { Inbox } from './inboxes.ts';
-import type { Peer } from './peer.ts';
+import type { TransportPeer } from './peer.ts';
 import type { PeerContext } from './peerContext.ts';
 import { FRAME_OVERHEAD } from './transportLimits.ts';
 
-/** After how long it is tried again to send what found no room, in milliseconds. */
-const AGAIN_MS = 1;
+/** Delay before flushing again when a connection was full. */
+const RETRY_MS = 1;
 
-/** A client that was heard over another server. */
+/** The route to a client whose requests arrive through another server. */
 interface Route {
   readonly server: EndPoint;
   readonly inbox: Inbox;
 }
 
-/** A relayed client is not read from here, so there is nothing to do when its inbox has room. */
-const OWNER = { drained() {}, overdrawn() {} };
+/** A relayed client has no local socket to pause or resume. */
+const NO_BACKPRESSURE = { drained() {}, overdrawn() {} };
 
 export class Relay {
-  /** Knows who leads. */
+  /** Provides the current leader. */
   host: Pick<Host, 'leader' | 'isForLeader'> = {};
   gate: Pick<Gate, 'noteRelayed'> | undefined;
   readonly #context: Pick<PeerContext, 'limits' | 'counters' | 'inboxes'>;
-  readonly #peers: ReadonlyMap<EndPoint, Peer>;
-  /** Over which connection requests went to the leader last. */
-  #way: PeerConnection | undefined;
+  readonly #peers: ReadonlyMap<EndPoint, TransportPeer>;
+  /** The connection last used to forward requests to the leader. */
+  #leaderConnection: PeerConnection | undefined;
   readonly #outboxes = new Map<EndPoint, RelayOutbox>();
-  /** Connections of clients that are not read from, because the way to the leader is full. */
+  /** Client connections that are paused because the connection to the leader is full. */
   readonly #held = new Set<PeerConnection>();
-  #again: NodeJS.Timeout | undefined;
-  /** The client that was heard least recently comes first, once there are many. */
+  #retryTimer: NodeJS.Timeout | undefined;
+  /** In LRU order, oldest first, once the table is over half full. */
   readonly #routes = new Map<EndPoint, Route>();
-  /** How many there are at most: as many as clients that may be connected. */
-  readonly #most: number;
+  /** Equal to the limit on connected clients. */
+  readonly #maxRoutes: number;
 
   constructor(
     context: Pick<PeerContext, 'limits' | 'counters' | 'inboxes'>,
-    peers: ReadonlyMap<EndPoint, Peer>,
+    peers: ReadonlyMap<EndPoint, TransportPeer>,
   ) {
     this.#context = context;
-    this.#most = context.limits.clients;
+    this.#maxRoutes = context.limits.clients;
     this.#peers = peers;
   }
 
   /**
-   * Passes on what a client has sent to this server, and gives what its host is to receive as well: it has to
-   * notice if requests wait for long.
+   * Forwards a client's messages to the leader. Returns the ones that the local host must also receive, so that it
+   * notices requests that stay unanswered.
    */
-  pass(
-    client: Peer,
+  forward(
+    client: TransportPeer,
     connection: PeerConnection,
     messages: readonly Uint8Array[],
   ): readonly Uint8Array[] {
-    this.#forget(client.endPoint);
+    this.#removeRoute(client.endPoint);
     const hasBegun = client.relaying === 'begun';
-    if (this.#checkWay() && hasBegun) return [];
+    if (this.#checkLeaderConnection() && hasBegun) return [];
     client.relaying = 'begun';
     const { counters, inboxes, limits } = this.#context;
-    const leader = this.#way && this.#leader;
+    const leader = this.#leaderConnection && this.#leader;
     if (leader === undefined) return messages;
     const outbox = this.#outboxTo(leader);
     if (outbox.cost >= 4 * limits.outboxBytes) {
@@ -97,7 +96,7 @@ export class Relay {
     return messages.filter((bytes) => this.host.isForLeader?.(bytes) !== true);
   }
 
-  /** Sends a message to a client over the server from which it was heard last; says whether it can. */
+  /** Queues a reply along the client's latest route. Returns false if there is no usable route. */
   reply(client: EndPoint, bytes: Uint8Array): boolean {
     const route = this.#routes.get(client);
     const server = route && this.#peers.get(route.server);
@@ -108,55 +107,56 @@ export class Relay {
     return true;
   }
 
-  /** Takes a frame of another server. */
-  hear(server: EndPoint, frame: Uint8Array): void {
-    const answered: Peer[] = [];
+  /** Handles a frame of relayed messages from another server. */
+  onFrame(server: EndPoint, frame: Uint8Array): void {
+    const recipients: TransportPeer[] = [];
     for (const { client, bytes, isReply } of decodeRelayed(frame)) {
       const peer = this.#peers.get(client);
-      if (peer?.server !== undefined) continue; // Servers speak for themselves.
-      if (!isReply) this.#receive(client, server, copyOfPart(bytes, frame));
+      if (peer?.server !== undefined) continue; // Servers are never relayed.
+      if (!isReply) this.#receive(client, server, copyIfSmall(bytes, frame));
       else if (peer === undefined) this.#context.counters.droppedUnroutable++;
-      else if (peer.send(bytes)) answered.push(peer);
+      else if (peer.send(bytes)) recipients.push(peer);
     }
-    for (const peer of answered) peer.flush();
+    for (const peer of recipients) peer.flush();
   }
 
-  /** Has sent what there is room for, in frames. */
+  /** Sends queued messages as frames, until each connection is full. */
   flush(send: (server: EndPoint, frame: Uint8Array) => void): void {
-    this.#checkWay();
+    this.#checkLeaderConnection();
     let isFull = false;
     for (const [endPoint, outbox] of this.#outboxes) {
       if (outbox.isEmpty) continue;
       const server = this.#peers.get(endPoint);
       if (server?.relayConnection === undefined) outbox.clear();
-      const { clientOutboxBytes: room } = this.#context.limits;
-      while (!outbox.isEmpty && (server?.queued ?? 0) < room) send(endPoint, outbox.takeFrame());
+      const { clientOutboxBytes: capacity } = this.#context.limits;
+      while (!outbox.isEmpty && (server?.queued ?? 0) < capacity)
+        send(endPoint, outbox.takeFrame());
       isFull ||= !outbox.isEmpty;
     }
     if (isFull) {
-      this.#again ??= setTimeout(() => {
-        this.#again = undefined;
+      this.#retryTimer ??= setTimeout(() => {
+        this.#retryTimer = undefined;
         this.#context.inboxes.onWaiting();
-      }, AGAIN_MS);
+      }, RETRY_MS);
     } else if (this.#held.size > 0) {
       for (const connection of this.#held) connection.release();
       this.#held.clear();
     }
   }
 
-  get #leader(): Peer | undefined {
+  get #leader(): TransportPeer | undefined {
     const { leader } = this.host;
     return leader === undefined ? undefined : this.#peers.get(leader);
   }
 
   /**
-   * If there is another way to the leader than before, disconnects the clients that have sent something; says
-   * whether it is so.
+   * If the connection to the leader has changed, disconnects the relayed clients that have sent requests, and returns
+   * true.
    */
-  #checkWay(): boolean {
-    const way = this.#leader?.relayConnection;
-    if (way === this.#way) return false;
-    this.#way = way;
+  #checkLeaderConnection(): boolean {
+    const connection = this.#leader?.relayConnection;
+    if (connection === this.#leaderConnection) return false;
+    this.#leaderConnection = connection;
     for (const peer of this.#peers.values()) {
       if (peer.relaying !== 'begun') continue;
       peer.relaying = 'wanted';
@@ -165,9 +165,9 @@ export class Relay {
     return true;
   }
 
-  #outboxTo({ endPoint }: Peer): RelayOutbox {
-    const known = this.#outboxes.get(endPoint);
-    if (known !== undefined) return known;
+  #outboxTo({ endPoint }: TransportPeer): RelayOutbox {
+    const existing = this.#outboxes.get(endPoint);
+    if (existing !== undefined) return existing;
     const outbox = new RelayOutbox();
     this.#outboxes.set(endPoint, outbox);
     return outbox;
@@ -176,29 +176,29 @@ export class Relay {
   #receive(client: EndPoint, server: EndPoint, bytes: Uint8Array): void {
     if (this.host.leader === undefined) return;
     const { inboxes, counters, limits } = this.#context;
-    const known = this.#routes.get(client);
-    // As long as there is room for many more, their order does not matter.
-    const isInPlace = known?.server === server && 2 * this.#routes.size <= this.#most;
-    const { inbox } = isInPlace ? known : this.#setRoute(client, server, known);
+    const existing = this.#routes.get(client);
+    // Skip the LRU update while the table is at most half full.
+    const keepsRoute = existing?.server === server && 2 * this.#routes.size <= this.#maxRoutes;
+    const { inbox } = keepsRoute ? existing : this.#setRoute(client, server, existing);
     this.gate?.noteRelayed(bytes);
-    // The client's own server does not read from it for long before there is as much.
+    // The relaying server pauses the client long before this much accumulates.
     if (4 * inbox.cost > limits.heldBytes) counters.droppedQueueFull++;
     else inboxes.put(inbox, [bytes], 0);
   }
 
-  #setRoute(client: EndPoint, server: EndPoint, known: Route | undefined): Route {
-    const inbox = known?.inbox ?? this.#context.inboxes.open(client, 'client', OWNER);
+  #setRoute(client: EndPoint, server: EndPoint, existing: Route | undefined): Route {
+    const inbox = existing?.inbox ?? this.#context.inboxes.open(client, 'client', NO_BACKPRESSURE);
     const route = { server, inbox };
     this.#routes.delete(client);
     this.#routes.set(client, route);
-    if (this.#routes.size > this.#most) {
+    if (this.#routes.size > this.#maxRoutes) {
       const [oldest = ''] = this.#routes.keys();
-      this.#forget(oldest);
+      this.#removeRoute(oldest);
     }
     return route;
   }
 
-  #forget(client: EndPoint): void {
+  #removeRoute(client: EndPoint): void {
     const route = this.#routes.get(client);
     if (route === undefined) return;
     this.#routes.delete(client);
@@ -206,38 +206,38 @@ export class Relay {
   }
 }
 
-/** A small part is copied, for it may wait for long, and would keep the whole in memory. */
-function copyOfPart(part: Uint8Array, whole: Uint8Array): Uint8Array {
-  if (2 * part.length > whole.length) return part;
+/** Copies a small part of a frame, because a view may be queued for long and would retain the entire frame. */
+function copyIfSmall(part: Uint8Array, frame: Uint8Array): Uint8Array {
+  if (2 * part.length > frame.length) return part;
   const copy = allocate(part.length);
   copy.set(part);
   return copy;
 }
 
-/** A frame has at most one message more than this many bytes. */
+/** Target size of a frame. The last message may exceed it. */
 const FRAME_BYTES = 256 * 1024;
 
 export class RelayOutbox {
-  #messages: Relayed[] = [];
+  #messages: RelayedMessage[] = [];
   #cost = 0;
 
   get isEmpty(): boolean {
     return this.#messages.length === 0;
   }
 
-  /** What the messages cost, in bytes. */
+  /** Size of the queued messages in bytes, including overhead. */
   get cost(): number {
     return this.#cost;
   }
 
-  add(message: Relayed): void {
+  add(message: RelayedMessage): void {
     this.#messages.push(message);
     this.#cost += costOf(message);
   }
 
-  /** Takes the oldest messages, in a frame. */
+  /** Removes the oldest messages and encodes them as one frame. */
   takeFrame(): Uint8Array {
-    const messages = this.#cost <= FRAME_BYTES ? this.#messages : this.#takeSome();
+    const messages = this.#cost <= FRAME_BYTES ? this.#messages : this.#takeBatch();
     if (messages === this.#messages) this.clear();
     return encodeRelayed(messages);
   }
@@ -247,7 +247,7 @@ export class RelayOutbox {
     this.#cost = 0;
   }
 
-  #takeSome(): readonly Relayed[] {
+  #takeBatch(): readonly RelayedMessage[] {
     let [count, cost] = [0, 0];
     for (const message of this.#messages) {
       if (cost >= FRAME_BYTES) break;
@@ -259,45 +259,45 @@ export class RelayOutbox {
   }
 }
 
-const costOf = ({ bytes }: Relayed): number => bytes.length + FRAME_OVERHEAD;
+const costOf = ({ bytes }: RelayedMessage): number => bytes.length + FRAME_OVERHEAD;
 
-// Frames of relayed messages. As with greetings, they begin with a mark that no message begins with:
+// Frames of relayed messages. Like hellos, they start with magic bytes that no message starts with:
 //
-//     mark (8 bytes), then for each message: 0, or 1 for a reply (8), the client's end point, the message
+//     magic (8 bytes), then for each message: 0, or 1 for a reply (8), the client's end point, the message
 
 /** A message of a client, or a reply to it. */
-export interface Relayed {
+export interface RelayedMessage {
   readonly client: EndPoint;
   readonly bytes: Uint8Array;
   readonly isReply: boolean;
 }
 
-const MARK = new TextEncoder().encode('Relayed:');
+const MAGIC = new TextEncoder().encode('Relayed:');
 const BYTES = byteArray(Number.POSITIVE_INFINITY);
 
-/** Whether a frame carries relayed messages; messages themselves do not begin like one. */
+/** True if a frame carries relayed messages. */
 export function isRelayFrame(frame: Uint8Array): boolean {
-  if (frame[0] !== MARK[0]) return false; // The answer for every message.
-  return MARK.every((byte, index) => frame[index] === byte);
+  if (frame[0] !== MAGIC[0]) return false; // Fast path for ordinary messages.
+  return MAGIC.every((byte, index) => frame[index] === byte);
 }
 
-export function encodeRelayed(messages: readonly Relayed[]): Uint8Array {
-  let size = MARK.length;
+export function encodeRelayed(messages: readonly RelayedMessage[]): Uint8Array {
+  let size = MAGIC.length;
   for (const { client, bytes } of messages) size += 8 + endPoint.size(client) + BYTES.size(bytes);
   const frame = Buffer.allocUnsafe(size);
-  frame.set(MARK);
-  let at = MARK.length;
+  frame.set(MAGIC);
+  let offset = MAGIC.length;
   for (const { client, bytes, isReply } of messages) {
-    at = u64.write(isReply ? 1 : 0, frame, at);
-    at = BYTES.write(bytes, frame, endPoint.write(client, frame, at));
+    offset = u64.write(isReply ? 1 : 0, frame, offset);
+    offset = BYTES.write(bytes, frame, endPoint.write(client, frame, offset));
   }
   return frame;
 }
 
-/** The messages of a frame that {@link isRelayFrame}, as far as they can be read. */
-export function decodeRelayed(frame: Uint8Array): readonly Relayed[] {
-  const messages: Relayed[] = [];
-  const input = { bytes: frame, at: MARK.length };
+/** Decodes a frame that satisfies {@link isRelayFrame}. Stops at the first malformed message. */
+export function decodeRelayed(frame: Uint8Array): readonly RelayedMessage[] {
+  const messages: RelayedMessage[] = [];
+  const input = { bytes: frame, at: MAGIC.length };
   while (input.at < frame.length) {
     const kind = u64.read(input);
     const client = kind === undefined ? undefined : endPoint.read(input);

@@ -1,9 +1,9 @@
 /**
  * # Writing to a socket
  *
- * What is written at once goes out in one write. A long message goes out in slices, each as soon as
- * the system has taken the one before: so it can be seen whether it moves. A peer that is sent to
- * over a slow link may say nothing for long, and is alive all the same.
+ * A batch of messages is sent in one write. A long message is written in slices, each after the kernel has accepted the
+ * previous one, so that progress is observable. That matters on a slow link, where a live peer may not reply for a long
+ * time.
  */
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
@@ -11,31 +11,31 @@ import { Fifo } from '../framework/fifo.ts';
 import { framesOfParts, joinFrames, joinFramesIn } from './frame.ts';
 
 /**
- * How long slices are, in bytes: at first as the first, and up to the second while the system takes them within
- * {@link FAST_MS}. A link of 1 MB/s takes four of the first a second.
+ * Slices start at the minimum size, and double up to the maximum while the kernel accepts each within {@link FAST_MS}.
+ * A link of 1 MB/s carries four minimum-size slices per second.
  */
-const SLICE = 256 * 1024;
-const LONGEST_SLICE = 4 * 1024 * 1024;
+const MIN_SLICE_BYTES = 256 * 1024;
+const MAX_SLICE_BYTES = 4 * 1024 * 1024;
 const FAST_MS = 100;
 
-/** What the system takes sooner than this only fills its buffers, in milliseconds. */
-const FILLING_MS = 100;
+/** Bytes accepted within this time only fill the kernel's buffers, so they do not count towards the rate. */
+const BUFFER_FILL_MS = 100;
 
 /**
- * Where messages are put together that the system is likely to take at once. Then the same memory serves again: to
- * ask the system for some with each write, and to give it back, can take longer than all the rest.
+ * Reusable buffer for writes that are likely to complete synchronously. Allocating and freeing memory for each write
+ * can cost more than the write itself.
  */
-let shared = newShared();
+let sharedBuffer = newSharedBuffer();
 
-function newShared(): Uint8Array {
+function newSharedBuffer(): Uint8Array {
   return Buffer.allocUnsafeSlow(64 * 1024);
 }
 
-/** How the bytes of long messages move over a connection. */
-export interface Movement {
-  /** When some moved last. */
+/** Progress of long messages on a connection. */
+export interface TransferProgress {
+  /** When bytes were last transferred. */
   readonly at: number;
-  /** How long the peer takes for a byte, by what was last sent; 0 if all left at once. */
+  /** Measured on the latest long message. 0 if it was accepted immediately. */
   readonly msPerByte: number;
 }
 
@@ -45,21 +45,20 @@ export class SocketWriter {
   readonly #now: () => number;
   readonly #onDrained: () => void;
   readonly #slices = new Fifo<Uint8Array>();
-  /** How many bytes the slices have. */
-  #queued = 0;
-  /** How long the next slice is, and when the latest was written. */
-  #slice = SLICE;
+  #queuedBytes = 0;
+  /** Size of the next slice. */
+  #sliceBytes = MIN_SLICE_BYTES;
   #writtenAt = 0;
-  /** Whether the system has yet to take a slice. */
+  /** True while a slice is being written. */
   #isBusy = false;
-  /** Ends the connection, once it is to end. */
+  /** Closes the connection. Set by `end`. */
   #finish: (() => void) | undefined;
-  /** Since when the system has been taking slices, and how many bytes it took after it was full. */
+  /** When sliced writing began. `#measuredBytes` counts the bytes accepted after the buffers filled. */
   #busySince = 0;
-  #taken = 0;
-  #movedAt = Number.NEGATIVE_INFINITY;
+  #measuredBytes = 0;
+  #lastProgressAt = Number.NEGATIVE_INFINITY;
 
-  /** `onDrained` is called when the system has taken all of a long message. */
+  /** `onDrained` is called when the kernel has accepted all of a long message. */
   constructor(socket: Socket, now: () => number, onDrained = (): void => {}) {
     this.#socket = socket;
     this.#isTls = socket instanceof TLSSocket;
@@ -67,76 +66,79 @@ export class SocketWriter {
     this.#onDrained = onDrained;
   }
 
-  /** The bytes that have been written and not yet been taken by the system. */
+  /** Bytes written but not yet accepted by the kernel. */
   get backlog(): number {
-    return this.#queued + this.#socket.writableLength;
+    return this.#queuedBytes + this.#socket.writableLength;
   }
 
-  get movement(): Movement {
-    const at = this.#movedAt;
-    return { at, msPerByte: this.#taken === 0 ? 0 : (at - this.#busySince) / this.#taken };
+  get movement(): TransferProgress {
+    const at = this.#lastProgressAt;
+    return {
+      at,
+      msPerByte: this.#measuredBytes === 0 ? 0 : (at - this.#busySince) / this.#measuredBytes,
+    };
   }
 
-  /** Whether something written now has a chance to arrive. */
+  /** True if the connection is still writable. */
   get isOpen(): boolean {
     return this.#finish === undefined && this.#socket.writable;
   }
 
-  /** Writes messages, a frame each. */
+  /** Writes each message as one frame. */
   write(payloads: readonly Uint8Array[]): void {
-    const frames = this.#takesAtOnce ? joinFramesIn(shared, payloads) : undefined;
+    const frames = this.#expectsSyncWrite ? joinFramesIn(sharedBuffer, payloads) : undefined;
     if (frames === undefined) {
-      this.#writePieces(joinFrames(payloads));
+      this.#writeBuffers(joinFrames(payloads));
       return;
     }
     this.#socket.write(frames);
-    if (this.#socket.writableLength > 0) shared = newShared();
+    if (this.#socket.writableLength > 0) sharedBuffer = newSharedBuffer();
   }
 
-  /** Whether the system is likely to take what is written at once, as it never does over TLS. */
-  get #takesAtOnce(): boolean {
+  /** True if a write is likely to complete synchronously, which never happens over TLS. */
+  get #expectsSyncWrite(): boolean {
     return !(this.#isBusy || this.#isTls) && this.#socket.writableLength === 0;
   }
 
-  /** Writes messages whose bytes come in parts; see {@link framesOfParts}. */
+  /** Writes multi-part messages; see {@link framesOfParts}. */
   writeInParts(payloads: readonly (readonly Uint8Array[])[]): void {
-    this.#writePieces(framesOfParts(payloads));
+    this.#writeBuffers(framesOfParts(payloads));
   }
 
-  #writePieces(pieces: readonly Uint8Array[]): void {
-    const [first] = pieces;
+  #writeBuffers(buffers: readonly Uint8Array[]): void {
+    const [first] = buffers;
     if (first === undefined) return;
     let size = 0;
-    for (const piece of pieces) size += piece.length;
-    if (this.#isBusy || size > SLICE) {
-      this.#enqueue(pieces);
-    } else if (pieces.length === 1) {
+    for (const buffer of buffers) size += buffer.length;
+    if (this.#isBusy || size > MIN_SLICE_BYTES) {
+      this.#enqueue(buffers);
+    } else if (buffers.length === 1) {
       this.#socket.write(first);
     } else {
       this.#socket.cork();
-      for (const piece of pieces) this.#socket.write(piece);
+      for (const buffer of buffers) this.#socket.write(buffer);
       this.#socket.uncork();
     }
   }
 
-  /** Ends the connection, by `finish` if given, once all that has been written is with the system. */
+  /** Closes the connection with `finish` once the kernel has accepted all writes. */
   end(finish = (): void => this.#socket.destroySoon()): void {
     this.#finish = finish;
     if (!this.#isBusy) finish();
   }
 
-  #enqueue(pieces: readonly Uint8Array[]): void {
-    for (const piece of pieces) {
-      for (let at = 0; at < piece.length; at += SLICE) {
-        this.#slices.push(piece.subarray(at, at + SLICE));
+  #enqueue(buffers: readonly Uint8Array[]): void {
+    for (const buffer of buffers) {
+      for (let offset = 0; offset < buffer.length; offset += MIN_SLICE_BYTES) {
+        this.#slices.push(buffer.subarray(offset, offset + MIN_SLICE_BYTES));
       }
-      this.#queued += piece.length;
+      this.#queuedBytes += buffer.length;
     }
     if (this.#isBusy) return;
     this.#isBusy = true;
     this.#busySince = this.#now();
-    this.#taken = 0;
-    this.#slice = SLICE;
+    this.#measuredBytes = 0;
+    this.#sliceBytes = MIN_SLICE_BYTES;
     this.#writeSlice();
   }
 
@@ -144,30 +146,30 @@ export class SocketWriter {
     let size = 0;
     this.#writtenAt = this.#now();
     this.#socket.cork();
-    for (let piece = this.#slices.shift(); piece !== undefined; piece = this.#slices.shift()) {
-      size += piece.length;
-      if (size >= this.#slice || this.#slices.length === 0) {
-        this.#socket.write(piece, (error) => this.#onTaken(size, error));
+    for (let buffer = this.#slices.shift(); buffer !== undefined; buffer = this.#slices.shift()) {
+      size += buffer.length;
+      if (size >= this.#sliceBytes || this.#slices.length === 0) {
+        this.#socket.write(buffer, (error) => this.#onSliceWritten(size, error));
         break;
       }
-      this.#socket.write(piece);
+      this.#socket.write(buffer);
     }
     this.#socket.uncork();
-    this.#queued -= size;
+    this.#queuedBytes -= size;
   }
 
-  #onTaken(size: number, error: Error | null | undefined): void {
+  #onSliceWritten(size: number, error: Error | null | undefined): void {
     this.#isBusy = error == null && this.#slices.length > 0;
     if (error) {
-      // The socket is gone, and what waits with it.
+      // The socket has failed, so drop the queued slices.
       this.#slices.clear();
-      this.#queued = 0;
+      this.#queuedBytes = 0;
       return;
     }
-    this.#movedAt = this.#now();
-    const isFast = this.#movedAt - this.#writtenAt < FAST_MS;
-    this.#slice = isFast ? Math.min(2 * this.#slice, LONGEST_SLICE) : SLICE;
-    if (this.#movedAt - this.#busySince >= FILLING_MS) this.#taken += size;
+    this.#lastProgressAt = this.#now();
+    const isFast = this.#lastProgressAt - this.#writtenAt < FAST_MS;
+    this.#sliceBytes = isFast ? Math.min(2 * this.#sliceBytes, MAX_SLICE_BYTES) : MIN_SLICE_BYTES;
+    if (this.#lastProgressAt - this.#busySince >= BUFFER_FILL_MS) this.#measuredBytes += size;
     if (this.#isBusy) {
       this.#writeSlice();
       return;

@@ -27,7 +27,7 @@ afterAll(async () => {
 });
 
 describe('test-io', () => {
-  test('greets and is greeted, by itself and by others, until it is stopped', async () => {
+  test('exchanges messages with itself and other servers until it is stopped', async () => {
     const [{ service }, stop] = [bench, new AbortController()];
     const printed: string[][] = [[], []];
     const runs = identities.map((me, index) => {
@@ -42,9 +42,9 @@ describe('test-io', () => {
           'Sending message Hello \\d+ to',
           'Received message Hello \\d+ from',
         ];
-        for (const what of [sent, received]) {
-          const wanted = new RegExp(`^${what} ${name}$`);
-          await until(() => lines.some((line) => wanted.test(line)));
+        for (const prefix of [sent, received]) {
+          const pattern = new RegExp(`^${prefix} ${name}$`);
+          await until(() => lines.some((line) => pattern.test(line)));
         }
       }
     }
@@ -66,7 +66,7 @@ describe('test-io', () => {
     await Promise.all([run, client.close()]);
   });
 
-  test('refuses to be a server that the service does not have', async () => {
+  test('rejects an identity that is not in the service file', async () => {
     const [me] = await makeIdentities(1);
     const options = { service: bench.service, me: me as PrivateIdentity, print() {} };
     await expect(testIo(options, AbortSignal.abort())).rejects.toThrow(UsageError);
@@ -99,14 +99,14 @@ describe('the command test-io', () => {
     return { child, output: () => printed };
   }
 
-  test.each(['SIGINT', 'SIGTERM'] as const)('ends with exit code 0 at %s', async (signal) => {
+  test.each(['SIGINT', 'SIGTERM'] as const)('exits with code 0 on %s', async (signal) => {
     const { child, output } = await run();
     await until(() => output().includes('Received message Hello'));
     child.kill(signal);
     expect(await once(child, 'exit')).toEqual([0, null]);
   });
 
-  test('ends with exit code 2 and one line at a bad option', async () => {
+  test('exits with code 2 and a one-line error on an invalid option', async () => {
     const { child, output } = await run('adr=localhost');
     expect(await once(child, 'close')).toEqual([2, null]);
     expect(output()).toMatch(/^ERROR - There is no option "adr"; did you mean addr=\?.*\n$/);

@@ -28,7 +28,7 @@ afterEach(async () => {
 
 const endPoint = (index: number): string => identities[index]?.endPoint ?? '';
 
-/** The texts of the frames that a bare connection has been sent so far. */
+/** Collects the frames that a raw connection receives, as text. */
 function collect(socket: Socket): string[] {
   const reader = new FrameReader();
   const texts: string[] = [];
@@ -51,39 +51,39 @@ describe.each([
   ['over TLS', true],
   ['without TLS', false],
 ])('a service %s', (_, useSsl) => {
-  test('sends what may wait a little later, or with what may not', async () => {
+  test('sends delayable messages after a short delay, or with the next urgent one', async () => {
     bench = new Bench(identities, useSsl);
     const [from, to] = (await bench.startAll()) as [Transport, Transport];
     sendText(from, endPoint(1), 'first');
     await nextPacket(to);
-    const sendPatiently = (text: string): void => {
+    const sendDelayable = (text: string): void => {
       from.send(endPoint(1), Buffer.from(text));
       from.letWait(endPoint(1));
       from.flush();
     };
     const { framesOut } = from.counters;
     const written = (): number => from.counters.framesOut - framesOut;
-    sendPatiently('waits');
-    sendPatiently('waits, too');
+    sendDelayable('waits');
+    sendDelayable('waits, too');
     expect(written()).toBe(0);
     sendText(from, endPoint(1), 'does not');
     expect(written()).toBe(3);
-    sendPatiently('alone');
+    sendDelayable('alone');
     expect(written()).toBe(3);
     const texts: string[] = [];
     while (texts.length < 4) texts.push(textOf(await nextPacket(to)));
     expect(texts).toEqual(['waits', 'waits, too', 'does not', 'alone']);
-    sendPatiently('x'.repeat(100_000));
+    sendDelayable('x'.repeat(100_000));
     expect(written()).toBe(5);
   });
 
-  test('connects with a server that is asked for, and says when it is', async () => {
+  test('dials a server on demand, and reports when it is connected', async () => {
     bench = new Bench(identities, useSsl);
     const server = await bench.start(0);
     expect(server.connect(endPoint(1))).toBe(false);
     await bench.start(1);
     await until(() => server.connect(endPoint(1)));
-    expect([server.connect(endPoint(2)), server.connect('nobody')]).toEqual([false, false]);
+    expect([server.connect(endPoint(2)), server.connect('unknown')]).toEqual([false, false]);
   });
 
   test('answers a client on the connection that the client has opened', async () => {
@@ -91,9 +91,9 @@ describe.each([
     const servers = await bench.startAll();
     const me = await testCredentials();
     const client = bench.client({ me });
-    sendText(client, endPoint(1), 'question');
-    const question = await nextPacket(servers[1] as Transport);
-    expect([question.src, textOf(question)]).toEqual([me.endPoint, 'question']);
+    sendText(client, endPoint(1), 'request');
+    const request = await nextPacket(servers[1] as Transport);
+    expect([request.src, textOf(request)]).toEqual([me.endPoint, 'request']);
     // The client has connected to all servers, so those that it never wrote to can write to it.
     await until(() => servers.every(({ counters }) => counters.connectionsOpened === 1));
     for (const server of servers) sendText(server, me.endPoint, 'answer');
@@ -101,7 +101,7 @@ describe.each([
     expect(answers.map(({ src }) => src).sort()).toEqual(identities.map((i) => i.endPoint).sort());
   });
 
-  test('keeps the order of a connection, and payloads of any size whole', async () => {
+  test('delivers payloads of any size intact and in order', async () => {
     bench = new Bench(identities, useSsl);
     const [first, second] = (await bench.startAll()) as [Transport, Transport];
     const sizes = [0, 1, 3_000_000, 0, 70_000, 65_536, 65_537, 5];
@@ -137,7 +137,7 @@ describe('sending', () => {
     expect(bench.log[0]).toMatch(/^Cannot reach Test\.Transport\.server2 .*ECONNREFUSED/);
   });
 
-  test('gives a message up after three attempts to connect, and the peer never', async () => {
+  test('drops a message after three failed dials, but keeps trying the peer', async () => {
     const server = await startOne({ limits: { redialMs: [1, 2] } });
     await bench.vacate(1);
     sendText(server, endPoint(1), 'lost');
@@ -158,21 +158,21 @@ describe('sending', () => {
     expect(server.counters.dialsFailed).toBe(1);
   });
 
-  test('dials a peer that was heard and is lost at once', async () => {
+  test('redials a previously responsive peer without back-off', async () => {
     const server = await startOne({ limits: { redialMs: [3_600_000, 3_600_000] } });
     const peer = await bench.start(1);
-    sendText(server, endPoint(1), 'question');
+    sendText(server, endPoint(1), 'request');
     await nextPacket(peer);
     sendText(peer, endPoint(0), 'answer');
     await nextPacket(server);
     await peer.close();
     await until(() => server.counters.connectionsClosed === 1);
-    const again = await bench.start(1);
-    sendText(server, endPoint(1), 'question again');
-    expect(textOf(await nextPacket(again))).toBe('question again');
+    const restarted = await bench.start(1);
+    sendText(server, endPoint(1), 'request again');
+    expect(textOf(await nextPacket(restarted))).toBe('request again');
   });
 
-  test('knows a server to be gone that was connected and refuses connections, and tells its host', async () => {
+  test('marks a server as gone and wakes the host when a reconnect is refused', async () => {
     const server = await startOne({ limits: { redialMs: [1, 2], tries: 1000 } });
     await bench.vacate(1);
     sendText(server, endPoint(1), 'are you there?');
@@ -187,12 +187,12 @@ describe('sending', () => {
     sendText(server, endPoint(1), 'are you gone?');
     await until(() => server.isGone(endPoint(1)));
     expect(woken).toBe(1);
-    const again = await bench.start(1);
-    await nextPacket(again);
+    const restarted = await bench.start(1);
+    await nextPacket(restarted);
     expect(server.isGone(endPoint(1))).toBe(false);
   });
 
-  test('tries another connection with a server that does not say a word', async () => {
+  test('tries another connection to an unresponsive server', async () => {
     const server = await startOne({ limits: { silenceMs: 20, redialMs: [1, 1] } });
     const accepted: Socket[] = [];
     await bench.listen(1, (socket) => accepted.push(socket));
@@ -201,21 +201,21 @@ describe('sending', () => {
     accepted[0]?.write(encodeFrame(Uint8Array.of(1)));
     await nextPacket(server);
     await new Promise((resolve) => setTimeout(resolve, 40));
-    sendText(server, endPoint(1), 'nice to hear from you');
+    sendText(server, endPoint(1), 'hello again');
     await new Promise((resolve) => setTimeout(resolve, 40));
     expect(accepted).toHaveLength(1);
     sendText(server, endPoint(1), 'are you still there?');
     await until(() => accepted.length === 2);
   });
 
-  test('takes a server for reached as long as that answers, also where messages are short', async () => {
+  test('counts a server as reachable while it answers probes, even with a small payload limit', async () => {
     const parameters = { compatible: false };
     const server = await startOne({
       limits: { silenceMs: 40, payloadBytes: 16, clientPayloadBytes: 16 },
       terms: { parameters, warn: () => {} },
     });
     const accepted: Socket[] = [];
-    let [questions, answers] = [0, true];
+    let [probes, isAnswering] = [0, true];
     await bench.listen(1, (socket) => {
       accepted.push(socket);
       const reader = new FrameReader();
@@ -223,49 +223,49 @@ describe('sending', () => {
         reader.feed(chunk);
         for (let frame = reader.next(); frame; frame = reader.next()) {
           if (!isChunkFrame(frame)) continue;
-          questions++;
-          if (answers) socket.write(encodeFrame(encodeChunk('cancel', 0n, 0)));
+          probes++;
+          if (isAnswering) socket.write(encodeFrame(encodeChunk('cancel', 0n, 0)));
         }
       });
       if (accepted.length > 1) return;
-      const greeting = encodeHello({ parameters, takesQuestions: true }, 16);
-      for (const frame of greeting) socket.write(encodeFrame(frame));
+      const hello = encodeHello({ parameters, takesQuestions: true }, 16);
+      for (const frame of hello) socket.write(encodeFrame(frame));
     });
-    await until(() => questions > 4 && server.reached.size === 1);
-    answers = false;
+    await until(() => probes > 4 && server.reached.size === 1);
+    isAnswering = false;
     await until(() => server.reached.size === 0 && accepted.length > 1);
     accepted.at(-1)?.write(encodeFrame(Uint8Array.of(1)));
     await until(() => server.reached.size === 1);
   });
 
-  test('what waits for a dial goes out on a connection that comes in meanwhile', async () => {
+  test('uses an incoming connection for messages that wait for a dial', async () => {
     const server = await startOne({ limits: { redialMs: [3_600_000, 3_600_000] } });
     await bench.vacate(1);
-    sendText(server, endPoint(1), 'patience');
+    sendText(server, endPoint(1), 'queued');
     await until(() => server.counters.dialsFailed === 1);
     const late = await bench.start(1);
     sendText(late, endPoint(0), 'here I am');
-    expect(textOf(await nextPacket(late))).toBe('patience');
+    expect(textOf(await nextPacket(late))).toBe('queued');
   });
 
-  test('prefers the newest connection, and goes back when that is gone', async () => {
+  test('prefers the newest connection, and falls back when it closes', async () => {
     const server = await startOne();
     const key = Buffer.from('some client');
     const [older, newer] = [await bench.dialAs(key, server), await bench.dialAs(key, server)];
-    const [atOlder, atNewer] = [collect(older), collect(newer)];
+    const [olderTexts, newerTexts] = [collect(older), collect(newer)];
     await until(() => server.counters.connectionsOpened === 2);
     sendText(server, endPointOf(key), 'one');
-    await until(() => atNewer.length === 1);
+    await until(() => newerTexts.length === 1);
     newer.destroy();
     await until(() => server.counters.connectionsClosed === 1);
     sendText(server, endPointOf(key), 'two');
-    await until(() => atOlder.length === 1);
-    expect([atOlder, atNewer]).toEqual([['two'], ['one']]);
+    await until(() => olderTexts.length === 1);
+    expect([olderTexts, newerTexts]).toEqual([['two'], ['one']]);
   });
 
-  test('to somebody unknown, or gone, is dropped and counted', async () => {
+  test('to an unknown or disconnected peer is dropped and counted', async () => {
     const server = await startOne();
-    sendText(server, 'f'.repeat(64), 'nobody');
+    sendText(server, 'f'.repeat(64), 'unroutable');
     expect(server.counters.droppedUnroutable).toBe(1);
     const socket = await bench.dialAs(Uint8Array.of(1), server);
     await until(() => server.counters.connectionsOpened === 1);

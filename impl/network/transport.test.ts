@@ -3,7 +3,7 @@ import { Inboxes } from './inboxes.ts';
 import { Loopback, shareAhead } from './transport.ts';
 import { DEFAULT_LIMITS, FRAME_OVERHEAD, newCounters } from './transportLimits.ts';
 
-/** Room for ten messages of ten bytes that peers send, and for three that a host sends itself. */
+/** Capacity for ten ten-byte messages from peers, and three from the host to itself. */
 const LIMITS = {
   ...DEFAULT_LIMITS,
   heldBytes: 10 * (10 + FRAME_OVERHEAD),
@@ -19,7 +19,7 @@ function setUp() {
 const messages = (count: number): Uint8Array[] =>
   Array.from({ length: count }, () => new Uint8Array(10));
 
-test('a flood by others costs a host none of its messages to itself', () => {
+test('a flood from clients drops no loopback messages', () => {
   const { counters, inboxes, loopback } = setUp();
   let closed = 0;
   for (let round = 0; round < 5; round++) {
@@ -39,7 +39,7 @@ test('a flood by others costs a host none of its messages to itself', () => {
   expect(counters.droppedQueueFull).toBe(2 * closed);
 });
 
-test('a long message finds room behind a short one, and none once the limit is reached', () => {
+test('a long message is accepted behind a short one, but nothing once the limit is reached', () => {
   const { counters, inboxes, loopback } = setUp();
   for (const length of [10, LIMITS.outboxBytes, 0]) loopback.send(new Uint8Array(length));
   loopback.flush();
@@ -53,14 +53,14 @@ test('a long message finds room behind a short one, and none once the limit is r
   expect(counters.droppedQueueFull).toBe(2);
 });
 
-test('a host gets what a client has sent when all others have it, or most and the rest is slow', () => {
+test('shareAhead completes when all peers have the bytes, or half do and the rest are slow', () => {
   vi.useFakeTimers();
-  const told: (() => void)[] = [];
-  const forget = vi.fn();
+  const callbacks: (() => void)[] = [];
+  const discard = vi.fn();
   const peer = {
-    sendAhead(_: Uint8Array, onKnown: () => void) {
-      told.push(onKnown);
-      return forget;
+    sendAhead(_: Uint8Array, onDelivered: () => void) {
+      callbacks.push(onDelivered);
+      return discard;
     },
   };
   const absent = { sendAhead: () => undefined };
@@ -68,20 +68,20 @@ test('a host gets what a client has sent when all others have it, or most and th
   const onShared = vi.fn();
   expect(shareAhead(bytes, [absent], onShared)).toBe(false);
   expect(shareAhead(bytes, [peer, absent, peer], onShared)).toBe(true);
-  for (const tell of told.splice(0)) tell();
+  for (const callback of callbacks.splice(0)) callback();
   expect(onShared).toHaveBeenCalledTimes(1);
   shareAhead(bytes, [peer, peer, peer, peer], onShared);
   vi.advanceTimersByTime(100);
-  told[0]?.();
+  callbacks[0]?.();
   vi.advanceTimersByTime(900);
   expect(onShared).toHaveBeenCalledTimes(1);
-  told[1]?.();
+  callbacks[1]?.();
   vi.advanceTimersByTime(999);
   expect(onShared).toHaveBeenCalledTimes(1);
   vi.advanceTimersByTime(1);
   expect(onShared).toHaveBeenCalledTimes(2);
-  expect(forget).toHaveBeenCalledTimes(2);
+  expect(discard).toHaveBeenCalledTimes(2);
   vi.runAllTimers();
-  expect(forget).toHaveBeenCalledTimes(6);
+  expect(discard).toHaveBeenCalledTimes(6);
   vi.useRealTimers();
 });

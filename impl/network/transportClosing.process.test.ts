@@ -37,21 +37,21 @@ describe('closing', () => {
     sendText(first, endPoint(1), 'hello');
     await nextPacket(second);
     await bench.vacate(2);
-    sendText(first, endPoint(2), 'nobody there');
+    sendText(first, endPoint(2), 'undeliverable');
     const silent = await bench.dial(first);
-    const farewell = new Uint8Array(20_000_000); // More than the system takes at once.
-    first.send(endPoint(1), farewell);
+    const lastMessage = new Uint8Array(20_000_000); // Larger than the kernel's buffers.
+    first.send(endPoint(1), lastMessage);
     first.flush();
     await first.close();
     await gone(silent);
-    expect((await nextPacket(second)).bytes).toHaveLength(farewell.length);
+    expect((await nextPacket(second)).bytes).toHaveLength(lastMessage.length);
     await bench.close();
     await until(() => !process.getActiveResourcesInfo().some((name) => name.startsWith('TCP')));
     expect(first.counters.connectionsClosed).toBe(first.counters.connectionsOpened);
-    expect(() => sendText(first, endPoint(1), 'from the grave')).not.toThrow();
+    expect(() => sendText(first, endPoint(1), 'after close')).not.toThrow();
   });
 
-  test('ends the attempts to connect', async () => {
+  test('stops dialling', async () => {
     const server = await startOne({ limits: { redialMs: [300, 300] } });
     let dialled = 0;
     await bench.listen(1, (socket) => {

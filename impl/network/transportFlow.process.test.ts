@@ -61,16 +61,16 @@ describe.each([
     expect(server.waiting).toBe(0);
   });
 
-  test('a client that is held has to wait with what it writes; nothing is lost', async () => {
+  test('a held client gets backpressure and loses no messages', async () => {
     bench = new Bench(identities, useSsl);
     const server = await bench.start(0, { limits: { inboxBytes: 100_000 } });
-    // A message is dropped where there is no room for it, and these must not be.
+    // A large outbox, so that the client itself drops nothing.
     const client = bench.client({ me, limits: { outboxBytes: 1e9 } });
     const other = await bench.start(1);
     sendText(client, endPoint(0), 'first');
     expect(textOf(await nextPacket(server))).toBe('first');
     server.hold(me.endPoint);
-    const count = 4000; // More than the buffers of the system take.
+    const count = 4000; // More than the kernel's buffers hold.
     for (let index = 0; index < count; index++) {
       const bytes = Buffer.alloc(5000);
       bytes.writeUInt32BE(index);
@@ -95,10 +95,10 @@ describe.each([
 });
 
 describe('a client that is held', () => {
-  test('and hangs up leaves what it has sent', async () => {
+  test('and disconnects still has its messages delivered on release', async () => {
     bench = new Bench(identities, false);
     const server = await bench.start(0);
-    const key = Buffer.from('somebody');
+    const key = Buffer.from('client');
     server.hold(endPointOf(key));
     const socket = await bench.dialAs(key, server);
     socket.end(Buffer.concat(['one', 'two'].map((text) => encodeFrame(Buffer.from(text)))));
@@ -117,31 +117,31 @@ describe('a client that is held', () => {
 });
 
 describe('clients', () => {
-  test('have a share each on its way to them, and more while all have little', async () => {
+  test('each have a send quota, and may exceed it while shared capacity remains', async () => {
     bench = new Bench(identities, false);
     const limits = { clientOutboxBytes: 1000, clientsOutboxBytes: 10_000 };
     const server = await bench.start(0, { limits });
     const keys = ['one', 'two'].map((name) => Buffer.from(name));
     for (const key of keys) await bench.dialAs(key, server);
     await until(() => server.counters.connectionsOpened === 2);
-    /** How many messages that cost 100 each are taken for a client before one is dropped. */
-    const taken = (name: string): number => {
+    /** Sends 100-byte messages (with overhead) until one is dropped, and returns how many were accepted. */
+    const countAccepted = (name: string): number => {
       for (let count = 0; ; count++) {
         const before = server.counters.droppedQueueFull;
         server.send(endPointOf(Buffer.from(name)), new Uint8Array(100 - FRAME_OVERHEAD));
         if (server.counters.droppedQueueFull > before) return count;
       }
     };
-    expect([taken('one'), taken('two')]).toEqual([100, 10]);
+    expect([countAccepted('one'), countAccepted('two')]).toEqual([100, 10]);
     server.flush();
     await until(() => server.counters.framesOut === 110);
-    // What the system has taken does not count any more.
-    expect([taken('two'), taken('one')]).toEqual([100, 10]);
+    // Bytes that the kernel has accepted no longer count.
+    expect([countAccepted('two'), countAccepted('one')]).toEqual([100, 10]);
   });
 });
 
 describe('a long payload', () => {
-  test('takes no memory before it comes, whatever was promised', async () => {
+  test('uses no memory before it arrives, whatever its declared length', async () => {
     bench = new Bench(identities, false);
     const limits = { clientPayloadBytes: 2 ** 40 };
     const server = await bench.start(0, { limits });
@@ -160,7 +160,7 @@ describe('a long payload', () => {
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(20_000_000);
   });
 
-  test('keeps its connection for as long as it moves', async () => {
+  test('keeps its connection while the transfer makes progress', async () => {
     bench = new Bench(identities, false);
     const receiver = await bench.start(1);
     const link = await CuttingProxy.open({ host: '127.0.0.1', port: receiver.port ?? 0 });
@@ -180,11 +180,11 @@ describe('a long payload', () => {
     link.close();
   });
 
-  test('has room, however long it may be', () => {
-    for (const longest of [1, 128 * 1024 * 1024, 2 ** 32]) {
-      for (const limits of [{ payloadBytes: longest }, { clientPayloadBytes: longest }]) {
+  test('fits within the total memory limit for any payload limit', () => {
+    for (const maxBytes of [1, 128 * 1024 * 1024, 2 ** 32]) {
+      for (const limits of [{ payloadBytes: maxBytes }, { clientPayloadBytes: maxBytes }]) {
         const { heldBytes } = limitsWith(limits);
-        expect(heldBytes).toBeGreaterThan(longest + 300_000_000);
+        expect(heldBytes).toBeGreaterThan(maxBytes + 300_000_000);
       }
     }
     expect(limitsWith()).toEqual(DEFAULT_LIMITS);

@@ -1,88 +1,74 @@
 /**
- * # What the transport allows, and what it counts
+ * # Transport limits and counters
  *
- * Whatever a peer can make grow has a limit here. The protocols above tolerate loss, so what goes
- * beyond a limit is dropped and counted rather than waited for.
+ * Every resource that a peer can consume has a limit here. The protocols tolerate loss, so messages beyond a limit are
+ * dropped and counted instead of blocking.
  */
 import { MAX_PAYLOAD } from './frame.ts';
 
 export interface TransportLimits {
-  /**
-   * The longest payload accepted of a server, in bytes. A connection that announces a longer one is
-   * closed.
-   */
+  /** Maximum payload from a server. A connection that announces a longer one is closed. */
   readonly payloadBytes: number;
-  /** The same for a peer that is no server of the service. */
+  /** Maximum payload from a client. */
   readonly clientPayloadBytes: number;
   /**
-   * How much one connection may have waiting for the host before the transport stops reading from
-   * it, so that the peer feels it; in bytes, with {@link FRAME_OVERHEAD} for each frame, as in all
-   * limits of queues.
+   * Bytes that one connection may queue for the host before the transport stops reading from it. Like all queue limits,
+   * it includes {@link FRAME_OVERHEAD} per frame.
    */
   readonly inboxBytes: number;
   /**
-   * How much all connections together may hold, complete frames and incomplete ones. Beyond it the
-   * client that holds most loses all that it has waiting, and its connections; once no client holds
-   * anything, the server that holds most.
+   * Total bytes buffered for all connections, including incomplete frames. Beyond it, the client with the largest
+   * backlog loses its frames and connections. Servers are evicted likewise once no client has a backlog.
    */
   readonly heldBytes: number;
   /**
-   * How much may be on its way to one peer: not yet flushed, not yet connected, or not yet taken by
-   * the system; to oneself, not yet received. A message is dropped if this is reached already, so
-   * the last one may go beyond it.
+   * Bytes queued for one server: unflushed, waiting for a connection, or not yet accepted by the kernel. For loopback,
+   * bytes not yet received. Checked before a message is added, so the last one may exceed it.
    */
   readonly outboxBytes: number;
-  /**
-   * The same for a peer that is no server of the service: so much is its own, whatever others do.
-   */
+  /** Bytes that may always be queued for one client, regardless of the others. */
   readonly clientOutboxBytes: number;
   /**
-   * How much may be on its way to all clients together, in bytes. Below that a client may have more
-   * than its own: what it asked for in one go may be long.
+   * Bytes queued for all clients together. Below this, a client may exceed its own quota, since the replies to one
+   * burst of requests may be long.
    */
   readonly clientsOutboxBytes: number;
-  /** Connected peers that are no servers of the service. */
+  /** Maximum number of connected clients. */
   readonly clients: number;
   /** Connections with one peer; one more closes the oldest. */
   readonly connectionsPerPeer: number;
-  /** Accepted connections whose peer is not known yet; one more closes the oldest. */
+  /** Pending incoming handshakes; one more closes the oldest. */
   readonly openings: number;
-  /** How long a peer may take to say who it is, in milliseconds. */
+  /** Handshake timeout. */
   readonly openingMs: number;
-  /** Refused clients that are being told why; one more is closed at once. */
+  /** Rejected clients kept connected to receive the reason; further ones are closed immediately. */
   readonly refusals: number;
   /**
-   * How long a peer that was refused may take to greet, in milliseconds. A client is closed then; a
-   * server is taken for one that does not greet.
+   * How long to wait for a rejected peer's hello. After that a client is disconnected, and a server is assumed not to
+   * send hellos.
    */
   readonly greetingMs: number;
-  /** After so many failed attempts to connect, a message that waited for them is dropped. */
+  /** A queued message is dropped after this many failed connection attempts. */
   readonly tries: number;
-  /**
-   * The shortest and the longest pause from one attempt to connect to the next, in milliseconds.
-   */
-  readonly redialMs: readonly [shortest: number, longest: number];
-  /**
-   * The same for a server that is refused, in milliseconds. One that was started anew dials itself.
-   */
+  /** Minimum and maximum back-off between connection attempts. */
+  readonly redialMs: readonly [shortest: number, maxPayload: number];
+  /** Delay between attempts to connect to a rejected server. If it restarts, it dials this one. */
   readonly redialRefusedMs: number;
   /**
-   * For how long a server may be sent to without a word from it before another connection is tried,
-   * in milliseconds. After an outage of the network a connection can stay stuck about as long
-   * again, and a new one is not.
+   * How long sends to a server may go unanswered before another connection is tried. After a network outage, an old
+   * connection can stay stalled for about as long as the outage lasted, while a new one works.
    */
   readonly silenceMs: number;
-  /** How long closing waits for peers to take what has been written, in milliseconds. */
+  /** How long closing waits for peers to read pending writes. */
   readonly closingMs: number;
 }
 
-/** What a waiting frame costs besides its bytes. It bounds the number of empty frames, too. */
+/** Bytes charged per queued frame in addition to its payload. Also bounds the number of empty frames. */
 export const FRAME_OVERHEAD = 64;
 
 /**
- * With these, a thousand clients that flood fill their inboxes and do not yet reach what all may
- * hold, so nobody is closed for it; only long frames, or many connections of each client, overdraw
- * that.
+ * With these defaults, a thousand flooding clients fill their inboxes without reaching `heldBytes`, so none is
+ * disconnected. Only long frames or many connections per client exceed it.
  */
 export const DEFAULT_LIMITS: TransportLimits = {
   payloadBytes: MAX_PAYLOAD,
@@ -106,26 +92,26 @@ export const DEFAULT_LIMITS: TransportLimits = {
 };
 
 /**
- * The limits of a transport: those given, and for the rest the defaults. Where payloads may be
- * longer than is usual, so much more may be held, lest a long one never gets through.
+ * Merges overrides into the default limits. A larger payload limit raises `heldBytes` by the same amount, so that the
+ * longest payload still fits.
  */
-export function limitsWith(given: Partial<TransportLimits> = {}): TransportLimits {
-  const limits = { ...DEFAULT_LIMITS, ...given };
-  const longest = Math.max(limits.payloadBytes, limits.clientPayloadBytes, MAX_PAYLOAD);
-  const heldBytes = DEFAULT_LIMITS.heldBytes + longest - MAX_PAYLOAD;
-  return { ...limits, heldBytes: given.heldBytes ?? heldBytes };
+export function limitsWith(overrides: Partial<TransportLimits> = {}): TransportLimits {
+  const limits = { ...DEFAULT_LIMITS, ...overrides };
+  const maxPayload = Math.max(limits.payloadBytes, limits.clientPayloadBytes, MAX_PAYLOAD);
+  const heldBytes = DEFAULT_LIMITS.heldBytes + maxPayload - MAX_PAYLOAD;
+  return { ...limits, heldBytes: overrides.heldBytes ?? heldBytes };
 }
 
-/** Why a peer is not talked to. */
-export type RefusalReason =
+/** Why a peer is rejected. */
+export type PeerRejectionReason =
   | 'noCertificate'
   | 'notRsa'
-  | 'wrongKey' // a server that we dialled shows another key than the service file has
+  | 'wrongKey' // a dialled server's key differs from the service file
   | 'wrongSubject' // a key of the service under another name
-  | 'unknownKey' // not a server, where only servers are welcome
+  | 'unknownKey' // a client, where only servers are accepted
   | 'brokenHandshake'
   | 'tooSlow'
-  | 'crowdedOut' // too many connections whose peers had not said who they are
+  | 'crowdedOut' // too many pending handshakes
   | 'tooManyClients'
   | 'otherParameters'; // a server that runs with other parameters
 
@@ -143,15 +129,15 @@ export interface TransportCounters {
   droppedOversized: number;
   /** Frames that were not complete when their connection closed. */
   droppedTruncated: number;
-  /** Messages to somebody who is no server and has no connection here. */
+  /** Messages to a client that is not connected. */
   droppedUnroutable: number;
-  /** Messages, either way, for which there was no room. */
+  /** Incoming or outgoing messages dropped because a queue was full. */
   droppedQueueFull: number;
   /** Messages whose receiver could not be connected to. */
   droppedAfterRetries: number;
   /** Messages for a server that runs with other parameters. */
   droppedRefused: number;
-  readonly refused: Record<RefusalReason, number>;
+  readonly refused: Record<PeerRejectionReason, number>;
 }
 
 export const newCounters = (): TransportCounters => ({

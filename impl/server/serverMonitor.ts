@@ -8,7 +8,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { RELEASE } from '../commandLine/release.ts';
 import { VERSION } from '../commandLine/version.ts';
 import type { Host } from '../framework/io.ts';
-import { describeReach, reachedBy } from '../network/reachReport.ts';
+import { countReachable, formatReachable } from '../network/reachabilityReport.ts';
 import type { Transport } from '../network/transport.ts';
 import { listenAt, type PortAddress } from './extraPort.ts';
 import { type Health, healthOf } from './health.ts';
@@ -84,12 +84,12 @@ export class ServerMonitor {
     const found = this.#reached();
     return found?.needed === undefined || found.reached >= found.needed
       ? undefined
-      : describeReach(found);
+      : formatReachable(found);
   }
 
   #reached() {
     const { me, quorum } = this.#settings;
-    return reachedBy(this.#transport, { me: me.endPoint, quorum, host: this.#host });
+    return countReachable(this.#transport, { me: me.endPoint, quorum, host: this.#host });
   }
 
   #status(): object {

@@ -112,14 +112,18 @@ export class Upgrade {
   /** The latest version that all members know, or that one of them requires. */
   #commonVersion(): number {
     const { others } = this.#transport;
-    const known = others.map(({ told, isReached }) => (isReached && told?.knowsRequests) || 1);
-    const required = others.map(({ told }) => requiredBy(told));
+    const known = others.map(
+      ({ hello: told, isReached }) => (isReached && told?.knowsRequests) || 1,
+    );
+    const required = others.map(({ hello: told }) => requiredBy(told));
     return Math.max(this.#setup.version, Math.min(...known), ...required);
   }
 
   #requiredByAll(): number {
     const { others } = this.#transport;
-    const required = others.map(({ told }) => Math.max(this.#setup.version, requiredBy(told)));
+    const required = others.map(({ hello: told }) =>
+      Math.max(this.#setup.version, requiredBy(told)),
+    );
     return Math.min(this.#required, ...required);
   }
 }

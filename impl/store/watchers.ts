@@ -47,7 +47,7 @@ interface Poll {
   readonly until: number;
 }
 
-type Network = Pick<Transport, 'send' | 'flush' | 'hasRoomFor'>;
+type Network = Pick<Transport, 'send' | 'flush' | 'hasCapacityFor'>;
 
 export class Watchers {
   readonly #network: Network;
@@ -162,7 +162,7 @@ export class Watchers {
       const { client, id, until, prefix, since } = poll;
       poll.since = this.#store()?.changes.skipForgotten(prefix, since) ?? since;
       // A client that does not read its answers gets no more.
-      const reply = this.#network.hasRoomFor(client) ? this.#replyTo(poll, replies) : undefined;
+      const reply = this.#network.hasCapacityFor(client) ? this.#replyTo(poll, replies) : undefined;
       // A client is notified of a skip at once, because the next server that it polls may not know the forgotten keys.
       const mayWait = began < until && poll.since === since;
       if (mayWait && reply !== undefined && isUnchanged(poll, reply)) this.#keep(poll);

@@ -29,14 +29,14 @@ afterEach(async () => {
 const endPoint = (index: number): string => identities[index]?.endPoint ?? '';
 const terms = { parameters: {}, warn: () => {} };
 
-/** So many pieces of 50,000 bytes. */
+/** A message of `count` chunks of 50,000 bytes. */
 const message = (count: number): ChunkedMessage => ({
   pieces: Array.from({ length: count }, (_, index) => new Uint8Array(50_000).fill(index)).values(),
   header: () => Uint8Array.of(0, count),
 });
 
-/** Two servers that have greeted each other, the first behind a link that can be cut. */
-async function connected(): Promise<[Transport, Transport, CuttingProxy]> {
+/** Starts two servers and waits for their hellos. The first connects through a proxy that can cut the link. */
+async function connectPair(): Promise<[Transport, Transport, CuttingProxy]> {
   bench = new Bench(identities, true);
   // The receiver cannot dial: its copy of the service does not have the sender's port.
   const copies = bench.service.servers.map((server) => ({ ...server }));
@@ -50,15 +50,15 @@ async function connected(): Promise<[Transport, Transport, CuttingProxy]> {
   return [sender, receiver, link];
 }
 
-test('a message in pieces lets others pass, and goes on where its connection broke', async () => {
-  const [sender, receiver, link] = await connected();
+test('a chunked message does not block others, and resumes after a broken connection', async () => {
+  const [sender, receiver, link] = await connectPair();
   link.limit(10_000_000);
   const before = link.carried;
   sender.sendInPieces(endPoint(1), () => message(200));
   const texts: string[] = [];
-  let whole: Uint8Array | undefined;
+  let reassembled: Uint8Array | undefined;
   let cuts = 0;
-  while (whole === undefined) {
+  while (reassembled === undefined) {
     await new Promise((resolve) => setTimeout(resolve, 10));
     if (receiver.isReceivingLong) sendText(sender, endPoint(1), 'I pass');
     if (link.carried - before > 3_000_000 * (cuts + 1) && cuts < 2) {
@@ -67,18 +67,18 @@ test('a message in pieces lets others pass, and goes on where its connection bro
     }
     for (let packet = receiver.receive(); packet !== undefined; packet = receiver.receive()) {
       if (packet.bytes.length < 100) texts.push(textOf(packet));
-      else whole = packet.bytes;
+      else reassembled = packet.bytes;
     }
   }
   expect(cuts).toBe(2);
   expect(texts.length).toBeGreaterThan(10);
-  expect(Buffer.compare(whole, joinChunks(message(200)) as Uint8Array)).toBe(0);
-  expect(link.carried - before).toBeLessThan(1.35 * whole.length);
+  expect(Buffer.compare(reassembled, joinChunks(message(200)) as Uint8Array)).toBe(0);
+  expect(link.carried - before).toBeLessThan(1.35 * reassembled.length);
   link.close();
 });
 
-test('while one is on its way there is no other, and to a peer that takes none it goes whole', async () => {
-  const [sender, receiver, link] = await connected();
+test('only one chunked message is in flight, and peers without chunk support get a single packet', async () => {
+  const [sender, receiver, link] = await connectPair();
   let begun = 0;
   const begin = () => {
     begun++;
@@ -101,8 +101,8 @@ test('while one is on its way there is no other, and to a peer that takes none i
   expect(older.receive()?.bytes).toHaveLength(5_000_002);
 });
 
-test('a message that the receiver needs no longer is lost, and its sender is free for another', async () => {
-  const [sender, receiver, link] = await connected();
+test('a message that the receiver discards frees the sender for another', async () => {
+  const [sender, receiver, link] = await connectPair();
   link.limit(10_000_000);
   sender.sendInPieces(endPoint(1), () => message(1000));
   await until(() => receiver.isReceivingLong);
@@ -122,8 +122,8 @@ test('a message that the receiver needs no longer is lost, and its sender is fre
   link.close();
 });
 
-test('every long message lets others pass', async () => {
-  const [sender, receiver, link] = await connected();
+test('a long message does not block short ones', async () => {
+  const [sender, receiver, link] = await connectPair();
   link.limit(20_000_000);
   const long = Buffer.alloc(10_000_000, 'long');
   sender.send(endPoint(1), long);
@@ -135,8 +135,8 @@ test('every long message lets others pass', async () => {
   link.close();
 });
 
-test('what a client has sent is with other servers before the host has it', async () => {
-  const [server, other, link] = await connected();
+test('a long client message reaches the other servers before the local host', async () => {
+  const [server, other, link] = await connectPair();
   server.receiver = { destinations: () => [endPoint(1)] };
   const client = bench.client({ me: await testCredentials() });
   const before = link.carried;

@@ -1,13 +1,12 @@
 /**
- * # All peers
+ * # The peer table
  *
- * The servers of the service, whether connected or not, and whoever else is connected. Decides who
- * is let in, and says who is not.
+ * Holds all servers of the service, connected or not, and all connected clients. Admits or rejects new connections, and
+ * logs the rejections.
  *
- * The servers may change while the service runs; see `impl/identity/signedService.ts`. A new one is dialled, and what it
- * has sent as a client before that is forgotten with its connections. One that was removed is a server as
- * long as it is connected, and then a client like any other. The newest service file is told to all who
- * greet, and to those who have, when it is new.
+ * The membership may change at run time; see `impl/identity/signedService.ts`. A new server is dialled, and the state
+ * and connections that it had as a client are discarded. A removed server keeps its role while it stays connected, and
+ * is an ordinary client afterwards. Every peer that sends a hello receives the newest service file, and later updates.
  */
 import type { Socket } from 'node:net';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -15,6 +14,7 @@ import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import { ChunkReceiver } from '../framework/chunkedTransfer.ts';
 import { describeEndPoint, type ServerIdentity } from '../identity/identity.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
+import type { FailureDetectorTimes } from './failureDetector.ts';
 import type { Gate } from './gate.ts';
 import { RejectedConnections } from './gracefulClose.ts';
 import type { Handshake, HandshakeRejection } from './handshake.ts';
@@ -23,7 +23,7 @@ import type { HelloExchange, RequestVersions } from './helloExchange.ts';
 import type { Inboxes } from './inboxes.ts';
 import type { KnownService } from './knownService.ts';
 import type { ListenerOwner } from './listener.ts';
-import { Peer } from './peer.ts';
+import { TransportPeer } from './peer.ts';
 import type { PeerContext } from './peerContext.ts';
 import type {
   HandshakeFailure,
@@ -32,16 +32,15 @@ import type {
   PendingConnection,
 } from './pendingConnection.ts';
 import { Relay } from './relay.ts';
-import type { SilenceTimes } from './silence.ts';
 import type { TransportCounters, TransportLimits } from './transportLimits.ts';
 
-/** Between one time that news is told and the next, in milliseconds. */
-const NEWS_MS = 100;
+/** Minimum interval between announcements of membership changes. */
+const ANNOUNCE_INTERVAL_MS = 100;
 
-export class Peers implements PeerContext, ListenerOwner {
+export class PeerTable implements PeerContext, ListenerOwner {
   readonly limits: TransportLimits;
   readonly counters: TransportCounters;
-  readonly silenceTimes: SilenceTimes;
+  readonly silenceTimes: FailureDetectorTimes;
   readonly inboxes: Inboxes;
   readonly pieces: ChunkReceiver;
   readonly relay: Relay;
@@ -50,20 +49,19 @@ export class Peers implements PeerContext, ListenerOwner {
   gate: Gate | undefined;
   /** Called when {@link reached} or the servers themselves may have changed. */
   onReachChanged: () => void = () => {};
-  readonly #farewells: RejectedConnections;
+  readonly #rejectedConnections: RejectedConnections;
   readonly #me: EndPoint;
   readonly #known: KnownService;
   readonly #acceptClients: boolean;
   /** Whether to keep a connection with every other server at all times. */
   readonly #eager: boolean;
   readonly #log: RateLimitedLog;
-  readonly #peers = new Map<EndPoint, Peer>();
-  /** What is on its way to all clients, in bytes; unknown until somebody asks. */
+  readonly #peers = new Map<EndPoint, TransportPeer>();
+  /** Total bytes queued for clients. Computed on demand. */
   #queuedForClients: number | undefined;
-  /** Tells what is new since it was told last. */
-  #news: NodeJS.Timeout | undefined;
-  #toldAt = Number.NEGATIVE_INFINITY;
-  #watch: NodeJS.Timeout | undefined;
+  #announceTimer: NodeJS.Timeout | undefined;
+  #announcedAt = Number.NEGATIVE_INFINITY;
+  #livenessTimer: NodeJS.Timeout | undefined;
   #closed = false;
   /** Called when the transport is closed and no connection is left. */
   #onEmpty = (): void => {};
@@ -88,7 +86,7 @@ export class Peers implements PeerContext, ListenerOwner {
     this.relay = new Relay(shared, this.#peers);
     this.handshake = shared.handshake;
     this.greeter = shared.greeter;
-    this.#farewells = new RejectedConnections(shared.limits);
+    this.#rejectedConnections = new RejectedConnections(shared.limits);
     this.#me = options.me;
     this.#known = known;
     this.#acceptClients = options.acceptClients;
@@ -98,7 +96,7 @@ export class Peers implements PeerContext, ListenerOwner {
     known.onChanged = () => this.#serversChanged();
   }
 
-  get(endPoint: EndPoint): Peer | undefined {
+  get(endPoint: EndPoint): TransportPeer | undefined {
     return this.#peers.get(endPoint);
   }
 
@@ -109,24 +107,24 @@ export class Peers implements PeerContext, ListenerOwner {
     return true;
   }
 
-  /** What is on its way has been written, as far as it can be. */
+  /** Invalidates the cached queue size after a flush. */
   flushed(): void {
     this.#queuedForClients = undefined;
   }
 
-  /** Tells the other servers which store this one has, before it sends them anything else. */
-  tellStores(stores: PeerStores): void {
+  /** Sends the store ids to the other servers, before any other message. */
+  announceStores(stores: PeerStores): void {
     if (this.greeter === undefined) return;
     this.greeter.stores = stores;
-    this.#tellNews();
+    this.#announce();
   }
 
-  /** Tells all peers which versions of requests this server knows and requires. */
-  tellVersions(versions: RequestVersions): void {
+  /** Sends all peers the request versions that this server supports and requires. */
+  announceVersions(versions: RequestVersions): void {
     if (this.greeter === undefined) return;
     this.greeter.versions = versions;
     this.greeter.refresh();
-    this.#tellNews();
+    this.#announce();
   }
 
   /** Sends all clients the ids of the server's latest starts. */
@@ -134,7 +132,7 @@ export class Peers implements PeerContext, ListenerOwner {
     if (this.greeter === undefined) return;
     this.greeter.starts = starts;
     this.greeter.refresh();
-    this.#tellNews();
+    this.#announce();
   }
 
   /** Dials every other server. */
@@ -142,13 +140,13 @@ export class Peers implements PeerContext, ListenerOwner {
     for (const peer of this.others()) peer.dial();
   }
 
-  /** Sees from now on whether the other servers still answer. */
-  watchSilence(): void {
+  /** Starts checking periodically whether the other servers still respond. */
+  startLivenessChecks(): void {
     const check = (): void => {
-      for (const peer of this.others()) peer.checkSilence();
+      for (const peer of this.others()) peer.checkLiveness();
     };
-    // After a while without a turn, what has come meanwhile is read first.
-    this.#watch = setInterval(() => setImmediate(check), this.silenceTimes.checkMs).unref();
+    // If the event loop was blocked, read pending input before checking.
+    this.#livenessTimer = setInterval(() => setImmediate(check), this.silenceTimes.checkMs).unref();
   }
 
   /** The other servers with which messages can be exchanged. */
@@ -161,7 +159,7 @@ export class Peers implements PeerContext, ListenerOwner {
     return this.#known.hasRemoved(this.#me);
   }
 
-  hearMembers(peer: Peer, file: string): void {
+  hearMembers(peer: TransportPeer, file: string): void {
     if (this.#closed || this.greeter?.initiates !== true) return;
     const problem = this.#known.receiveFile(file);
     if (problem === undefined) return;
@@ -172,25 +170,25 @@ export class Peers implements PeerContext, ListenerOwner {
     this.onReachChanged();
   }
 
-  /** Tells a client why it is refused, if it understands, and then ends its connections. */
-  refuse(client: EndPoint, reason: string): void {
+  /** Sends a client the reason and disconnects it, if it supports hellos. */
+  reject(client: EndPoint, reason: string): void {
     const peer = this.#peers.get(client);
-    if (peer?.server === undefined) peer?.refuse(encodeHello({ refusal: reason }));
+    if (peer?.server === undefined) peer?.reject(encodeHello({ refusal: reason }));
   }
 
-  /** Ends all connections: gently at first, and after a moment by force. */
+  /** Closes all connections gracefully, and destroys any that remain after a timeout. */
   async close(): Promise<void> {
     this.#closed = true;
-    this.#farewells.close();
+    this.#rejectedConnections.close();
     this.greeter?.close();
-    clearTimeout(this.#news);
-    clearInterval(this.#watch);
+    clearTimeout(this.#announceTimer);
+    clearInterval(this.#livenessTimer);
     for (const peer of this.#peers.values()) peer.close();
     const timer = setTimeout(() => {
       for (const peer of this.#peers.values()) peer.destroy();
     }, this.limits.closingMs);
-    await new Promise<void>((empty) => {
-      this.#onEmpty = empty;
+    await new Promise<void>((resolve) => {
+      this.#onEmpty = resolve;
       this.#checkEmpty();
     });
     clearTimeout(timer);
@@ -202,13 +200,13 @@ export class Peers implements PeerContext, ListenerOwner {
 
   opened(connection: IdentifiedSocket): void {
     const known = this.#peers.get(connection.peer);
-    const objection = known ? undefined : this.#objectionToStranger(connection.peer);
-    if (objection) {
-      this.#farewells.reject(connection, objection.detail);
-      this.failed({ ...objection, address: connection.address });
+    const rejection = known ? undefined : this.#checkNewClient(connection.peer);
+    if (rejection) {
+      this.#rejectedConnections.reject(connection, rejection.detail);
+      this.failed({ ...rejection, address: connection.address });
       return;
     }
-    const peer = known ?? new Peer(connection.peer, undefined, this, false);
+    const peer = known ?? new TransportPeer(connection.peer, undefined, this, false);
     this.#peers.set(connection.peer, peer);
     peer.attach(connection);
   }
@@ -219,55 +217,55 @@ export class Peers implements PeerContext, ListenerOwner {
     this.#log.line(`Refused ${address}: ${detail}`);
   }
 
-  dialFailed(failure: HandshakeFailure, again: boolean): void {
+  dialFailed(failure: HandshakeFailure, isRepeat: boolean): void {
     this.failed(failure);
-    if (failure.reason !== 'unreachable' || again) return;
+    if (failure.reason !== 'unreachable' || isRepeat) return;
     this.#log.line(
       `Cannot reach ${failure.address} (${failure.detail}); will try again when needed`,
     );
   }
 
-  abandoned(peer: Peer): void {
-    if (!peer.isMember) this.#forget(peer);
+  abandoned(peer: TransportPeer): void {
+    if (!peer.isMember) this.#remove(peer);
     this.gate?.noteGone(peer.endPoint);
     if (this.#closed) this.#checkEmpty();
   }
 
-  troubled(peer: Peer, trouble: string): void {
-    this.#log.line(`Closed the connection with ${this.#nameOf(peer)}: ${trouble}`);
+  troubled(peer: TransportPeer, reason: string): void {
+    this.#log.line(`Closed the connection with ${this.#nameOf(peer)}: ${reason}`);
   }
 
   exhausted(error: Error): void {
     this.#log.line(`Could not accept a connection: ${error.message}`);
   }
 
-  /** Why another peer that is no server may not connect, if it may not. */
-  #objectionToStranger(stranger: EndPoint): HandshakeRejection | undefined {
+  /** Returns the reason for rejecting a new client, or `undefined` to admit it. */
+  #checkNewClient(client: EndPoint): HandshakeRejection | undefined {
     if (!this.#acceptClients) {
       return { reason: 'unknownKey', detail: 'its key is none of those in the service file' };
     }
     const clients = [...this.#peers.values()].filter(({ server }) => server === undefined).length;
-    // There are few administrators, and a service that is in demand needs them, too.
-    if (clients < this.limits.clients || this.#known.isAdministrator(stranger)) return undefined;
+    // Administrators are exempt: they are few, and a full service still needs them.
+    if (clients < this.limits.clients || this.#known.isAdministrator(client)) return undefined;
     return { reason: 'tooManyClients', detail: `the limit of ${clients} clients is reached` };
   }
 
-  /** The other servers, also those that are joining. */
-  others(): Peer[] {
+  /** Returns the other servers, including joining ones. */
+  others(): TransportPeer[] {
     return [...this.#peers.values()].filter(
       ({ isMember, endPoint }) => isMember && endPoint !== this.#me,
     );
   }
 
-  #addServer(server: ServerIdentity): Peer {
+  #addServer(server: ServerIdentity): TransportPeer {
     const eager = this.#eager && server.endPoint !== this.#me;
-    const peer = new Peer(server.endPoint, server, this, eager);
+    const peer = new TransportPeer(server.endPoint, server, this, eager);
     this.#peers.set(server.endPoint, peer);
     return peer;
   }
 
-  /** Unless another has taken its place. */
-  #forget(peer: Peer): void {
+  /** Removes a peer, unless it has already been replaced. */
+  #remove(peer: TransportPeer): void {
     if (this.#peers.get(peer.endPoint) === peer) this.#peers.delete(peer.endPoint);
   }
 
@@ -278,33 +276,33 @@ export class Peers implements PeerContext, ListenerOwner {
     for (const peer of this.#peers.values()) {
       if (!peer.isMember || servers.has(peer.endPoint)) continue;
       peer.retire();
-      if (!peer.isConnected) this.#forget(peer);
+      if (!peer.isConnected) this.#remove(peer);
     }
     for (const server of servers.values()) {
       const known = this.#peers.get(server.endPoint);
       if (known?.isMember) continue;
-      known?.makeWay();
+      known?.closeForReplacement();
       const peer = this.#addServer(server);
       if (this.#eager && server.endPoint !== this.#me) peer.dial();
     }
     this.onReachChanged();
     this.greeter?.refresh();
-    this.#news ??= setTimeout(
-      () => this.#tellNews(),
-      Math.max(0, this.#toldAt + NEWS_MS - performance.now()),
+    this.#announceTimer ??= setTimeout(
+      () => this.#announce(),
+      Math.max(0, this.#announcedAt + ANNOUNCE_INTERVAL_MS - performance.now()),
     );
   }
 
-  #tellNews(): void {
-    clearTimeout(this.#news);
-    this.#news = undefined;
-    this.#toldAt = performance.now();
-    const { greeter } = this;
-    if (greeter === undefined) return;
-    for (const peer of this.#peers.values()) peer.tellNews(greeter);
+  #announce(): void {
+    clearTimeout(this.#announceTimer);
+    this.#announceTimer = undefined;
+    this.#announcedAt = performance.now();
+    const { greeter: helloExchange } = this;
+    if (helloExchange === undefined) return;
+    for (const peer of this.#peers.values()) peer.sendUpdatedHello(helloExchange);
   }
 
-  #nameOf({ endPoint }: Peer): string {
+  #nameOf({ endPoint }: TransportPeer): string {
     return describeEndPoint(this.#known.service, endPoint);
   }
 

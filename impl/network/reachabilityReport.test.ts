@@ -2,17 +2,17 @@ import { describe, expect, test } from 'vitest';
 import { VirtualTimers } from '../../harness/simulation/virtualTimers.ts';
 import type { HostStatus } from '../framework/io.ts';
 import type { ServiceIdentity } from '../identity/identity.ts';
-import { type Reach, ReachReport } from './reachReport.ts';
+import { type Reachability, ReachabilityReport } from './reachabilityReport.ts';
 
-/** A service after a number of changes of its servers; each is called by its place. */
-function serviceOf(places: readonly number[], number = 0): ServiceIdentity {
-  const servers = places.map((place) => ({
-    friendlyName: `server${place}`,
+/** A service after `number` membership changes. Servers are named after their indices. */
+function serviceOf(indices: readonly number[], number = 0): ServiceIdentity {
+  const servers = indices.map((index) => ({
+    friendlyName: `server${index}`,
     publicKey: new Uint8Array(0),
-    endPoint: `${place}`,
+    endPoint: `${index}`,
     host: 'h',
     port: 1,
-    number: place,
+    number: index,
   }));
   const change = { number, first: '0123456789abcdef', founders: 3 };
   return {
@@ -24,27 +24,31 @@ function serviceOf(places: readonly number[], number = 0): ServiceIdentity {
   };
 }
 
-/** The report of the server at place 0. */
-function scene(places: readonly number[], quorum?: number, status?: () => HostStatus) {
+/** Starts a report for server 0. */
+function setUp(indices: readonly number[], quorum?: number, status?: () => HostStatus) {
   const timers = new VirtualTimers();
-  const service = serviceOf(places);
-  const reach = { service, reached: new Set<string>(), onReachChanged: () => {} } satisfies Reach;
+  const service = serviceOf(indices);
+  const reach = {
+    service,
+    reached: new Set<string>(),
+    onReachChanged: () => {},
+  } satisfies Reachability;
   const lines: string[] = [];
   const options = { me: '0', service, quorum, host: status && { status } };
-  const report = new ReachReport(reach, options, (line) => lines.push(line), timers);
-  /** The first `reached` others are reached, of what may be another service. */
-  const change = (reached: number, now = reach.service): void => {
-    reach.service = now;
-    const others = now.servers.filter(({ endPoint }) => endPoint !== '0').slice(0, reached);
+  const report = new ReachabilityReport(reach, options, (line) => lines.push(line), timers);
+  /** Makes the first `reached` other servers reachable, and optionally replaces the service. */
+  const change = (reached: number, nextService = reach.service): void => {
+    reach.service = nextService;
+    const others = nextService.servers.filter(({ endPoint }) => endPoint !== '0').slice(0, reached);
     reach.reached = new Set(others.map(({ endPoint }) => endPoint));
     reach.onReachChanged();
   };
   return { timers, lines, report, change };
 }
 
-describe('the report of how many servers are reached', () => {
-  test('comes soon after the start, and after each change', () => {
-    const { timers, lines, change } = scene([0, 1, 2]);
+describe('the reachability report', () => {
+  test('is printed soon after startup and after each change', () => {
+    const { timers, lines, change } = setUp([0, 1, 2]);
     timers.pass(1000);
     expect(lines).toEqual(['Connected to 0 of 2 other servers']);
     change(2);
@@ -52,8 +56,8 @@ describe('the report of how many servers are reached', () => {
     expect(lines[1]).toBe('Connected to 2 of 2 other servers');
   });
 
-  test('passes over what lasts for a moment only', () => {
-    const { timers, lines, change } = scene([0, 1, 2]);
+  test('ignores transient changes', () => {
+    const { timers, lines, change } = setUp([0, 1, 2]);
     change(1);
     change(2);
     timers.pass(1000);
@@ -63,8 +67,8 @@ describe('the report of how many servers are reached', () => {
     expect(lines).toEqual(['Connected to 2 of 2 other servers']);
   });
 
-  test('says whether it is enough to serve, where that depends on it', () => {
-    const { timers, lines, change } = scene([0, 1, 2, 3, 4], 3);
+  test('states whether a quorum is reachable, if one is needed', () => {
+    const { timers, lines, change } = setUp([0, 1, 2, 3, 4], 3);
     for (const reached of [1, 2]) {
       change(reached);
       timers.pass(1000);
@@ -75,18 +79,18 @@ describe('the report of how many servers are reached', () => {
     ]);
   });
 
-  test('ends, and there is none where there are no others', () => {
-    const { timers, lines, report, change } = scene([0, 1]);
+  test('prints nothing after close, or without other servers', () => {
+    const { timers, lines, report, change } = setUp([0, 1]);
     report.close();
     change(1);
-    const alone = scene([0], 1);
+    const alone = setUp([0], 1);
     for (const each of [timers, alone.timers]) each.pass(1000);
     expect([lines, alone.lines]).toEqual([[], []]);
   });
 
-  test('tells when the servers change, and counts those that vote', () => {
+  test('logs membership changes and counts only voters', () => {
     let voters = [0, 1, 2];
-    const { timers, lines, change } = scene([0, 1, 2], 2, () => ({ members: { voters } }));
+    const { timers, lines, change } = setUp([0, 1, 2], 2, () => ({ members: { voters } }));
     change(1);
     timers.pass(1000);
     // Server 3 joins, and only follows at first.
@@ -104,13 +108,13 @@ describe('the report of how many servers are reached', () => {
       'The servers of the service are now server0, server1, server3',
       'Connected to 2 of 2 other servers, enough to serve',
       'This server was removed from the service, whose servers are now server1, server3; leave it '
-        + "running until the administrator's tool says that it may be switched off",
+        + "running until the administrator's tool reports that it may be switched off",
       'Connected to 1 of 2 other servers',
     ]);
   });
 
-  test('does not judge before a new server knows who votes', () => {
-    const { timers, lines, change } = scene([0, 1, 2], 2, () => ({}));
+  test('omits the quorum until a new server knows the voters', () => {
+    const { timers, lines, change } = setUp([0, 1, 2], 2, () => ({}));
     change(1, serviceOf([0, 1, 2], 1));
     timers.pass(1000);
     expect(lines).toEqual(['Connected to 1 of 2 other servers']);
