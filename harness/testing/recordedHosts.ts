@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { ServiceClass } from '../../impl/apps/service.ts';
 import { type Host, NO_FLOW_CONTROL } from '../../impl/framework/io.ts';
 import { LockHost } from '../../impl/lock/host.ts';
-import type { Members } from '../../impl/rsl/membership.ts';
+import type { MembershipOptions } from '../../impl/rsl/membership.ts';
 import { marshal } from '../../impl/rsl/messages.ts';
 import type { Parameters } from '../../impl/rsl/parameters.ts';
 import { Replica } from '../../impl/rsl/replica.ts';
@@ -122,7 +122,12 @@ export class RecordedLock extends RecordedHosts<LockHost> {
 }
 
 export class RecordedReplicas extends RecordedHosts<Replica> {
-  constructor(directory: string, service: ServiceClass, parameters: Parameters, members?: Members) {
+  constructor(
+    directory: string,
+    service: ServiceClass,
+    parameters: Parameters,
+    members?: MembershipOptions,
+  ) {
     // A service file lists the servers by one digit of each.
     const meet = (file: Uint8Array) =>
       new Map([...Buffer.from(file).toString()].map((digit, place) => [place, endPoint(digit)]));

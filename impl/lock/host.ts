@@ -1,16 +1,15 @@
 /**
- * # The lock host that runs
+ * # The lock host implementation
  *
- * It is woken when a packet waits for it or when its deadline has passed, and takes one action:
- * with a packet, whatever the packet asks for; at a deadline, the holder grants and a host with an
- * unanswered offer offers again. While neither is due it sleeps.
+ * The host wakes when a packet is queued or its deadline has passed, and takes one action. It handles a packet
+ * according to its type. At a deadline, the holder grants the lock, and a host with an unanswered offer repeats it.
+ * Otherwise the host sleeps.
  *
- * A host with a storage writes down whether it holds the lock, and in which epoch, before that changes,
- * and knows it when it starts again. It must not be `compatible`: whether its last offer has arrived it
- * does not know, so it offers again.
+ * A host with storage logs `held` and `epoch` before they change, and recovers them after a restart. It must not be
+ * `compatible`: it cannot know whether its last offer arrived, so it has to repeat it.
  *
- * Follows Impl/Lock/NodeImpl.i.dfy of IronFleet; departs from it in that offers are repeated
- * (unless `compatible`), the lock may be held for a while, a host does not spin, and may be durable.
+ * Follows Impl/Lock/NodeImpl.i.dfy of IronFleet; departs from it in that offers are repeated (unless `compatible`), the
+ * lock may be held for a while, and a host does not spin and may be durable.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { DurableHost, Storage } from '../framework/durable.ts';
@@ -18,8 +17,8 @@ import type { Io, WakeReason } from '../framework/io.ts';
 import { marshal, parse } from './messages.ts';
 import { readRecord, writeRecord } from './record.ts';
 
-export interface LockOptions {
-  /** The last epoch: whoever holds the lock in it keeps it. */
+export interface LockHostOptions {
+  /** The final epoch. Its holder keeps the lock for ever. */
   readonly maxEpoch: number;
   /** How long to wait for an answer before an offer is repeated, in milliseconds. */
   readonly retryPeriod: number;
@@ -29,16 +28,14 @@ export interface LockOptions {
   readonly hold: number;
 }
 
-export const DEFAULT_OPTIONS: LockOptions = {
+export const DEFAULT_OPTIONS: LockHostOptions = {
   maxEpoch: Number.MAX_SAFE_INTEGER,
   retryPeriod: 200,
   compatible: false,
   hold: 0,
 };
 
-/**
- * What there is to know of a lock host from outside: what a trace records and a checker compares.
- */
+/** The observable state of a lock host, which traces record and checkers compare. */
 export interface LockState {
   readonly held: boolean;
   readonly epoch: number;
@@ -51,23 +48,23 @@ export class LockHost implements DurableHost, LockState {
   held: boolean;
   epoch: number;
   offeredAt: number | undefined = undefined;
-  /** `malformed` are packets whose bytes are no message. */
+  /** `malformed` counts packets that cannot be parsed. */
   readonly counters = { malformed: 0 };
-  /** Since when this host has known that it holds the lock, by its clock. */
+  /** The local time at which this host first saw that it holds the lock. */
   #heldSince: number | undefined = undefined;
   readonly #ring: ReadonlySet<EndPoint>;
   readonly #successor: EndPoint;
-  readonly #options: LockOptions;
+  readonly #options: LockHostOptions;
   readonly #announce: (line: string) => void;
   readonly #storage: Storage | undefined;
-  /** Whether somebody was told that this host holds the lock, since it does. */
+  /** False until a recovered host has announced that it holds the lock. */
   #isAnnounced: boolean;
 
-  /** `announce` gets a line for whoever watches the server, as the original prints it. */
+  /** `announce` receives the status lines that the original prints. */
   constructor(
     me: EndPoint,
     ring: readonly EndPoint[],
-    options: LockOptions,
+    options: LockHostOptions,
     announce: (line: string) => void = () => {},
     storage?: Storage,
   ) {
@@ -79,7 +76,7 @@ export class LockHost implements DurableHost, LockState {
     this.#options = options;
     this.#announce = announce;
     this.#storage = storage;
-    // What a durable host holds is known only once it has recovered.
+    // A durable host knows whether it holds the lock only after recovery.
     this.#isAnnounced = storage === undefined;
     if (this.held && this.#isAnnounced) announce(STARTS_HOLDING);
   }
@@ -105,11 +102,11 @@ export class LockHost implements DurableHost, LockState {
     return { held: this.held, epoch: this.epoch, offeredAt: this.offeredAt };
   }
 
-  /** No packet leaves a record: what a host must remember, it writes down itself. */
+  /** Packets are never logged. The host writes its own records in `#persist`. */
   recordOf(): undefined {}
 
-  restore(pieces: Iterable<Uint8Array>): void {
-    for (const piece of pieces) this.redo(piece);
+  restore(chunks: Iterable<Uint8Array>): void {
+    for (const chunk of chunks) this.redo(chunk);
   }
 
   redo(record: Uint8Array): void {
@@ -122,13 +119,13 @@ export class LockHost implements DurableHost, LockState {
     this.offeredAt = this.held || this.epoch === 0 ? undefined : 0;
   }
 
-  /** To be called before `held` or `epoch` changes. */
-  #remember(held: boolean, epoch: number): void {
+  /** Must be called before `held` or `epoch` changes. */
+  #persist(held: boolean, epoch: number): void {
     const storage = this.#storage;
     if (storage === undefined) return;
     const record = writeRecord({ held, epoch });
     storage.write([record]);
-    // The whole state is no more than that.
+    // This one record is a complete snapshot.
     if (storage.isLong) storage.save([record].values());
   }
 
@@ -139,7 +136,7 @@ export class LockHost implements DurableHost, LockState {
     if (!this.#isAnnounced) this.#announce(STARTS_HOLDING);
     this.#isAnnounced = true;
     if (Math.abs(now - this.#heldSince) < this.#options.hold) return 'idle';
-    this.#remember(false, this.epoch);
+    this.#persist(false, this.epoch);
     this.#announce(`I grant the lock ${this.epoch}`);
     this.held = false;
     this.#heldSince = undefined;
@@ -164,14 +161,14 @@ export class LockHost implements DurableHost, LockState {
     if (msg === undefined) this.counters.malformed++;
     if (msg === undefined) return 'ignore';
     return msg.type === 'transfer'
-      ? this.#hearTransfer(io, src, msg.epoch)
-      : this.#hearLocked(src, msg.epoch);
+      ? this.#onTransfer(io, src, msg.epoch)
+      : this.#onLocked(src, msg.epoch);
   }
 
-  #hearTransfer(io: Io, src: EndPoint, epoch: number): string {
+  #onTransfer(io: Io, src: EndPoint, epoch: number): string {
     if (!this.#ring.has(src)) return 'ignore';
     if (!this.held && epoch > this.epoch) {
-      this.#remember(true, epoch);
+      this.#persist(true, epoch);
       this.held = true;
       this.epoch = epoch;
       this.offeredAt = undefined;
@@ -187,7 +184,7 @@ export class LockHost implements DurableHost, LockState {
     return 'ignore';
   }
 
-  #hearLocked(src: EndPoint, epoch: number): string {
+  #onLocked(src: EndPoint, epoch: number): string {
     if (src !== this.#successor || this.offeredAt === undefined || epoch !== this.epoch + 1) {
       return 'ignore';
     }

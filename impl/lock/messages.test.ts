@@ -15,12 +15,12 @@ describe('lock messages', () => {
     [{ type: 'transfer', epoch: 2 }, '0000000000000000 0000000000000002'],
     [{ type: 'locked', epoch: 2 }, '0000000000000001 0000000000000002'],
     [{ type: 'locked', epoch: 2 ** 53 - 1 }, '0000000000000001 001fffffffffffff'],
-  ])('%j has its bytes', (msg, bytes) => {
+  ])('%j has the expected encoding', (msg, bytes) => {
     expect(marshal(msg)).toEqual(hex(bytes));
     expect(parse(hex(bytes))).toEqual(msg);
   });
 
-  test('come back as they were sent', () => {
+  test('round-trip through marshal and parse', () => {
     fc.assert(
       fc.property(messages, (msg) => {
         expect(parse(marshal(msg))).toEqual(msg);
@@ -28,35 +28,35 @@ describe('lock messages', () => {
     );
   });
 
-  test('are refused one byte short of whole and one byte beyond', () => {
+  test('are rejected if truncated or followed by extra bytes', () => {
     fc.assert(
-      fc.property(messages, fc.uint8Array({ minLength: 1, maxLength: 32 }), (msg, more) => {
+      fc.property(messages, fc.uint8Array({ minLength: 1, maxLength: 32 }), (msg, trailing) => {
         const bytes = marshal(msg);
         for (let length = 0; length < bytes.length; length++) {
           expect(parse(bytes.subarray(0, length))).toBeUndefined();
         }
-        expect(parse(Buffer.concat([bytes, more]))).toBeUndefined();
+        expect(parse(Buffer.concat([bytes, trailing]))).toBeUndefined();
       }),
     );
   });
 
   test.each([
-    ['a third case', '0000000000000002 0000000000000001'],
-    ['a case number that is huge', 'ffffffffffffffff 0000000000000001'],
-    ['an epoch beyond the safe numbers', '0000000000000000 0020000000000000'],
+    ['an unknown case number', '0000000000000002 0000000000000001'],
+    ['a huge case number', 'ffffffffffffffff 0000000000000001'],
+    ['an epoch above MAX_SAFE_INTEGER', '0000000000000000 0020000000000000'],
     ['the largest epoch of the original', '0000000000000001 ffffffffffffffff'],
     ['little-endian numbers', '0100000000000000 0200000000000000'],
-  ])('%s is no message', (_, bytes) => {
+  ])('parse rejects %s', (_, bytes) => {
     expect(parse(hex(bytes))).toBeUndefined();
   });
 
-  test('any bytes are a message written just so, or none', () => {
+  test('all bytes that parse are the canonical encoding', () => {
     let accepted = 0;
     const anyBytes = fc.oneof(
       fc.uint8Array({ maxLength: 40 }),
-      fc.tuple(messages, fc.nat(15), fc.nat(255)).map(([msg, at, byte]) => {
+      fc.tuple(messages, fc.nat(15), fc.nat(255)).map(([msg, offset, byte]) => {
         const bytes = marshal(msg);
-        bytes[at] = byte;
+        bytes[offset] = byte;
         return bytes;
       }),
     );
@@ -72,7 +72,7 @@ describe('lock messages', () => {
     expect(accepted).toBeGreaterThan(0);
   });
 
-  test('an epoch that no number on the wire can be is not sent', () => {
+  test('marshal throws for an epoch that is out of range', () => {
     expect(() => marshal({ type: 'transfer', epoch: 2 ** 53 })).toThrow(RangeError);
     expect(() => marshal({ type: 'locked', epoch: -1 })).toThrow(RangeError);
   });

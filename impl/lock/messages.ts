@@ -14,7 +14,7 @@ import {
 export type Message =
   /** Offers the lock for an epoch. */
   | { readonly type: 'transfer'; readonly epoch: number }
-  /** Says that its sender holds the lock in an epoch. */
+  /** Announces that the sender holds the lock in an epoch. */
   | { readonly type: 'locked'; readonly epoch: number };
 
 const message: Codec<Message> = taggedUnion({
@@ -22,11 +22,11 @@ const message: Codec<Message> = taggedUnion({
   locked: { epoch: u64 },
 });
 
-/** The message that these bytes are, if they are exactly one. */
+/** Returns `undefined` unless the bytes are exactly one message. */
 export const parse = (bytes: Uint8Array): Message | undefined => parseWith(message, bytes);
 
-/** Throws a RangeError if the epoch is not a whole number from 0 to `Number.MAX_SAFE_INTEGER`. */
+/** Throws a RangeError unless the epoch is an integer from 0 to `Number.MAX_SAFE_INTEGER`. */
 export const marshal = (msg: Message): Uint8Array => marshalWith(message, msg);
 
-/** The longest message, in bytes: all have a case number and an epoch. */
-export const LONGEST_MESSAGE = 16;
+/** Every message consists of a case number and an epoch. */
+export const MAX_MESSAGE_BYTES = 16;

@@ -1,4 +1,4 @@
-/** # What a lock host writes down: whether it holds the lock, and its latest epoch. */
+/** # The lock host's log record: whether it holds the lock, and its latest epoch */
 
 import { type Codec, marshal, parse, taggedUnion, u64 } from '../framework/marshal.ts';
 
@@ -15,10 +15,10 @@ const record: Codec<{ readonly type: 'free' | 'held'; readonly epoch: number }> 
 export const writeRecord = ({ held, epoch }: LockRecord): Uint8Array =>
   marshal(record, { type: held ? 'held' : 'free', epoch });
 
-/** Throws a RangeError where the bytes are no record. */
+/** Throws a RangeError if the record is malformed. */
 export function readRecord(bytes: Uint8Array): LockRecord {
-  const found = parse(record, bytes);
-  if (found === undefined)
-    throw new RangeError(`a record of ${bytes.length} bytes cannot be parsed as one of a lock`);
-  return { held: found.type === 'held', epoch: found.epoch };
+  const parsed = parse(record, bytes);
+  if (parsed === undefined)
+    throw new RangeError(`a record of ${bytes.length} bytes cannot be parsed as a lock record`);
+  return { held: parsed.type === 'held', epoch: parsed.epoch };
 }

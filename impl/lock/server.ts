@@ -11,32 +11,32 @@ import { UsageError } from '../commandLine/usageError.ts';
 import { type Surroundings, serve } from '../server/serve.ts';
 import type { ServerArguments } from '../server/serverArguments.ts';
 import { announceStart, commonSettings, whenFilesAreThere } from '../server/start.ts';
-import { DEFAULT_OPTIONS, LockHost, type LockOptions } from './host.ts';
-import { LONGEST_MESSAGE } from './messages.ts';
+import { DEFAULT_OPTIONS, LockHost, type LockHostOptions } from './host.ts';
+import { MAX_MESSAGE_BYTES } from './messages.ts';
 import { OPTIONS } from './serverOptions.ts';
 
 export type { ServerArguments as LockServerArguments } from '../server/serverArguments.ts';
 
-/** What a service file must say for this program to serve it. */
+/** The service type that the service file must declare. */
 export const SERVICE_TYPE = 'IronLock';
 
 /**
- * Runs a lock server until it is told to stop; gives the exit code. Throws a {@link UsageError} if
- * the arguments or the files will not do, or the server cannot listen or record.
+ * Runs a lock server until it is stopped, and returns the exit code. Throws a {@link UsageError} if the arguments or
+ * files are invalid, or if the server cannot listen or record.
  */
 export async function runLockServer(
   { options, ...files }: ServerArguments,
   surroundings: Surroundings,
 ): Promise<0 | 1> {
   announceStart('IronLockServer', options, surroundings);
-  const first = parseKeyValues(options, OPTIONS);
-  const final = await whenFilesAreThere({ options, ...files }, first, surroundings);
-  const given = parseKeyValues(final, OPTIONS);
-  const common = commonSettings(SERVICE_TYPE, files, given);
+  const initialOptions = parseKeyValues(options, OPTIONS);
+  const finalArgs = await whenFilesAreThere({ options, ...files }, initialOptions, surroundings);
+  const parsedOptions = parseKeyValues(finalArgs, OPTIONS);
+  const common = commonSettings(SERVICE_TYPE, files, parsedOptions);
   const { service, me, data } = common;
   const { maxEpoch, retryPeriod } = DEFAULT_OPTIONS;
-  const { compatible = false, retry = retryPeriod, hold = DEFAULT_OPTIONS.hold } = given;
-  const lock: LockOptions = { maxEpoch, retryPeriod: retry, compatible, hold };
+  const { compatible = false, retry = retryPeriod, hold = DEFAULT_OPTIONS.hold } = parsedOptions;
+  const lock: LockHostOptions = { maxEpoch, retryPeriod: retry, compatible, hold };
   if (compatible && data !== undefined) {
     throw new UsageError(
       'Servers with compatible=true cannot keep data: they never repeat an offer, so the lock would be '
@@ -49,7 +49,7 @@ export async function runLockServer(
       ...common,
       // Locks are passed among servers only.
       acceptClients: false,
-      longestMessage: LONGEST_MESSAGE,
+      longestMessage: MAX_MESSAGE_BYTES,
       parameters: {
         maxEpoch,
         retryPeriod: retry,

@@ -1,4 +1,4 @@
-/** # What a lock server can be told */
+/** # Options of the lock server */
 import { flag, text } from '../commandLine/keyValue.ts';
 import { milliseconds } from '../commandLine/quantity.ts';
 import { COMMON_OPTIONS, ORIGINAL_OPTIONS } from '../server/commonOptions.ts';
@@ -10,13 +10,13 @@ export const OWN = {
   data: option(
     text,
     'DIR',
-    'keep there what it must remember, to be started again by the same command;\n'
+    'folder for durable state, so that the same command can restart the server;\n'
       + 'not possible with compatible=true',
   ),
   hold: option(milliseconds(0), 'MS', 'how long to keep the lock before it is granted', '0'),
 };
 
-/** All servers of a service must be given these alike. */
+/** Options that must be equal on all servers of a service. */
 export const SHARED = {
   compatible: option(flag, 'BOOL', 'grant once and forget, as the original does', 'false'),
   retry: option(milliseconds(1), 'MS', 'how long to wait before an offer is repeated', '200'),
@@ -24,5 +24,4 @@ export const SHARED = {
 
 export const OPTIONS = { ...OWN, ...SHARED };
 
-/** The keys of the options. */
 export const SERVER_KEYS = Object.keys(OPTIONS);

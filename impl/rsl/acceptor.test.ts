@@ -11,7 +11,7 @@ const ballot = (seqno: number) => ({ seqno, proposer: 0 });
 
 const operation = fc.oneof({ weight: 9, arbitrary: fc.nat(30) }, fc.nat(2 ** 40));
 
-test('the log has the latest vote for each operation of the window, and nothing else', () => {
+test('the log holds exactly the latest vote for each operation in the window', () => {
   const step = fc.tuple(fc.constantFrom('vote', 'truncate', 'checkpoint'), operation, fc.nat(9));
   const lengths = fc.constantFrom(1, 3, 8, 2 ** 45);
   fc.assert(
@@ -27,30 +27,30 @@ test('the log has the latest vote for each operation of the window, and nothing 
         from = Math.max(from, to);
         votes = new Map([...votes].filter(([voted]) => voted >= from));
       };
-      for (const [kind, at, size] of steps) {
+      for (const [kind, slot, size] of steps) {
         if (kind === 'vote') {
           const request = { client: '01', seqno: 1, request: new Uint8Array(size) };
-          acceptor.record(at, ballot(1), batchOf([request]));
-          const isKept = at >= from;
-          truncate(at - maxLogLength + 1);
-          if (isKept) votes.set(at, 8 + 24 + 1 + size);
+          acceptor.recordVote(slot, ballot(1), batchOf([request]));
+          const isKept = slot >= from;
+          truncate(slot - maxLogLength + 1);
+          if (isKept) votes.set(slot, 8 + 24 + 1 + size);
         } else if (kind === 'truncate') {
-          acceptor.truncateLog(at);
-          truncate(at);
+          acceptor.truncateLog(slot);
+          truncate(slot);
         } else {
-          acceptor.noteCheckpoint(size % 3, at);
-          checkpoints[size % 3] = Math.max(checkpoints[size % 3] ?? 0, at);
+          acceptor.recordCheckpoint(size % 3, slot);
+          checkpoints[size % 3] = Math.max(checkpoints[size % 3] ?? 0, slot);
         }
         expect(acceptor.logTruncationPoint).toBe(from);
         expect(new Set(acceptor.votes.keys())).toEqual(new Set(votes.keys()));
         expect(acceptor.voteBytes).toBe([...votes.values()].reduce((sum, each) => sum + each, 0));
         expect(acceptor.lastCheckpointed).toEqual(checkpoints);
         expect(acceptor.quorumCheckpoint).toBe([...checkpoints].sort((a, b) => b - a)[1]);
-        for (const later of [0, from, at, at + 1]) {
-          const expected = [...votes.keys()].filter((voted) => voted >= later);
-          expect(acceptor.hasVotedFrom(later)).toBe(expected.length > 0);
-          const found = acceptor.votesFrom(later).map(([voted]) => voted);
-          expect(found).toEqual(expected.sort((a, b) => a - b));
+        for (const start of [0, from, slot, slot + 1]) {
+          const expected = [...votes.keys()].filter((voted) => voted >= start);
+          expect(acceptor.hasVotedFrom(start)).toBe(expected.length > 0);
+          const actual = acceptor.votesFrom(start).map(([voted]) => voted);
+          expect(actual).toEqual(expected.sort((a, b) => a - b));
         }
       }
     }),

@@ -1,8 +1,8 @@
 /**
  * # The acceptor
  *
- * Promises, votes, and forgets votes for what a quorum has executed. All votes are within a window
- * from the log's truncation point on.
+ * Makes promises, votes, and discards the votes for operations that a quorum has executed. All votes are within a
+ * window that starts at the log truncation point.
  *
  * Follows Impl/RSL/AcceptorModel.i.dfy of IronFleet.
  */
@@ -20,13 +20,13 @@ export class Acceptor {
   readonly votes = new Map<number, Vote>();
   readonly lastCheckpointed: number[];
   logTruncationPoint = 0;
-  /** The highest operation that was ever voted for. If it is not in the log, nothing is. */
+  /** The highest operation ever voted for. If it has been truncated, the log is empty. */
   highestVoted = -1;
-  /** How many bytes the batches in the log have. */
+  /** Total size of the batches in the log. */
   voteBytes = 0;
-  /** The operation up to which a quorum has come, as far as it is known who counts. */
+  /** The highest checkpoint that a quorum has reached, among operations whose voters are known. */
   quorumCheckpoint = 0;
-  /** Whether some replica has come so far that it is not known who counts there. */
+  /** True if another replica's checkpoint is so far ahead that the voters for it are unknown. */
   isFarBehind = false;
   readonly #constants: Constants;
   readonly #membership: Membership;
@@ -37,16 +37,16 @@ export class Acceptor {
     this.lastCheckpointed = constants.replicas.map(() => 0);
   }
 
-  /** Remembers a vote, unless its operation is before the log. */
-  record(operation: number, ballot: Ballot, batch: Batch): void {
+  /** Records a vote, unless its operation is below the truncation point. */
+  recordVote(operation: number, ballot: Ballot, batch: Batch): void {
     this.maxBallot = ballot;
-    const { logTruncationPoint: before } = this;
+    const { logTruncationPoint: logStart } = this;
     this.truncateLog(operation - this.#constants.parameters.maxLogLength + 1);
-    if (operation >= before) this.keep(operation, { ballot, batch });
+    if (operation >= logStart) this.storeVote(operation, { ballot, batch });
   }
 
-  /** Keeps a vote for an operation that the log has. */
-  keep(operation: number, vote: Vote): void {
+  /** Stores a vote for an operation within the log window. */
+  storeVote(operation: number, vote: Vote): void {
     const { batch } = vote;
     this.voteBytes += batch.bytes.length - (this.votes.get(operation)?.batch.bytes.length ?? 0);
     this.votes.set(operation, vote);
@@ -77,15 +77,15 @@ export class Acceptor {
     this.voteBytes -= vote.batch.bytes.length;
   }
 
-  /** What a replica says about how far it has come. */
-  noteCheckpoint(place: number, checkpoint: number): void {
-    if (checkpoint <= (this.lastCheckpointed[place] ?? 0)) return;
-    while (this.lastCheckpointed.length < place) this.lastCheckpointed.push(0);
-    this.lastCheckpointed[place] = checkpoint;
-    this.countCheckpoints();
+  /** Records the checkpoint that a replica has announced. */
+  recordCheckpoint(replicaIndex: number, checkpoint: number): void {
+    if (checkpoint <= (this.lastCheckpointed[replicaIndex] ?? 0)) return;
+    while (this.lastCheckpointed.length < replicaIndex) this.lastCheckpointed.push(0);
+    this.lastCheckpointed[replicaIndex] = checkpoint;
+    this.updateQuorumCheckpoint();
   }
 
-  countCheckpoints(): void {
+  updateQuorumCheckpoint(): void {
     this.quorumCheckpoint = this.#membership.quorumCheckpoint(this.lastCheckpointed);
     this.isFarBehind = Math.max(...this.lastCheckpointed) >= this.#membership.horizon;
   }
@@ -95,26 +95,26 @@ export class Acceptor {
     return this.votes.size > 0 && this.highestVoted >= operation;
   }
 
-  /** The votes for operations from `from` on, in their order. */
+  /** Returns the votes for `from` and later operations, sorted by operation. */
   votesFrom(from: number): [number, Vote][] {
-    const found: [number, Vote][] = [];
-    for (const entry of this.votes) if (entry[0] >= from) found.push(entry);
-    return found.sort(([a], [b]) => a - b);
+    const entries: [number, Vote][] = [];
+    for (const entry of this.votes) if (entry[0] >= from) entries.push(entry);
+    return entries.sort(([a], [b]) => a - b);
   }
 }
 
-/** What the acceptor's actions see of a replica. */
-export interface Accepting extends Knowing {
+/** The part of a replica that the acceptor's actions use. */
+export interface AcceptorContext extends Knowing {
   readonly acceptor: Acceptor;
 }
 
-/** The same where it votes: the learner is told what is chosen. */
-interface Voting extends Accepting {
+/** Voting also notifies the learner of chosen operations. */
+interface VoteContext extends AcceptorContext {
   readonly learner: { noteChosen(ballot: Ballot, before: number): boolean };
 }
 
-/** A ballot above any before is promised; the one promised is promised again, if none votes yet. */
-export function hear1a(r: Accepting, io: Io, src: EndPoint, ballot: Ballot): string {
+/** Promises a higher ballot, or repeats the current promise if no vote has been cast in that ballot. */
+export function handle1a(r: AcceptorContext, io: Io, src: EndPoint, ballot: Ballot): string {
   const { acceptor, constants } = r;
   const isNew = promise(acceptor, ballot);
   if (!isNew && (constants.parameters.compatible || !mayRepeatPromise(acceptor, ballot))) {
@@ -126,7 +126,7 @@ export function hear1a(r: Accepting, io: Io, src: EndPoint, ballot: Ballot): str
   return isNew ? 'promise' : 'repeatPromise';
 }
 
-/** Promises a ballot that is above any before; says whether it is. */
+/** Promises the ballot and returns true if it is higher than all earlier ones. */
 export function promise(acceptor: Acceptor, ballot: Ballot): boolean {
   const isNew = isBelow(acceptor.maxBallot, ballot);
   if (isNew) acceptor.maxBallot = ballot;
@@ -139,8 +139,11 @@ function mayRepeatPromise({ maxBallot, votes }: Acceptor, ballot: Ballot): boole
   return true;
 }
 
-/** Votes for a proposal, unless a higher ballot has been promised, and tells all, or the proposer. */
-export function vote(r: Voting, io: Io, src: EndPoint, msg: Message & { type: '2a' }): string {
+/**
+ * Votes for a proposal unless a higher ballot has been promised. Sends the vote to all members, or only to the
+ * proposer.
+ */
+export function vote(r: VoteContext, io: Io, src: EndPoint, msg: Message & { type: '2a' }): string {
   if (!voteFor(r, msg)) return 'ignore';
   const { ballot, operation, batch, chosen } = msg;
   if (chosen !== undefined) {
@@ -152,21 +155,21 @@ export function vote(r: Voting, io: Io, src: EndPoint, msg: Message & { type: '2
   return 'vote';
 }
 
-/** Votes without sending anything; says whether it may. */
+/** Votes without sending anything. Returns false if the vote is not allowed. */
 export function voteFor(
-  { acceptor, constants, executor, journal }: Accepting,
+  { acceptor, constants, executor, journal }: AcceptorContext,
   { ballot, operation, batch }: Message & { type: '2a' },
 ): boolean {
   if (isBelow(ballot, acceptor.maxBallot) || operation > constants.parameters.maxInteger) {
     return false;
   }
-  acceptor.record(operation, ballot, batch);
-  if (operation >= (executor.checkpoint ?? 0)) journal?.noteVoted(operation, batch);
+  acceptor.recordVote(operation, ballot, batch);
+  if (operation >= (executor.checkpoint ?? 0)) journal?.onVoted(operation, batch);
   return true;
 }
 
-/** Tells the votes from an operation on once more. */
-export function repeatVotes(r: Accepting, io: Io, src: EndPoint, from: number): string {
+/** Resends the votes for `from` and later operations. */
+export function repeatVotes(r: AcceptorContext, io: Io, src: EndPoint, from: number): string {
   const { acceptor, constants } = r;
   if (constants.parameters.compatible || !acceptor.hasVotedFrom(from)) return 'ignore';
   for (const [operation, { ballot, batch }] of acceptor.votesFrom(from)) {
@@ -175,14 +178,14 @@ export function repeatVotes(r: Accepting, io: Io, src: EndPoint, from: number): 
   return 'repeatVotes';
 }
 
-/** Forgets what a quorum has executed. */
-export function truncate(r: Accepting): string {
+/** Truncates the log up to the quorum's checkpoint. */
+export function truncate(r: AcceptorContext): string {
   truncateLog(r, r.acceptor.quorumCheckpoint);
   return 'truncateLog';
 }
 
-/** Forgets votes for operations before `from`, once that is written down. */
-export function truncateLog({ acceptor, journal }: Accepting, from: number): void {
+/** Journals the new truncation point, then discards the votes before it. */
+export function truncateLog({ acceptor, journal }: AcceptorContext, from: number): void {
   if (from > acceptor.logTruncationPoint) journal?.write({ type: 'truncateLog', from });
   acceptor.truncateLog(from);
 }

@@ -7,7 +7,7 @@
  */
 import type { Ballot } from './messages.ts';
 
-/** No replica has yet attempted anything: below every ballot that is used. */
+/** Lower than every ballot that a replica can start. */
 export const NO_BALLOT: Ballot = { seqno: 0, proposer: 0 };
 
 /** The view in which every replica begins. */

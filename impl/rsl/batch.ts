@@ -1,8 +1,7 @@
 /**
  * # Requests and batches
  *
- * What replicas agree on, as bytes and as the running code holds it. What is read are views of the bytes, not
- * copies.
+ * The values that replicas agree on, and their codecs. Decoded values are views of the input, not copies.
  */
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -12,7 +11,7 @@ import { array, byteArray, type Codec, u64 } from '../framework/marshal.ts';
 
 /** How many requests a batch may hold. */
 export const MAX_BATCH_SIZE = 100;
-/** How many bytes the name of a client may have. */
+/** Maximum length of a client id. */
 const MAX_CLIENT_BYTES = 0x10_0000 - 1;
 export const CLIENT: Codec<EndPoint> = {
   ...endPoint,
@@ -29,20 +28,20 @@ export const CLIENT: Codec<EndPoint> = {
 
 export const REQUEST_BYTES = byteArray(MAX_REQUEST_BYTES);
 
-/** A request of a client; its client and number name it. */
+/** A client request, identified by its client and sequence number. */
 export interface Request {
   readonly client: EndPoint;
   readonly seqno: number;
   readonly request: Uint8Array;
 }
 
-/** Written out, because there is one for each request in each batch. */
+/** Hand-written for speed: it runs for every request in every batch. */
 export const REQUEST: Codec<Request> = {
   minSize: 24,
   size: ({ client, seqno, request }) =>
     CLIENT.size(client) + u64.size(seqno) + REQUEST_BYTES.size(request),
-  write({ client, seqno, request }, bytes, at) {
-    const start = u64.write(seqno, bytes, CLIENT.write(client, bytes, at));
+  write({ client, seqno, request }, bytes, offset) {
+    const start = u64.write(seqno, bytes, CLIENT.write(client, bytes, offset));
     return REQUEST_BYTES.write(request, bytes, start);
   },
   read(input) {
@@ -57,57 +56,67 @@ export const REQUEST: Codec<Request> = {
 const REQUESTS = array(REQUEST, MAX_BATCH_SIZE);
 
 /**
- * The requests that are executed together. A batch is written once, by the leader that makes it, and
- * read once by every other replica; from then on its bytes are copied whenever a message carries it, and
- * compared when one comes back. It is never changed.
+ * An immutable list of requests that are executed together. The leader encodes it once, and every other replica decodes
+ * it once. After that, its bytes are only copied into outgoing messages and compared with incoming ones.
  */
 export interface Batch {
   readonly requests: readonly Request[];
-  /** The batch as it is written in messages: the count, then the requests. */
+  /** The wire encoding: the count, then the requests. */
   readonly bytes: Uint8Array;
 }
 
 export const BATCH: Codec<Batch> = {
   minSize: 8,
   size: ({ bytes }) => bytes.length,
-  write(batch, bytes, at) {
-    copyInto(batch.bytes, bytes, at);
-    return at + batch.bytes.length;
+  write(batch, bytes, offset) {
+    copyInto(batch.bytes, bytes, offset);
+    return offset + batch.bytes.length;
   },
   read(input) {
-    const { bytes, at } = input;
+    const { bytes, at: offset } = input;
     const requests = REQUESTS.read(input);
-    return requests && { requests, bytes: view(bytes, at, input.at) };
+    return requests && { requests, bytes: view(bytes, offset, input.at) };
   },
 };
 
-/** A batch of these requests. Throws a RangeError if they exceed what a message may carry. */
+/** Builds a batch. Throws a RangeError if the requests exceed the limits of a message. */
 export const batchOf = (requests: readonly Request[]): Batch => ({
   requests,
   bytes: writeBatch(requests),
 });
 
-/** A long request stays where it is, and the others are written around it. */
+/** Avoids copying the first long request by encoding the others around it. */
 function writeBatch(requests: readonly Request[]): Uint8Array {
   const index = requests.findIndex(({ request }) => request.length >= LONG_BYTES);
-  const long = requests[index];
-  if (long === undefined) return write(REQUESTS, requests);
-  const after = requests.slice(index + 1).reduce((sum, each) => sum + REQUEST.size(each), 0);
-  return write(REQUESTS, requests, long.request, after);
+  const longRequest = requests[index];
+  if (longRequest === undefined) return write(REQUESTS, requests);
+  const trailingBytes = requests
+    .slice(index + 1)
+    .reduce((sum, each) => sum + REQUEST.size(each), 0);
+  return write(REQUESTS, requests, longRequest.request, trailingBytes);
 }
 
-/** The batch with nothing in it. */
 export const EMPTY_BATCH: Batch = batchOf([]);
 
-/** If the value has long bytes, with `after` others behind them, they are not copied where that can be. */
-export function write<T>(codec: Codec<T>, value: T, long?: Uint8Array, after = 0): Uint8Array {
+/**
+ * Encodes a value. `payload` is a long byte array within it, followed by `trailingBytes` more bytes. If possible, the
+ * rest is encoded around the payload, to avoid copying it.
+ */
+export function write<T>(
+  codec: Codec<T>,
+  value: T,
+  payload?: Uint8Array,
+  trailingBytes = 0,
+): Uint8Array {
   const size = codec.size(value);
   const bytes =
-    long === undefined ? allocate(size) : allocateAround(long, size - long.length - after, after);
+    payload === undefined
+      ? allocate(size)
+      : allocateAround(payload, size - payload.length - trailingBytes, trailingBytes);
   codec.write(value, bytes, 0);
   return bytes;
 }
 
-/** A part of some bytes. */
+/** Returns a range of `bytes` without copying. */
 export const view = (bytes: Uint8Array, from: number, to: number): Uint8Array =>
   new Uint8Array(bytes.buffer, bytes.byteOffset + from, to - from);

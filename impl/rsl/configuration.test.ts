@@ -1,22 +1,22 @@
 import { expect, test } from 'vitest';
 import { writeOrder as writeAsProtocol } from '../../protocol/rsl/membership.ts';
 import { ofBytes } from '../../refinement/framework/byteStrings.ts';
-import { readOrder, writeOrder } from './configuration.ts';
+import { decodeCommand, encodeCommand } from './configuration.ts';
 
-const ORDER = { after: 2, voters: [1, 2, 3], learners: [4] };
+const COMMAND = { after: 2, voters: [1, 2, 3], learners: [4] };
 
-test('an order is written as the protocol has it, and read again', () => {
-  const order = { ...ORDER, file: Uint8Array.of(1, 0xff) };
-  const written = new Uint8Array(writeOrder(order));
-  expect([...written]).toEqual([...ofBytes(writeAsProtocol({ ...ORDER, file: '\x01\xff' }))]);
-  expect(readOrder(written)).toEqual(order);
+test('a command is encoded as in the protocol, and round-trips', () => {
+  const command = { ...COMMAND, file: Uint8Array.of(1, 0xff) };
+  const encoded = new Uint8Array(encodeCommand(command));
+  expect([...encoded]).toEqual([...ofBytes(writeAsProtocol({ ...COMMAND, file: '\x01\xff' }))]);
+  expect(decodeCommand(encoded)).toEqual(command);
 });
 
-test('what is cut off or begins otherwise is no order', () => {
-  const written = writeOrder({ ...ORDER, file: new Uint8Array(0) });
-  for (let length = 0; length < written.length; length++) {
-    expect(readOrder(written.subarray(0, length))).toBeUndefined();
+test('a truncated or corrupted request is not a command', () => {
+  const encoded = encodeCommand({ ...COMMAND, file: new Uint8Array(0) });
+  for (let length = 0; length < encoded.length; length++) {
+    expect(decodeCommand(encoded.subarray(0, length))).toBeUndefined();
   }
-  expect(readOrder(written.with(0, 0))).toBeUndefined();
-  expect(readOrder(written.with(8, 0xff))).toBeUndefined(); // The highest byte of `after`.
+  expect(decodeCommand(encoded.with(0, 0))).toBeUndefined();
+  expect(decodeCommand(encoded.with(8, 0xff))).toBeUndefined(); // The highest byte of `after`.
 });

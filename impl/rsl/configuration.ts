@@ -1,7 +1,7 @@
 /**
  * # Configurations
  *
- * The members from some operation on, and the orders of administrators that change them.
+ * A configuration lists the members for a range of operations. Administrators change it with membership commands.
  */
 import {
   array,
@@ -14,19 +14,19 @@ import {
   u64,
 } from '../framework/marshal.ts';
 
-const PLACES = array(u64);
+const REPLICA_INDICES = array(u64);
 
-/** The members for the operations from `from` on, until the next configuration is in force. */
+/** The members from operation `from` until the next configuration takes effect. */
 const CONFIGURATION = tuple({
   /** Configurations are numbered from 0. */
   number: u64,
   from: u64,
-  /** The replicas of which a majority decides, and those that only follow; by their places. */
-  voters: PLACES,
-  learners: PLACES,
-  /** The place of the next replica that joins. */
+  /** Replica indices. A majority of the voters decides; learners only follow. */
+  voters: REPLICA_INDICES,
+  learners: REPLICA_INDICES,
+  /** The index of the next replica to join. */
   next: u64,
-  /** The service file of these members, signed by an administrator; empty for the first ones. */
+  /** The service file for these members, signed by an administrator. Empty in the initial configuration. */
   file: byteArray(Number.POSITIVE_INFINITY),
 });
 
@@ -35,41 +35,41 @@ export type Configuration = CodecValue<typeof CONFIGURATION>;
 /** Configurations in messages and on disk. */
 export const CONFIGURATIONS: Codec<readonly Configuration[]> = array(CONFIGURATION);
 
-/** What an administrator wants: another list of members. */
-export interface Order {
-  /** The number of the configuration that is to be changed. */
+/** An administrator's command to change the members. */
+export interface MembershipCommand {
+  /** The number of the configuration to replace. */
   readonly after: number;
   readonly voters: readonly number[];
   readonly learners: readonly number[];
   readonly file: Uint8Array;
 }
 
-/** How a request begins that is an order. */
-const START = new TextEncoder().encode('Members:');
+/** Marks a request as a membership command. */
+const COMMAND_PREFIX = new TextEncoder().encode('Members:');
 
-const LISTS = tuple({ after: u64, voters: PLACES, learners: PLACES });
+const COMMAND_HEADER = tuple({ after: u64, voters: REPLICA_INDICES, learners: REPLICA_INDICES });
 
-/** The request that gives an order. */
-export const writeOrder = ({ file, ...lists }: Order): Uint8Array =>
-  Buffer.concat([START, marshal(LISTS, lists), file]);
+/** Encodes a command as a request. */
+export const encodeCommand = ({ file, ...header }: MembershipCommand): Uint8Array =>
+  Buffer.concat([COMMAND_PREFIX, marshal(COMMAND_HEADER, header), file]);
 
-/** The order in an administrator's request, if it is one. */
-export function readOrder(request: Uint8Array): Order | undefined {
-  if (START.some((byte, index) => request[index] !== byte)) return undefined;
-  const input: ReadCursor = { bytes: request, at: START.length };
-  const lists = LISTS.read(input);
-  return lists && { ...lists, file: request.subarray(input.at) };
+/** Decodes an administrator's request. Returns `undefined` if it is not a membership command. */
+export function decodeCommand(request: Uint8Array): MembershipCommand | undefined {
+  if (COMMAND_PREFIX.some((byte, index) => request[index] !== byte)) return undefined;
+  const input: ReadCursor = { bytes: request, at: COMMAND_PREFIX.length };
+  const header = COMMAND_HEADER.read(input);
+  return header && { ...header, file: request.subarray(input.at) };
 }
 
-/** What an administrator is told: whether an order is accepted, and if not, why. */
-export const ANSWERS = {
+/** The reply to a command: accepted, or the reason for rejecting it. */
+export const COMMAND_RESULTS = {
   accepted: 0,
-  /** The members have changed since the order was made. */
+  /** The members have changed since the command was created. */
   outdated: 1,
-  /** The last change does not count yet. */
+  /** The previous change has not taken effect yet. */
   tooSoon: 2,
-  /** These cannot be the members. */
+  /** The requested membership is invalid. */
   impossible: 3,
 } as const;
 
-export type Answer = (typeof ANSWERS)[keyof typeof ANSWERS];
+export type CommandResult = (typeof COMMAND_RESULTS)[keyof typeof COMMAND_RESULTS];

@@ -1,7 +1,7 @@
 /**
- * # What a replica knows from the start
+ * # A replica's constants
  *
- * The replicas, which of them it is, and their parameters.
+ * The list of replicas, this replica's index in it, and the shared parameters.
  *
  * Follows Impl/RSL/{Configuration,Constants}State.i.dfy of IronFleet.
  */
@@ -10,32 +10,32 @@ import type { Parameters } from './parameters.ts';
 
 export interface Constants {
   readonly me: EndPoint;
-  /** This replica's place among the replicas, counting from 0. */
+  /** This replica's index in `replicas`. */
   readonly index: number;
-  /** By their places; empty where a former member is not known, which is so only if members change. */
+  /** Endpoints by index. After membership changes, an unknown former member is an empty string. */
   readonly replicas: readonly EndPoint[];
-  /** Each replica's place. */
+  /** Maps each endpoint to its index in `replicas`. */
   readonly places: ReadonlyMap<EndPoint, number>;
-  /** How many replicas make a quorum where they are fixed: any two have a replica in common. */
+  /** The quorum size if membership is fixed: a majority, so that any two quorums intersect. */
   readonly quorum: number;
   readonly parameters: Parameters;
 }
 
-/** Throws a RangeError if `me` is no replica, or some replica is one twice. */
+/** Throws a RangeError if `replicas` lacks `me` or has duplicates. */
 export function constantsOf(
   me: EndPoint,
   replicas: readonly EndPoint[],
   parameters: Parameters,
 ): Constants {
   const known = [...replicas.entries()].filter(([, replica]) => replica !== '');
-  const places = new Map(known.map(([place, replica]) => [replica, place]));
-  const index = places.get(me);
+  const indices = new Map(known.map(([position, replica]) => [replica, position]));
+  const index = indices.get(me);
   if (index === undefined) throw new RangeError(`${me} is not a replica`);
-  if (places.size < known.length) throw new RangeError('a replica is one twice');
+  if (indices.size < known.length) throw new RangeError('a replica is listed twice');
   const quorum = Math.floor(replicas.length / 2) + 1;
-  return { me, index, replicas, places, quorum, parameters };
+  return { me, index, replicas, places: indices, quorum, parameters };
 }
 
-/** Addition that stops at the greatest integer there is. */
+/** Addition that saturates at `maxInteger`. */
 export const boundedSum = (a: number, b: number, { maxInteger }: Parameters): number =>
   Math.min(a + b, maxInteger);

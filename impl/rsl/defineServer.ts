@@ -1,7 +1,7 @@
 /**
- * # A replicated service of one's own
+ * # Replicating a user-defined service
  *
- * Makes a program of a class of services. Each process that runs it is one replica of the service.
+ * Turns a service class into a server program. Each process that runs the program is one replica.
  *
  *     class MyService implements Service { … }
  *     await defineServer(MyService);
@@ -19,16 +19,16 @@ import { serverHelp } from './serverHelp.ts';
 import { SERVER_KEYS } from './serverOptions.ts';
 
 /**
- * A checker that loads the program has a function under this name: it is given the class, and no
- * server starts. The program may use another copy of this package than the checker.
+ * A checker that loads the program installs a global function under this symbol. That function receives the class, and
+ * no server starts. The program and the checker may use different copies of this package.
  */
 export const COLLECTOR = Symbol.for('ironfleet.defineServer');
 
 /**
- * Runs one replica of the service in this process, with the process's arguments, until a signal
- * stops it. Sets the exit code: 0 if all was well, 1 if the server had to stop, 2 for wrong usage.
+ * Runs one replica of the service in this process, with the process's arguments, until a signal stops it. Sets the exit
+ * code: 0 for a clean stop, 1 for a failure, 2 for a usage error.
  *
- * @throws TypeError where the class is no class of services, which is its author's to mend.
+ * @throws TypeError if `serviceClass` is not a valid service class.
  */
 export async function defineServer(
   serviceClass: ServiceClass,
@@ -45,17 +45,17 @@ export async function defineServer(
   const isHelpWanted = args.some((arg) => arg === '--help' || arg === '-h');
   if (isHelpWanted || (args.length === 0 && !isConfigured())) {
     const usage = `Usage: ${command} <service> <private> [key=value...]`;
-    const what = `One replica of the service ${serviceClass.serviceName}.`;
+    const description = `One replica of the service ${serviceClass.serviceName}.`;
     const output = isHelpWanted ? process.stdout : process.stderr;
-    output.write(`${usage}\n\n${what}\n${serverHelp(command, type)}\n`);
+    output.write(`${usage}\n\n${description}\n${serverHelp(command, type)}\n`);
     process.exitCode = isHelpWanted ? 0 : 2;
     return;
   }
   try {
-    const given = parseArguments(args);
+    const parsedArgs = parseArguments(args);
     await serveInProcess(
-      (surroundings) => runRslServer(serviceClass, given, surroundings),
-      given.options,
+      (surroundings) => runRslServer(serviceClass, parsedArgs, surroundings),
+      parsedArgs.options,
     );
   } catch (error) {
     const message = environmentMessage(error);
@@ -69,21 +69,21 @@ function requireServiceClass(serviceClass: ServiceClass): void {
   const { serviceName, initialize, deserialize, limitedTo } = serviceClass;
   if (typeof serviceName !== 'string' || !/^[\w.-]+$/.test(serviceName)) {
     throw new TypeError(
-      'A class of services has a static serviceName of letters, digits, dots, _ and -',
+      'A service class must have a static serviceName of letters, digits, dots, _ and -',
     );
   }
   if (typeof initialize !== 'function' || typeof deserialize !== 'function') {
-    throw new TypeError('A class of services has static methods initialize and deserialize');
+    throw new TypeError('A service class must have static methods initialize and deserialize');
   }
   if (limitedTo !== undefined && typeof limitedTo !== 'function') {
-    throw new TypeError('If a class of services has a static limitedTo, it is a method');
+    throw new TypeError('The static limitedTo of a service class must be a method');
   }
 }
 
 function parseArguments(args: readonly string[]): ServerArguments {
   const flag = args.find((arg) => arg.startsWith('-'));
   if (flag !== undefined) {
-    throw new UsageError(`There is no option ${flag}; add --help to see what this program takes`);
+    throw new UsageError(`There is no option ${flag}; add --help to list the options`);
   }
   return serverArguments(args, SERVER_KEYS);
 }

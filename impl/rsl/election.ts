@@ -1,10 +1,10 @@
 /**
  * # The election
  *
- * Finds a leader. A request that has waited since before this epoch when it ends makes the
- * leader suspect; a quorum that suspects the leader moves on to the next view. Where members may change,
- * so do all when the leader is removed, and a leader begins a ballot of its own for new ones. A replica
- * that suspects the leader passes on what waits, for clients that do not reach all replicas.
+ * Elects a leader. At the end of an epoch, a replica suspects the leader if a request from an earlier epoch is still
+ * pending. When a quorum suspects the leader, the replicas move to the next view. With dynamic membership they also
+ * move on when the leader is removed, and a leader starts a new ballot for a new configuration. A replica that suspects
+ * the leader forwards its pending requests, because a client may not reach all replicas.
  *
  * Follows Impl/RSL/ElectionModel.i.dfy of IronFleet.
  */
@@ -42,20 +42,20 @@ export class Election {
     return this.waiting.new;
   }
 
-  /** What a batch has executed waits no longer. */
-  noteExecuted({ requests }: Batch): void {
+  /** Removes the pending requests that an executed batch settles. */
+  onExecuted({ requests }: Batch): void {
     for (const { client, seqno } of requests) this.waiting.settle(client, seqno);
   }
 
-  /** Nor does what others have executed. */
-  noteSettled(cache: ReplicaState['executor']['replyCache']): void {
+  /** Removes the pending requests that an adopted reply cache settles. */
+  onStateAdopted(cache: ReplicaState['executor']['replyCache']): void {
     this.waiting.forEachClient((client) => {
       const latest: CachedReply | undefined = cache.get(client);
       if (latest !== undefined) this.waiting.settle(client, latest.seqno);
     });
   }
 
-  /** A new view begins, and with it an epoch that is twice as long as the last. */
+  /** Enters a view, and starts an epoch twice as long as the last. */
   enterView(view: Ballot, now: number): void {
     const { parameters } = this.#constants;
     this.view = view;
@@ -65,61 +65,61 @@ export class Election {
     this.waiting.startEpoch();
   }
 
-  /** Another replica's view: perhaps the same, perhaps a later one. Says whether it is entered. */
-  hearView(from: number, view: Ballot, suspicious: boolean, now: number): boolean {
+  /** Processes the view in another replica's heartbeat. Enters it and returns true if it is later than ours. */
+  observeView(from: number, view: Ballot, suspicious: boolean, now: number): boolean {
     const isLater = isBelow(this.view, view);
     if (isLater) this.enterView(view, now);
     if (suspicious && isSame(view, this.view)) this.suspectors.add(from);
     return isLater;
   }
 
-  /** The epoch is over; `isWell` says whether the leader makes progress. */
-  endEpoch(isWell: boolean, now: number): void {
+  /** Starts the next epoch. `isHealthy` is true if the leader is making progress. */
+  endEpoch(isHealthy: boolean, now: number): void {
     const { index, parameters } = this.#constants;
-    if (isWell) this.epochLength = parameters.baselineViewTimeout;
+    if (isHealthy) this.epochLength = parameters.baselineViewTimeout;
     else this.suspectors.add(index);
     this.epochEnd = boundedSum(now, this.epochLength, parameters);
     this.waiting.startEpoch();
   }
 }
 
-/** What the election's actions see of a replica. */
-export interface Electing extends Knowing {
+/** The part of a replica that the election's actions use. */
+export interface ElectionContext extends Knowing {
   readonly election: Election;
   readonly proposer: Proposer;
   readonly acceptor: { readonly lastCheckpointed: readonly number[]; readonly voteBytes: number };
 }
 
 /**
- * When to end the epoch, by the replica's clock. The protocol lets it go on for longer: a new leader proposes the whole
- * log again, and others must not replace it while that is under way.
+ * The local time at which to end the epoch. The protocol allows any time after `epochEnd`. A new leader re-proposes the
+ * entire log and must not be replaced meanwhile, so the delay grows with the log's size.
  */
-export const epochTime = ({ election, acceptor, constants }: Electing): number =>
+export const epochDeadline = ({ election, acceptor, constants }: ElectionContext): number =>
   constants.parameters.compatible
     ? election.epochEnd
     : election.epochEnd + Math.floor(acceptor.voteBytes / BYTES_PER_MILLISECOND);
 
-/** The epoch is over: the leader does well if nothing old is waiting. */
-export function endEpoch(r: Electing, io: Io, now: number): string {
+/** Ends the epoch, and suspects the leader if a request from an earlier epoch is still pending. */
+export function endEpoch(r: ElectionContext, io: Io, now: number): string {
   const { election } = r;
-  const isWell = election.waiting.earlierCount === 0;
-  if (!r.constants.parameters.compatible) passOn(r, io);
-  election.endEpoch(isWell, now);
-  return isWell ? 'startEpoch' : 'suspect';
+  const isHealthy = election.waiting.earlierCount === 0;
+  if (!r.constants.parameters.compatible) forwardPending(r, io);
+  election.endEpoch(isHealthy, now);
+  return isHealthy ? 'startEpoch' : 'suspect';
 }
 
 /**
- * If a request has waited too long, the leader is sent all that wait, and the others the oldest, so that they
- * suspect the leader, too. Where members may change, the leader is sent them at once. A replica that is
- * ahead is sent none: it may have executed some already.
+ * If a request has waited too long, forwards all pending requests to the leader, and the oldest to the other replicas,
+ * so that they suspect the leader too. With dynamic membership, the leader gets them even if none is overdue. Replicas
+ * that are ahead are skipped, because they may have executed some already.
  */
-function passOn(r: Electing, io: Io): void {
+function forwardPending(r: ElectionContext, io: Io): void {
   const { constants, election, membership, acceptor, executor } = r;
   const { operationsComplete } = executor;
   const { earlier, earlierCount, new: latest } = election.waiting;
-  const all = [...earlier, ...latest];
+  const pending = [...earlier, ...latest];
   if (earlierCount === 0 && !membership.mayChange) return;
-  const old = earlierCount > 0 ? all.slice(0, 1) : [];
+  const oldest = earlierCount > 0 ? pending.slice(0, 1) : [];
   const leader = membership.replicas[election.view.proposer];
   const messages = new Map<Request, Uint8Array>();
   const messageOf = (request: Request): Uint8Array => {
@@ -127,28 +127,27 @@ function passOn(r: Electing, io: Io): void {
     messages.set(request, message);
     return message;
   };
-  for (const replica of membership.spokenTo) {
+  for (const replica of membership.recipients) {
     const checkpoint = acceptor.lastCheckpointed[membership.places.get(replica) ?? 0] ?? 0;
     if (replica === constants.me || checkpoint > operationsComplete) continue;
-    for (const request of replica === leader ? all : old) {
+    for (const request of replica === leader ? pending : oldest) {
       io.send(replica, messageOf(request));
     }
   }
 }
 
-/** What is seen of a replica in the steps that only save time. */
-interface Hastening extends Electing {
+/** The part of a replica used by the actions that only speed up failover. */
+interface FastFailoverContext extends ElectionContext {
   readonly flow: Pick<FlowControl, 'isGone'>;
   nextHeartbeat: number;
 }
 
-/** The others are told at once. */
-function hastenHeartbeat(r: Hastening, now: number): void {
+function scheduleHeartbeatNow(r: FastFailoverContext, now: number): void {
   r.nextHeartbeat = boundedSum(now, 0, r.constants.parameters);
 }
 
-/** Whether the leader's process has ended, and this replica does not suspect it yet. */
-export function maySuspectEarly(r: Hastening): boolean {
+/** True if the leader's process has exited and this replica does not suspect it yet. */
+export function maySuspectEarly(r: FastFailoverContext): boolean {
   const { index, parameters } = r.constants;
   const { suspectors, view } = r.election;
   if (suspectors.has(index) || parameters.compatible) return false;
@@ -156,65 +155,65 @@ export function maySuspectEarly(r: Hastening): boolean {
   return leader !== undefined && r.flow.isGone?.(leader) === true;
 }
 
-export function suspectEarly(r: Hastening, io: Io): string {
+export function suspectEarly(r: FastFailoverContext, io: Io): string {
   r.election.suspectors.add(r.constants.index);
-  hastenHeartbeat(r, io.readClock());
+  scheduleHeartbeatNow(r, io.readClock());
   return 'suspectEarly';
 }
 
-/** The replica is about to stop: if it leads, it begins the next view for the others. */
-export function handOver(r: Hastening, io: Io): string {
+/** Called before shutdown. A leader enters the next view, so that the others follow without a timeout. */
+export function handOver(r: FastFailoverContext, io: Io): string {
   const { index, parameters } = r.constants;
-  if (!leads(r) || parameters.compatible || !isFollowed(r)) return 'idle';
+  if (!isLeading(r) || parameters.compatible || !hasNextView(r)) return 'idle';
   const next = r.membership.nextView(r.election.view);
   if (next.proposer === index) return 'idle';
   const now = io.readClock();
   r.election.enterView(next, now);
   r.proposer.stepDown();
-  hastenHeartbeat(r, now);
+  scheduleHeartbeatNow(r, now);
   return 'handOver';
 }
 
-const leads = ({ proposer, election }: Electing): boolean =>
+const isLeading = ({ proposer, election }: ElectionContext): boolean =>
   proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a);
 
-const isFollowed = ({ election, constants }: Electing): boolean =>
+const hasNextView = ({ election, constants }: ElectionContext): boolean =>
   election.view.seqno < constants.parameters.maxInteger;
 
-/** Whether there is a next view, and a quorum wants it or the leader is no member any more. */
+/** True if a next view exists, and either a quorum suspects the leader or the leader has been removed. */
 export const mayChangeView = ({
   election: { view, suspectors },
   executor,
   membership,
   constants,
-}: Electing): boolean =>
+}: ElectionContext): boolean =>
   (membership.isQuorum(executor.operationsComplete, suspectors)
     || membership.isRemoved(view.proposer))
   && view.seqno < constants.parameters.maxInteger;
 
-export function changeView(r: Electing, io: Io): string {
+export function changeView(r: ElectionContext, io: Io): string {
   r.election.enterView(r.membership.nextView(r.election.view), io.readClock());
   r.proposer.stepDown();
   return 'changeView';
 }
 
 /**
- * Whether this replica leads, and the next operation is to be decided by other members than those that have
- * promised its ballot, itself among them.
+ * True if this replica leads and is a voter for the next operation, but its promises are not a quorum of that
+ * operation's configuration.
  */
-export function mayLeadAnew(r: Electing): boolean {
+export function mayLeadAnew(r: ElectionContext): boolean {
   const { proposer, membership, constants } = r;
   return (
     membership.mayChange
-    && leads(r)
+    && isLeading(r)
     && !havePromised(r, proposer.nextOperation)
-    && membership.of(proposer.nextOperation)?.voters.includes(constants.index) === true
-    && isFollowed(r)
+    && membership.configurationAt(proposer.nextOperation)?.voters.includes(constants.index) === true
+    && hasNextView(r)
   );
 }
 
-/** It begins a ballot of its own, and asks these, too. */
-export function leadAnew(r: Electing, io: Io): string {
+/** Starts a higher ballot with the same leader, to collect promises from the new members. */
+export function leadAnew(r: ElectionContext, io: Io): string {
   const { election, constants } = r;
   const view = { seqno: election.view.seqno + 1, proposer: constants.index };
   election.enterView(view, io.readClock());

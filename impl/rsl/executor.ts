@@ -1,8 +1,8 @@
 /**
  * # The executor
  *
- * Runs the service, one decided operation after the other, and answers clients: those whose
- * requests it executes, where this replica proposed them, and those who ask again.
+ * Applies decided operations to the service, in order. The replica that proposed an operation sends its replies. Every
+ * replica caches them, to answer retries.
  *
  * Follows Impl/RSL/ExecutorModel.i.dfy of IronFleet.
  */
@@ -15,8 +15,8 @@ import { isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import type { Batch } from './batch.ts';
 import type { Configuration } from './configuration.ts';
 import type { Election } from './election.ts';
-import { type Learning, reachOf } from './learner.ts';
-import type { Ballot, ToldReply, Vote } from './messages.ts';
+import { type LearnerContext, voteLookahead } from './learner.ts';
+import type { Ballot, ReplyOrLength, Vote } from './messages.ts';
 import type { Proposer } from './proposer.ts';
 import { noteVoters } from './quickest.ts';
 import { RememberedReply, ReplyCache, remember } from './replyCache.ts';
@@ -29,7 +29,7 @@ export class Executor {
   decided: Vote | undefined;
   /** The operation of the latest checkpoint, if the replica is durable. */
   checkpoint: number | undefined;
-  /** The members of now and soon; absent where replicas are fixed. */
+  /** The latest configurations, including one that is not yet in effect. Absent if membership is fixed. */
   configurations: readonly Configuration[] | undefined;
 
   constructor(app: Service, isDurable = false) {
@@ -38,8 +38,8 @@ export class Executor {
   }
 }
 
-/** What the executor's actions see of a replica: also the roles that remember what waits for it. */
-export interface Executing extends Learning {
+/** The part of a replica that the executor's actions use, including the roles that track pending requests. */
+export interface ExecutorContext extends LearnerContext {
   readonly executor: Executor;
   readonly election: Election;
   readonly proposer: Proposer;
@@ -48,28 +48,36 @@ export interface Executing extends Learning {
   readonly counters: {
     /** Replies of the service that were too long to be sent. */
     repliesTooLong: number;
-    /** Requests that the service refused for want of room. */
+    /** Requests that the service rejected because it was full. */
     writesRefused: number;
   };
   readonly observer: { replySent?(client: EndPoint, seqno: number): void };
-  /** More is executed, so the members for later operations may be known. */
+  /** Called after `operationsComplete` advances, which may reveal the members for later operations. */
   noteProgress(): void;
 }
 
-/** What clients of the original's replicas are told of a reply that is too long to be sent. */
-const NOTHING = new Uint8Array(0);
+/** In compatible mode, replaces a reply that is too long to send. */
+const EMPTY_REPLY = new Uint8Array(0);
 
-/** What is seen of a replica when it decides: also its own votes. */
-interface Deciding extends Executing {
+/** Deciding also uses the replica's own votes. */
+interface DecisionContext extends ExecutorContext {
   readonly acceptor: { readonly votes: ReadonlyMap<number, Vote> };
 }
 
-/** The next operation is chosen. */
-export const mayDecide = (r: Deciding): boolean =>
-  r.executor.decided === undefined && chosenNext(r) !== undefined;
+/** True if the next operation is chosen and not yet decided here. */
+export const mayDecide = (r: DecisionContext): boolean =>
+  r.executor.decided === undefined && nextChosenValue(r) !== undefined;
 
-/** The next operation, if a quorum has voted for it, or this replica has and the leader says that it is chosen. */
-function chosenNext({ membership, learner, acceptor, executor }: Deciding): Vote | undefined {
+/**
+ * Returns the next operation's value if a quorum has voted for it, or if this replica has voted for it and the leader
+ * has announced it as chosen.
+ */
+function nextChosenValue({
+  membership,
+  learner,
+  acceptor,
+  executor,
+}: DecisionContext): Vote | undefined {
   const { operationsComplete: next } = executor;
   const tally = learner.tallies.get(next);
   if (tally !== undefined && membership.isQuorum(next, tally.voters)) {
@@ -81,20 +89,20 @@ function chosenNext({ membership, learner, acceptor, executor }: Deciding): Vote
   return vote !== undefined && isSame(vote.ballot, ballot) ? vote : undefined;
 }
 
-export function decide(r: Deciding): string {
+export function decide(r: DecisionContext): string {
   const { learner, proposer, executor } = r;
   const { operationsComplete: next } = executor;
   const tally = proposer.phase === 2 ? learner.tallies.get(next) : undefined;
   if (tally !== undefined) noteVoters(r, next, tally.voters);
-  executor.decided = chosenNext(r);
+  executor.decided = nextChosenValue(r);
   return 'decide';
 }
 
-/** The next operation is decided, and can be counted. */
-export const mayExecute = ({ constants, executor: e }: Executing): boolean =>
+/** True if the next operation is decided and the operation counter will not overflow. */
+export const mayExecute = ({ constants, executor: e }: ExecutorContext): boolean =>
   e.decided !== undefined && e.operationsComplete < constants.parameters.maxInteger;
 
-export function execute(r: Executing, io: Io): string {
+export function execute(r: ExecutorContext, io: Io): string {
   const { executor: e, constants } = r;
   if (e.decided === undefined) return 'idle';
   const { batch, ballot } = e.decided;
@@ -102,40 +110,40 @@ export function execute(r: Executing, io: Io): string {
   if (compatible) executeAsOriginal(r, io, batch);
   else executeOnce(r, batch, ballot.proposer === constants.index ? io : undefined);
   const operation = e.operationsComplete;
-  r.journal?.noteExecuted(operation, batch);
+  r.journal?.onExecuted(operation, batch);
   e.operationsComplete++;
   r.noteProgress();
   if (isBelow(e.maxBallotReflected, ballot)) e.maxBallotReflected = ballot;
   e.decided = undefined;
   r.learner.tallies.delete(operation);
-  // A replica that can execute needs no state; it was only slow when it asked for one.
+  // Cancel any incoming snapshot: a replica that can execute was only slow, and does not need one.
   r.flow.losePieces?.();
-  r.earlyVotes.deliver(e.operationsComplete, e.operationsComplete + reachOf(r));
-  r.election.noteExecuted(batch);
+  r.earlyVotes.deliver(e.operationsComplete, e.operationsComplete + voteLookahead(r));
+  r.election.onExecuted(batch);
   r.proposer.noteExecuted(operation, batch);
   return 'execute';
 }
 
-/** After a restart: executes what was executed before. */
-export function executeAgain(r: Executing, batch: Batch): void {
+/** Re-executes a batch during recovery. */
+export function replayBatch(r: ExecutorContext, batch: Batch): void {
   executeOnce(r, batch, undefined);
   r.executor.operationsComplete++;
   r.noteProgress();
 }
 
-/** Executes what is not settled, and answers if there is a way to. */
-function executeOnce(r: Executing, { requests }: Batch, io: Io | undefined): void {
+/** Executes the requests that are not settled. Sends replies only if `io` is given. */
+function executeOnce(r: ExecutorContext, { requests }: Batch, io: Io | undefined): void {
   const { replyCache } = r.executor;
   const { parameters } = r.constants;
-  for (const asked of requests) {
-    const { client, seqno } = asked;
+  for (const entry of requests) {
+    const { client, seqno } = entry;
     let latest = replyCache.get(client);
     if (latest === undefined || latest.seqno < seqno) {
-      const order = r.membership.orderIn(asked);
+      const command = r.membership.parseCommand(entry);
       const reply =
-        order === undefined
-          ? handle(r, client, asked.request)
-          : marshal(u64, r.membership.change(order));
+        command === undefined
+          ? applyRequest(r, client, entry.request)
+          : marshal(u64, r.membership.applyCommand(command));
       latest = new RememberedReply(seqno, reply);
       remember(replyCache, client, latest, parameters);
     }
@@ -146,51 +154,55 @@ function executeOnce(r: Executing, { requests }: Batch, io: Io | undefined): voi
   }
 }
 
-/** Executes whatever was executed before as well, and answers in any case. */
-function executeAsOriginal(r: Executing, io: Io, { requests }: Batch): void {
+/** Executes and answers every request, even a duplicate. */
+function executeAsOriginal(r: ExecutorContext, io: Io, { requests }: Batch): void {
   for (const { client, seqno, request } of requests) {
-    const latest = new RememberedReply(seqno, handle(r, client, request));
+    const latest = new RememberedReply(seqno, applyRequest(r, client, request));
     remember(r.executor.replyCache, client, latest, r.constants.parameters);
     io.send(client, latest.message);
     r.observer.replySent?.(client, seqno);
   }
 }
 
-/** What the client is told of the service's reply, the same at all replicas. */
-export function handle(r: Executing, client: EndPoint, request: Uint8Array): ToldReply {
+/** Runs a request on the service. Returns the reply for the client, which is the same on all replicas. */
+export function applyRequest(
+  r: ExecutorContext,
+  client: EndPoint,
+  request: Uint8Array,
+): ReplyOrLength {
   const { counters, service } = r;
   const { app } = r.executor;
   let reply: Uint8Array;
   try {
-    const refused = app.requestsRefused;
+    const rejectedBefore = app.requestsRefused;
     reply = app.handleRequest(request);
-    if (app.requestsRefused !== refused) counters.writesRefused++;
+    if (app.requestsRefused !== rejectedBefore) counters.writesRefused++;
   } catch (cause) {
-    throw failureOf(service, client, request, cause);
+    throw serviceFailure(service, client, request, cause);
   }
-  if (!(reply instanceof Uint8Array)) throw noReply(service, reply);
+  if (!(reply instanceof Uint8Array)) throw invalidReplyError(service, reply);
   if (reply.length <= MAX_REPLY_BYTES) return reply;
   counters.repliesTooLong++;
-  return r.constants.parameters.compatible ? NOTHING : reply.length;
+  return r.constants.parameters.compatible ? EMPTY_REPLY : reply.length;
 }
 
-/** A service that throws ends its replica; this says which, and at what. */
-function failureOf(
+/** An exception in the service stops the replica. The error names the service and the request. */
+function serviceFailure(
   { serviceName }: ServiceClass,
   client: EndPoint,
   { length }: Uint8Array,
   cause: unknown,
 ): Error {
   const request = `a request of ${length} bytes of client ${client}`;
-  const what = cause instanceof Error ? cause.message : String(cause);
-  return new Error(`the service ${serviceName} failed on ${request}: ${what}`, { cause });
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  return new Error(`the service ${serviceName} failed on ${request}: ${reason}`, { cause });
 }
 
-function noReply({ serviceName }: ServiceClass, reply: unknown): TypeError {
-  const isPromised = typeof (reply as { then?: unknown } | undefined | null)?.then === 'function';
-  const given = isPromised ? 'a promise: it must not be async' : describe(reply);
-  const gave = `handleRequest of the service ${serviceName} gave ${given}`;
-  return new TypeError(isPromised ? gave : `${gave}, where a Uint8Array must be`);
+function invalidReplyError({ serviceName }: ServiceClass, reply: unknown): TypeError {
+  const isPromise = typeof (reply as { then?: unknown } | undefined | null)?.then === 'function';
+  const description = isPromise ? 'a promise: it must not be async' : describe(reply);
+  const message = `handleRequest of the service ${serviceName} returned ${description}`;
+  return new TypeError(isPromise ? message : `${message}, but must return a Uint8Array`);
 }
 
 const describe = (value: unknown): string =>

@@ -1,13 +1,12 @@
 /**
- * # What a durable replica writes down of its own accord
+ * # The journal of a durable replica
  *
- * Promises, votes and states of others follow from packets, whose bytes are their records. Here are
- * the other records: a ballot that it starts, where its log begins, and its checkpoints.
+ * Promises, votes and adopted snapshots are caused by packets, so the packet itself is the log record. This module
+ * writes the *local* records: a ballot that the replica starts, its log truncation point, and its checkpoints.
  *
- * A checkpoint does not hold the state. It says up to which operation all is executed: after a
- * restart these operations are executed again, from the latest whole state on. Nearly always the
- * batch that was executed is the one that the replica voted for last, which is on disk; where it is
- * not, the checkpoint holds the batch.
+ * A checkpoint holds no application state, only the operation up to which everything is executed. Recovery replays
+ * these operations on top of the latest snapshot. The executed batch is almost always the one that the replica last
+ * voted for, which is already on disk. Otherwise the checkpoint includes the batch.
  */
 import type { SnapshotChunk, Storage } from '../framework/durable.ts';
 import {
@@ -24,37 +23,37 @@ import { BATCH, type Batch } from './batch.ts';
 import { BALLOT, type Ballot, type Vote } from './messages.ts';
 import type { Parameters } from './parameters.ts';
 
-const EXECUTED = tuple({ operation: u64, batch: lengthPrefixed(BATCH) });
+const EXECUTED_BATCH = tuple({ operation: u64, batch: lengthPrefixed(BATCH) });
 
-const OWN_RECORD = taggedUnion({
+const LOCAL_RECORD = taggedUnion({
   startPhase1: { ballot: BALLOT },
   truncateLog: { from: u64 },
-  checkpoint: { operation: u64, ballot: BALLOT, otherBatches: array(EXECUTED) },
+  checkpoint: { operation: u64, ballot: BALLOT, otherBatches: array(EXECUTED_BATCH) },
 });
 
-export type OwnRecord = CodecValue<typeof OWN_RECORD>;
+export type LocalRecord = CodecValue<typeof LOCAL_RECORD>;
 
-/** No message begins with this byte. */
-const OWN = Uint8Array.of(0xff);
+/** Prefix of local records. No message starts with this byte. */
+const LOCAL_MARKER = Uint8Array.of(0xff);
 
-/** The record, if it is not a message of a replica. */
-export const ownRecordIn = (record: Uint8Array): OwnRecord | undefined =>
-  record[0] === OWN[0] ? parse(OWN_RECORD, record.subarray(1)) : undefined;
+/** Returns `undefined` if this is not a local record. */
+export const parseLocalRecord = (record: Uint8Array): LocalRecord | undefined =>
+  record[0] === LOCAL_MARKER[0] ? parse(LOCAL_RECORD, record.subarray(1)) : undefined;
 
-/** What the replica writes into its storage, and what it needs to know for that. */
+/** Writes local records to storage, and tracks which batches are already on disk. */
 export class Journal {
   readonly storage: Storage;
   readonly #window: number;
   /**
-   * For each operation from the latest checkpoint on the batch of the latest vote. The acceptor
-   * forgets votes earlier than the disk does.
+   * The batch last voted for, for each operation since the latest checkpoint. Separate from the acceptor's votes, which
+   * are truncated earlier than the records on disk.
    */
   readonly voted = new Map<number, Batch>();
   /** The batches that were executed since the latest checkpoint. */
   readonly #executed = new Map<number, Batch>();
-  /** Whether others were told of a checkpoint when there was more to tell. */
-  hasToldLess = false;
-  /** Whether the whole state is being saved. */
+  /** True if the last announced checkpoint was behind the executed log. */
+  announcedStaleCheckpoint = false;
+  /** True while a snapshot is being saved. */
   #isSaving = false;
 
   constructor(storage: Storage, { maxLogLength }: Parameters) {
@@ -63,28 +62,28 @@ export class Journal {
   }
 
   /**
-   * A replica that has fallen behind votes for much that it does not execute. What is forgotten here
-   * depends on votes only, so that after a restart the same is known.
+   * A lagging replica votes for many operations that it never executes, so old entries are evicted. Eviction depends
+   * only on votes, so that recovery rebuilds the same map.
    */
-  noteVoted(operation: number, batch: Batch): void {
+  onVoted(operation: number, batch: Batch): void {
     this.voted.set(operation, batch);
     if (operation % this.#window === 0) this.forgetVotedBefore(operation - 2 * this.#window);
   }
 
-  noteExecuted(operation: number, batch: Batch): void {
+  onExecuted(operation: number, batch: Batch): void {
     this.#executed.set(operation, batch);
   }
 
-  /** Others have executed what comes before; their state is on disk. */
-  noteAdopted(): void {
+  /** The adopted snapshot is on disk, and covers all batches executed so far. */
+  onStateAdopted(): void {
     this.#executed.clear();
   }
 
-  write(record: OwnRecord): void {
-    this.storage.write([OWN, marshal(OWN_RECORD, record)]);
+  write(record: LocalRecord): void {
+    this.storage.write([LOCAL_MARKER, marshal(LOCAL_RECORD, record)]);
   }
 
-  /** All operations before this one are executed. */
+  /** Records that all operations before `operation` are executed. */
   writeCheckpoint(operation: number, reflected: Ballot): void {
     const otherBatches = [...this.#executed]
       .filter(([executed, batch]) => !isSameBatch(batch, this.voted.get(executed)))
@@ -92,25 +91,25 @@ export class Journal {
     this.write({ type: 'checkpoint', operation, ballot: reflected, otherBatches });
     this.#executed.clear();
     this.forgetVotedBefore(operation);
-    this.hasToldLess = false;
+    this.announcedStaleCheckpoint = false;
   }
 
   forgetVotedBefore(operation: number): void {
     for (const voted of this.voted.keys()) if (voted < operation) this.voted.delete(voted);
   }
 
-  /** Whether the whole state is to be saved as soon as there is a checkpoint of it. */
-  get isLong(): boolean {
+  /** True if a snapshot should be saved as soon as the current state is checkpointed. */
+  get needsSnapshot(): boolean {
     return !this.#isSaving && this.storage.isLong;
   }
 
-  /** Begins to save the whole state, in which no votes are but these. */
-  save(pieces: Iterator<SnapshotChunk>, votes: ReadonlyMap<number, Vote>): void {
+  /** Starts saving a snapshot. `votes` are the only votes that it contains. */
+  saveSnapshot(chunks: Iterator<SnapshotChunk>, votes: ReadonlyMap<number, Vote>): void {
     for (const operation of this.voted.keys()) {
       if (!votes.has(operation)) this.voted.delete(operation);
     }
     this.#isSaving = true;
-    this.storage.save(pieces, () => {
+    this.storage.save(chunks, () => {
       this.#isSaving = false;
     });
   }

@@ -7,8 +7,8 @@ import { COMPATIBLE, DEFAULT } from './parameters.ts';
 
 const ballot = (seqno: number) => ({ seqno, proposer: 0 });
 
-/** The second of three replicas hears these from the first; the actions that it takes with them. */
-function hears(parameters: typeof DEFAULT, ...msgs: readonly Message[]) {
+/** Delivers messages from the first replica to the second. Returns its actions, and how many operations it executed. */
+function deliverToFollower(parameters: typeof DEFAULT, ...msgs: readonly Message[]) {
   const cluster = new RunningReplicas(3, parameters, CounterService);
   cluster.isLost = ({ src }) => src === 'b0';
   const actions = msgs.map((msg) => {
@@ -19,22 +19,22 @@ function hears(parameters: typeof DEFAULT, ...msgs: readonly Message[]) {
   return { actions, executed: cluster.hosts[1].executor.operationsComplete };
 }
 
-test('votes two windows ahead are not counted, but by the original', () => {
+test('votes two windows ahead are ignored, except in compatible mode', () => {
   const far = 2 * DEFAULT.maxLogLength;
   const votes = [far, far - 1].map(
     (operation): Message => ({ type: '2b', ballot: ballot(1), operation, batch: EMPTY_BATCH }),
   );
-  expect(hears(DEFAULT, ...votes).actions).toEqual(['ignore', 'learn']);
-  expect(hears(COMPATIBLE, ...votes).actions).toEqual(['learn', 'learn']);
+  expect(deliverToFollower(DEFAULT, ...votes).actions).toEqual(['ignore', 'learn']);
+  expect(deliverToFollower(COMPATIBLE, ...votes).actions).toEqual(['learn', 'learn']);
 });
 
 test.each([
   [1, 1],
   [2, 0],
 ])(
-  'a replica that voted in ballot 1 and hears what is chosen in %i executes %i',
+  'after a vote in ballot 1, a chosen message for ballot %i executes %i operations',
   (seqno, count) => {
-    const { executed } = hears(
+    const { executed } = deliverToFollower(
       DEFAULT,
       { type: '2a', ballot: ballot(1), operation: 0, batch: EMPTY_BATCH, chosen: 0 },
       { type: 'chosen', ballot: ballot(seqno), operation: 1 },

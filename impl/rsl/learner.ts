@@ -18,17 +18,17 @@ interface Tally {
   readonly batch: Batch;
 }
 
-type Counted = Omit<Message & { type: '2b' }, 'type'>;
+type CastVote = Omit<Message & { type: '2b' }, 'type'>;
 
 export class Learner {
   maxBallotSeen: Ballot = NO_BALLOT;
-  /** For operations from the first that is not executed on. */
+  /** Tallies of the operations that are not executed yet. */
   readonly tallies = new Map<number, Tally>();
-  /** What was proposed in this ballot for operations before this one is chosen, as its leader has said. */
+  /** The leader's latest announcement: its proposals in `ballot` are chosen for all operations below `before`. */
   chosen: { readonly ballot: Ballot; readonly before: number } = { ballot: NO_BALLOT, before: 0 };
 
-  /** Counts a vote; says whether it counts. */
-  count(from: number, { ballot, operation, batch }: Counted): boolean {
+  /** Counts a vote. Returns false if it is stale or a duplicate. */
+  count(from: number, { ballot, operation, batch }: CastVote): boolean {
     if (isBelow(ballot, this.maxBallotSeen)) return false;
     if (isBelow(this.maxBallotSeen, ballot)) {
       this.maxBallotSeen = ballot;
@@ -44,16 +44,16 @@ export class Learner {
     return true;
   }
 
-  /** A leader says what is chosen; says whether that is news. */
+  /** Records a leader's announcement of chosen operations. Returns true if it is new. */
   noteChosen(ballot: Ballot, before: number): boolean {
     const { chosen } = this;
-    const isNews =
+    const isNew =
       isBelow(chosen.ballot, ballot) || (isSame(chosen.ballot, ballot) && chosen.before < before);
-    if (isNews) this.chosen = { ballot, before };
-    return isNews;
+    if (isNew) this.chosen = { ballot, before };
+    return isNew;
   }
 
-  /** Forgets what it has counted for operations before `operation`. */
+  /** Discards the tallies for operations before `operation`. */
   forgetBefore(operation: number): void {
     for (const counted of this.tallies.keys()) {
       if (counted < operation) this.tallies.delete(counted);
@@ -61,43 +61,45 @@ export class Learner {
   }
 }
 
-/** What the learner's action sees of a replica: also which operation is the next to be decided. */
-export interface Learning extends Knowing {
+/** The part of a replica that the learner's actions use, including the executor's position. */
+export interface LearnerContext extends Knowing {
   readonly learner: Learner;
   readonly earlyVotes: EarlyVotes;
   readonly executor: Knowing['executor'] & { readonly decided: unknown };
 }
 
-/** How many operations ahead votes are counted, but by the original. */
-export const reachOf = ({ constants }: Knowing): number => 2 * constants.parameters.maxLogLength;
+/** How many operations ahead votes are counted. Compatible mode has no such limit. */
+export const voteLookahead = ({ constants }: Knowing): number =>
+  2 * constants.parameters.maxLogLength;
 
 /** Counts a vote, if its operation is still to be decided and not too far ahead. */
 export function learn(
-  r: Learning,
+  r: LearnerContext,
   packet: ReceivedPacket,
   from: number,
   msg: Message & { type: '2b' },
 ): string {
   const { compatible } = r.constants.parameters;
   if (isDecided(r, msg.operation)) return 'ignore';
-  if (!compatible && msg.operation - r.executor.operationsComplete >= reachOf(r)) {
-    r.earlyVotes.keep(msg.operation, msg.ballot, packet);
+  if (!compatible && msg.operation - r.executor.operationsComplete >= voteLookahead(r)) {
+    r.earlyVotes.add(msg.operation, msg.ballot, packet);
     return 'ignore';
   }
   return r.learner.count(from, msg) ? 'learn' : 'ignore';
 }
 
-const isDecided = ({ executor: { operationsComplete, decided } }: Learning, operation: number) =>
-  operation < operationsComplete || (operation === operationsComplete && decided !== undefined);
+const isDecided = (
+  { executor: { operationsComplete, decided } }: LearnerContext,
+  operation: number,
+) => operation < operationsComplete || (operation === operationsComplete && decided !== undefined);
 
-/** Counts a vote for what this replica has proposed itself. */
-export function countOwn(r: Learning, from: number, vote: Counted): boolean {
-  const isWithinReach = vote.operation - r.executor.operationsComplete < reachOf(r);
-  return isWithinReach && !isDecided(r, vote.operation) && r.learner.count(from, vote);
+export function countOwnProposalVote(r: LearnerContext, from: number, vote: CastVote): boolean {
+  const isInRange = vote.operation - r.executor.operationsComplete < voteLookahead(r);
+  return isInRange && !isDecided(r, vote.operation) && r.learner.count(from, vote);
 }
 
-/** What is seen of a replica that others have voted for. */
-interface Leading extends Learning {
+/** The part of a leader that counts votes for its own proposals. */
+interface LeaderContext extends LearnerContext {
   readonly proposer: {
     readonly maxBallotSent1a: Ballot;
     readonly proposed: ReadonlyMap<number, Batch>;
@@ -105,11 +107,13 @@ interface Leading extends Learning {
 }
 
 export function learnAccepted(
-  r: Leading,
+  r: LeaderContext,
   from: number,
   { ballot, operation }: Message & { type: 'accepted' },
 ): string {
   const batch = r.proposer.proposed.get(operation);
   const isOurs = batch !== undefined && isSame(ballot, r.proposer.maxBallotSent1a);
-  return isOurs && countOwn(r, from, { ballot, operation, batch }) ? 'learnAccepted' : 'ignore';
+  return isOurs && countOwnProposalVote(r, from, { ballot, operation, batch })
+    ? 'learnAccepted'
+    : 'ignore';
 }

@@ -50,7 +50,7 @@ const VECTORS: readonly (readonly [string, Message])[] = [
   [words(9, 1, 0, 0), { type: 'startingPhase2', ballot, logTruncationPoint: 0 }],
 ];
 
-test.each(VECTORS)('the bytes %s are what the original writes', (expected, msg) => {
+test.each(VECTORS)('matches the encoding of the original: %s', (expected, msg) => {
   expect(hex(marshal(msg))).toBe(expected);
   for (const compatible of [true, false]) {
     expect(parse(Buffer.from(expected, 'hex'), compatible)).toEqual(msg);
@@ -62,7 +62,7 @@ test('a batch costs 64 bytes for each request of eight bytes', () => {
   expect(EMPTY_BATCH.bytes).toEqual(new Uint8Array(8));
 });
 
-test('what the original does not know has numbers of its own', () => {
+test('messages that the original lacks have new case numbers', () => {
   const supply: Message = {
     type: 'appStateSupply',
     ballot,
@@ -70,22 +70,22 @@ test('what the original does not know has numbers of its own', () => {
     app: Uint8Array.of(9),
     replyCache: [[client, { seqno: 3, reply: Uint8Array.of(1, 2) }]],
   };
-  const written = `${words(11, 1, 0, 7, 1)}09${words(1, 32)}${client}${words(3, 2)}0102`;
+  const expectedHex = `${words(11, 1, 0, 7, 1)}09${words(1, 32)}${client}${words(3, 2)}0102`;
   expect(hex(marshal({ type: 'voteRequest', operation: 5 }))).toBe(words(10, 5));
-  expect(hex(marshal(supply))).toBe(written);
+  expect(hex(marshal(supply))).toBe(expectedHex);
   expect(parse(marshal(supply), false)).toEqual(supply);
   expect(parse(marshal(supply), true)).toBeUndefined();
 });
 
-test('what cannot be carried is not written', () => {
+test('encoding throws for values outside the limits of the wire format', () => {
   const tooMany = new Array(MAX_BATCH_SIZE + 1).fill(increment);
-  const named = (name: string) => [{ ...increment, client: name }];
+  const fromClient = (name: string) => [{ ...increment, client: name }];
   expect(batchOf(tooMany.slice(1)).requests.length).toBe(MAX_BATCH_SIZE);
   expect(() => batchOf(tooMany)).toThrow('101 elements are more than 100');
-  expect(() => batchOf(named('a'))).toThrow(RangeError);
-  expect(() => batchOf(named('xy'))).toThrow(RangeError);
-  expect(() => batchOf(named('AB'))).toThrow(RangeError);
-  expect(() => batchOf(named('00'.repeat(0x10_0000)))).toThrow('a client');
+  expect(() => batchOf(fromClient('a'))).toThrow(RangeError);
+  expect(() => batchOf(fromClient('xy'))).toThrow(RangeError);
+  expect(() => batchOf(fromClient('AB'))).toThrow(RangeError);
+  expect(() => batchOf(fromClient('00'.repeat(0x10_0000)))).toThrow('a client');
   expect(() => batchOf([{ ...increment, seqno: 2 ** 53 }])).toThrow('whole number');
   expect(() => marshal({ type: '1a', ballot: { seqno: -1, proposer: 0 } })).toThrow('whole number');
   expect(() => marshal({ type: 'voteRequest', operation: 0.5 })).toThrow('whole number');

@@ -1,88 +1,89 @@
 /**
- * # Members
+ * # Membership
  *
- * The members whose votes count, to which a replica listens, and to which it sends. Where members may
- * change, this follows from the configurations that the executor has come to: the one in force and the
- * next. An order that is executed as operation k counts from operation k + `maxLogLength` on, so the
- * members for an operation are known a window before. All of it is worked out when the configurations
- * change, or another one comes into force, and not for each message.
+ * Determines whose votes count, whose messages a replica accepts, and where it broadcasts. With dynamic membership,
+ * this follows from the executor's configurations: the one in force and the next. A command executed as operation k
+ * takes effect at operation k + `maxLogLength`, so an operation's members are known one window in advance. The derived
+ * lists are recomputed when a configuration is added or takes effect, not for each message.
  *
- * A replica that is joining knows no configuration until it takes over a state. Until then it hears
- * those that joined before it, sends nothing, and counts nothing.
+ * A joining replica has no configuration until it adopts a snapshot. Until then it accepts messages from the replicas
+ * that joined before it, broadcasts nothing, and recognises no quorum.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl } from '../framework/io.ts';
 import { successorOf } from './ballot.ts';
 import type { Request } from './batch.ts';
 import {
-  ANSWERS,
-  type Answer,
+  COMMAND_RESULTS,
+  type CommandResult,
   type Configuration,
-  type Order,
-  readOrder,
+  decodeCommand,
+  type MembershipCommand,
 } from './configuration.ts';
 import type { Constants } from './constants.ts';
 import type { Ballot } from './messages.ts';
 
-/** How the members of a service may change, where they may. */
-export interface Members {
-  /** How many of the replicas the service began with; the others may join later. */
+/** Enables dynamic membership. */
+export interface MembershipOptions {
+  /** The number of initial members. The other replicas may join later. */
   readonly founders: number;
-  /** The clients whose orders change the members. */
+  /** The clients that may send membership commands. */
   readonly administrators: readonly EndPoint[];
 }
 
-/** What the executor has come to. */
-interface Progress {
+interface ExecutorProgress {
   readonly operationsComplete: number;
-  /** The last two configurations, or the only one; absent where replicas are fixed. */
+  /** The last two configurations, or the only one. Absent if membership is fixed. */
   configurations?: readonly Configuration[] | undefined;
 }
 
-/** The configurations with which a replica begins. */
-export function firstConfigurations({ index }: Constants, { founders }: Members) {
+export function initialConfigurations({ index }: Constants, { founders }: MembershipOptions) {
   if (index >= founders) return [];
-  const voters = Array.from({ length: founders }, (_, place) => place);
+  const voters = Array.from({ length: founders }, (_, member) => member);
   return [{ number: 0, from: 0, voters, learners: [], next: founders, file: new Uint8Array(0) }];
 }
 
 export class Membership {
-  /** Every replica that is known, by its place; empty where it is not known. */
+  /** Endpoints by replica index. An unknown replica is an empty string. */
   readonly replicas: EndPoint[];
-  /** The place of each replica that is known. */
+  /** The index of each known replica. */
   readonly places: Map<EndPoint, number>;
-  /** The replicas to which this one sends, itself included, in the order of their places. */
-  spokenTo: readonly EndPoint[];
-  /** The replicas to which it listens, itself included, and their places. */
+  /** The recipients of a broadcast, including this replica, in index order. */
+  recipients: readonly EndPoint[];
+  /** The replicas whose messages are accepted, including this one, with their indices. */
   heard: ReadonlyMap<EndPoint, number>;
-  /** All of these but itself, beginning with the next, so that not all ask the same one. */
+  /** `sources` without this replica. Starts at the next index, so that replicas spread their requests. */
   others: readonly EndPoint[];
   readonly #constants: Constants;
-  readonly #progress: Progress;
+  readonly #progress: ExecutorProgress;
   readonly #administrators: ReadonlySet<EndPoint>;
   readonly #flow: FlowControl;
-  /** The places of the members, of now and soon. */
+  /** Indices of the members of the current and the next configuration. */
   #members: ReadonlySet<number> = new Set();
   #inForce: Configuration | undefined;
-  /** The operation from which on the next configuration is in force. */
+  /** The operation at which the next configuration takes effect. */
   #nextFrom = Number.POSITIVE_INFINITY;
 
-  constructor(constants: Constants, progress: Progress, flow: FlowControl, members?: Members) {
+  constructor(
+    constants: Constants,
+    progress: ExecutorProgress,
+    flow: FlowControl,
+    members?: MembershipOptions,
+  ) {
     this.#constants = constants;
     this.#progress = progress;
     this.#flow = flow;
     this.#administrators = new Set(members?.administrators);
     this.replicas = [...constants.replicas];
     this.places = new Map(constants.places);
-    this.spokenTo = this.replicas;
+    this.recipients = this.replicas;
     this.heard = this.places;
     this.others = this.#othersOf(this.places);
     if (members === undefined) return;
-    this.adopt(firstConfigurations(constants, members));
-    this.noteProgress();
+    this.adopt(initialConfigurations(constants, members));
+    this.refresh();
   }
 
-  /** Whether members may change. */
   get mayChange(): boolean {
     return this.#progress.configurations !== undefined;
   }
@@ -102,11 +103,11 @@ export class Membership {
     return this.#progress.configurations?.at(-1);
   }
 
-  /** The configuration that counts for an operation, if that is known. */
-  of(operation: number): Configuration | undefined {
+  /** Returns the configuration for an operation, or `undefined` if it is not known. */
+  configurationAt(operation: number): Configuration | undefined {
     if (operation >= this.horizon) return undefined;
     const { configurations = [] } = this.#progress;
-    // The last one nearly always is it.
+    // Search backwards: it is almost always the last one.
     for (let index = configurations.length - 1; index >= 0; index--) {
       const configuration = configurations[index];
       if (configuration !== undefined && configuration.from <= operation) return configuration;
@@ -114,141 +115,144 @@ export class Membership {
     return undefined;
   }
 
-  /** Whether the replicas at these places are a quorum for an operation, as far as is known. */
-  isQuorum(operation: number, places: ReadonlySet<number>): boolean {
-    if (this.#progress.configurations === undefined) return places.size >= this.#constants.quorum;
-    const { voters } = this.of(operation) ?? NO_VOTERS;
-    if (2 * places.size <= voters.length) return false;
+  /** True if these replicas are known to be a quorum for the operation. */
+  isQuorum(operation: number, indices: ReadonlySet<number>): boolean {
+    if (this.#progress.configurations === undefined) return indices.size >= this.#constants.quorum;
+    const { voters } = this.configurationAt(operation) ?? NO_VOTERS;
+    if (2 * indices.size <= voters.length) return false;
     let count = 0;
-    for (const voter of voters) if (places.has(voter)) count++;
+    for (const voter of voters) if (indices.has(voter)) count++;
     return 2 * count > voters.length;
   }
 
-  /** The latest operation up to which a quorum has come, when each has come so far, by place. */
+  /** Returns the highest checkpoint that a quorum has reached. `checkpoints` is indexed by replica. */
   quorumCheckpoint(checkpoints: readonly number[]): number {
     const latestFirst = [...checkpoints].sort((a, b) => b - a);
     if (!this.mayChange) return latestFirst[this.#constants.quorum - 1] ?? 0;
     const isReached = (operation: number): boolean => {
-      const places = [...checkpoints.keys()];
+      const indices = [...checkpoints.keys()];
       return this.isQuorum(
         operation,
-        new Set(places.filter((place) => (checkpoints[place] ?? 0) >= operation)),
+        new Set(indices.filter((member) => (checkpoints[member] ?? 0) >= operation)),
       );
     };
     return latestFirst.find(isReached) ?? 0;
   }
 
-  /** Whether the replica at a place was a member and is none any more. */
-  isRemoved(place: number): boolean {
-    return place < (this.last?.next ?? 0) && !this.#members.has(place);
+  /** True if the replica with this index is a former member. */
+  isRemoved(member: number): boolean {
+    return member < (this.last?.next ?? 0) && !this.#members.has(member);
   }
 
-  /** Whether an operation comes before a configuration that is not in force yet. */
+  /** True if the operation precedes a configuration that is not in force yet. */
   isBeforeChange(operation: number): boolean {
     return operation < (this.last?.from ?? 0);
   }
 
-  /** The view after one, as far as this replica knows the members. */
+  /** Returns the view after `view`, based on the voters that this replica knows. */
   nextView(view: Ballot): Ballot {
-    const inForce = this.of(this.#progress.operationsComplete);
+    const inForce = this.configurationAt(this.#progress.operationsComplete);
     if (inForce === undefined) return successorOf(view, this.#constants.replicas.length);
     const { seqno, proposer } = view;
-    const later = inForce.voters.filter((place) => place > proposer);
+    const later = inForce.voters.filter((member) => member > proposer);
     return later.length > 0
       ? { seqno, proposer: Math.min(...later) }
       : { seqno: seqno + 1, proposer: Math.min(...inForce.voters) };
   }
 
-  /** The order in a request, if its client is an administrator and it is one. */
-  orderIn({ client, request }: Request): Order | undefined {
-    return this.#administrators.has(client) ? readOrder(request) : undefined;
+  /** Returns `undefined` unless the request is a membership command from an administrator. */
+  parseCommand({ client, request }: Request): MembershipCommand | undefined {
+    return this.#administrators.has(client) ? decodeCommand(request) : undefined;
   }
 
-  /** Executes an order as the next operation, and gives the answer to it. */
-  change(order: Order): Answer {
+  /** Executes a command as part of the next operation, and returns its result. */
+  applyCommand(command: MembershipCommand): CommandResult {
     const { last } = this;
-    const answer = last === undefined ? ANSWERS.impossible : this.#judge(last, order);
-    if (last === undefined || answer !== ANSWERS.accepted) return answer;
-    const { voters, learners, file } = order;
+    const result = last === undefined ? COMMAND_RESULTS.impossible : this.#validate(last, command);
+    if (last === undefined || result !== COMMAND_RESULTS.accepted) return result;
+    const { voters, learners, file } = command;
     const changed: Configuration = {
       number: last.number + 1,
       from: this.horizon,
       voters,
       learners,
-      next: learners.reduce((next, place) => Math.max(next, place + 1), last.next),
-      file: file.slice(), // A copy, for the request is a part of all that came with it.
+      next: learners.reduce((next, member) => Math.max(next, member + 1), last.next),
+      file: file.slice(), // Copy: `file` is a view of a larger receive buffer.
     };
     this.adopt([last, changed]);
-    return answer;
+    return result;
   }
 
-  #judge(last: Configuration, { after, voters, learners }: Order): Answer {
+  #validate(last: Configuration, { after, voters, learners }: MembershipCommand): CommandResult {
     const { operationsComplete } = this.#progress;
-    if (after !== last.number) return ANSWERS.outdated;
-    if (operationsComplete < last.from) return ANSWERS.tooSoon;
-    // Where new replicas are met, there may be more than are known.
-    const most = this.#flow.meet === undefined ? this.replicas.length : Number.POSITIVE_INFINITY;
-    const before = new Set([...last.voters, ...last.learners]);
-    const joining = learners.filter((place) => place >= last.next);
-    const isPossible =
+    if (after !== last.number) return COMMAND_RESULTS.outdated;
+    if (operationsComplete < last.from) return COMMAND_RESULTS.tooSoon;
+    // If the network can add peers, a joining replica need not be known in advance.
+    const maxReplicas =
+      this.#flow.meet === undefined ? this.replicas.length : Number.POSITIVE_INFINITY;
+    const previousMembers = new Set([...last.voters, ...last.learners]);
+    const joining = learners.filter((member) => member >= last.next);
+    const isValid =
       voters.length > 0
       && new Set([...voters, ...learners]).size === voters.length + learners.length
-      && voters.every((place) => before.has(place))
-      && learners.every((place) => place >= last.next || last.learners.includes(place))
-      && joining.every((place, index) => place === last.next + index && place < most)
+      && voters.every((member) => previousMembers.has(member))
+      && learners.every((member) => member >= last.next || last.learners.includes(member))
+      && joining.every((member, index) => member === last.next + index && member < maxReplicas)
       && this.horizon <= this.#constants.parameters.maxInteger;
-    return isPossible ? ANSWERS.accepted : ANSWERS.impossible;
+    return isValid ? COMMAND_RESULTS.accepted : COMMAND_RESULTS.impossible;
   }
 
   /**
-   * These are the configurations now: executed, taken over or recovered. Others are heard and spoken to
-   * from the next {@link noteProgress} on.
+   * Installs configurations from a command, a snapshot or recovery. `sources` and `recipients` change at the next
+   * {@link refresh}.
    */
   adopt(configurations: readonly Configuration[]): void {
     const known = this.last?.number ?? -1;
     this.#progress.configurations = configurations;
-    for (const { number, file } of configurations) if (number > known) this.#learnFrom(file, false);
+    for (const { number, file } of configurations)
+      if (number > known) this.#loadServiceFile(file, false);
     this.#nextFrom = 0;
   }
 
-  /** More is executed. Says whether others count from now on, or are known to count soon. */
-  noteProgress(): boolean {
+  /** Call after execution advances. Returns true if a configuration was added or has taken effect. */
+  refresh(): boolean {
     if (this.#progress.operationsComplete < this.#nextFrom) return false;
-    this.#workOut();
+    this.#recompute();
     return true;
   }
 
-  /** Learns from a service file where new replicas are, and has it known once it is in force. */
-  #learnFrom(file: Uint8Array, isInForce: boolean): void {
-    for (const [place, replica] of this.#flow.meet?.(file, isInForce) ?? []) {
-      while (this.replicas.length <= place) this.replicas.push('');
-      this.replicas[place] = replica;
-      this.places.set(replica, place);
+  /** Passes a service file to the network, which publishes it once it is in force, and records new replicas. */
+  #loadServiceFile(file: Uint8Array, isInForce: boolean): void {
+    for (const [member, replica] of this.#flow.meet?.(file, isInForce) ?? []) {
+      while (this.replicas.length <= member) this.replicas.push('');
+      this.replicas[member] = replica;
+      this.places.set(replica, member);
     }
   }
 
-  #workOut(): void {
+  #recompute(): void {
     const { operationsComplete, configurations = [] } = this.#progress;
     const { index } = this.#constants;
     const later = configurations.find(({ from }) => from > operationsComplete);
     this.#nextFrom = later?.from ?? Number.POSITIVE_INFINITY;
     const current = configurations.slice(later === undefined ? -1 : 0);
     const [inForce] = current;
-    if (inForce !== undefined && inForce !== this.#inForce) this.#learnFrom(inForce.file, true);
+    if (inForce !== undefined && inForce !== this.#inForce)
+      this.#loadServiceFile(inForce.file, true);
     this.#inForce = inForce;
     this.#members = new Set(current.flatMap(({ voters, learners }) => [...voters, ...learners]));
     const known = [...this.places].sort(([, a], [, b]) => a - b);
-    const members = known.filter(([, place]) => this.#members.has(place));
-    this.spokenTo = members.map(([replica]) => replica);
-    this.heard = new Map(this.hasJoined ? members : known.filter(([, place]) => place <= index));
+    const members = known.filter(([, member]) => this.#members.has(member));
+    this.recipients = members.map(([replica]) => replica);
+    this.heard = new Map(this.hasJoined ? members : known.filter(([, member]) => member <= index));
     this.others = this.#othersOf(this.heard);
   }
 
-  #othersOf(heard: ReadonlyMap<EndPoint, number>): readonly EndPoint[] {
+  #othersOf(sources: ReadonlyMap<EndPoint, number>): readonly EndPoint[] {
     const { index } = this.#constants;
-    const isLater = ([, place]: readonly [EndPoint, number]): boolean => place > index;
-    const isEarlier = ([, place]: readonly [EndPoint, number]): boolean => place < index;
-    const all = [...heard];
+    const isLater = ([, member]: readonly [EndPoint, number]): boolean => member > index;
+    const isEarlier = ([, member]: readonly [EndPoint, number]): boolean => member < index;
+    const all = [...sources];
     return [...all.filter(isLater), ...all.filter(isEarlier)].map(([replica]) => replica);
   }
 }

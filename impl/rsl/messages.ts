@@ -1,15 +1,14 @@
 /**
  * # Messages of the replicated service
  *
- * What replicas and clients say to one another, as bytes and as the running code holds it.
+ * The messages between replicas and clients, and their codecs.
  *
- * Bytes come from strangers: whatever is not exactly one message, within the limits of all that messages
- * may carry, is none. What is read are views of the bytes, not copies. What cannot be written throws a
- * RangeError before it is seen; no replica holds such a thing.
+ * Input is untrusted: parsing fails unless the bytes are exactly one message within all size limits. Decoded values are
+ * views of the input, not copies. Encoding a value outside the limits throws a RangeError before anything is sent; a
+ * replica never holds such a value.
  *
- * Follows Impl/RSL/{CTypes,PacketParsing}.i.dfy of IronFleet, and CMessageIsMarshallable there; the cases
- * that it does not have come after its own. Departs from it in that numbers above `Number.MAX_SAFE_INTEGER`
- * make a message none.
+ * Follows Impl/RSL/{CTypes,PacketParsing}.i.dfy of IronFleet, and its CMessageIsMarshallable. New cases are numbered
+ * after the original's. Departs from it in that a number above `Number.MAX_SAFE_INTEGER` makes a message malformed.
  */
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -26,21 +25,21 @@ import {
 import { BATCH, type Batch, CLIENT, REQUEST, REQUEST_BYTES, view, write } from './batch.ts';
 import { CONFIGURATIONS, type Configuration } from './configuration.ts';
 
-/** How many votes a promise may hold for the original to read it. */
+/** The original cannot parse a promise with more votes. */
 const MAX_COMPATIBLE_VOTES = 7;
 
 /** The proposer is the index of the replica that proposes in this ballot. */
 export const BALLOT = tuple({ seqno: u64, proposer: u64 });
 export type Ballot = CodecValue<typeof BALLOT>;
 
-/** The ballot in which a replica has voted, and for what. */
+/** The ballot in which a replica voted, and the batch that it voted for. */
 const VOTE = tuple({ ballot: BALLOT, batch: BATCH });
 export type Vote = CodecValue<typeof VOTE>;
 
 const pair = <A, B>(first: Codec<A>, second: Codec<B>): Codec<readonly [A, B]> => ({
   minSize: first.minSize + second.minSize,
   size: ([a, b]) => first.size(a) + second.size(b),
-  write: ([a, b], bytes, at) => second.write(b, bytes, first.write(a, bytes, at)),
+  write: ([a, b], bytes, offset) => second.write(b, bytes, first.write(a, bytes, offset)),
   read(input) {
     const a = first.read(input);
     const b = second.read(input);
@@ -48,11 +47,11 @@ const pair = <A, B>(first: Codec<A>, second: Codec<B>): Codec<readonly [A, B]> =
   },
 });
 
-/** Whatever is not zero is true. */
+/** Any non-zero value decodes as true. */
 const FLAG: Codec<boolean> = {
   minSize: 8,
   size: () => 8,
-  write: (value, bytes, at) => u64.write(value ? 1 : 0, bytes, at),
+  write: (value, bytes, offset) => u64.write(value ? 1 : 0, bytes, offset),
   read(input) {
     const value = u64.read(input);
     return value === undefined ? undefined : value !== 0;
@@ -63,38 +62,35 @@ const REPLY_BYTES = byteArray(MAX_REPLY_BYTES);
 const REPLY = tuple({ seqno: u64, reply: REPLY_BYTES });
 const REPLY_LENGTH = tuple({ seqno: u64, reply: u64 });
 
-/**
- * What a client is told of a reply: its bytes, or only how many they are, where it is too long to be
- * sent or no longer kept.
- */
-export type ToldReply = Uint8Array | number;
+/** A reply's bytes, or only its length if it is too long to send or no longer cached. */
+export type ReplyOrLength = Uint8Array | number;
 
 /** The latest reply to a client, or its length, and the request's number. */
 export interface CachedReply {
   readonly seqno: number;
-  readonly reply: ToldReply;
+  readonly reply: ReplyOrLength;
 }
 
-/** 0 and a whole reply, or 1 and its length. */
+/** Tag 0 and a full reply, or tag 1 and its length. */
 const CACHED_REPLY: Codec<CachedReply> = {
   minSize: 24,
   size: ({ seqno, reply }) =>
     8 + u64.size(seqno) + (typeof reply === 'number' ? u64.size(reply) : REPLY_BYTES.size(reply)),
-  write({ seqno, reply }, bytes, at) {
+  write({ seqno, reply }, bytes, offset) {
     const isLength = typeof reply === 'number';
-    const start = u64.write(seqno, bytes, FLAG.write(isLength, bytes, at));
+    const start = u64.write(seqno, bytes, FLAG.write(isLength, bytes, offset));
     return isLength ? u64.write(reply, bytes, start) : REPLY_BYTES.write(reply, bytes, start);
   },
   read: (input) => [REPLY, REPLY_LENGTH][u64.read(input) ?? -1]?.read(input),
 };
 
-/** The application's state at rest, for all operations before this one. */
+/** The serialised application state after all operations before `operation`. */
 const STATE = { ballot: BALLOT, operation: u64, app: byteArray(Number.MAX_SAFE_INTEGER) };
 /** A client with its latest reply. */
-const REPLY_OF = pair(CLIENT, CACHED_REPLY);
-const WHOLE_REPLY_OF = pair(CLIENT, REPLY);
+const CACHE_ENTRY = pair(CLIENT, CACHED_REPLY);
+const FULL_CACHE_ENTRY = pair(CLIENT, REPLY);
 
-/** Each message by its case number: first those of the original. */
+/** All messages in order of case number, starting with the original's. */
 const MESSAGE = taggedUnion({
   request: { seqno: u64, request: REQUEST_BYTES },
   '1a': { ballot: BALLOT },
@@ -107,34 +103,34 @@ const MESSAGE = taggedUnion({
   appStateSupply: STATE,
   startingPhase2: { ballot: BALLOT, logTruncationPoint: u64 },
   voteRequest: { operation: u64 },
-  supplyWithWholeReplies: { ...STATE, replyCache: array(WHOLE_REPLY_OF) },
+  supplyWithWholeReplies: { ...STATE, replyCache: array(FULL_CACHE_ENTRY) },
   replyLength: { seqno: u64, reply: u64 },
-  supplyWithReplies: { ...STATE, replyCache: array(REPLY_OF) },
-  /** A request that has waited at another replica, see `election.ts`. */
+  supplyWithReplies: { ...STATE, replyCache: array(CACHE_ENTRY) },
+  /** A request forwarded by another replica; see `election.ts`. */
   passedRequest: { request: REQUEST },
-  supplyWithMembers: { ...STATE, replyCache: array(REPLY_OF), configurations: CONFIGURATIONS },
-  /** A request that changes nothing, see `reads.ts`. */
+  supplyWithMembers: { ...STATE, replyCache: array(CACHE_ENTRY), configurations: CONFIGURATIONS },
+  /** A read-only request; see `reads.ts`. */
   read: { seqno: u64, request: REQUEST_BYTES },
   confirm: { ballot: BALLOT, round: u64 },
   confirmed: { ballot: BALLOT, round: u64 },
-  /** A 2a that says up to which operation all that its sender has proposed is chosen. */
+  /** A 2a that also announces that the sender's proposals before operation `chosen` are chosen. */
   proposal: { ballot: BALLOT, operation: u64, chosen: u64, batch: BATCH },
-  /** A vote for what its receiver has proposed. */
+  /** A vote sent only to the proposer, without the batch. */
   accepted: { ballot: BALLOT, operation: u64 },
-  /** What was proposed in this ballot for operations before this one is chosen. */
+  /** Announces that the proposals of `ballot` before `operation` are chosen. */
   chosen: { ballot: BALLOT, operation: u64 },
 });
-type Written = CodecValue<typeof MESSAGE>;
+type WireMessage = CodecValue<typeof MESSAGE>;
 
-/** The state of a replica, for one that has fallen behind. */
-export interface Supply {
+/** A snapshot for a replica that has fallen behind. */
+export interface StateSupply {
   readonly type: 'appStateSupply';
   readonly ballot: Ballot;
   readonly operation: number;
   readonly app: Uint8Array;
-  /** In its order; absent in what the original says. */
+  /** Least recently served first. Absent in the original's messages. */
   readonly replyCache?: readonly (readonly [EndPoint, CachedReply])[] | undefined;
-  /** The members; absent where replicas are fixed. */
+  /** Absent if membership is fixed. */
   readonly configurations?: readonly Configuration[] | undefined;
 }
 
@@ -144,7 +140,7 @@ export interface Proposal {
   readonly ballot: Ballot;
   readonly operation: number;
   readonly batch: Batch;
-  /** If this is given, votes go to the proposer only, and what it has proposed for operations before this one is chosen. */
+  /** If set, votes go only to the proposer, and its proposals before this operation are chosen. */
   readonly chosen?: number | undefined;
 }
 
@@ -152,13 +148,13 @@ interface ClientRequest {
   readonly type: 'request';
   readonly seqno: number;
   readonly request: Uint8Array;
-  /** Whether the client says that it changes nothing, and needs no place in the log. */
+  /** Set if the client declares the request read-only, so that it can bypass the log. */
   readonly isRead?: true;
 }
 
 export type Message =
   | Exclude<
-      Written,
+      WireMessage,
       {
         readonly type:
           | 'request'
@@ -174,8 +170,8 @@ export type Message =
   | Proposal
   | ClientRequest
   | ({ readonly type: 'reply' } & CachedReply)
-  | Supply;
-export type Promise1b = Extract<Written, { readonly type: '1b' }>;
+  | StateSupply;
+export type Promise1b = Extract<WireMessage, { readonly type: '1b' }>;
 
 export function marshal(msg: Message): Uint8Array {
   if (msg.type === 'reply') return marshalReply(msg.seqno, msg.reply);
@@ -184,86 +180,93 @@ export function marshal(msg: Message): Uint8Array {
   }
   if (msg.type === '2a') {
     const { chosen } = msg;
-    const written = chosen === undefined ? msg : ({ ...msg, type: 'proposal', chosen } as const);
-    return write(MESSAGE, written, msg.batch.bytes);
+    const wireMessage =
+      chosen === undefined ? msg : ({ ...msg, type: 'proposal', chosen } as const);
+    return write(MESSAGE, wireMessage, msg.batch.bytes);
   }
   if (msg.type !== 'appStateSupply') return write(MESSAGE, msg);
   const header = marshalSupplyHeader(msg, msg.app.length);
-  return Buffer.concat([header, msg.app, ...marshalSupplyEnd(msg)]);
+  return Buffer.concat([header, msg.app, ...marshalSupplyTrailer(msg)]);
 }
 
-/** Where the bytes of a reply begin in its message. */
+/** Offset of the reply's bytes in its message. */
 const REPLY_HEADER = 24;
 
-/** A reply's message; {@link replyIn} finds the reply in it, unless only its length is told. */
-export const marshalReply = (seqno: number, reply: ToldReply): Uint8Array =>
+/** Encodes a reply message. {@link replyIn} extracts the reply again, unless it is only a length. */
+export const marshalReply = (seqno: number, reply: ReplyOrLength): Uint8Array =>
   typeof reply === 'number'
     ? write(MESSAGE, { type: 'replyLength', seqno, reply })
     : write(MESSAGE, { type: 'reply', seqno, reply }, reply);
 
-/** The reply in its message, which is a view of it. */
+/** Returns a view of the reply's bytes within its message. */
 export const replyIn = (message: Uint8Array): Uint8Array => message.subarray(REPLY_HEADER);
 
-/** What is told besides the application's state. */
-export type Told = Omit<Supply, 'app'>;
+/** Everything in a snapshot message except the application state. */
+export type SupplyMetadata = Omit<StateSupply, 'app'>;
 
-/** Replies are written without saying of each whether it is whole, if all are. */
-function formOf({ replyCache, configurations }: Told) {
+/** Picks the wire format. If all replies are full, their tags are omitted. */
+function supplyWireType({ replyCache, configurations }: SupplyMetadata) {
   if (replyCache === undefined) return 'appStateSupply';
   if (configurations !== undefined) return 'supplyWithMembers';
-  const areWhole = replyCache.every(([, { reply }]) => typeof reply !== 'number');
-  return areWhole ? 'supplyWithWholeReplies' : 'supplyWithReplies';
+  const areAllFull = replyCache.every(([, { reply }]) => typeof reply !== 'number');
+  return areAllFull ? 'supplyWithWholeReplies' : 'supplyWithReplies';
 }
 
-/** Where the application's state begins in the message that hands it over. */
+/** Offset of the application state in a snapshot message. */
 export const SUPPLY_HEADER = 40;
 
-/** The bytes before an application's state, whose length is `appBytes`. */
-export function marshalSupplyHeader(told: Told, appBytes: number): Uint8Array {
-  const { ballot, operation } = told;
-  const nothing = { app: new Uint8Array(0), replyCache: [], configurations: [] };
-  const message = write(MESSAGE, { type: formOf(told), ballot, operation, ...nothing });
+/** Encodes the bytes that precede an application state of length `appBytes`. */
+export function marshalSupplyHeader(metadata: SupplyMetadata, appBytes: number): Uint8Array {
+  const { ballot, operation } = metadata;
+  const emptyFields = { app: new Uint8Array(0), replyCache: [], configurations: [] };
+  const message = write(MESSAGE, {
+    type: supplyWireType(metadata),
+    ballot,
+    operation,
+    ...emptyFields,
+  });
   u64.write(appBytes, message, SUPPLY_HEADER - 8);
   return message.subarray(0, SUPPLY_HEADER);
 }
 
-/** What comes after an application's state, in pieces. */
-export function* marshalSupplyEnd(told: Told): Generator<Uint8Array> {
-  const { replyCache, configurations } = told;
+/** Encodes the bytes that follow the application state, in chunks. */
+export function* marshalSupplyTrailer(metadata: SupplyMetadata): Generator<Uint8Array> {
+  const { replyCache, configurations } = metadata;
   if (replyCache === undefined) return;
-  const each = formOf(told) === 'supplyWithWholeReplies' ? WHOLE_REPLY_OF : REPLY_OF;
+  const entryCodec =
+    supplyWireType(metadata) === 'supplyWithWholeReplies' ? FULL_CACHE_ENTRY : CACHE_ENTRY;
   yield write(u64, replyCache.length);
-  for (const cached of replyCache) yield write(each, cached);
+  for (const cached of replyCache) yield write(entryCodec, cached);
   if (configurations !== undefined) yield write(CONFIGURATIONS, configurations);
 }
 
-/** Where the last byte of a message's case number is. */
-export const CASE = 7;
+/** Offset of the low byte of a message's case number. */
+export const CASE_OFFSET = 7;
 
-/** The case number of a read. */
-export const READ = 16;
+export const READ_CASE = 16;
 
-/** Whether these bytes, if they are a message, are a client's request. */
-export const isRequest = (bytes: Uint8Array): boolean => bytes[CASE] === 0 || bytes[CASE] === READ;
+/** Checks only the case number; the rest may be malformed. */
+export const isRequest = (bytes: Uint8Array): boolean =>
+  bytes[CASE_OFFSET] === 0 || bytes[CASE_OFFSET] === READ_CASE;
 
 /** The first case number that the original does not have. */
-const ADDITIONS = 10;
+const FIRST_EXTENSION_CASE = 10;
 
-/** A batch that the reader knows already and expects for an operation, if there is one. */
-export type KnownBatch = (operation: number) => Batch | undefined;
+/** Returns the already decoded batch that the receiver expects for an operation, if any. */
+export type BatchLookup = (operation: number) => Batch | undefined;
 
 /**
- * The message that these bytes are, if they are exactly one; `compatible` says to read only what
- * the original does. Where a proposal or a vote carries the batch that is `known` for its
- * operation, that very batch is in the message.
+ * Returns `undefined` unless the bytes are exactly one message. With `compatible`, accepts only the original's
+ * messages. If a proposal or vote carries the batch that `known` returns for its operation, the result reuses that
+ * object.
  */
 export function parse(
   bytes: Uint8Array,
   compatible: boolean,
-  known?: KnownBatch,
+  known?: BatchLookup,
 ): Message | undefined {
-  if (compatible && (bytes[CASE] ?? 0) >= ADDITIONS) return undefined;
-  const expected = known && withKnownBatch(bytes, known);
+  if (compatible && (bytes[CASE_OFFSET] ?? 0) >= FIRST_EXTENSION_CASE) return undefined;
+  const expected = known && parseWithKnownBatch(bytes, known);
   if (expected !== undefined) return expected;
   const input: ReadCursor = { bytes, at: 0 };
   const msg = MESSAGE.read(input);
@@ -271,7 +274,7 @@ export function parse(
   switch (msg.type) {
     case '1b':
       if (compatible && msg.votes.length > MAX_COMPATIBLE_VOTES) return undefined;
-      return { ...msg, votes: inOrder(msg.votes) };
+      return { ...msg, votes: sortVotes(msg.votes) };
     case 'read':
       return { ...msg, type: 'request', isRead: true };
     case 'replyLength':
@@ -287,44 +290,40 @@ export function parse(
   }
 }
 
-/** The case number of a 2a that says what is chosen. */
-export const PROPOSAL = 19;
+export const PROPOSAL_CASE = 19;
 
-/** By their case numbers. */
+/** Message types by case number. */
 const PROPOSAL_OR_VOTE: Readonly<Record<number, '2a' | '2b'>> = {
   3: '2a',
   4: '2b',
-  [PROPOSAL]: '2a',
+  [PROPOSAL_CASE]: '2a',
 };
 
-/** A proposal or a vote with the batch that is known, which is compared and not read. */
-function withKnownBatch(bytes: Uint8Array, known: KnownBatch): Message | undefined {
+/** Fast path for a proposal or vote with a known batch, which is compared instead of decoded. */
+function parseWithKnownBatch(bytes: Uint8Array, known: BatchLookup): Message | undefined {
   const input: ReadCursor = { bytes, at: 0 };
   const type = PROPOSAL_OR_VOTE[u64.read(input) ?? 0];
   if (type === undefined) return undefined;
   const ballot = BALLOT.read(input);
   const operation = u64.read(input);
-  const chosen = bytes[CASE] === PROPOSAL ? u64.read(input) : undefined;
+  const chosen = bytes[CASE_OFFSET] === PROPOSAL_CASE ? u64.read(input) : undefined;
   const batch = operation === undefined ? undefined : known(operation);
   if (ballot === undefined || operation === undefined || batch === undefined) return undefined;
-  if (!isRest(input, batch)) return undefined;
+  if (!remainderEquals(input, batch)) return undefined;
   if (type === '2b' || chosen === undefined) return { type, ballot, operation, batch };
   return { type, ballot, operation, batch, chosen };
 }
 
-/** Whether the input's rest is this batch, byte for byte. */
-function isRest({ bytes, at }: ReadCursor, batch: Batch): boolean {
+/** True if the rest of the input equals the batch's encoding. */
+function remainderEquals({ bytes, at: offset }: ReadCursor, batch: Batch): boolean {
   const known = batch.bytes;
-  if (bytes.length - at !== known.length) return false;
-  if (known.buffer === bytes.buffer && known.byteOffset === bytes.byteOffset + at) return true;
-  return Buffer.compare(known, view(bytes, at, bytes.length)) === 0;
+  if (bytes.length - offset !== known.length) return false;
+  if (known.buffer === bytes.buffer && known.byteOffset === bytes.byteOffset + offset) return true;
+  return Buffer.compare(known, view(bytes, offset, bytes.length)) === 0;
 }
 
-/**
- * The votes in the order of their operations. Of several for one operation, which no replica should
- * write, the first counts.
- */
-function inOrder(votes: Promise1b['votes']): Promise1b['votes'] {
+/** Sorts votes by operation. No replica should send duplicates; if there are any, the first wins. */
+function sortVotes(votes: Promise1b['votes']): Promise1b['votes'] {
   const isLater = (index: number): boolean =>
     (votes[index]?.[0] ?? 0) > (votes[index - 1]?.[0] ?? 0);
   if (votes.every((_, index) => index === 0 || isLater(index))) return votes;

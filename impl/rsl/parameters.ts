@@ -1,30 +1,29 @@
-/** # The numbers by which replicas go: the same at all replicas of a service. */
+/** # Parameters of a replicated service, which are equal on all its replicas */
 import { bytes, NO_LIMIT, type ParameterTable } from '../../spec/framework/parameter.ts';
 import * as protocol from '../../spec/rsl/parameters.ts';
 import { USUAL_STATE_BYTES } from '../server/stateBudget.ts';
 
 export type { Parameters } from '../../spec/rsl/parameters.ts';
 
-/** Where a service's state has no budget. */
+/** The value of `maxStateBytes` for a state without a size limit. */
 export const NO_BUDGET = NO_LIMIT;
 
-/** What all servers of a service must agree on: what replicas go by, and how large a state is. */
+/** The protocol's parameters, plus the state's size limit. All servers of a service must agree on them. */
 export interface ServiceParameters extends protocol.Parameters {
-  /** The budget of the service's state, in bytes by the service's own rule. */
+  /** Maximum size of the service's state, as the service itself measures it. */
   readonly maxStateBytes: number;
 }
 
 export const PARAMETERS = {
   ...protocol.PARAMETERS,
   maxStateBytes: bytes(
-    "bytes that the service's state may take; a key-value store that is\nfull refuses what does not fit, and goes on",
+    "maximum size of the service's state; a full key-value store rejects\nwrites that do not fit, and keeps serving",
     USUAL_STATE_BYTES,
     { name: 'storeBytes', most: 2 ** 40, original: NO_BUDGET },
   ),
 } satisfies ParameterTable;
 
-/** What the original does, with its values: for clusters of which some replicas are originals. */
+/** The original's behaviour and values, for clusters that include original IronFleet replicas. */
 export const COMPATIBLE: ServiceParameters = { ...protocol.COMPATIBLE, maxStateBytes: NO_BUDGET };
 
-/** What servers run unless they are told otherwise. */
 export const DEFAULT: ServiceParameters = { ...protocol.DEFAULT, maxStateBytes: USUAL_STATE_BYTES };

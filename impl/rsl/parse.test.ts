@@ -22,14 +22,24 @@ const request = fc.record({ client: endPoint, seqno: number, request: bytes });
 const batch: fc.Arbitrary<Batch> = fc.array(request, { maxLength: 5 }).map(batchOf);
 const votes = fc
   .array(fc.tuple(number, fc.record({ ballot, batch })), { maxLength: 7 })
-  .map((drawn): (readonly [number, Vote])[] => [...new Map(drawn)].sort(([a], [b]) => a - b));
-const told = fc.oneof(bytes, bytes, number);
-const replyCache = fc.array(fc.tuple(endPoint, fc.record({ seqno: number, reply: told })), {
-  maxLength: 4,
-});
-const places = fc.array(number, { maxLength: 3 });
+  .map((entries): (readonly [number, Vote])[] => [...new Map(entries)].sort(([a], [b]) => a - b));
+const replyOrLength = fc.oneof(bytes, bytes, number);
+const replyCache = fc.array(
+  fc.tuple(endPoint, fc.record({ seqno: number, reply: replyOrLength })),
+  {
+    maxLength: 4,
+  },
+);
+const indices = fc.array(number, { maxLength: 3 });
 const configurations = fc.array(
-  fc.record({ number, from: number, voters: places, learners: places, next: number, file: bytes }),
+  fc.record({
+    number,
+    from: number,
+    voters: indices,
+    learners: indices,
+    next: number,
+    file: bytes,
+  }),
   { maxLength: 2 },
 );
 const state = {
@@ -46,7 +56,7 @@ const supply = fc.oneof(
 const type = <T extends string>(name: T) => fc.constant(name);
 const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ type: type('request'), seqno: number, request: bytes }),
-  fc.record({ type: type('reply'), seqno: number, reply: told }),
+  fc.record({ type: type('reply'), seqno: number, reply: replyOrLength }),
   fc.record({ type: type('1a'), ballot }),
   fc.record({ type: type('1b'), ballot, logTruncationPoint: number, votes }),
   fc.record({ type: type('2a'), ballot, operation: number, batch }),
@@ -69,7 +79,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 /** The types of messages that the original knows; it does not know all their forms. */
-const ORIGINAL = [
+const ORIGINAL_TYPES = [
   'request',
   '1a',
   '1b',
@@ -81,69 +91,69 @@ const ORIGINAL = [
   'appStateSupply',
   'startingPhase2',
 ];
-const isAddition = (msg: Message): boolean =>
-  !ORIGINAL.includes(msg.type)
+const isExtension = (msg: Message): boolean =>
+  !ORIGINAL_TYPES.includes(msg.type)
   || (msg.type === 'request' && msg.isRead === true)
   || (msg.type === '2a' && msg.chosen !== undefined)
   || (msg.type === 'reply' && typeof msg.reply === 'number')
   || (msg.type === 'appStateSupply' && msg.replyCache !== undefined);
 
 const u64 = (value: number | bigint): Uint8Array => {
-  const written = new Uint8Array(8);
-  new DataView(written.buffer).setBigUint64(0, BigInt(value));
-  return written;
+  const encoded = new Uint8Array(8);
+  new DataView(encoded.buffer).setBigUint64(0, BigInt(value));
+  return encoded;
 };
 const words = (...values: readonly (number | bigint)[]): Uint8Array =>
   Buffer.concat(values.map(u64));
 
-test('what is written is read, wherever it lies', () => {
+test('messages round-trip at any buffer offset', () => {
   fc.assert(
     fc.property(message, fc.nat(9), (msg, offset) => {
-      const written = marshal(msg);
-      const elsewhere = new Uint8Array(offset + written.length);
-      elsewhere.set(written, offset);
-      expect(parse(elsewhere.subarray(offset), false)).toEqual(msg);
-      expect(parse(written, true)).toEqual(isAddition(msg) ? undefined : msg);
+      const encoded = marshal(msg);
+      const padded = new Uint8Array(offset + encoded.length);
+      padded.set(encoded, offset);
+      expect(parse(padded.subarray(offset), false)).toEqual(msg);
+      expect(parse(encoded, true)).toEqual(isExtension(msg) ? undefined : msg);
     }),
     { numRuns: 2000 },
   );
 });
 
-test('with a byte less or a byte more it is nothing', () => {
+test('rejects a message that is truncated or has a trailing byte', () => {
   fc.assert(
-    fc.property(message, fc.nat(), (msg, draw) => {
-      const written = marshal(msg);
-      expect(parse(written.subarray(0, draw % written.length), false)).toBeUndefined();
-      expect(parse(Buffer.concat([written, Uint8Array.of(0)]), false)).toBeUndefined();
+    fc.property(message, fc.nat(), (msg, cut) => {
+      const encoded = marshal(msg);
+      expect(parse(encoded.subarray(0, cut % encoded.length), false)).toBeUndefined();
+      expect(parse(Buffer.concat([encoded, Uint8Array.of(0)]), false)).toBeUndefined();
     }),
   );
 });
 
-test('any bytes are read without a complaint, and mean what is written in the same bytes', () => {
-  const wild = fc.oneof(
+test('parse never throws, and its result encodes to the same bytes', () => {
+  const fuzzedBytes = fc.oneof(
     fc.uint8Array({ maxLength: 80 }),
     fc
       .tuple(fc.nat(16), fc.uint8Array({ maxLength: 80 }))
       .map(([n, rest]) => Buffer.concat([u64(n), rest])),
-    fc.tuple(message, fc.nat(), fc.nat(255)).map(([msg, at, byte]) => {
-      const written = marshal(msg);
-      written[at % written.length] = byte;
-      return written;
+    fc.tuple(message, fc.nat(), fc.nat(255)).map(([msg, offset, byte]) => {
+      const encoded = marshal(msg);
+      encoded[offset % encoded.length] = byte;
+      return encoded;
     }),
   );
   fc.assert(
-    fc.property(wild, (drawn) => {
-      const msg = parse(drawn, false);
-      // Votes may be out of order, truth has more than one spelling, and case 13 may have only
-      // whole replies; all else has one.
-      if (msg === undefined || ['1b', 'heartbeat'].includes(msg.type) || drawn[7] === 13) return;
-      expect(Buffer.compare(marshal(msg), drawn)).toBe(0);
+    fc.property(fuzzedBytes, (input) => {
+      const msg = parse(input, false);
+      // Encodings are canonical, except that votes may be unsorted, any non-zero flag is true, and case 13 may hold
+      // only full replies.
+      if (msg === undefined || ['1b', 'heartbeat'].includes(msg.type) || input[7] === 13) return;
+      expect(Buffer.compare(marshal(msg), input)).toBe(0);
     }),
     { numRuns: 2000 },
   );
 });
 
-test('numbers that are not safe make a message nothing', () => {
+test('rejects numbers above MAX_SAFE_INTEGER', () => {
   for (const value of [2n ** 53n, 2n ** 63n, 2n ** 64n - 1n]) {
     expect(parse(words(1, value, 0), false)).toBeUndefined();
     expect(parse(words(5, 1, 0, value, 0), false)).toBeUndefined();
@@ -156,7 +166,7 @@ test('numbers that are not safe make a message nothing', () => {
   });
 });
 
-test('case numbers end at 9 for the original, and at 21 for all others', () => {
+test('the last case number is 9 in compatible mode, and 21 otherwise', () => {
   expect(parse(words(10, 1), true)).toBeUndefined();
   expect(parse(words(11, 1, 0, 1, 0, 0), true)).toBeUndefined();
   expect(parse(words(11, 1, 0, 1, 0, 0), false)?.type).toBe('appStateSupply');
@@ -174,12 +184,12 @@ test('case numbers end at 9 for the original, and at 21 for all others', () => {
   expect(parse(new Uint8Array(0), false)).toBeUndefined();
 });
 
-test('whatever is not zero is true', () => {
+test('any non-zero flag is true', () => {
   expect(parse(words(5, 1, 0, 7, 0), true)).toMatchObject({ suspicious: true });
   expect(parse(words(5, 1, 0, 0, 7), true)).toMatchObject({ suspicious: false });
 });
 
-test('a promise of eight votes is nothing to the original, and something to all others', () => {
+test('rejects a promise with eight votes only in compatible mode', () => {
   const promise = (votes: number): Uint8Array => {
     const vote = (operation: number) => words(operation, 1, 0, 0);
     const all = Array.from({ length: votes }, (_, operation) => vote(operation));
@@ -190,11 +200,12 @@ test('a promise of eight votes is nothing to the original, and something to all 
   expect(parse(promise(300), false)).toMatchObject({ votes: { length: 300 } });
 });
 
-test('of two votes for one operation the first counts, and votes are put in order', () => {
+test('sorts votes by operation, and keeps the first of duplicates', () => {
   const vote = (operation: number, seqno: number) => words(operation, seqno, 0, 0);
-  const written = [words(2, 9, 0, 0, 4), vote(5, 1), vote(3, 2), vote(5, 3), vote(4, 4)];
-  const msg = parse(Buffer.concat(written), true);
-  const seen = msg?.type === '1b' ? msg.votes.map(([at, cast]) => [at, cast.ballot.seqno]) : [];
+  const encoded = [words(2, 9, 0, 0, 4), vote(5, 1), vote(3, 2), vote(5, 3), vote(4, 4)];
+  const msg = parse(Buffer.concat(encoded), true);
+  const seen =
+    msg?.type === '1b' ? msg.votes.map(([operation, cast]) => [operation, cast.ballot.seqno]) : [];
   expect(seen).toEqual([
     [3, 2],
     [4, 4],
@@ -210,23 +221,23 @@ test('a batch has at most 100 requests', () => {
   expect(parse(proposal(MAX_BATCH_SIZE + 1), true)).toBeUndefined();
 });
 
-test('requests and replies have at most 128 MiB, and names of clients less than 1 MiB', () => {
+test('requests and replies have at most 128 MiB, and client ids less than 1 MiB', () => {
   const long = new Uint8Array(Math.max(MAX_REQUEST_BYTES, MAX_REPLY_BYTES) + 41);
-  const within = (head: Uint8Array, length: number): boolean => {
+  const parses = (head: Uint8Array, length: number): boolean => {
     long.set(head);
     return parse(long.subarray(0, head.length + length), true) !== undefined;
   };
   for (const number of [0, 6]) {
-    expect(within(words(number, 0, MAX_REQUEST_BYTES), MAX_REQUEST_BYTES)).toBe(true);
-    expect(within(words(number, 0, MAX_REQUEST_BYTES + 1), MAX_REQUEST_BYTES + 1)).toBe(false);
+    expect(parses(words(number, 0, MAX_REQUEST_BYTES), MAX_REQUEST_BYTES)).toBe(true);
+    expect(parses(words(number, 0, MAX_REQUEST_BYTES + 1), MAX_REQUEST_BYTES + 1)).toBe(false);
   }
-  const named = (length: number): Uint8Array =>
+  const withClientIdOfLength = (length: number): Uint8Array =>
     Buffer.concat([words(4, 1, 0, 0, 1, length), new Uint8Array(length), words(0, 0)]);
-  expect(parse(named(0x10_0000 - 1), true)?.type).toBe('2b');
-  expect(parse(named(0x10_0000), true)).toBeUndefined();
+  expect(parse(withClientIdOfLength(0x10_0000 - 1), true)?.type).toBe('2b');
+  expect(parse(withClientIdOfLength(0x10_0000), true)).toBeUndefined();
 });
 
-test('counts are not believed before the bytes are there', () => {
+test('rejects a count that exceeds the remaining input', () => {
   const largest = Number.MAX_SAFE_INTEGER;
   expect(parse(words(2, 1, 0, 0, largest), false)).toBeUndefined();
   expect(parse(words(3, 1, 0, 0, 99), false)).toBeUndefined();
@@ -234,19 +245,19 @@ test('counts are not believed before the bytes are there', () => {
   expect(parse(words(0, 1, largest), false)).toBeUndefined();
 });
 
-test('a batch that is known is taken as it is known, and no other', () => {
+test('reuses a known batch only if its operation and bytes match', () => {
   const request = { client: 'ab', seqno: 1, request: Uint8Array.of(1) };
   const known = batchOf([request]);
   const same = batchOf([request]);
   const other = batchOf([{ ...request, request: Uint8Array.of(2) }]);
-  const read = (carried: Batch, operation: number): Batch | undefined => {
-    const written = marshal({
+  const read = (sentBatch: Batch, operation: number): Batch | undefined => {
+    const encoded = marshal({
       type: '2b',
       ballot: { seqno: 1, proposer: 0 },
       operation,
-      batch: carried,
+      batch: sentBatch,
     });
-    const msg = parse(written, false, (asked) => (asked === 4 ? known : undefined));
+    const msg = parse(encoded, false, (wanted) => (wanted === 4 ? known : undefined));
     return msg?.type === '2b' ? msg.batch : undefined;
   };
   expect(read(same, 4)).toBe(known);
@@ -255,19 +266,19 @@ test('a batch that is known is taken as it is known, and no other', () => {
   expect(read(other, 4)).toEqual(other);
 });
 
-test('bytes mean the same to a reader that knows their batch as to one that does not', () => {
-  const carrying = fc.tuple(message, fc.nat(9), fc.boolean(), fc.boolean());
+test('the result is the same with and without a known batch', () => {
+  const testCases = fc.tuple(message, fc.nat(9), fc.boolean(), fc.boolean());
   fc.assert(
-    fc.property(carrying, ([msg, word, isTampered, compatible]) => {
-      const written = marshal(msg);
-      if (isTampered) written[8 * word] = 255;
+    fc.property(testCases, ([msg, word, isTampered, compatible]) => {
+      const encoded = marshal(msg);
+      if (isTampered) encoded[8 * word] = 255;
       const known = 'batch' in msg ? msg.batch : batchOf([]);
-      expect(parse(written, compatible, () => known)).toEqual(parse(written, compatible));
+      expect(parse(encoded, compatible, () => known)).toEqual(parse(encoded, compatible));
     }),
     { numRuns: 500 },
   );
 });
 
-test('a reply is found in its message', () => {
+test('replyIn extracts the reply from its message', () => {
   expect(replyIn(marshalReply(7, Uint8Array.of(1, 2, 3)))).toEqual(Uint8Array.of(1, 2, 3));
 });

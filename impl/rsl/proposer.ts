@@ -11,11 +11,11 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl, Io } from '../framework/io.ts';
-import { type Accepting, truncateLog, voteFor } from './acceptor.ts';
+import { type AcceptorContext, truncateLog, voteFor } from './acceptor.ts';
 import { isBelow, isSame } from './ballot.ts';
 import { type Batch, batchOf, EMPTY_BATCH, type Request } from './batch.ts';
 import { boundedSum, type Constants } from './constants.ts';
-import { countOwn, type Learning } from './learner.ts';
+import { countOwnProposalVote, type LearnerContext } from './learner.ts';
 import { type Ballot, type CachedReply, marshal, type Promise1b, type Vote } from './messages.ts';
 import { letOthersWait } from './quickest.ts';
 import { InFlight, RequestQueue } from './requestQueue.ts';
@@ -153,8 +153,8 @@ export class Proposer {
 }
 
 /** What the proposer's actions see of a replica: also which view it is in, and what waits. */
-export interface Proposing extends Accepting, Learning {
-  readonly executor: Learning['executor'] & { readonly maxBallotReflected: Ballot };
+export interface Proposing extends AcceptorContext, LearnerContext {
+  readonly executor: LearnerContext['executor'] & { readonly maxBallotReflected: Ballot };
   readonly proposer: Proposer;
   readonly flow: FlowControl;
   readonly election: { readonly view: Ballot; readonly waiting: Waiting };
@@ -204,7 +204,7 @@ export function startPhase2(r: Proposing, io: Io): string {
   const { proposer, membership, executor } = r;
   proposer.phase = 2;
   // What other members were to decide is executed here.
-  const from = membership.of(executor.operationsComplete)?.from ?? 0;
+  const from = membership.configurationAt(executor.operationsComplete)?.from ?? 0;
   proposer.nextOperation = Math.max(logTruncationPoint, from);
   const ballot = proposer.maxBallotSent1a;
   r.broadcast(io, marshal({ type: 'startingPhase2', ballot, logTruncationPoint }));
@@ -300,8 +300,8 @@ function propose(r: Proposing, io: Io, batch: Batch): void {
   if (r.journal === undefined) {
     // Nothing has to be on disk first, so it votes at once.
     voteFor(r, proposal);
-    countOwn(r, constants.index, { ballot, operation, batch });
-    for (const replica of membership.spokenTo)
+    countOwnProposalVote(r, constants.index, { ballot, operation, batch });
+    for (const replica of membership.recipients)
       if (replica !== constants.me) io.send(replica, bytes);
   } else {
     r.broadcast(io, bytes);

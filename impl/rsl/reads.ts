@@ -7,12 +7,12 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
-import type { Accepting } from './acceptor.ts';
+import type { AcceptorContext } from './acceptor.ts';
 import { isBelow, isSame } from './ballot.ts';
 import type { Request } from './batch.ts';
-import { keepRequest, type Serving, worthKeeping } from './clients.ts';
+import { enqueueRequest, type RequestContext, retainBytes } from './clientRequests.ts';
 import { boundedSum } from './constants.ts';
-import { type Executing, handle } from './executor.ts';
+import { applyRequest, type ExecutorContext } from './executor.ts';
 import { type Ballot, type Message, marshal, marshalReply } from './messages.ts';
 import { havePromised, type Proposing } from './proposer.ts';
 import type { Act } from './role.ts';
@@ -93,7 +93,7 @@ const NONE: readonly Request[] = [];
 const costOf = ({ request }: Request): number => request.length + REQUEST_COST;
 
 /** What is seen of a replica that answers reads. */
-export type Reading = Serving & Proposing & Executing & { readonly reads: Reads };
+export type Reading = RequestContext & Proposing & ExecutorContext & { readonly reads: Reads };
 
 /** Takes a request as a read, if its client asks for that and it is possible. */
 export function hearRead(
@@ -106,7 +106,7 @@ export function hearRead(
   if (reads.rounds >= constants.parameters.maxInteger) return undefined;
   if (executor.app.reads?.(request) !== true) return undefined;
   r.observer.requestReceived?.(client, seqno);
-  reads.add({ client, seqno, request: worthKeeping(request) });
+  reads.add({ client, seqno, request: retainBytes(request) });
   return 'receiveRead';
 }
 
@@ -144,7 +144,7 @@ function startRound(r: Reading, io: Io): string {
 
 /** Confirms that no higher ballot is promised. */
 export function confirm(
-  { acceptor }: Accepting,
+  { acceptor }: AcceptorContext,
   io: Io,
   src: EndPoint,
   { ballot, round }: Message & { type: 'confirm' },
@@ -169,7 +169,7 @@ export function collectConfirmation(
 
 function answerReads(r: Reading, io: Io): string {
   for (const { client, seqno, request } of r.reads.takeRound()) {
-    io.send(client, marshalReply(seqno, handle(r, client, request)));
+    io.send(client, marshalReply(seqno, applyRequest(r, client, request)));
     r.observer.replySent?.(client, seqno);
   }
   return 'answerReads';
@@ -184,7 +184,7 @@ function passReads(r: Reading, io: Io): string {
 /** All reads become ordinary requests. */
 export function giveUpReads(r: Reading): string {
   for (const read of r.reads.takeAll()) {
-    if ((r.executor.replyCache.get(read.client)?.seqno ?? -1) < read.seqno) keepRequest(r, read);
+    if ((r.executor.replyCache.get(read.client)?.seqno ?? -1) < read.seqno) enqueueRequest(r, read);
   }
   return 'giveUpReads';
 }

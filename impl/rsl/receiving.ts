@@ -8,10 +8,10 @@
  * Follows Impl/RSL/ReplicaModel.i.dfy of IronFleet.
  */
 import type { Io, ReceivedPacket } from '../framework/io.ts';
-import { hear1a, repeatVotes, vote } from './acceptor.ts';
-import { hearPassed, hearRequest } from './clients.ts';
+import { handle1a, repeatVotes, vote } from './acceptor.ts';
+import { handleForwardedRequest, handleRequest } from './clientRequests.ts';
 import { learn, learnAccepted } from './learner.ts';
-import { CASE, isRequest, type Message, PROPOSAL, parse } from './messages.ts';
+import { CASE_OFFSET, isRequest, type Message, PROPOSAL_CASE, parse } from './messages.ts';
 import { collectPromise } from './proposer.ts';
 import { collectConfirmation, confirm, hearRead, type Reading } from './reads.ts';
 import {
@@ -56,7 +56,7 @@ export function receive(r: Receiving, io: Io): string {
     r.retry.isStateOnItsWay = false; // It may have been this.
     return 'ignore';
   }
-  if (msg.type === 'request') return hearRead(r, src, msg) ?? hearRequest(r, io, src, msg);
+  if (msg.type === 'request') return hearRead(r, src, msg) ?? handleRequest(r, io, src, msg);
   return from === undefined ? 'ignore' : hearReplica(r, io, packet, from, msg);
 }
 
@@ -66,7 +66,8 @@ export const messageIn = (r: Receiving, bytes: Uint8Array): Message | undefined 
 
 /** Whether these bytes, if they are a message, are a 1a or a 2a. */
 export const isForAcceptor = (bytes: Uint8Array): boolean =>
-  bytes[0] === 0 && (bytes[CASE] === 1 || bytes[CASE] === 3 || bytes[CASE] === PROPOSAL);
+  bytes[0] === 0
+  && (bytes[CASE_OFFSET] === 1 || bytes[CASE_OFFSET] === 3 || bytes[CASE_OFFSET] === PROPOSAL_CASE);
 
 /** The batch that others are likely to name for an operation. */
 const knownBatch = ({ acceptor, proposer, learner }: Receiving, operation: number) =>
@@ -84,7 +85,7 @@ function hearReplica(
   const { src } = packet;
   switch (msg.type) {
     case '1a':
-      return hear1a(r, io, src, msg.ballot);
+      return handle1a(r, io, src, msg.ballot);
     case '1b':
       return collectPromise(r, src, from, msg);
     case '2a':
@@ -106,7 +107,7 @@ function hearReplica(
     case 'voteRequest':
       return repeatVotes(r, io, src, msg.operation);
     case 'passedRequest':
-      return hearPassed(r, msg.request);
+      return handleForwardedRequest(r, msg.request);
     case 'confirm':
       return confirm(r, io, src, msg);
     case 'confirmed':
@@ -125,7 +126,7 @@ function hearHeartbeat(
 ): string {
   const now = io.readClock();
   retry.noteHeard(from, now);
-  if (election.hearView(from, view, suspicious, now)) proposer.stepDown();
-  acceptor.noteCheckpoint(from, checkpoint);
+  if (election.observeView(from, view, suspicious, now)) proposer.stepDown();
+  acceptor.recordCheckpoint(from, checkpoint);
   return 'hearHeartbeat';
 }

@@ -4,7 +4,7 @@ import { MemoryStorage } from '../../harness/testing/memoryStorage.ts';
 import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { FIRST_VIEW } from './ballot.ts';
-import { writeOrder } from './configuration.ts';
+import { encodeCommand } from './configuration.ts';
 import { type Message, marshal } from './messages.ts';
 import { COMPATIBLE, DEFAULT } from './parameters.ts';
 import { Replica, type ReplicaOptions } from './replica.ts';
@@ -237,7 +237,7 @@ test.each([Infinity, 5])(
     for (const place of [0, 1, 2]) storage(place).longFrom = most;
     const file = Uint8Array.of(1, 2, 3);
     const order = (seqno: number, voters: readonly number[], learners: readonly number[]) => {
-      const request = writeOrder({ after: seqno, voters, learners, file });
+      const request = encodeCommand({ after: seqno, voters, learners, file });
       cluster.send('99', 'a0', { type: 'request', seqno, request });
       cluster.pass(500);
     };
@@ -249,7 +249,7 @@ test.each([Infinity, 5])(
     expect(before[2]).toMatchObject([{ number: 1 }, { number: 2, voters: [1, 2], file }]);
     restartAll();
     expect(known()).toEqual(before);
-    expect(cluster.hosts[2].membership.spokenTo).toEqual(['b0', 'c0']);
+    expect(cluster.hosts[2].membership.recipients).toEqual(['b0', 'c0']);
     cluster.pass(2_000);
     ask(1);
     expect(lastCount(cluster)).toBe(21);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { EMPTY_BATCH } from './batch.ts';
-import { PERIODS_AT_REST } from './heartbeat.ts';
+import { IDLE_HEARTBEAT_PERIODS } from './heartbeat.ts';
 import { type Message, marshal } from './messages.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from './parameters.ts';
 import { Replica } from './replica.ts';
@@ -24,7 +24,7 @@ test('a replica that has nothing to do sleeps', () => {
   expect(cluster.count('idle')).toBe(0);
   for (const replica of cluster.hosts) {
     expect(replica.nextDeadline()).toBeGreaterThan(cluster.now);
-    const atRest = PERIODS_AT_REST * DEFAULT.heartbeatPeriod;
+    const atRest = IDLE_HEARTBEAT_PERIODS * DEFAULT.heartbeatPeriod;
     expect(replica.nextDeadline()).toBeLessThanOrEqual(cluster.now + atRest);
   }
 });

@@ -29,7 +29,7 @@ import {
   changeView,
   Election,
   endEpoch,
-  epochTime,
+  epochDeadline,
   handOver,
   leadAnew,
   mayChangeView,
@@ -38,11 +38,16 @@ import {
   suspectEarly,
 } from './election.ts';
 import { decide, Executor, execute, mayDecide, mayExecute } from './executor.ts';
-import { type Beating, hasNews, heartbeatTime, sendHeartbeat } from './heartbeat.ts';
+import {
+  type HeartbeatContext,
+  heartbeatTime,
+  needsEarlyHeartbeat,
+  sendHeartbeat,
+} from './heartbeat.ts';
 import { Journal } from './journal.ts';
 import { Learner } from './learner.ts';
-import { type Members, Membership } from './membership.ts';
-import { CASE, isRequest, READ } from './messages.ts';
+import { Membership, type MembershipOptions } from './membership.ts';
+import { CASE_OFFSET, isRequest, READ_CASE } from './messages.ts';
 import type { Parameters } from './parameters.ts';
 import {
   batchTime,
@@ -93,7 +98,7 @@ export interface ReplicaOptions {
   /** Where it writes what it must remember; without one it must not be started again. */
   readonly storage?: Storage | undefined;
   /** How members may change; otherwise the replicas are fixed. */
-  readonly members?: Members | undefined;
+  readonly members?: MembershipOptions | undefined;
 }
 
 /** What a replica counts besides its actions, from its start. */
@@ -119,7 +124,7 @@ export class Replica implements DurableHost, ReplicaState {
   readonly counters = new Counters();
   readonly backPressure: BackPressure;
   nextHeartbeat = 0;
-  told: Beating['told'];
+  told: HeartbeatContext['told'];
   readonly retry: Retry;
   readonly proposer: Proposer;
   readonly election: Election;
@@ -179,7 +184,7 @@ export class Replica implements DurableHost, ReplicaState {
     const { compatible } = this.constants.parameters;
     return Math.min(
       heartbeatTime(this),
-      epochTime(this),
+      epochDeadline(this),
       compatible ? Number.POSITIVE_INFINITY : retryTime(this),
       batchTime(this),
       this.reads.round?.deadline ?? Number.POSITIVE_INFINITY,
@@ -209,7 +214,7 @@ export class Replica implements DurableHost, ReplicaState {
 
   /** Another replica would take a read for a request that waits for its place in the log. */
   isForLeader(request: Uint8Array): boolean {
-    return request[CASE] === READ;
+    return request[CASE_OFFSET] === READ_CASE;
   }
 
   status(): ReplicaStatus {
@@ -274,13 +279,13 @@ export class Replica implements DurableHost, ReplicaState {
   }
 
   broadcast(io: Io, bytes: Uint8Array): void {
-    for (const replica of this.membership.spokenTo) io.send(replica, bytes);
+    for (const replica of this.membership.recipients) io.send(replica, bytes);
   }
 
   noteProgress(): void {
     const { membership, acceptor } = this;
     if (!membership.mayChange) return;
-    if (membership.noteProgress() || acceptor.isFarBehind) acceptor.countCheckpoints();
+    if (membership.refresh() || acceptor.isFarBehind) acceptor.updateQuorumCheckpoint();
   }
 
   /** Counts the clients that are held; another replica never is, whatever it asks for. */
@@ -310,7 +315,7 @@ export class Replica implements DurableHost, ReplicaState {
     if (maySave(this)) return save;
     if (this.#isToTruncate()) return truncate;
     if (maySuspectEarly(this)) return suspectEarly;
-    return hasNews(this) ? sendHeartbeat : undefined;
+    return needsEarlyHeartbeat(this) ? sendHeartbeat : undefined;
   }
 
   /**
@@ -344,7 +349,7 @@ export class Replica implements DurableHost, ReplicaState {
       return mayTellChosen(this) ? tellChosen(this, io) : sendHeartbeat(this, io, now);
     }
     if (this.reads.round && now >= this.reads.round.deadline) return giveUpReads(this);
-    if (now >= epochTime(this)) return endEpoch(this, io, now);
+    if (now >= epochDeadline(this)) return endEpoch(this, io, now);
     const { compatible } = this.constants.parameters;
     return !compatible && now >= retryTime(this) ? retry(this, io, now) : 'idle';
   }

@@ -8,7 +8,7 @@
  * Follows the reply cache of Impl/RSL/ExecutorModel.i.dfy of IronFleet.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { type CachedReply, marshalReply, replyIn, type ToldReply } from './messages.ts';
+import { type CachedReply, marshalReply, type ReplyOrLength, replyIn } from './messages.ts';
 import type { Parameters } from './parameters.ts';
 
 /** A reply as it is sent; it shares no bytes with what it was made of. */
@@ -21,14 +21,14 @@ export class RememberedReply implements CachedReply {
   readonly isWhole: boolean;
   #reply: Uint8Array | undefined;
 
-  constructor(seqno: number, reply: ToldReply) {
+  constructor(seqno: number, reply: ReplyOrLength) {
     this.seqno = seqno;
     this.message = marshalReply(seqno, reply);
     this.isWhole = typeof reply !== 'number';
     this.length = typeof reply === 'number' ? reply : reply.length;
   }
 
-  get reply(): ToldReply {
+  get reply(): ReplyOrLength {
     if (!this.isWhole) return this.length;
     this.#reply ??= replyIn(this.message);
     return this.#reply;

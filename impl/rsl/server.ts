@@ -29,7 +29,7 @@ import {
 } from '../server/stateBudget.ts';
 import { storeExtension } from '../store/extension.ts';
 import { BUMP_SUFFIX } from '../store/setup.ts';
-import type { Members } from './membership.ts';
+import type { MembershipOptions } from './membership.ts';
 import { NO_BUDGET, PARAMETERS, type ServiceParameters } from './parameters.ts';
 import { type Observer, Replica } from './replica.ts';
 import { beginningOf, restoreWarnings } from './restoring.ts';
@@ -159,7 +159,7 @@ function withBudget(
 export function membersOf(
   { administrators = [], change, servers, useSsl }: ServiceIdentity,
   { compatible }: Pick<ServiceParameters, 'compatible'>,
-): Members | undefined {
+): MembershipOptions | undefined {
   if (administrators.length === 0 || !useSsl || compatible) return undefined;
   return {
     founders: change?.founders ?? servers.length,

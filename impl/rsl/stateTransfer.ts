@@ -12,28 +12,28 @@ import { sendChunked } from '../framework/chunkedTransfer.ts';
 import type { ChunkedMessage, Io } from '../framework/io.ts';
 import { isBelow } from './ballot.ts';
 import type { Configuration } from './configuration.ts';
-import type { Executing } from './executor.ts';
-import { reachOf } from './learner.ts';
+import type { ExecutorContext } from './executor.ts';
+import { voteLookahead } from './learner.ts';
 import {
-  CASE,
+  CASE_OFFSET,
   type Message,
   marshal,
-  marshalSupplyEnd,
   marshalSupplyHeader,
+  marshalSupplyTrailer,
   parse,
   SUPPLY_HEADER,
-  type Told,
+  type SupplyMetadata,
 } from './messages.ts';
 import { RememberedReply, ReplyCache } from './replyCache.ts';
 import type { Retry } from './retry.ts';
 
 /** What is seen of a replica when it takes over a state, or gives its own. */
-export interface Transferring extends Executing {
+export interface Transferring extends ExecutorContext {
   readonly retry: Retry;
   /** The longest message that other replicas take, in bytes. */
   readonly longestMessage: number;
-  readonly counters: Executing['counters'] & { malformed: number };
-  readonly observer: Executing['observer'] & {
+  readonly counters: ExecutorContext['counters'] & { malformed: number };
+  readonly observer: ExecutorContext['observer'] & {
     /** Another replica needs the state, which cannot be sent; `why` says so in words. */
     stateTooLarge?(why: string): void;
   };
@@ -75,7 +75,7 @@ export function supplyState(
  */
 class StateInPieces implements ChunkedMessage, Iterator<Uint8Array> {
   readonly #replica: Transferring;
-  readonly #told: Told;
+  readonly #told: SupplyMetadata;
   #app: Iterator<Uint8Array> | undefined;
   /** The replies and the members. */
   readonly #end: Iterator<Uint8Array>;
@@ -91,7 +91,7 @@ class StateInPieces implements ChunkedMessage, Iterator<Uint8Array> {
     const replyCache = compatible ? undefined : [...r.executor.replyCache];
     this.#replica = r;
     this.#told = { type: 'appStateSupply', ballot, operation, replyCache, configurations };
-    this.#end = marshalSupplyEnd(this.#told);
+    this.#end = marshalSupplyTrailer(this.#told);
     this.#try(() => {
       this.#app = snapshotOf(app);
     });
@@ -152,7 +152,8 @@ class StateInPieces implements ChunkedMessage, Iterator<Uint8Array> {
 
 /** Whether these bytes, if they are a message, are a state with its replies. */
 export const isSupply = (bytes: Uint8Array): boolean =>
-  bytes[0] === 0 && (bytes[CASE] === 11 || bytes[CASE] === 13 || bytes[CASE] === 15);
+  bytes[0] === 0
+  && (bytes[CASE_OFFSET] === 11 || bytes[CASE_OFFSET] === 13 || bytes[CASE_OFFSET] === 15);
 
 /**
  * Restores the service from a message that is yet to be received, in steps: this replica goes on
@@ -185,7 +186,7 @@ export function adoptState(
   if (r.membership.mayChange && msg.configurations === undefined) return 'ignore';
   const app = prepared ?? restore(r, msg.app);
   if (app === undefined) return 'ignore';
-  r.journal?.noteAdopted();
+  r.journal?.onStateAdopted();
   executor.app = app;
   executor.operationsComplete = msg.operation;
   executor.maxBallotReflected = msg.ballot;
@@ -195,8 +196,8 @@ export function adoptState(
   r.noteProgress();
   r.learner.forgetBefore(msg.operation);
   r.earlyVotes.forgetBefore(msg.operation);
-  r.earlyVotes.deliver(msg.operation, msg.operation + reachOf(r));
-  if (!compatible) r.election.noteSettled(executor.replyCache);
+  r.earlyVotes.deliver(msg.operation, msg.operation + voteLookahead(r));
+  if (!compatible) r.election.onStateAdopted(executor.replyCache);
   proposer.noteSettled(msg.operation, executor.replyCache);
   return 'adoptState';
 }

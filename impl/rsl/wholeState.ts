@@ -116,8 +116,8 @@ export function restoreWholeState(r: Restoring, pieces: Iterable<Uint8Array>): v
         break;
       case 'vote': {
         const { operation, ballot, batch } = piece;
-        acceptor.keep(operation, { ballot, batch });
-        journal?.noteVoted(operation, batch);
+        acceptor.storeVote(operation, { ballot, batch });
+        journal?.onVoted(operation, batch);
         break;
       }
       case 'replies':
@@ -165,7 +165,10 @@ export function mayTakeCheckpoint(r: Saving): boolean {
   const { operationsComplete } = executor;
   if (journal === undefined || operationsComplete === executor.checkpoint) return false;
   const news = operationsComplete - (acceptor.lastCheckpointed[constants.index] ?? 0);
-  return (journal.hasToldLess || isNews(news, r) || journal.isLong) && journal.storage.isQuiet;
+  return (
+    (journal.announcedStaleCheckpoint || isNews(news, r) || journal.needsSnapshot)
+    && journal.storage.isQuiet
+  );
 }
 
 export function takeCheckpoint({ journal, executor }: Saving): string {
@@ -177,10 +180,10 @@ export function takeCheckpoint({ journal, executor }: Saving): string {
 
 /** Whether the whole state is to be saved; to be asked once there is a checkpoint of it. */
 export const maySave = ({ journal }: Knowing): boolean =>
-  journal?.isLong === true && journal.storage.isQuiet;
+  journal?.needsSnapshot === true && journal.storage.isQuiet;
 
 /** Begins to save the whole state. The protocol knows nothing of this. */
 export function save(r: Saving): string {
-  r.journal?.save(wholeStateOf(r), r.acceptor.votes);
+  r.journal?.saveSnapshot(wholeStateOf(r), r.acceptor.votes);
   return 'idle';
 }

@@ -17,7 +17,7 @@ import type { Gate } from '../network/gate.ts';
 import type { Hello } from '../network/hello.ts';
 import type { Transport } from '../network/transport.ts';
 import { HEADER } from '../rsl/client/messages.ts';
-import { CASE, marshal, parse, READ } from '../rsl/messages.ts';
+import { CASE_OFFSET, marshal, parse, READ_CASE } from '../rsl/messages.ts';
 import { readPoll } from './polls.ts';
 import type { Watchers } from './watchers.ts';
 
@@ -104,7 +104,7 @@ export class StoreGate implements Gate {
   }
 
   noteRelayed(message: Uint8Array): void {
-    if (message[CASE] !== READ) this.#beforeWrite();
+    if (message[CASE_OFFSET] !== READ_CASE) this.#beforeWrite();
   }
 
   noteGone(client: EndPoint): void {

@@ -45,7 +45,7 @@ function abstractMessage(
   }
 }
 
-const abstractReply = (told: impl.ToldReply): ToldReply =>
+const abstractReply = (told: impl.ReplyOrLength): ToldReply =>
   typeof told === 'number' ? told : toBytes(told);
 
 const abstractRequest = (asked: batch.Request): Request => ({

@@ -316,11 +316,11 @@ function loadElection({ election: e }: Replica, { election }: State): void {
 function loadAcceptor({ acceptor: a }: Replica, { acceptor }: State): void {
   a.truncateLog(acceptor.logTruncationPoint);
   for (const [operation, { ballot, batch }] of acceptor.votes) {
-    a.record(operation, ballot, toImplBatch(batch));
+    a.recordVote(operation, ballot, toImplBatch(batch));
   }
   a.maxBallot = acceptor.maxBallot;
   for (const [index, checkpoint] of acceptor.lastCheckpointed.entries()) {
-    a.noteCheckpoint(index, checkpoint);
+    a.recordCheckpoint(index, checkpoint);
   }
 }
 

@@ -64,7 +64,7 @@
  * decide. Nor is there one for a replica that was removed, or whose known members are all silent: it never learns of
  * the others.
  */
-import { PERIODS_AT_REST } from '../../../impl/rsl/heartbeat.ts';
+import { IDLE_HEARTBEAT_PERIODS } from '../../../impl/rsl/heartbeat.ts';
 import { MOST_DOUBLINGS, PERIODS_BETWEEN_STATES } from '../../../impl/rsl/retry.ts';
 import { type Ballot, compareBallots, NO_BALLOT } from '../../../protocol/rsl/ballot.ts';
 import { type Parameters, quorumOf } from '../../../protocol/rsl/configuration.ts';
@@ -111,7 +111,7 @@ interface ReplicaTiming {
 export const IMPL_TIMING: ReplicaTiming = {
   window: 1,
   patience: Math.max(2 ** MOST_DOUBLINGS, PERIODS_BETWEEN_STATES),
-  rest: PERIODS_AT_REST,
+  rest: IDLE_HEARTBEAT_PERIODS,
 };
 
 /** Expects replies to a client that keeps sending one request to the live replicas. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { CounterService } from '../../../impl/apps/counter.ts';
-import { writeOrder } from '../../../impl/rsl/configuration.ts';
+import { encodeCommand } from '../../../impl/rsl/configuration.ts';
 import { DEFAULT } from '../../../impl/rsl/parameters.ts';
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import { INCREMENT } from '../../../spec/apps/counter.ts';
@@ -27,7 +27,7 @@ test('the traces of all servers pass the check after a member is replaced', () =
       voters: readonly number[],
       learners: readonly number[],
     ): void => {
-      const request = writeOrder({ after, voters, learners, file: Buffer.from('abcd') });
+      const request = encodeCommand({ after, voters, learners, file: Buffer.from('abcd') });
       replicas.ask(ADMINISTRATOR, after + 1, request);
       replicas.pass(1_500);
     };

@@ -20,7 +20,7 @@ const problemsOf = (...setups: readonly ((replica: Replica) => void)[]): readonl
   );
 
 const vote = (ballot: number, value: number) => (replica: Replica) =>
-  replica.acceptor.record(7, { seqno: ballot, proposer: 0 }, {
+  replica.acceptor.recordVote(7, { seqno: ballot, proposer: 0 }, {
     bytes: Uint8Array.of(value),
     requests: [],
   } as never);

@@ -23,7 +23,7 @@ import {
 } from '../../identity/identity.ts';
 import { signService } from '../../identity/signService.ts';
 import { transientIdentity } from '../../identity/transientIdentity.ts';
-import { ANSWERS, type Order, writeOrder } from '../configuration.ts';
+import { COMMAND_RESULTS, encodeCommand, type MembershipCommand } from '../configuration.ts';
 import { type ChangeOptions, changeMembers, type MemberChange } from './changeMembers.ts';
 import { MemberLinks } from './memberLinks.ts';
 import { ImpossibleMembersError } from './memberSteps.ts';
@@ -103,7 +103,7 @@ export class RslAdministrator {
   /** Orders these members. Whether they are, the next survey tells. */
   async order(
     { service, members: last }: MemberSurvey,
-    { voters, learners }: Pick<Order, 'voters' | 'learners'>,
+    { voters, learners }: Pick<MembershipCommand, 'voters' | 'learners'>,
     joining: ServerIdentity | undefined,
   ): Promise<void> {
     if (last === undefined || this.key === undefined) return;
@@ -114,9 +114,9 @@ export class RslAdministrator {
     const next = changedService(service, last.number + 1, members);
     const file = signService(next, service, this.key).text;
     const order = { after: last.number, voters, learners, file: Buffer.from(file) };
-    const reply = await this.#links.ask(writeOrder(order), this.timeout);
+    const reply = await this.#links.ask(encodeCommand(order), this.timeout);
     // The other answers are about changes that others make at the same time.
-    if (reply === undefined || parse(u64, reply) !== ANSWERS.impossible) return;
+    if (reply === undefined || parse(u64, reply) !== COMMAND_RESULTS.impossible) return;
     throw new ImpossibleMembersError('the service refuses them');
   }
 
@@ -124,7 +124,7 @@ export class RslAdministrator {
   async probe({ members }: MemberSurvey): Promise<void> {
     if (members === undefined || members.number === 0) return;
     const order = { after: members.number - 1, voters: [], learners: [], file: new Uint8Array(0) };
-    await this.#links.ask(writeOrder(order), this.timeout);
+    await this.#links.ask(encodeCommand(order), this.timeout);
   }
 
   now(): number {

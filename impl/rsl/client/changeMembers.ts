@@ -8,7 +8,7 @@
 import { describeKind } from '../../client/caller.ts';
 import { StuckError } from '../../client/errors.ts';
 import type { ServerIdentity } from '../../identity/identity.ts';
-import type { Order } from '../configuration.ts';
+import type { MembershipCommand } from '../configuration.ts';
 import { describeWaiting, type Goal, nextStep, type Waiting } from './memberSteps.ts';
 import type { MemberSurvey } from './memberSurvey.ts';
 
@@ -18,7 +18,7 @@ export interface Overseer {
   /** Orders these members. Whether they are, the next survey tells. */
   order(
     survey: MemberSurvey,
-    next: Pick<Order, 'voters' | 'learners'>,
+    next: Pick<MembershipCommand, 'voters' | 'learners'>,
     joining: ServerIdentity | undefined,
   ): Promise<void>;
   /** Has the service execute a request that changes nothing. */

@@ -1,6 +1,6 @@
 /** # What a client and a replica say to each other */
 import { u64 } from '../../framework/marshal.ts';
-import { CASE, type CachedReply, marshal, parse, READ } from '../messages.ts';
+import { CASE_OFFSET, type CachedReply, marshal, parse, READ_CASE } from '../messages.ts';
 
 /** What a message has besides the request or the reply, in bytes. */
 export const HEADER = 24;
@@ -16,7 +16,7 @@ export function setNumber(message: Uint8Array, number: number): void {
 /** The message of a request that needs no place in the log; the given one stays as it is. */
 export function readMessage(message: Uint8Array): Uint8Array {
   const read = message.slice();
-  read[CASE] = READ;
+  read[CASE_OFFSET] = READ_CASE;
   return read;
 }
 

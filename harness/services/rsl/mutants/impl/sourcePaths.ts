@@ -2,7 +2,7 @@
 
 export const ACCEPTOR = 'impl/rsl/acceptor.ts';
 export const BALLOT = 'impl/rsl/ballot.ts';
-export const CLIENTS = 'impl/rsl/clients.ts';
+export const CLIENTS = 'impl/rsl/clientRequests.ts';
 export const CONFIGURATION = 'impl/rsl/configuration.ts';
 export const CONSTANTS = 'impl/rsl/constants.ts';
 export const ELECTION = 'impl/rsl/election.ts';

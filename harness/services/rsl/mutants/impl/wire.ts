@@ -262,7 +262,7 @@ export const wrongContents: readonly ServiceMutant[] = [
       ],
     },
   ),
-  ...bugsIn('impl/rsl/clients.ts', by(STATE, { settings: { application: 'kv' } }), {
+  ...bugsIn('impl/rsl/clientRequests.ts', by(STATE, { settings: { application: 'kv' } }), {
     'allocates a copy of a request, but does not fill it': ['  copy.set(request);\n', ''],
   }),
 ];

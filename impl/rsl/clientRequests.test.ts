@@ -10,43 +10,47 @@ const request = (seqno: number): Message => ({
   request: new Uint8Array(8),
 });
 
-/** What is done about these requests of a client whose request `latest` was executed. */
-function after(parameters: Parameters, latest: number, ...asked: readonly number[]): string[] {
+/** Executes request `latest`, then returns the action that the replica takes for each of `seqnos`. */
+function actionsFor(
+  parameters: Parameters,
+  latest: number,
+  ...seqnos: readonly number[]
+): string[] {
   const cluster = new RunningReplicas(1, parameters, CounterService);
   cluster.settle();
   cluster.send('01', 'a0', request(latest));
   cluster.pass(20);
-  return asked.map((seqno) => {
+  return seqnos.map((seqno) => {
     cluster.send('01', 'a0', request(seqno));
     return cluster.step(0);
   });
 }
 
-test('the original answers what is less than ten behind', () => {
+test('compatible mode answers from the cache only if a request is less than ten behind', () => {
   const receive = 'receiveRequest';
   const answer = 'answerFromCache';
-  expect(after(COMPATIBLE, 30, 20, 21, 30, 31)).toEqual([receive, answer, answer, receive]);
-  expect(after(COMPATIBLE, 10, 0, 1)).toEqual([receive, answer]);
-  expect(after(COMPATIBLE, 9, 0, 1)).toEqual([answer, answer]);
+  expect(actionsFor(COMPATIBLE, 30, 20, 21, 30, 31)).toEqual([receive, answer, answer, receive]);
+  expect(actionsFor(COMPATIBLE, 10, 0, 1)).toEqual([receive, answer]);
+  expect(actionsFor(COMPATIBLE, 9, 0, 1)).toEqual([answer, answer]);
 });
 
-test('a request that came with much else is kept without that', () => {
+test('a pending request does not pin a large receive buffer', () => {
   const cluster = new RunningReplicas(1, DEFAULT, CounterService);
-  const kept = (around: number): number => {
-    const msg = marshal(request(around));
-    const chunk = new Uint8Array(around + msg.length);
-    chunk.set(msg, around);
-    cluster.send('01', 'a0', chunk.subarray(around));
+  const pinnedBytes = (padding: number): number => {
+    const msg = marshal(request(padding));
+    const chunk = new Uint8Array(padding + msg.length);
+    chunk.set(msg, padding);
+    cluster.send('01', 'a0', chunk.subarray(padding));
     expect(cluster.step(0)).toBe('receiveRequest');
     const [...all] = cluster.hosts[0].election.receivedThisEpoch;
     const last = all.at(-1)?.request;
     expect(last).toEqual(new Uint8Array(8));
     return last?.buffer === chunk.buffer ? chunk.length : 0;
   };
-  expect([kept(100), kept(64 * 1024)]).toEqual([132, 0]);
+  expect([pinnedBytes(100), pinnedBytes(64 * 1024)]).toEqual([132, 0]);
 });
 
-test('a client who floods is held, whoever leads, and released when it is served', () => {
+test('a flooding client is paused, and resumed once its requests are executed', () => {
   const calls: string[] = [];
   const flow = {
     hold: (src: string) => calls.push(`hold ${src}`),
@@ -62,7 +66,7 @@ test('a client who floods is held, whoever leads, and released when it is served
   expect(calls).toEqual(['hold 01', 'release 01']);
 });
 
-test('another replica is never held', () => {
+test('another replica is never paused', () => {
   const calls: string[] = [];
   const flow = { hold: (src: string) => calls.push(src), release() {} };
   const cluster = new RunningReplicas(3, DEFAULT, CounterService, () => ({ flow }));
@@ -72,12 +76,12 @@ test('another replica is never held', () => {
   expect(calls).toEqual([]);
 });
 
-test('whoever watches is told of requests and replies', () => {
-  const seen: string[] = [];
+test('the observer is notified of requests and replies', () => {
+  const events: string[] = [];
   const observer = {
-    requestReceived: (client: string, seqno: number) => seen.push(`? ${client} ${seqno}`),
-    replySent: (client: string, seqno: number) => seen.push(`! ${client} ${seqno}`),
-    cachedReplySent: (client: string, seqno: number) => seen.push(`!! ${client} ${seqno}`),
+    requestReceived: (client: string, seqno: number) => events.push(`? ${client} ${seqno}`),
+    replySent: (client: string, seqno: number) => events.push(`! ${client} ${seqno}`),
+    cachedReplySent: (client: string, seqno: number) => events.push(`!! ${client} ${seqno}`),
   };
   const cluster = new RunningReplicas(1, DEFAULT, CounterService, () => ({ observer }));
   cluster.settle();
@@ -85,6 +89,6 @@ test('whoever watches is told of requests and replies', () => {
     cluster.send('01', 'a0', request(seqno));
     cluster.settle();
   }
-  expect(seen).toEqual(['? 01 4', '! 01 4', '? 01 4', '!! 01 4', '? 01 3', '!! 01 4']);
+  expect(events).toEqual(['? 01 4', '! 01 4', '? 01 4', '!! 01 4', '? 01 3', '!! 01 4']);
   expect(cluster.hosts[0].counters.answeredFromCache).toBe(2);
 });
