@@ -17,7 +17,7 @@ export const SERVER_BUGS = {
     replace: "inboxes.open(server, 'client', OWNER)",
   },
   'a replica that is started again does without its backup': {
-    file: 'impl/rsl/restoring.ts',
+    file: 'impl/rsl/restoreBackup.ts',
     find: 'stored?.state === undefined',
     replace: 'stored === undefined',
   },

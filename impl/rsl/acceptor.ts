@@ -13,7 +13,7 @@ import type { Batch } from './batch.ts';
 import type { Constants } from './constants.ts';
 import type { Membership } from './membership.ts';
 import { type Ballot, type Message, marshal, type Vote } from './messages.ts';
-import type { Knowing } from './role.ts';
+import type { RoleContext } from './roleContext.ts';
 
 export class Acceptor {
   maxBallot: Ballot = NO_BALLOT;
@@ -104,7 +104,7 @@ export class Acceptor {
 }
 
 /** The part of a replica that the acceptor's actions use. */
-export interface AcceptorContext extends Knowing {
+export interface AcceptorContext extends RoleContext {
   readonly acceptor: Acceptor;
 }
 

@@ -13,12 +13,12 @@ import type { Request } from './batch.ts';
 import type { Election } from './election.ts';
 import type { Executor } from './executor.ts';
 import type { Message } from './messages.ts';
+import { REQUEST_COST } from './pendingRequests.ts';
 import type { Proposer } from './proposer.ts';
-import type { Knowing } from './role.ts';
-import { REQUEST_COST } from './waiting.ts';
+import type { RoleContext } from './roleContext.ts';
 
 /** The part of a replica that handles client requests. */
-export interface RequestContext extends Knowing {
+export interface RequestContext extends RoleContext {
   readonly executor: Executor;
   readonly election: Election;
   readonly proposer: Proposer;

@@ -13,32 +13,32 @@ import { FIRST_VIEW, isBelow, isSame } from './ballot.ts';
 import type { Batch, Request } from './batch.ts';
 import { boundedSum, type Constants } from './constants.ts';
 import { type Ballot, type CachedReply, marshal } from './messages.ts';
-import { havePromised, type Proposer } from './proposer.ts';
-import type { ReplicaState, Requests } from './replicaState.ts';
+import type { BackPressure } from './pendingRequests.ts';
+import { PendingRequests } from './pendingRequests.ts';
+import { hasPromiseQuorum, type Proposer } from './proposer.ts';
+import type { ReplicaState, RequestList } from './replicaState.ts';
 import { BYTES_PER_MILLISECOND } from './retry.ts';
-import type { Knowing } from './role.ts';
-import type { BackPressure } from './waiting.ts';
-import { Waiting } from './waiting.ts';
+import type { RoleContext } from './roleContext.ts';
 
 export class Election {
   view: Ballot = FIRST_VIEW;
   readonly suspectors = new Set<number>();
   epochEnd = 0;
   epochLength: number;
-  readonly waiting: Waiting;
+  readonly waiting: PendingRequests;
   readonly #constants: Constants;
 
   constructor(constants: Constants, backPressure: BackPressure) {
     this.#constants = constants;
     this.epochLength = constants.parameters.baselineViewTimeout;
-    this.waiting = new Waiting(constants.parameters.maxInteger, backPressure);
+    this.waiting = new PendingRequests(constants.parameters.maxInteger, backPressure);
   }
 
-  get receivedEarlier(): Requests {
+  get receivedEarlier(): RequestList {
     return this.waiting.earlier;
   }
 
-  get receivedThisEpoch(): Requests {
+  get receivedThisEpoch(): RequestList {
     return this.waiting.new;
   }
 
@@ -84,7 +84,7 @@ export class Election {
 }
 
 /** The part of a replica that the election's actions use. */
-export interface ElectionContext extends Knowing {
+export interface ElectionContext extends RoleContext {
   readonly election: Election;
   readonly proposer: Proposer;
   readonly acceptor: { readonly lastCheckpointed: readonly number[]; readonly voteBytes: number };
@@ -206,7 +206,7 @@ export function mayLeadAnew(r: ElectionContext): boolean {
   return (
     membership.mayChange
     && isLeading(r)
-    && !havePromised(r, proposer.nextOperation)
+    && !hasPromiseQuorum(r, proposer.nextOperation)
     && membership.configurationAt(proposer.nextOperation)?.voters.includes(constants.index) === true
     && hasNextView(r)
   );

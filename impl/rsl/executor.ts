@@ -15,11 +15,11 @@ import { isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import type { Batch } from './batch.ts';
 import type { Configuration } from './configuration.ts';
 import type { Election } from './election.ts';
+import { updateFastestQuorum } from './fastestQuorum.ts';
 import { type LearnerContext, voteLookahead } from './learner.ts';
 import type { Ballot, ReplyOrLength, Vote } from './messages.ts';
 import type { Proposer } from './proposer.ts';
-import { noteVoters } from './quickest.ts';
-import { RememberedReply, ReplyCache, remember } from './replyCache.ts';
+import { cacheReply, EncodedReply, ReplyCache } from './replyCache.ts';
 
 export class Executor {
   app: Service;
@@ -93,7 +93,7 @@ export function decide(r: DecisionContext): string {
   const { learner, proposer, executor } = r;
   const { operationsComplete: next } = executor;
   const tally = proposer.phase === 2 ? learner.tallies.get(next) : undefined;
-  if (tally !== undefined) noteVoters(r, next, tally.voters);
+  if (tally !== undefined) updateFastestQuorum(r, next, tally.voters);
   executor.decided = nextChosenValue(r);
   return 'decide';
 }
@@ -120,7 +120,7 @@ export function execute(r: ExecutorContext, io: Io): string {
   r.flow.losePieces?.();
   r.earlyVotes.deliver(e.operationsComplete, e.operationsComplete + voteLookahead(r));
   r.election.onExecuted(batch);
-  r.proposer.noteExecuted(operation, batch);
+  r.proposer.onExecuted(operation, batch);
   return 'execute';
 }
 
@@ -144,8 +144,8 @@ function executeOnce(r: ExecutorContext, { requests }: Batch, io: Io | undefined
         command === undefined
           ? applyRequest(r, client, entry.request)
           : marshal(u64, r.membership.applyCommand(command));
-      latest = new RememberedReply(seqno, reply);
-      remember(replyCache, client, latest, parameters);
+      latest = new EncodedReply(seqno, reply);
+      cacheReply(replyCache, client, latest, parameters);
     }
     // If a settled request is not the client's latest, the client does not wait for an answer.
     if (io === undefined || latest.seqno !== seqno) continue;
@@ -157,8 +157,8 @@ function executeOnce(r: ExecutorContext, { requests }: Batch, io: Io | undefined
 /** Executes and answers every request, even a duplicate. */
 function executeAsOriginal(r: ExecutorContext, io: Io, { requests }: Batch): void {
   for (const { client, seqno, request } of requests) {
-    const latest = new RememberedReply(seqno, applyRequest(r, client, request));
-    remember(r.executor.replyCache, client, latest, r.constants.parameters);
+    const latest = new EncodedReply(seqno, applyRequest(r, client, request));
+    cacheReply(r.executor.replyCache, client, latest, r.constants.parameters);
     io.send(client, latest.message);
     r.observer.replySent?.(client, seqno);
   }

@@ -9,14 +9,14 @@ import type { Io } from '../framework/io.ts';
 import { boundedSum } from './constants.ts';
 import type { Election } from './election.ts';
 import { type Ballot, marshal } from './messages.ts';
-import { mayTellChosen, type Proposing } from './proposer.ts';
-import { advertised, isNews } from './wholeState.ts';
+import { mayAnnounceChosen, type ProposerContext } from './proposer.ts';
+import { isSignificantProgress, stableCheckpoint } from './snapshot.ts';
 
 /** Periods between heartbeats when idle. Must be low enough that others do not consider the replica down. */
 export const IDLE_HEARTBEAT_PERIODS = 4;
 
 /** The part of a replica that sends heartbeats. */
-export interface HeartbeatContext extends Proposing {
+export interface HeartbeatContext extends ProposerContext {
   readonly election: Election;
   /** The local time at which the next heartbeat is due. */
   nextHeartbeat: number;
@@ -29,7 +29,8 @@ const announcedCheckpoint = ({ acceptor, constants }: HeartbeatContext): number 
 
 /** True if the checkpoint has advanced enough to be announced immediately. */
 export const needsEarlyHeartbeat = (r: HeartbeatContext): boolean =>
-  isNews(advertised(r) - announcedCheckpoint(r), r) && !r.constants.parameters.compatible;
+  isSignificantProgress(stableCheckpoint(r) - announcedCheckpoint(r), r)
+  && !r.constants.parameters.compatible;
 
 /** The time of the next regular heartbeat. */
 export function heartbeatTime(r: HeartbeatContext): number {
@@ -46,7 +47,7 @@ function isIdle(r: HeartbeatContext): boolean {
     && announced?.view === election.view
     && announced.suspicious === election.suspectors.has(constants.index)
     && election.waiting.isEmpty
-    && !mayTellChosen(r)
+    && !mayAnnounceChosen(r)
     && !constants.parameters.compatible
   );
 }
@@ -55,7 +56,7 @@ function isIdle(r: HeartbeatContext): boolean {
 export function sendHeartbeat(r: HeartbeatContext, io: Io, now = io.readClock()): string {
   const { constants, election, executor, acceptor, journal } = r;
   const { parameters, index } = constants;
-  const checkpoint = advertised(r);
+  const checkpoint = stableCheckpoint(r);
   if (journal !== undefined)
     journal.announcedStaleCheckpoint = checkpoint < executor.operationsComplete;
   const { view } = election;

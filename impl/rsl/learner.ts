@@ -11,7 +11,7 @@ import { isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import type { Batch } from './batch.ts';
 import type { EarlyVotes } from './earlyVotes.ts';
 import type { Ballot, Message } from './messages.ts';
-import type { Knowing } from './role.ts';
+import type { RoleContext } from './roleContext.ts';
 
 interface Tally {
   readonly voters: Set<number>;
@@ -62,14 +62,14 @@ export class Learner {
 }
 
 /** The part of a replica that the learner's actions use, including the executor's position. */
-export interface LearnerContext extends Knowing {
+export interface LearnerContext extends RoleContext {
   readonly learner: Learner;
   readonly earlyVotes: EarlyVotes;
-  readonly executor: Knowing['executor'] & { readonly decided: unknown };
+  readonly executor: RoleContext['executor'] & { readonly decided: unknown };
 }
 
 /** How many operations ahead votes are counted. Compatible mode has no such limit. */
-export const voteLookahead = ({ constants }: Knowing): number =>
+export const voteLookahead = ({ constants }: RoleContext): number =>
   2 * constants.parameters.maxLogLength;
 
 /** Counts a vote, if its operation is still to be decided and not too far ahead. */

@@ -1,11 +1,10 @@
 /**
  * # The proposer
  *
- * Leads while its view lasts. In phase 1 it collects promises, and combines their votes as they
- * arrive. In phase 2 it proposes, for one operation after the other: the value of an old vote, requests
- * of clients, or an empty batch to fill a gap. It waits where the protocol would let it propose, unless
- * a later operation waits: no two operations in flight have requests of the same client, and the log
- * never grows much beyond its limit of bytes.
+ * Leads for the duration of its view. In phase 1 it collects promises, and merges their votes as they arrive. In phase
+ * 2 it proposes a value for each operation in turn: an earlier vote's value, a batch of client requests, or an empty
+ * batch to fill a gap. Unless a later operation is blocked, it delays some proposals that the protocol allows, so that
+ * no two operations in flight have requests from the same client, and the log never grows far beyond its size limit.
  *
  * Follows Impl/RSL/ProposerModel.i.dfy of IronFleet.
  */
@@ -15,12 +14,12 @@ import { type AcceptorContext, truncateLog, voteFor } from './acceptor.ts';
 import { isBelow, isSame } from './ballot.ts';
 import { type Batch, batchOf, EMPTY_BATCH, type Request } from './batch.ts';
 import { boundedSum, type Constants } from './constants.ts';
+import { deferSendsToOthers } from './fastestQuorum.ts';
 import { countOwnProposalVote, type LearnerContext } from './learner.ts';
 import { type Ballot, type CachedReply, marshal, type Promise1b, type Vote } from './messages.ts';
-import { letOthersWait } from './quickest.ts';
-import { InFlight, RequestQueue } from './requestQueue.ts';
-import type { Act } from './role.ts';
-import type { Waiting } from './waiting.ts';
+import type { PendingRequests } from './pendingRequests.ts';
+import { InFlightClients, RequestQueue } from './requestQueue.ts';
+import type { ReplicaAction } from './roleContext.ts';
 
 export class Proposer {
   phase: 0 | 1 | 2 = 0;
@@ -28,27 +27,27 @@ export class Proposer {
   maxBallotSent1a: Ballot;
   nextOperation = 0;
   readonly received1bs = new Map<EndPoint, Promise1b>();
-  /** The places of the replicas that made them. */
+  /** Indices of the senders of `received1bs`. */
   readonly promisers = new Set<number>();
   readonly highestRequested = new Map<EndPoint, number>();
   batchDeadline: number | undefined;
   readonly proposed = new Map<number, Batch>();
-  /** Whether the latest votes were asked for by itself only. */
-  isBrief = false;
-  /** The others know that what it has proposed for operations before this one is chosen. */
+  /** True if votes for the latest proposal go only to this leader, instead of to all members. */
+  usesDirectVotes = false;
+  /** This leader has announced that its proposals before this operation are chosen. */
   toldChosen = 0;
-  /** For each operation the vote of the highest ballot that promises tell of. */
+  /** For each operation, the highest-ballot vote reported in the promises. */
   readonly votes = new Map<number, Vote>();
-  /** The highest operation of those, or −1. */
+  /** The highest operation in `votes`, or −1. */
   highestVoted = -1;
-  /** No promise is silent about an operation from this one on. */
-  toldFrom = 0;
-  readonly inFlight = new InFlight();
-  /** How many requests of clients it has proposed last. */
+  /** The highest truncation point in the promises. They may omit votes for earlier operations. */
+  maxTruncationPoint = 0;
+  readonly inFlight = new InFlightClients();
+  /** The number of client requests in the latest batch. */
   latestBatchSize = 0;
-  /** The places of the replicas whose votes were the first to be a quorum for the latest operation. */
-  quickest: ReadonlySet<number> = new Set();
-  /** How many requests the batches in `proposed` have, and how many bytes. */
+  /** Indices of the replicas whose votes first formed a quorum for the latest operation. */
+  fastestQuorum: ReadonlySet<number> = new Set();
+  /** The total number of requests, and of bytes, in `proposed`. */
   requestsInFlight = 0;
   proposedBytes = 0;
   readonly #compatible: boolean;
@@ -59,7 +58,7 @@ export class Proposer {
     this.#compatible = parameters.compatible;
   }
 
-  /** Another view has begun, so another replica leads, or this one must start anew. */
+  /** Called on a view change: another replica leads, or this one must restart phase 1. */
   stepDown(): void {
     this.phase = 0;
     this.requestQueue.clear();
@@ -69,7 +68,7 @@ export class Proposer {
     this.inFlight.clear();
   }
 
-  /** Queues a request, unless it or a later one of that client is remembered as queued. */
+  /** Queues a request, unless it or a later request of the same client was already queued. */
   queueRequest(request: Request): void {
     if (this.phase === 0) return;
     const highest = this.highestRequested.get(request.client);
@@ -78,7 +77,7 @@ export class Proposer {
     this.highestRequested.set(request.client, request.seqno);
   }
 
-  /** It is this replica's turn to lead. */
+  /** Starts leading `view`, with all pending requests in the queue. */
   startPhase1(view: Ballot, waiting: readonly Iterable<Request>[]): void {
     this.stepDown();
     this.phase = 1;
@@ -91,14 +90,15 @@ export class Proposer {
     this.highestRequested.clear();
     this.votes.clear();
     this.highestVoted = -1;
-    this.toldFrom = 0;
+    this.maxTruncationPoint = 0;
     this.toldChosen = 0;
   }
 
-  keepPromise(src: EndPoint, place: number, msg: Promise1b): void {
+  recordPromise(src: EndPoint, replicaIndex: number, msg: Promise1b): void {
     this.received1bs.set(src, msg);
-    this.promisers.add(place);
-    if (msg.logTruncationPoint > this.toldFrom) this.toldFrom = msg.logTruncationPoint;
+    this.promisers.add(replicaIndex);
+    if (msg.logTruncationPoint > this.maxTruncationPoint)
+      this.maxTruncationPoint = msg.logTruncationPoint;
     for (const [operation, vote] of msg.votes) {
       const other = this.votes.get(operation);
       if (other === undefined || isBelow(other.ballot, vote.ballot)) {
@@ -108,9 +108,9 @@ export class Proposer {
     }
   }
 
-  /** An operation is proposed; it is remembered until it is executed, if it is not yet. */
-  noteProposed(operation: number, batch: Batch, operationsComplete: number): void {
-    this.inFlight.note(operation, batch, operationsComplete);
+  /** Tracks a proposal until it is executed. */
+  onProposed(operation: number, batch: Batch, operationsComplete: number): void {
+    this.inFlight.add(operation, batch, operationsComplete);
     if (this.#compatible || operation < operationsComplete) return;
     this.proposed.set(operation, batch);
     this.requestsInFlight += batch.requests.length;
@@ -125,20 +125,20 @@ export class Proposer {
     this.proposedBytes -= batch.bytes.length;
   }
 
-  /** A batch is executed: its requests need not be remembered as queued. */
-  noteExecuted(operation: number, batch: Batch): void {
+  /** Stops tracking an executed batch and its requests. */
+  onExecuted(operation: number, batch: Batch): void {
     this.#forgetProposed(operation);
-    this.inFlight.done(operation, batch);
+    this.inFlight.remove(operation, batch);
     if (this.#compatible || this.highestRequested.size === 0) return;
     for (const { client, seqno } of batch.requests) this.#forgetRequested(client, seqno);
   }
 
-  /** All operations before `operation` are executed, by others, with these replies. */
-  noteSettled(operation: number, cache: ReadonlyMap<EndPoint, CachedReply>): void {
-    for (const before of this.proposed.keys()) {
-      if (before < operation) this.#forgetProposed(before);
+  /** Stops tracking everything covered by a snapshot taken at `operation`, with this reply cache. */
+  onStateAdopted(operation: number, cache: ReadonlyMap<EndPoint, CachedReply>): void {
+    for (const proposedOperation of this.proposed.keys()) {
+      if (proposedOperation < operation) this.#forgetProposed(proposedOperation);
     }
-    this.inFlight.doneBefore(operation);
+    this.inFlight.removeBefore(operation);
     if (this.#compatible) return;
     for (const client of this.highestRequested.keys()) {
       const settled = cache.get(client);
@@ -152,26 +152,26 @@ export class Proposer {
   }
 }
 
-/** What the proposer's actions see of a replica: also which view it is in, and what waits. */
-export interface Proposing extends AcceptorContext, LearnerContext {
+/** The part of a replica that the proposer's actions use, including the view and the pending requests. */
+export interface ProposerContext extends AcceptorContext, LearnerContext {
   readonly executor: LearnerContext['executor'] & { readonly maxBallotReflected: Ballot };
   readonly proposer: Proposer;
   readonly flow: FlowControl;
-  readonly election: { readonly view: Ballot; readonly waiting: Waiting };
+  readonly election: { readonly view: Ballot; readonly waiting: PendingRequests };
   readonly observer: {
-    /** From now on this replica leads. */
+    /** Called when this replica becomes the leader. */
     leads?(): void;
   };
 }
 
-/** It is this replica's turn to lead, and it has not tried yet. */
-export const mayStartPhase1 = (r: Proposing): boolean =>
+/** True if this replica is the current view's leader and has not started its ballot yet. */
+export const mayStartPhase1 = (r: ProposerContext): boolean =>
   r.election.view.proposer === r.constants.index
   && isBelow(r.proposer.maxBallotSent1a, r.election.view)
   && r.membership.hasJoined;
 
-/** 1a: asks everyone to promise. */
-export function startPhase1(r: Proposing, io: Io): string {
+/** Broadcasts a 1a, to request promises. */
+export function startPhase1(r: ProposerContext, io: Io): string {
   const { view, waiting } = r.election;
   r.journal?.write({ type: 'startPhase1', ballot: view });
   r.proposer.startPhase1(view, [waiting.earlier, waiting.new]);
@@ -179,31 +179,38 @@ export function startPhase1(r: Proposing, io: Io): string {
   return 'startPhase1';
 }
 
-/** Keeps a promise, and truncates the log as the replica that made it has. */
-export function collectPromise(r: Proposing, src: EndPoint, from: number, msg: Promise1b): string {
+/** Records a promise, and truncates the log to the sender's truncation point. */
+export function collectPromise(
+  r: ProposerContext,
+  src: EndPoint,
+  from: number,
+  msg: Promise1b,
+): string {
   const { proposer } = r;
-  const isAskedFor = proposer.phase === 1 && isSame(msg.ballot, proposer.maxBallotSent1a);
-  if (!isAskedFor || proposer.received1bs.has(src)) return 'ignore';
+  const isExpected = proposer.phase === 1 && isSame(msg.ballot, proposer.maxBallotSent1a);
+  if (!isExpected || proposer.received1bs.has(src)) return 'ignore';
   truncateLog(r, msg.logTruncationPoint);
-  proposer.keepPromise(src, from, msg);
+  proposer.recordPromise(src, from, msg);
   return 'collectPromise';
 }
 
-type Promised = Pick<Proposing, 'proposer' | 'membership'>;
+type PromiseContext = Pick<ProposerContext, 'proposer' | 'membership'>;
 
 /** Whether a quorum for an operation has promised. */
-export const havePromised = ({ proposer, membership }: Promised, operation: number): boolean =>
-  membership.isQuorum(operation, proposer.promisers);
+export const hasPromiseQuorum = (
+  { proposer, membership }: PromiseContext,
+  operation: number,
+): boolean => membership.isQuorum(operation, proposer.promisers);
 
-export const mayStartPhase2 = (r: Proposing): boolean =>
-  r.proposer.phase === 1 && havePromised(r, r.executor.operationsComplete);
+export const mayStartPhase2 = (r: ProposerContext): boolean =>
+  r.proposer.phase === 1 && hasPromiseQuorum(r, r.executor.operationsComplete);
 
-/** From now on it proposes. */
-export function startPhase2(r: Proposing, io: Io): string {
+/** Enters phase 2, in which the leader proposes. */
+export function startPhase2(r: ProposerContext, io: Io): string {
   const { logTruncationPoint } = r.acceptor;
   const { proposer, membership, executor } = r;
   proposer.phase = 2;
-  // What other members were to decide is executed here.
+  // Skip the operations of earlier configurations: they are already executed here.
   const from = membership.configurationAt(executor.operationsComplete)?.from ?? 0;
   proposer.nextOperation = Math.max(logTruncationPoint, from);
   const ballot = proposer.maxBallotSent1a;
@@ -212,33 +219,33 @@ export function startPhase2(r: Proposing, io: Io): string {
   return 'startPhase2';
 }
 
-/** While batches that are voted for or in flight have more bytes, no more are proposed. */
+/** New batches are delayed while the log and the batches in flight exceed this size. */
 export const MAX_LOG_BYTES = 64 * 1024 * 1024;
 
 /** Whether the next operation may be proposed at all. */
-function mayPropose(r: Proposing): boolean {
+function mayPropose(r: ProposerContext): boolean {
   const { proposer: p, acceptor, election } = r;
   const { parameters } = r.constants;
   return (
     p.phase === 2
     && isSame(election.view, p.maxBallotSent1a)
-    && havePromised(r, p.nextOperation)
-    && p.nextOperation >= p.toldFrom
+    && hasPromiseQuorum(r, p.nextOperation)
+    && p.nextOperation >= p.maxTruncationPoint
     && p.nextOperation
       < boundedSum(acceptor.logTruncationPoint, parameters.maxLogLength, parameters)
   );
 }
 
-/** Whether a batch that may be proposed had better wait. */
-function isHeldBack({ proposer, acceptor, executor }: Proposing): boolean {
+/** True if the log is too large, or a client in the next batch already has a request in flight. */
+function shouldDelayBatch({ proposer, acceptor, executor }: ProposerContext): boolean {
   return (
     acceptor.voteBytes + proposer.proposedBytes > MAX_LOG_BYTES
     || proposer.inFlight.blocksNextBatch(proposer.requestQueue, executor.operationsComplete)
   );
 }
 
-/** What is to be done at once about the next operation. */
-export function nextProposal(r: Proposing): Act<Proposing> | undefined {
+/** Returns the proposer action that is due immediately, if any. */
+export function nextProposal(r: ProposerContext): ReplicaAction<ProposerContext> | undefined {
   const { proposer: p } = r;
   if (!mayPropose(r)) return undefined;
   if (p.highestVoted >= p.nextOperation) {
@@ -247,49 +254,49 @@ export function nextProposal(r: Proposing): Act<Proposing> | undefined {
   }
   const { isFull } = p.requestQueue;
   const { compatible } = r.constants.parameters;
-  // Each operation in flight has at least as many requests as all before it, so there are not many short ones.
-  const isWorthIt = !compatible && p.requestQueue.length >= p.requestsInFlight;
-  // Other members count from a later operation on. One at a time is filled in, so that no request
-  // waits for many.
+  // Each batch must be at least as large as all batches in flight together, which avoids many small ones.
+  const isLargeEnough = !compatible && p.requestQueue.length >= p.requestsInFlight;
+  // A new configuration takes effect at a later operation. Fill the log up to it one operation at a time, so that no
+  // request waits behind many.
   const isBeforeChange = r.membership.isBeforeChange(p.nextOperation);
   if (p.requestQueue.length === 0) {
     return isBeforeChange && p.proposed.size === 0 ? fillGap : undefined;
   }
-  if ((isFull || isWorthIt) && !isHeldBack(r)) return proposeBatch;
+  if ((isFull || isLargeEnough) && !shouldDelayBatch(r)) return proposeBatch;
   return isFull || isBeforeChange || p.batchDeadline !== undefined ? undefined : startBatchTimer;
 }
 
 /**
- * When a batch that is not full is to be proposed all the same, by the replica's clock; ∞ if there
- * is none. If something is to be done at once, it means nothing.
+ * The local time at which to propose a partial batch, or ∞ if there is none. Meaningless while another action is due
+ * immediately.
  */
-export function batchTime(r: Proposing): number {
+export function batchTime(r: ProposerContext): number {
   const { batchDeadline, requestQueue } = r.proposer;
   if (batchDeadline === undefined || requestQueue.length === 0) return Number.POSITIVE_INFINITY;
-  return mayPropose(r) && !isHeldBack(r) ? batchDeadline : Number.POSITIVE_INFINITY;
+  return mayPropose(r) && !shouldDelayBatch(r) ? batchDeadline : Number.POSITIVE_INFINITY;
 }
 
 /**
- * Whether votes may go to this leader only: all members must know such proposals, and it must not have promised
- * a higher ballot.
+ * True if votes may go only to this leader. All members must support such proposals, and the leader must not have
+ * promised a higher ballot.
  */
-const asksBriefly = ({ constants, membership, flow, proposer, acceptor }: Proposing) =>
+const canUseDirectVotes = ({ constants, membership, flow, proposer, acceptor }: ProposerContext) =>
   !constants.parameters.compatible
   && !isBelow(proposer.maxBallotSent1a, acceptor.maxBallot)
   && membership.others.length > 0
   && membership.others.every((other) => flow.takesChosen?.(other) === true);
 
-/** What it has proposed for operations before this one is chosen: see the protocol. */
-const chosenBefore = ({ proposer, executor }: Proposing): number =>
+/** This leader's proposals before the returned operation are chosen. The protocol explains why. */
+const chosenBefore = ({ proposer, executor }: ProposerContext): number =>
   isBelow(proposer.maxBallotSent1a, executor.maxBallotReflected) ? 0 : executor.operationsComplete;
 
-function propose(r: Proposing, io: Io, batch: Batch): void {
+function propose(r: ProposerContext, io: Io, batch: Batch): void {
   const { proposer, constants, membership } = r;
   const { maxBallotSent1a: ballot, nextOperation: operation } = proposer;
-  proposer.isBrief = asksBriefly(r);
+  proposer.usesDirectVotes = canUseDirectVotes(r);
   proposer.nextOperation++;
-  proposer.noteProposed(operation, batch, r.executor.operationsComplete);
-  if (!proposer.isBrief) {
+  proposer.onProposed(operation, batch, r.executor.operationsComplete);
+  if (!proposer.usesDirectVotes) {
     r.broadcast(io, marshal({ type: '2a', ballot, operation, batch }));
     return;
   }
@@ -298,7 +305,7 @@ function propose(r: Proposing, io: Io, batch: Batch): void {
   const proposal = { type: '2a', ballot, operation, batch, chosen } as const;
   const bytes = marshal(proposal);
   if (r.journal === undefined) {
-    // Nothing has to be on disk first, so it votes at once.
+    // Without storage there is nothing to flush first, so the leader votes immediately.
     voteFor(r, proposal);
     countOwnProposalVote(r, constants.index, { ballot, operation, batch });
     for (const replica of membership.recipients)
@@ -306,14 +313,14 @@ function propose(r: Proposing, io: Io, batch: Batch): void {
   } else {
     r.broadcast(io, bytes);
   }
-  letOthersWait(r);
+  deferSendsToOthers(r);
 }
 
-/** Whether others are to be told what is chosen, if no proposal does it. */
-export const mayTellChosen = (r: Proposing): boolean =>
-  r.proposer.phase === 2 && r.proposer.isBrief && chosenBefore(r) > r.proposer.toldChosen;
+/** True if there are chosen operations that no proposal has announced yet. */
+export const mayAnnounceChosen = (r: ProposerContext): boolean =>
+  r.proposer.phase === 2 && r.proposer.usesDirectVotes && chosenBefore(r) > r.proposer.toldChosen;
 
-export function tellChosen(r: Proposing, io: Io): string {
+export function announceChosen(r: ProposerContext, io: Io): string {
   const operation = chosenBefore(r);
   r.proposer.toldChosen = operation;
   r.broadcast(io, marshal({ type: 'chosen', ballot: r.proposer.maxBallotSent1a, operation }));
@@ -321,13 +328,13 @@ export function tellChosen(r: Proposing, io: Io): string {
 }
 
 /** 2a for an operation that has been voted on: its value may be chosen, so it must not change. */
-function proposeVoted(r: Proposing, io: Io): string {
+function proposeVoted(r: ProposerContext, io: Io): string {
   propose(r, io, r.proposer.votes.get(r.proposer.nextOperation)?.batch ?? EMPTY_BATCH);
   return 'proposeVoted';
 }
 
-/** 2a with what clients ask for. */
-export function proposeBatch(r: Proposing, io: Io, now = io.readClock()): string {
+/** 2a with the next batch of client requests. */
+export function proposeBatch(r: ProposerContext, io: Io, now = io.readClock()): string {
   const { proposer, constants } = r;
   const { requestQueue } = proposer;
   const batch = batchOf(requestQueue.takeBatch());
@@ -339,15 +346,15 @@ export function proposeBatch(r: Proposing, io: Io, now = io.readClock()): string
   return 'proposeBatch';
 }
 
-/** 2a with nothing in it: a later operation waits, and there is nothing to ask for. */
-function fillGap(r: Proposing, io: Io): string {
+/** 2a with an empty batch: a later operation is blocked, and no requests are queued. */
+function fillGap(r: ProposerContext, io: Io): string {
   r.proposer.batchDeadline = undefined;
   propose(r, io, EMPTY_BATCH);
   return 'fillGap';
 }
 
-/** The first request of a batch that is not full: others have a little while to join it. */
-function startBatchTimer({ proposer, constants: { parameters } }: Proposing, io: Io): string {
+/** Delays a partial batch briefly, so that more requests can join it. */
+function startBatchTimer({ proposer, constants: { parameters } }: ProposerContext, io: Io): string {
   proposer.batchDeadline = boundedSum(io.readClock(), parameters.maxBatchDelay, parameters);
   return 'startBatchTimer';
 }

@@ -12,19 +12,19 @@ const request = (seqno: number, bytes = 8): Message => ({
 });
 
 /** Three replicas of which the first leads. */
-function led(parameters: Parameters = DEFAULT) {
+function clusterWithLeader(parameters: Parameters = DEFAULT) {
   const cluster = new RunningReplicas(3, parameters, CounterService);
   cluster.settle();
   return { cluster, leader: cluster.hosts[0] };
 }
 
-/** The replica takes all packets that wait for it; does it then propose? */
-function takeAll(cluster: RunningReplicas, packets: number): string {
+/** Lets the leader receive this many packets, and returns its next action. */
+function actionAfterReceiving(cluster: RunningReplicas, packets: number): string {
   for (let packet = 0; packet < packets; packet++) cluster.step(0);
   return cluster.step(0);
 }
 
-/** The requests of each batch that is proposed from now on. */
+/** Records the requests of each batch that is proposed from now on. */
 function watchBatches(cluster: RunningReplicas): string[][] {
   const batches: string[][] = [];
   cluster.isLost = ({ dst, bytes }) => {
@@ -36,13 +36,13 @@ function watchBatches(cluster: RunningReplicas): string[][] {
   return batches;
 }
 
-test('a lone request is proposed at once, and in the original after a delay', () => {
-  const { cluster } = led();
+test('a single request is proposed immediately, or after a delay in compatible mode', () => {
+  const { cluster } = clusterWithLeader();
   cluster.send('01', 'a0', request(1));
   cluster.settle();
   expect(cluster.replies().length).toBe(1);
 
-  const original = led(COMPATIBLE).cluster;
+  const original = clusterWithLeader(COMPATIBLE).cluster;
   original.pass(200);
   original.send('01', 'a0', request(1));
   original.settle();
@@ -52,8 +52,8 @@ test('a lone request is proposed at once, and in the original after a delay', ()
   expect(original.replies().length).toBe(3);
 });
 
-test('another operation is in flight as soon as it has as many requests', () => {
-  const { cluster, leader } = led();
+test('a batch is proposed once it has as many requests as are in flight', () => {
+  const { cluster, leader } = clusterWithLeader();
   const sizes: number[] = [];
   for (let client = 10; client < 20; client++) {
     cluster.send(`${client}`, 'a0', request(1));
@@ -64,18 +64,18 @@ test('another operation is in flight as soon as it has as many requests', () => 
 });
 
 test('the requests of one client are never in flight in two operations', () => {
-  const { cluster, leader } = led({ ...DEFAULT, maxBatchSize: 4 });
+  const { cluster, leader } = clusterWithLeader({ ...DEFAULT, maxBatchSize: 4 });
   const batches = watchBatches(cluster);
   for (let seqno = 1; seqno <= 10; seqno++) cluster.send('01', 'a0', request(seqno));
-  expect(takeAll(cluster, 10)).toBe('proposeBatch');
-  let most = 0;
+  expect(actionAfterReceiving(cluster, 10)).toBe('proposeBatch');
+  let maxInFlight = 0;
   for (let steps = 0; steps < 2_000; steps++) {
     const inFlight = new Set(leader.proposer.proposed.values());
-    most = Math.max(most, inFlight.size);
+    maxInFlight = Math.max(maxInFlight, inFlight.size);
     cluster.step(steps % 3);
     if (steps % 30 === 29) cluster.now++;
   }
-  expect(most).toBe(1);
+  expect(maxInFlight).toBe(1);
   expect(batches).toEqual([
     ['01#1', '01#2', '01#3', '01#4'],
     ['01#5', '01#6', '01#7', '01#8'],
@@ -86,8 +86,8 @@ test('the requests of one client are never in flight in two operations', () => {
   );
 });
 
-test('a leader whose next batch must wait sleeps', () => {
-  const { cluster, leader } = led({ ...DEFAULT, maxBatchSize: 1 });
+test('a leader sleeps while its next batch is blocked', () => {
+  const { cluster, leader } = clusterWithLeader({ ...DEFAULT, maxBatchSize: 1 });
   cluster.isLost = ({ src }) => src !== '01';
   cluster.send('01', 'a0', request(1));
   cluster.send('01', 'a0', request(2));
@@ -96,8 +96,8 @@ test('a leader whose next batch must wait sleeps', () => {
   expect(leader.nextDeadline()).toBeGreaterThan(cluster.now);
 });
 
-test('nothing is proposed while the log holds more than its bytes', () => {
-  const { cluster, leader } = led();
+test('nothing is proposed while the log exceeds its size limit', () => {
+  const { cluster, leader } = clusterWithLeader();
   const half = MAX_LOG_BYTES / 2;
   cluster.send('01', 'a0', request(1, half));
   cluster.settle();

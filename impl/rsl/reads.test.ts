@@ -4,8 +4,8 @@ import { StoreService } from '../apps/store.ts';
 import { encodeRequest } from '../apps/storeMessages.ts';
 import type { Request } from './batch.ts';
 import { DEFAULT } from './parameters.ts';
+import { BackPressure, MAX_CLIENT_LOAD } from './pendingRequests.ts';
 import { Reads } from './reads.ts';
-import { BackPressure, MAX_CLIENT_LOAD } from './waiting.ts';
 
 const read = (client: string, seqno: number): Request => ({
   client,
@@ -13,7 +13,7 @@ const read = (client: string, seqno: number): Request => ({
   request: new Uint8Array(8),
 });
 
-test('a client with too many reads waiting is held until they are answered', () => {
+test('a client with too many pending reads is paused until they are answered', () => {
   const calls: string[] = [];
   const backPressure = new BackPressure({
     hold: (src) => calls.push(`hold ${src}`),
@@ -32,8 +32,8 @@ test('a client with too many reads waiting is held until they are answered', () 
   expect(backPressure.total).toBe(0);
 });
 
-/** Three replicas of a store, whose leader is asked for a key. */
-function reading(): RunningReplicas {
+/** Three store replicas, with a read queued at the leader. */
+function clusterWithRead(): RunningReplicas {
   const cluster = new RunningReplicas(3, DEFAULT, StoreService);
   cluster.settle();
   const request = encodeRequest({ type: 'get', key: 'k' });
@@ -41,15 +41,15 @@ function reading(): RunningReplicas {
   return cluster;
 }
 
-test('a read is answered without a place in the log', () => {
-  const cluster = reading();
+test('a read is answered without a log entry', () => {
+  const cluster = clusterWithRead();
   cluster.settle();
   expect(cluster.replies()).toHaveLength(1);
   expect(cluster.hosts[0].executor.operationsComplete).toBe(0);
 });
 
 test('a read that no quorum confirms in time becomes an ordinary request', () => {
-  const cluster = reading();
+  const cluster = clusterWithRead();
   cluster.pass(1, [0]);
   cluster.isLost = ({ src, dst }) => src !== dst;
   const { round } = cluster.hosts[0].reads;
@@ -58,8 +58,8 @@ test('a read that no quorum confirms in time becomes an ordinary request', () =>
   expect([cluster.replies(), cluster.hosts[0].proposer.proposed.size]).toEqual([[], 1]);
 });
 
-test('a confirmation counts only for the ballot of its round, whose number a restart repeats', () => {
-  const cluster = reading();
+test('a confirmation must match the ballot, because round numbers repeat after a restart', () => {
+  const cluster = clusterWithRead();
   cluster.pass(1, [0]);
   const { round, rounds } = cluster.hosts[0].reads;
   const confirmedBy = (ballot) => {

@@ -1,9 +1,9 @@
 /**
  * # Reads
  *
- * The leader answers requests that change nothing from its own state, once a quorum has confirmed that it
- * still leads: one round of messages for all reads that came before it. What cannot be answered so
- * becomes an ordinary request. Until then reads count as what their client has waiting.
+ * The leader answers read-only requests from its own state, once a quorum has confirmed that it still leads. One round
+ * of messages serves all reads that arrived before it. A read that cannot be answered this way becomes an ordinary
+ * request. Pending reads count towards their client's back-pressure limit.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
@@ -14,28 +14,28 @@ import { enqueueRequest, type RequestContext, retainBytes } from './clientReques
 import { boundedSum } from './constants.ts';
 import { applyRequest, type ExecutorContext } from './executor.ts';
 import { type Ballot, type Message, marshal, marshalReply } from './messages.ts';
-import { havePromised, type Proposing } from './proposer.ts';
-import type { Act } from './role.ts';
-import { type BackPressure, type Load, REQUEST_COST } from './waiting.ts';
+import { type BackPressure, type ClientLoad, REQUEST_COST } from './pendingRequests.ts';
+import { hasPromiseQuorum, type ProposerContext } from './proposer.ts';
+import type { ReplicaAction } from './roleContext.ts';
 
 interface Round {
   readonly ballot: Ballot;
   readonly reads: readonly Request[];
-  /** They are answered when all operations before this one are executed. */
+  /** The reads are answered once all operations before this one are executed. */
   readonly operation: number;
-  /** The places of the replicas that have confirmed the ballot. */
+  /** Indices of the replicas that have confirmed the ballot. */
   readonly confirmedBy: Set<number>;
-  /** When it has taken too long. */
+  /** The local time at which the round times out. */
   readonly deadline: number;
 }
 
 export class Reads {
-  /** Those that the next round will serve. */
+  /** The reads for the next round. */
   waiting: readonly Request[] = NONE;
   /** How many rounds have begun. */
   rounds = 0;
   round: Round | undefined;
-  readonly #loads = new Map<EndPoint, Load>();
+  readonly #loads = new Map<EndPoint, ClientLoad>();
   readonly #backPressure: BackPressure;
 
   constructor(backPressure: BackPressure) {
@@ -50,7 +50,7 @@ export class Reads {
     const cost = costOf(read);
     load.requests++;
     load.cost += cost;
-    this.#backPressure.added(read.client, load, cost);
+    this.#backPressure.onAdded(read.client, load, cost);
   }
 
   start(round: Omit<Round, 'reads' | 'confirmedBy'>): void {
@@ -59,7 +59,7 @@ export class Reads {
     this.rounds++;
   }
 
-  /** Ends the round, and gives its reads. */
+  /** Ends the round, and returns its reads. */
   takeRound(): readonly Request[] {
     const reads = this.round?.reads ?? NONE;
     this.round = undefined;
@@ -67,7 +67,7 @@ export class Reads {
     return reads;
   }
 
-  /** Gives all reads. */
+  /** Removes and returns all reads, including those of the current round. */
   takeAll(): readonly Request[] {
     const { waiting } = this;
     this.waiting = NONE;
@@ -83,7 +83,7 @@ export class Reads {
       load.requests--;
       load.cost -= cost;
       if (load.requests === 0) this.#loads.delete(read.client);
-      this.#backPressure.removed(read.client, load, cost);
+      this.#backPressure.onRemoved(read.client, load, cost);
     }
   }
 }
@@ -92,12 +92,14 @@ const NONE: readonly Request[] = [];
 
 const costOf = ({ request }: Request): number => request.length + REQUEST_COST;
 
-/** What is seen of a replica that answers reads. */
-export type Reading = RequestContext & Proposing & ExecutorContext & { readonly reads: Reads };
+/** The part of a replica that serves reads. */
+export type ReadContext = RequestContext &
+  ProposerContext &
+  ExecutorContext & { readonly reads: Reads };
 
-/** Takes a request as a read, if its client asks for that and it is possible. */
-export function hearRead(
-  r: Reading,
+/** Queues a request as a read. Returns `undefined` if it has to go through the log instead. */
+export function handleRead(
+  r: ReadContext,
   client: EndPoint,
   { seqno, request, isRead }: Message & { type: 'request' },
 ): string | undefined {
@@ -111,27 +113,27 @@ export function hearRead(
 }
 
 /** Whether this replica still leads in the ballot of a round, as far as it knows. */
-const isLeading = ({ proposer }: Reading, { ballot }: Round): boolean =>
+const isLeading = ({ proposer }: ReadContext, { ballot }: Round): boolean =>
   proposer.phase === 2 && isSame(ballot, proposer.maxBallotSent1a);
 
-/** What is to be done at once about reads. */
-export function nextForReads(r: Reading): Act<Reading> | undefined {
+/** Returns the read action that is due immediately, if any. */
+export function nextReadAction(r: ReadContext): ReplicaAction<ReadContext> | undefined {
   const { round, waiting } = r.reads;
   if (round === undefined) {
     if (waiting.length === 0) return undefined;
-    return r.proposer.phase === 2 ? startRound : passReads;
+    return r.proposer.phase === 2 ? startRound : giveUpAfterStepDown;
   }
-  if (!isLeading(r, round)) return passReads;
+  if (!isLeading(r, round)) return giveUpAfterStepDown;
   const { operationsComplete: next } = r.executor;
   const isConfirmed =
     next >= round.operation
     && r.membership.isQuorum(next, round.confirmedBy)
-    && havePromised(r, next);
+    && hasPromiseQuorum(r, next);
   return isConfirmed ? answerReads : undefined;
 }
 
-/** Asks all members whether this replica still leads. */
-function startRound(r: Reading, io: Io): string {
+/** Requests confirmation from all members that this replica still leads. */
+function startRound(r: ReadContext, io: Io): string {
   const { reads, proposer } = r;
   const { parameters } = r.constants;
   const { maxBallotSent1a: ballot, nextOperation, highestVoted } = proposer;
@@ -155,7 +157,7 @@ export function confirm(
 }
 
 export function collectConfirmation(
-  { reads: { rounds, round } }: Reading,
+  { reads: { rounds, round } }: ReadContext,
   from: number,
   msg: Message & { type: 'confirmed' },
 ): string {
@@ -167,7 +169,7 @@ export function collectConfirmation(
   return 'collectConfirmation';
 }
 
-function answerReads(r: Reading, io: Io): string {
+function answerReads(r: ReadContext, io: Io): string {
   for (const { client, seqno, request } of r.reads.takeRound()) {
     io.send(client, marshalReply(seqno, applyRequest(r, client, request)));
     r.observer.replySent?.(client, seqno);
@@ -175,14 +177,13 @@ function answerReads(r: Reading, io: Io): string {
   return 'answerReads';
 }
 
-/** Another replica leads. */
-function passReads(r: Reading, io: Io): string {
+function giveUpAfterStepDown(r: ReadContext, io: Io): string {
   io.readClock();
   return giveUpReads(r);
 }
 
-/** All reads become ordinary requests. */
-export function giveUpReads(r: Reading): string {
+/** Turns all pending reads into ordinary requests. */
+export function giveUpReads(r: ReadContext): string {
   for (const read of r.reads.takeAll()) {
     if ((r.executor.replyCache.get(read.client)?.seqno ?? -1) < read.seqno) enqueueRequest(r, read);
   }

@@ -1,9 +1,9 @@
 /**
  * # Receiving
  *
- * One packet, and what is done with it: the action that takes such a message, or none. But for
- * requests, messages are taken from replicas only: from members, where these may change. Acceptors
- * count nothing, so they listen to all that ever were replicas.
+ * Dispatches a packet to the action that handles its message, or ignores it. Requests are accepted from any sender,
+ * other messages only from current members. Acceptors count no quorums, so they also accept messages from former
+ * members.
  *
  * Follows Impl/RSL/ReplicaModel.i.dfy of IronFleet.
  */
@@ -13,70 +13,70 @@ import { handleForwardedRequest, handleRequest } from './clientRequests.ts';
 import { learn, learnAccepted } from './learner.ts';
 import { CASE_OFFSET, isRequest, type Message, PROPOSAL_CASE, parse } from './messages.ts';
 import { collectPromise } from './proposer.ts';
-import { collectConfirmation, confirm, hearRead, type Reading } from './reads.ts';
+import { collectConfirmation, confirm, handleRead, type ReadContext } from './reads.ts';
 import {
   adoptState,
   isSupply,
   requestState,
+  type StateTransferContext,
   supplyState,
-  type Transferring,
 } from './stateTransfer.ts';
 
-/** What is seen of a replica when it receives: what its roles see, for each is handed its messages. */
-export type Receiving = Reading &
-  Transferring & {
+/** The part of a replica that receives packets: the contexts of all roles. */
+export type ReceiveContext = ReadContext &
+  StateTransferContext & {
     readonly counters: {
-      /** Packets from strangers that are no requests; they are not even read. */
+      /** Packets from non-members that are not requests. They are dropped without being parsed. */
       uncalledFor: number;
     };
     /**
-     * Messages of strangers that leave no record. A stranger may turn out to be a new replica before they
-     * are received; then they must not count.
+     * Packets that were not logged because their sender was unknown. They must be ignored even if the sender has become
+     * a replica by the time they are received.
      */
     readonly unwritten: WeakSet<Uint8Array>;
   };
 
 /** Receives a packet and returns the name of the action. */
-export function receive(r: Receiving, io: Io): string {
+export function receive(r: ReceiveContext, io: Io): string {
   const packet = io.receive();
   if (packet === undefined) return 'idle';
   const { src, bytes } = packet;
-  const { places, heard } = r.membership;
-  const listened = isForAcceptor(bytes) ? places : heard;
-  const from = r.unwritten.has(bytes) ? undefined : listened.get(src);
+  const { places: indices, heard: sources } = r.membership;
+  const allowedSenders = isForAcceptor(bytes) ? indices : sources;
+  const from = r.unwritten.has(bytes) ? undefined : allowedSenders.get(src);
   if (from === undefined && !isRequest(bytes)) {
     r.counters.uncalledFor++;
-    // It may be the state that was written down when its sender was still a member.
-    if (places.has(src) && isSupply(bytes)) r.retry.isStateOnItsWay = false;
+    // This may be the awaited snapshot, logged while its sender was still a member.
+    if (indices.has(src) && isSupply(bytes)) r.retry.isSnapshotPending = false;
     return 'ignore';
   }
-  const msg = messageIn(r, bytes);
+  const msg = parsePacket(r, bytes);
   if (msg === undefined) {
     r.counters.malformed++;
-    r.retry.isStateOnItsWay = false; // It may have been this.
+    r.retry.isSnapshotPending = false; // This may have been the awaited snapshot.
     return 'ignore';
   }
-  if (msg.type === 'request') return hearRead(r, src, msg) ?? handleRequest(r, io, src, msg);
-  return from === undefined ? 'ignore' : hearReplica(r, io, packet, from, msg);
+  if (msg.type === 'request') return handleRead(r, src, msg) ?? handleRequest(r, io, src, msg);
+  return from === undefined ? 'ignore' : handleReplicaMessage(r, io, packet, from, msg);
 }
 
-/** Parses a packet. A batch that the replica knows is compared instead of read. */
-export const messageIn = (r: Receiving, bytes: Uint8Array): Message | undefined =>
+/** Parses a packet. A known batch is compared instead of decoded. */
+export const parsePacket = (r: ReceiveContext, bytes: Uint8Array): Message | undefined =>
   parse(bytes, r.constants.parameters.compatible, (operation) => knownBatch(r, operation));
 
-/** Whether these bytes, if they are a message, are a 1a or a 2a. */
+/** True if the case number is that of a 1a or a 2a. */
 export const isForAcceptor = (bytes: Uint8Array): boolean =>
   bytes[0] === 0
   && (bytes[CASE_OFFSET] === 1 || bytes[CASE_OFFSET] === 3 || bytes[CASE_OFFSET] === PROPOSAL_CASE);
 
-/** The batch that others are likely to name for an operation. */
-const knownBatch = ({ acceptor, proposer, learner }: Receiving, operation: number) =>
+/** The batch that messages about this operation are likely to carry. */
+const knownBatch = ({ acceptor, proposer, learner }: ReceiveContext, operation: number) =>
   acceptor.votes.get(operation)?.batch
   ?? proposer.proposed.get(operation)
   ?? learner.tallies.get(operation)?.batch;
 
-function hearReplica(
-  r: Receiving,
+function handleReplicaMessage(
+  r: ReceiveContext,
   io: Io,
   packet: ReceivedPacket,
   from: number,
@@ -97,7 +97,7 @@ function hearReplica(
     case 'chosen':
       return r.learner.noteChosen(msg.ballot, msg.operation) ? 'hearChosen' : 'ignore';
     case 'heartbeat':
-      return hearHeartbeat(r, io, from, msg);
+      return handleHeartbeat(r, io, from, msg);
     case 'startingPhase2':
       return requestState(r, io, msg);
     case 'appStateRequest':
@@ -117,15 +117,15 @@ function hearReplica(
   }
 }
 
-/** Hears how another replica is, and follows it into a later view. */
-function hearHeartbeat(
-  { election, proposer, acceptor, retry }: Receiving,
+/** Records the sender's liveness and checkpoint, and follows it into a later view. */
+function handleHeartbeat(
+  { election, proposer, acceptor, retry }: ReceiveContext,
   io: Io,
   from: number,
   { view, suspicious, checkpoint }: Message & { type: 'heartbeat' },
 ): string {
   const now = io.readClock();
-  retry.noteHeard(from, now);
+  retry.onHeartbeat(from, now);
   if (election.observeView(from, view, suspicious, now)) proposer.stepDown();
   acceptor.recordCheckpoint(from, checkpoint);
   return 'hearHeartbeat';

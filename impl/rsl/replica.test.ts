@@ -17,36 +17,36 @@ test('a replica that has nothing to do sleeps', () => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
   cluster.settle();
   cluster.pass(1_000);
-  // In a second: two or three heartbeats and what they bring, an epoch.
+  // One second has two or three rounds of heartbeats, and one epoch.
   const steps = cluster.taken.length;
   cluster.pass(1_000);
   expect(cluster.taken.length - steps).toBeLessThan(3 * 15);
   expect(cluster.count('idle')).toBe(0);
   for (const replica of cluster.hosts) {
     expect(replica.nextDeadline()).toBeGreaterThan(cluster.now);
-    const atRest = IDLE_HEARTBEAT_PERIODS * DEFAULT.heartbeatPeriod;
-    expect(replica.nextDeadline()).toBeLessThanOrEqual(cluster.now + atRest);
+    const idleInterval = IDLE_HEARTBEAT_PERIODS * DEFAULT.heartbeatPeriod;
+    expect(replica.nextDeadline()).toBeLessThanOrEqual(cluster.now + idleInterval);
   }
 });
 
-test('what strangers say is not read, and what means nothing is counted', () => {
+test('drops and counts malformed packets, and protocol messages from non-members', () => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
-  const hear = (src: string, bytes: Uint8Array): string => {
+  const deliver = (src: string, bytes: Uint8Array): string => {
     cluster.send(src, 'a0', bytes);
     return cluster.step(0);
   };
   const prepare = marshal({ type: '1a', ballot: { seqno: 9, proposer: 0 } });
   const reply = marshal({ type: 'reply', seqno: 1, reply: new Uint8Array(0) });
-  expect(hear('01', prepare)).toBe('ignore');
+  expect(deliver('01', prepare)).toBe('ignore');
   expect(cluster.hosts[0].counters).toMatchObject({ malformed: 0, uncalledFor: 1 });
-  expect(hear('01', new Uint8Array(8))).toBe('ignore');
-  expect(hear('b0', new Uint8Array(3))).toBe('ignore');
-  expect(hear('b0', reply)).toBe('ignore');
+  expect(deliver('01', new Uint8Array(8))).toBe('ignore');
+  expect(deliver('b0', new Uint8Array(3))).toBe('ignore');
+  expect(deliver('b0', reply)).toBe('ignore');
   expect(cluster.hosts[0].counters).toMatchObject({ malformed: 2, uncalledFor: 1 });
-  expect(hear('b0', prepare)).toBe('promise');
+  expect(deliver('b0', prepare)).toBe('promise');
 });
 
-test('the window moves without waiting for heartbeats, but in the original', () => {
+test('the window advances without waiting for heartbeats, except in compatible mode', () => {
   const perSecond = (parameters: Parameters): number => {
     const cluster = new RunningReplicas(3, { ...parameters, maxLogLength: 4 }, CounterService);
     cluster.pass(100);
@@ -62,9 +62,9 @@ test('the window moves without waiting for heartbeats, but in the original', () 
   expect(perSecond(COMPATIBLE)).toBeLessThan(90);
 });
 
-test('a replica keeps its votes until it has executed what others have', () => {
+test('a replica keeps its votes until it has caught up with the quorum', () => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
-  const hear = (src: string, msg: Message): string => {
+  const deliver = (src: string, msg: Message): string => {
     cluster.isLost = ({ dst }) => dst !== 'b0';
     cluster.send(src, 'b0', msg);
     cluster.isLost = () => true;
@@ -72,13 +72,13 @@ test('a replica keeps its votes until it has executed what others have', () => {
   };
   const ballot = { seqno: 1, proposer: 0 };
   const checkpoint: Message = { type: 'heartbeat', view: ballot, suspicious: false, checkpoint: 1 };
-  expect(hear('a0', { type: '2a', ballot, operation: 0, batch: EMPTY_BATCH, chosen: 0 })).toBe(
+  expect(deliver('a0', { type: '2a', ballot, operation: 0, batch: EMPTY_BATCH, chosen: 0 })).toBe(
     'vote',
   );
-  for (const src of ['a0', 'c0']) expect(hear(src, checkpoint)).toBe('hearHeartbeat');
+  for (const src of ['a0', 'c0']) expect(deliver(src, checkpoint)).toBe('hearHeartbeat');
   expect(cluster.step(1)).not.toBe('truncateLog');
   expect(cluster.hosts[1].acceptor.votes.size).toBe(1);
-  expect(hear('a0', { type: 'chosen', ballot, operation: 1 })).toBe('hearChosen');
+  expect(deliver('a0', { type: 'chosen', ballot, operation: 1 })).toBe('hearChosen');
   expect([cluster.step(1), cluster.step(1), cluster.step(1)]).toEqual([
     'decide',
     'execute',
@@ -86,14 +86,14 @@ test('a replica keeps its votes until it has executed what others have', () => {
   ]);
 });
 
-test('who is no replica cannot be one', () => {
+test('the constructor rejects an unknown or duplicate endpoint', () => {
   const make = (me: string, replicas: readonly string[]) => () =>
     new Replica(me, replicas, DEFAULT, CounterService);
   expect(make('d0', ['a0', 'b0'])).toThrow('d0 is not a replica');
   expect(make('a0', ['a0', 'a0'])).toThrow(RangeError);
 });
 
-test('a summary is plain data that JSON carries', () => {
+test('a summary round-trips through JSON', () => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
   cluster.send('01', 'a0', increment(0));
   cluster.pass(50);

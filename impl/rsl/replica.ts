@@ -1,12 +1,12 @@
 /**
- * # The replica that runs
+ * # The replica implementation
  *
- * All roles of one replica, and what makes them act. Woken by a packet, it receives it; otherwise
- * it takes the most urgent action of its own. What there is to do is known from what the roles keep
- * at hand: nothing is searched, and the clock is read only by actions that need it.
+ * Combines all roles of one replica, and schedules their actions. When woken by a packet, the replica handles it.
+ * Otherwise it takes its most urgent enabled action. Guards use values that the roles maintain incrementally, so
+ * nothing is searched, and only actions that need the clock read it.
  *
- * Follows Impl/RSL/ReplicaModel.i.dfy of IronFleet; departs from it in that actions have no fixed
- * turns, and in that it sleeps when there is nothing to do.
+ * Follows Impl/RSL/ReplicaModel.i.dfy of IronFleet; departs from it in that actions are not scheduled round-robin, and
+ * in that it sleeps when idle.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
@@ -49,68 +49,68 @@ import { Learner } from './learner.ts';
 import { Membership, type MembershipOptions } from './membership.ts';
 import { CASE_OFFSET, isRequest, READ_CASE } from './messages.ts';
 import type { Parameters } from './parameters.ts';
+import { BackPressure } from './pendingRequests.ts';
 import {
+  announceChosen,
   batchTime,
   MAX_LOG_BYTES,
+  mayAnnounceChosen,
   mayStartPhase1,
   mayStartPhase2,
-  mayTellChosen,
   nextProposal,
   Proposer,
-  type Proposing,
+  type ProposerContext,
   proposeBatch,
   startPhase1,
   startPhase2,
-  tellChosen,
 } from './proposer.ts';
-import { giveUpReads, nextForReads, Reads } from './reads.ts';
-import { messageIn, type Receiving, receive } from './receiving.ts';
-import { isRemembered, Recovery, viewAfterRestart } from './recovery.ts';
+import { giveUpReads, nextReadAction, Reads } from './reads.ts';
+import { parsePacket, type ReceiveContext, receive } from './receiving.ts';
+import { mustBeLogged, Recovery, viewAfterRestart } from './recovery.ts';
 import type { ReplicaState } from './replicaState.ts';
-import { Gathering } from './requestQueue.ts';
+import { BatchLinger } from './requestQueue.ts';
 import { Retry, retry, retryTime } from './retry.ts';
-import type { Act } from './role.ts';
+import type { ReplicaAction } from './roleContext.ts';
+import {
+  isSignificantProgress,
+  maySaveSnapshot,
+  mayTakeCheckpoint,
+  restoreSnapshot,
+  saveSnapshot,
+  stableCheckpoint,
+  takeCheckpoint,
+} from './snapshot.ts';
 import { isSupply, prepareState } from './stateTransfer.ts';
 import { type ReplicaSummary, summarize } from './summary.ts';
-import { BackPressure } from './waiting.ts';
-import {
-  advertised,
-  isNews,
-  maySave,
-  mayTakeCheckpoint,
-  restoreWholeState,
-  save,
-  takeCheckpoint,
-} from './wholeState.ts';
 
-/** A log of at most this size is sent and proposed again within a moment. */
+/** A log of at most this size is quick to send and re-propose. */
 const SHORT_LOG_BYTES = 1024 * 1024;
 
-/** Hears how a replica serves clients, and others. */
-export type Observer = Receiving['observer'];
+/** Callbacks for requests, replies, leadership and failed state transfers. */
+export type ReplicaObserver = ReceiveContext['observer'];
 
 export interface ReplicaOptions {
-  /** Stops reading from clients; without it, all are read from. */
+  /** Flow control, to pause reading from clients. By default, no client is paused. */
   readonly flow?: FlowControl;
-  readonly observer?: Observer;
-  /** The longest message that other replicas take, in bytes; there is no limit unless given. */
+  readonly observer?: ReplicaObserver;
+  /** The longest message that other replicas accept, in bytes. Default: unlimited. */
   readonly longestMessage?: number;
-  /** Where it writes what it must remember; without one it must not be started again. */
+  /** Durable storage. A replica without it must never be restarted. */
   readonly storage?: Storage | undefined;
-  /** How members may change; otherwise the replicas are fixed. */
+  /** Enables dynamic membership. By default, membership is fixed. */
   readonly members?: MembershipOptions | undefined;
 }
 
-/** What a replica counts besides its actions, from its start. */
+/** Events since the replica started, other than its actions. */
 class Counters implements Readonly<Record<string, number>> {
   readonly [name: string]: number;
-  /** Packets whose bytes are no message, and states that are none. */
+  /** Packets and snapshots that cannot be parsed. */
   malformed = 0;
   uncalledFor = 0;
   answeredFromCache = 0;
   repliesTooLong = 0;
   writesRefused = 0;
-  /** How often a client was made to wait because too much of it was waiting. */
+  /** How often a client was paused by back-pressure. */
   clientsHeld = 0;
 }
 
@@ -118,7 +118,7 @@ export class Replica implements DurableHost, ReplicaState {
   readonly constants: Constants;
   readonly membership: Membership;
   readonly service: ServiceClass;
-  readonly observer: Observer;
+  readonly observer: ReplicaObserver;
   readonly longestMessage: number;
   readonly flow: FlowControl;
   readonly counters = new Counters();
@@ -136,10 +136,10 @@ export class Replica implements DurableHost, ReplicaState {
   readonly preparedStates = new WeakMap<Uint8Array, Service>();
   readonly unwritten = new WeakSet<Uint8Array>();
   readonly journal: Journal | undefined;
-  readonly #gathering = new Gathering();
+  readonly #batchLinger = new BatchLinger();
   #recovery: Recovery | undefined;
 
-  /** Throws a RangeError if `me` is no replica, or if it is to be both compatible and durable. */
+  /** Throws a RangeError if `me` is not a replica, or if compatible mode is combined with `storage` or `members`. */
   constructor(
     me: EndPoint,
     replicas: readonly EndPoint[],
@@ -150,10 +150,10 @@ export class Replica implements DurableHost, ReplicaState {
     const { flow = NO_FLOW_CONTROL, observer = {}, storage, members } = options;
     const constants = constantsOf(me, replicas, parameters);
     if (storage !== undefined && parameters.compatible) {
-      throw new RangeError('a replica that does only what the original does cannot be durable');
+      throw new RangeError('a replica in compatible mode cannot be durable');
     }
     if (members !== undefined && parameters.compatible) {
-      throw new RangeError('the members of a service of the original cannot change');
+      throw new RangeError('the members cannot change in compatible mode');
     }
     this.longestMessage = options.longestMessage ?? Number.POSITIVE_INFINITY;
     this.constants = constants;
@@ -162,9 +162,9 @@ export class Replica implements DurableHost, ReplicaState {
     this.flow = flow;
     this.executor = new Executor(service.initialize(), storage !== undefined);
     this.membership = new Membership(constants, this.executor, flow, members);
-    // How many votes will be enough is not known so early where members may change.
+    // With dynamic membership, the quorum size of future operations is unknown.
     this.earlyVotes = new EarlyVotes(flow, members === undefined ? constants.quorum : Infinity);
-    this.backPressure = new BackPressure(this.#towardsClients(flow));
+    this.backPressure = new BackPressure(this.#clientFlowControl(flow));
     this.reads = new Reads(this.backPressure);
     this.retry = new Retry(constants);
     this.proposer = new Proposer(constants);
@@ -175,12 +175,12 @@ export class Replica implements DurableHost, ReplicaState {
 
   step(io: Io, wake: WakeReason): string {
     if (wake === 'packet') return receive(this, io);
-    const act = this.#urgent();
-    return act === undefined ? this.#actInTime(io) : act(this, io);
+    const action = this.#urgentAction();
+    return action === undefined ? this.#runTimedAction(io) : action(this, io);
   }
 
   nextDeadline(): number {
-    if (this.#urgent() !== undefined) return Number.NEGATIVE_INFINITY;
+    if (this.#urgentAction() !== undefined) return Number.NEGATIVE_INFINITY;
     const { compatible } = this.constants.parameters;
     return Math.min(
       heartbeatTime(this),
@@ -192,7 +192,7 @@ export class Replica implements DurableHost, ReplicaState {
   }
 
   expectsMore(): boolean {
-    return this.#gathering.goesOn(this);
+    return this.#batchLinger.shouldPollAgain(this);
   }
 
   leave(io: Io): string {
@@ -207,12 +207,12 @@ export class Replica implements DurableHost, ReplicaState {
     return this.membership.replicas[this.election.view.proposer];
   }
 
-  /** Whether it leads, and proposes. */
+  /** True if this replica is the leader, in phase 2. */
   get leads(): boolean {
     return isLeading(this);
   }
 
-  /** Another replica would take a read for a request that waits for its place in the log. */
+  /** Reads are for the leader only: a follower would treat one as a pending request for the log. */
   isForLeader(request: Uint8Array): boolean {
     return request[CASE_OFFSET] === READ_CASE;
   }
@@ -244,25 +244,25 @@ export class Replica implements DurableHost, ReplicaState {
     return isSupply(bytes) ? prepareState(this, bytes) : undefined;
   }
 
-  /** A leader proposes what clients ask for. */
+  /** A leader will send a client's request on to the other members, in a proposal. */
   destinations({ bytes }: ReceivedPacket): readonly EndPoint[] {
     return this.proposer.phase === 2 && isRequest(bytes) ? this.membership.others : [];
   }
 
   recordOf({ src, bytes }: ReceivedPacket): RecordParts | undefined {
-    if (this.journal === undefined || !isRemembered(this, bytes)) return undefined;
+    if (this.journal === undefined || !mustBeLogged(this, bytes)) return undefined;
     if (!this.membership.places.has(src)) {
       if (this.membership.mayChange) this.unwritten.add(bytes);
       return undefined;
     }
     // Recovery stops at a record that it cannot parse, so a malformed packet must not become one.
-    if (messageIn(this, bytes) === undefined) return undefined;
-    if (isSupply(bytes)) this.retry.isStateOnItsWay = true;
+    if (parsePacket(this, bytes) === undefined) return undefined;
+    if (isSupply(bytes)) this.retry.isSnapshotPending = true;
     return [bytes];
   }
 
-  restore(pieces: Iterable<Uint8Array>): void {
-    restoreWholeState(this, pieces);
+  restore(chunks: Iterable<Uint8Array>): void {
+    restoreSnapshot(this, chunks);
   }
 
   redo(record: Uint8Array): void {
@@ -274,7 +274,7 @@ export class Replica implements DurableHost, ReplicaState {
   restarted(): void {
     this.#recovery = undefined;
     this.election.view = viewAfterRestart(this);
-    // What it did before was counted then.
+    // Replayed events were already counted before the restart.
     Object.assign(this.counters, new Counters());
   }
 
@@ -288,12 +288,12 @@ export class Replica implements DurableHost, ReplicaState {
     if (membership.refresh() || acceptor.isFarBehind) acceptor.updateQuorumCheckpoint();
   }
 
-  /** Counts the clients that are held; another replica never is, whatever it asks for. */
-  #towardsClients(flow: FlowControl): FlowControl {
-    const { places } = this.membership;
+  /** Wraps `flow` to count paused clients, and never to pause another replica. */
+  #clientFlowControl(flow: FlowControl): FlowControl {
+    const { places: indices } = this.membership;
     return {
       hold: (src) => {
-        if (places.has(src)) return;
+        if (indices.has(src)) return;
         this.counters.clientsHeld++;
         flow.hold(src);
       },
@@ -301,52 +301,52 @@ export class Replica implements DurableHost, ReplicaState {
     };
   }
 
-  /** What is to be done at once. */
-  #urgent(): Act<Replica> | undefined {
+  /** Returns the highest-priority action that is due immediately, if any. */
+  #urgentAction(): ReplicaAction<Replica> | undefined {
     if (mayChangeView(this)) return changeView;
     if (mayStartPhase1(this)) return startPhase1;
-    if (mayStartPhase2(this) && !this.#executesFirst()) return startPhase2;
+    if (mayStartPhase2(this) && !this.#mustExecuteFirst()) return startPhase2;
     if (mayExecute(this)) return execute;
     if (mayDecide(this)) return decide;
-    const next = nextForReads(this) ?? nextProposal(this);
+    const next = nextReadAction(this) ?? nextProposal(this);
     if (next !== undefined) return next;
     if (mayLeadAnew(this)) return leadAnew;
     if (mayTakeCheckpoint(this)) return takeCheckpoint;
-    if (maySave(this)) return save;
-    if (this.#isToTruncate()) return truncate;
+    if (maySaveSnapshot(this)) return saveSnapshot;
+    if (this.#shouldTruncate()) return truncate;
     if (maySuspectEarly(this)) return suspectEarly;
     return needsEarlyHeartbeat(this) ? sendHeartbeat : undefined;
   }
 
   /**
-   * Where members change, a new leader executes first what it can. Otherwise it would propose again what
-   * former members have decided, and replicas that still count their votes would have to begin anew.
+   * With dynamic membership, a new leader executes all it can before phase 2. Otherwise it would re-propose operations
+   * that former members decided, and replicas still counting those votes would have to start over.
    */
-  #executesFirst(): boolean {
+  #mustExecuteFirst(): boolean {
     return this.membership.mayChange && (mayExecute(this) || mayDecide(this));
   }
 
   /**
-   * The log keeps what this replica has yet to execute, unless it becomes too long: without its own votes a replica may
-   * have to copy the state of another. Writing down where the log begins takes time, so a durable one does it less often
-   * while the log is short. A new leader is sent all logs, and proposes what they have again.
+   * Unless the log is too large, it keeps the operations that this replica has not executed: without its own votes, it
+   * might need a state transfer. Truncation costs a disk write, so a durable replica truncates less often while the log
+   * is short. A long log slows failover, because a new leader receives and re-proposes all logs.
    */
-  #isToTruncate(): boolean {
+  #shouldTruncate(): boolean {
     const { quorumCheckpoint, logTruncationPoint, voteBytes } = this.acceptor;
     const operations = quorumCheckpoint - logTruncationPoint;
     if (voteBytes > MAX_LOG_BYTES / 2) return operations > 0;
     const { compatible } = this.constants.parameters;
     if (!compatible && this.executor.operationsComplete < quorumCheckpoint) return false;
-    const isOften = this.journal === undefined || voteBytes > SHORT_LOG_BYTES;
-    return isOften ? operations > 0 : isNews(operations, this);
+    const isEager = this.journal === undefined || voteBytes > SHORT_LOG_BYTES;
+    return isEager ? operations > 0 : isSignificantProgress(operations, this);
   }
 
-  /** Does what its time has come for. */
-  #actInTime(io: Io): string {
+  /** Runs the first action whose timer has expired. */
+  #runTimedAction(io: Io): string {
     const now = io.readClock();
     if (now >= batchTime(this)) return proposeBatch(this, io, now);
     if (now >= heartbeatTime(this)) {
-      return mayTellChosen(this) ? tellChosen(this, io) : sendHeartbeat(this, io, now);
+      return mayAnnounceChosen(this) ? announceChosen(this, io) : sendHeartbeat(this, io, now);
     }
     if (this.reads.round && now >= this.reads.round.deadline) return giveUpReads(this);
     if (now >= epochDeadline(this)) return endEpoch(this, io, now);
@@ -357,26 +357,26 @@ export class Replica implements DurableHost, ReplicaState {
 
 export type ReplicaStatus = ReturnType<typeof statusOf>;
 
-/** How a replica is doing. What administrators are told: by it they decide whether members may change. */
-export function statusOf(r: Proposing) {
+/** A replica's status. Administrators use it to decide whether the members can be changed. */
+export function statusOf(r: ProposerContext) {
   const { constants, executor, election, membership } = r;
   const { last } = membership;
   return {
     place: constants.index,
     /** The next operation that it executes. */
     operation: executor.operationsComplete,
-    /** All operations before this one are executed for good. */
-    checkpoint: advertised(r),
-    /** The place of the replica that leads the view. */
+    /** All operations before this one are executed, and stay so after a restart. */
+    checkpoint: stableCheckpoint(r),
+    /** The index of the current view's leader. */
     leader: election.view.proposer,
-    /** Whether it leads itself, and proposes. */
+    /** True if this replica is the leader, in phase 2. */
     leads: isLeading(r),
-    /** The last configuration that it knows; missing while it is joining, or if replicas are fixed. */
+    /** The latest known configuration. Absent while the replica is joining, or if membership is fixed. */
     ...(last && { members: withoutFile(last) }),
   };
 }
 
-const isLeading = ({ proposer, election }: Proposing): boolean =>
+const isLeading = ({ proposer, election }: ProposerContext): boolean =>
   proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a);
 
 const withoutFile = ({ file: _, ...members }: Configuration): Omit<Configuration, 'file'> =>

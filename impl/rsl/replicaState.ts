@@ -1,7 +1,7 @@
 /**
- * # What a running replica shows of itself
+ * # The observable state of a replica
  *
- * Enough to compare it with a replica of the protocol after any step, read where it lies.
+ * Enough to compare the implementation with the protocol's replica after any step, without copying.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service } from '../apps/service.ts';
@@ -9,15 +9,15 @@ import type { Batch, Request } from './batch.ts';
 import type { Configuration } from './configuration.ts';
 import type { Ballot, CachedReply, Promise1b, Vote } from './messages.ts';
 
-/** Something for each of some operations; a `Map` is one. */
-export interface Operations<T> {
+/** A read-only map keyed by operation number. `Map` implements it. */
+export interface OperationMap<T> {
   readonly size: number;
   get(operation: number): T | undefined;
   forEach(visit: (value: T, operation: number) => void): void;
 }
 
-/** Requests in their order; an array is one. */
-export interface Requests extends Iterable<Request> {
+/** An ordered list of requests. An array implements it. */
+export interface RequestList extends Iterable<Request> {
   readonly length: number;
 }
 
@@ -32,54 +32,54 @@ export interface ReplicaState {
   };
   readonly proposer: {
     readonly phase: 0 | 1 | 2;
-    readonly requestQueue: Requests;
+    readonly requestQueue: RequestList;
     readonly maxBallotSent1a: Ballot;
     readonly nextOperation: number;
     readonly received1bs: ReadonlyMap<EndPoint, Promise1b>;
     readonly highestRequested: ReadonlyMap<EndPoint, number>;
     readonly batchDeadline: number | undefined;
-    readonly proposed: Operations<Batch>;
+    readonly proposed: OperationMap<Batch>;
     readonly toldChosen: number;
   };
   readonly election: {
     readonly view: Ballot;
-    /** By place. */
+    /** Replica indices. */
     readonly suspectors: ReadonlySet<number>;
     readonly epochEnd: number;
     readonly epochLength: number;
-    readonly receivedThisEpoch: Requests;
-    readonly receivedEarlier: Requests;
+    readonly receivedThisEpoch: RequestList;
+    readonly receivedEarlier: RequestList;
   };
   readonly acceptor: {
     readonly maxBallot: Ballot;
-    readonly votes: Operations<Vote>;
+    readonly votes: OperationMap<Vote>;
     readonly lastCheckpointed: readonly number[];
     readonly logTruncationPoint: number;
   };
   readonly learner: {
     readonly maxBallotSeen: Ballot;
-    readonly tallies: Operations<{ readonly voters: ReadonlySet<number>; readonly batch: Batch }>;
+    readonly tallies: OperationMap<{ readonly voters: ReadonlySet<number>; readonly batch: Batch }>;
     readonly chosen: { readonly ballot: Ballot; readonly before: number };
   };
   readonly executor: {
     readonly app: Service;
     readonly operationsComplete: number;
     readonly maxBallotReflected: Ballot;
-    /** Those served longest ago come first. */
+    /** Least recently served client first. */
     readonly replyCache: ReadonlyMap<EndPoint, CachedReply>;
     readonly decided: { readonly batch: Batch; readonly ballot: Ballot } | undefined;
     /** The operation of the latest checkpoint, if the replica is durable. */
     readonly checkpoint?: number | undefined;
-    /** The members; absent where replicas are fixed. */
+    /** Absent if membership is fixed. */
     readonly configurations?: readonly Configuration[] | undefined;
   };
   readonly reads: {
-    readonly waiting: Requests;
+    readonly waiting: RequestList;
     readonly rounds: number;
     readonly round:
       | {
           readonly ballot: Ballot;
-          readonly reads: Requests;
+          readonly reads: RequestList;
           readonly operation: number;
           readonly confirmedBy: ReadonlySet<number>;
           readonly deadline: number;

@@ -1,9 +1,8 @@
 /**
  * # The reply cache
  *
- * For each client the latest reply, kept as the message that tells it. Those served longest ago
- * come first, and are forgotten first. When the replies together are too long, only the lengths of
- * the oldest are kept.
+ * Holds each client's latest reply as an encoded message. The least recently served client is evicted first. When the
+ * total size exceeds the budget, the oldest replies are reduced to their lengths.
  *
  * Follows the reply cache of Impl/RSL/ExecutorModel.i.dfy of IronFleet.
  */
@@ -11,92 +10,91 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { type CachedReply, marshalReply, type ReplyOrLength, replyIn } from './messages.ts';
 import type { Parameters } from './parameters.ts';
 
-/** A reply as it is sent; it shares no bytes with what it was made of. */
-export class RememberedReply implements CachedReply {
+/** A reply that is ready to send. It shares no memory with the array it was created from. */
+export class EncodedReply implements CachedReply {
   readonly seqno: number;
   readonly message: Uint8Array;
-  /** How many bytes the reply has, whether they are here or not. */
+  /** The reply's length, even if its body has been dropped. */
   readonly length: number;
-  /** Whether there is more than the length. */
-  readonly isWhole: boolean;
+  /** False if only the length is kept. */
+  readonly hasBody: boolean;
   #reply: Uint8Array | undefined;
 
   constructor(seqno: number, reply: ReplyOrLength) {
     this.seqno = seqno;
     this.message = marshalReply(seqno, reply);
-    this.isWhole = typeof reply !== 'number';
+    this.hasBody = typeof reply !== 'number';
     this.length = typeof reply === 'number' ? reply : reply.length;
   }
 
   get reply(): ReplyOrLength {
-    if (!this.isWhole) return this.length;
+    if (!this.hasBody) return this.length;
     this.#reply ??= replyIn(this.message);
     return this.#reply;
   }
 }
 
-/** The latest replies. */
-export class ReplyCache extends Map<EndPoint, RememberedReply> {
-  /** The clients whose replies are kept whole, those served longest ago first. */
-  readonly #whole = new Set<EndPoint>();
-  /** How many bytes those have together. */
+export class ReplyCache extends Map<EndPoint, EncodedReply> {
+  /** The clients whose replies still have a body, least recently served first. */
+  readonly #withBody = new Set<EndPoint>();
+  /** Total size of those bodies. */
   #bytes = 0;
 
-  override set(client: EndPoint, latest: RememberedReply): this {
-    this.#discount(client);
-    if (latest.isWhole) {
-      this.#whole.add(client);
+  override set(client: EndPoint, latest: EncodedReply): this {
+    this.#untrack(client);
+    if (latest.hasBody) {
+      this.#withBody.add(client);
       this.#bytes += latest.length;
     }
     return super.set(client, latest);
   }
 
   override delete(client: EndPoint): boolean {
-    this.#discount(client);
+    this.#untrack(client);
     return super.delete(client);
   }
 
   /** Keeps only the length of a client's reply. */
-  shorten(client: EndPoint): void {
+  dropBody(client: EndPoint): void {
     const latest = this.get(client);
-    if (latest !== undefined) this.set(client, new RememberedReply(latest.seqno, latest.length));
+    if (latest !== undefined) this.set(client, new EncodedReply(latest.seqno, latest.length));
   }
 
-  /** Keeps only the lengths of the oldest replies, until the others have no more than `most`. */
-  shortenTo(most: number): void {
-    for (const client of this.#whole) {
-      if (this.#bytes <= most) return;
-      this.shorten(client);
+  /** Drops the bodies of the oldest replies until the rest fit in `maxBytes`. */
+  trimTo(maxBytes: number): void {
+    for (const client of this.#withBody) {
+      if (this.#bytes <= maxBytes) return;
+      this.dropBody(client);
     }
   }
 
-  #discount(client: EndPoint): void {
-    if (this.#whole.delete(client)) this.#bytes -= this.get(client)?.length ?? 0;
+  #untrack(client: EndPoint): void {
+    if (this.#withBody.delete(client)) this.#bytes -= this.get(client)?.length ?? 0;
   }
 }
 
 /**
- * Remembers a client's latest reply, and forgets the client that was served longest ago if there
- * are too many. In the original it may be any.
+ * Caches a client's latest reply. If there are too many clients, evicts the least recently served one; the original may
+ * evict any.
  */
-export function remember(
+export function cacheReply(
   cache: ReplyCache,
   client: EndPoint,
-  latest: RememberedReply,
+  latest: EncodedReply,
   { compatible, maxCachedReplies, maxCachedBytes }: Parameters,
 ): void {
   cache.delete(client);
   cache.set(client, latest);
-  if (cache.size > maxCachedReplies) forgetOldest(cache);
+  if (cache.size > maxCachedReplies) evictOldest(cache);
   if (compatible) return;
-  // A reply that alone is longer than the budget does not push out all others.
-  if (latest.length > maxCachedBytes) cache.shorten(client);
-  cache.shortenTo(maxCachedBytes);
+  // A single reply that exceeds the budget must not evict all others.
+  if (latest.length > maxCachedBytes) cache.dropBody(client);
+  cache.trimTo(maxCachedBytes);
 }
 
-function forgetOldest(cache: ReplyCache): void {
-  for (const longestAgo of cache.keys()) {
-    cache.delete(longestAgo);
+function evictOldest(cache: ReplyCache): void {
+  for (const oldest of cache.keys()) {
+    cache.delete(oldest);
     return;
   }
 }

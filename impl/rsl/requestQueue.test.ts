@@ -6,9 +6,9 @@ import { CounterService } from '../apps/counter.ts';
 import { type Batch, batchOf, type Request } from './batch.ts';
 import type { Message } from './messages.ts';
 import { COMPATIBLE, DEFAULT } from './parameters.ts';
-import { InFlight, RequestQueue } from './requestQueue.ts';
+import { InFlightClients, RequestQueue } from './requestQueue.ts';
 
-/** How many requests make the next batch, counted anew. */
+/** Reference model: computes the size of the next batch from scratch. */
 function sizeOf(requests: readonly Request[], maxSize: number, maxBytes: number): number {
   let bytes = 0;
   let size = 0;
@@ -29,39 +29,44 @@ const limit = fc.integer({ min: 1, max: 12 });
 
 test('the next batch is the longest that the limits allow, and at least one request', () => {
   fc.assert(
-    fc.property(fc.array(operation, { maxLength: 60 }), limit, limit, (all, maxSize, maxBytes) => {
-      const queue = new RequestQueue({
-        ...DEFAULT,
-        maxBatchSize: maxSize,
-        maxBatchBytes: maxBytes,
-      });
-      let list: Request[] = [];
-      for (const [seqno, each] of all.entries()) {
-        const size = sizeOf(list, maxSize, maxBytes);
-        if (each === 'take') {
-          expect(queue.takeBatch()).toEqual(list.slice(0, size));
-          list = list.slice(size);
-        } else if (each === 'clear') {
-          queue.clear();
-          list = [];
-        } else {
-          const request = { client: '01', seqno, request: new Uint8Array(each) };
-          queue.push(request);
-          list.push(request);
+    fc.property(
+      fc.array(operation, { maxLength: 60 }),
+      limit,
+      limit,
+      (steps, maxSize, maxBytes) => {
+        const queue = new RequestQueue({
+          ...DEFAULT,
+          maxBatchSize: maxSize,
+          maxBatchBytes: maxBytes,
+        });
+        let list: Request[] = [];
+        for (const [seqno, step] of steps.entries()) {
+          const size = sizeOf(list, maxSize, maxBytes);
+          if (step === 'take') {
+            expect(queue.takeBatch()).toEqual(list.slice(0, size));
+            list = list.slice(size);
+          } else if (step === 'clear') {
+            queue.clear();
+            list = [];
+          } else {
+            const request = { client: '01', seqno, request: new Uint8Array(step) };
+            queue.push(request);
+            list.push(request);
+          }
+          expect([...queue]).toEqual(list);
+          expect([queue.length, queue.at(0)]).toEqual([list.length, list[0]]);
+          const next = sizeOf(list, maxSize, maxBytes);
+          const bytes = list.reduce((sum, { request }) => sum + request.length, 0);
+          expect(queue.batchSize).toBe(next);
+          expect(queue.isFull).toBe(next < list.length || next === maxSize || bytes >= maxBytes);
         }
-        expect([...queue]).toEqual(list);
-        expect([queue.length, queue.at(0)]).toEqual([list.length, list[0]]);
-        const next = sizeOf(list, maxSize, maxBytes);
-        const bytes = list.reduce((sum, { request }) => sum + request.length, 0);
-        expect(queue.batchSize).toBe(next);
-        expect(queue.isFull).toBe(next < list.length || next === maxSize || bytes >= maxBytes);
-      }
-    }),
+      },
+    ),
     { numRuns: 1000 },
   );
 });
 
-test('what has been taken does not stay in the queue', () => {
+test('taken requests leave the queue, also across compaction', () => {
   const queue = new RequestQueue({ ...DEFAULT, maxBatchSize: 10 });
   for (let seqno = 0; seqno < 5_000; seqno++) {
     queue.push({ client: '01', seqno, request: new Uint8Array(0) });
@@ -81,7 +86,7 @@ const request = (seqno: number): Message => ({
 });
 
 /** Three replicas, of which the first leads and has just answered these clients together. */
-function answered(clients: readonly string[], parameters = DEFAULT): RunningReplicas {
+function clusterAfterBatch(clients: readonly string[], parameters = DEFAULT): RunningReplicas {
   const cluster = new RunningReplicas(3, parameters, CounterService);
   cluster.settle();
   for (const client of clients) cluster.send(client, 'a0', request(1));
@@ -91,65 +96,68 @@ function answered(clients: readonly string[], parameters = DEFAULT): RunningRepl
   return cluster;
 }
 
-test('a leader expects those that it has answered together to ask again together', () => {
-  const cluster = answered(['01', '02', '03']);
+test('a leader lingers until it has as many requests as in its last batch', () => {
+  const cluster = clusterAfterBatch(['01', '02', '03']);
   const leader = cluster.hosts[0];
   expect(leader.expectsMore()).toBe(false);
-  const looks: boolean[] = [];
+  const results: boolean[] = [];
   for (const client of ['01', '02', '03']) {
     cluster.send(client, 'a0', request(2));
     cluster.step(0);
-    looks.push(leader.expectsMore());
+    results.push(leader.expectsMore());
   }
-  expect(looks).toEqual([true, true, false]);
+  expect(results).toEqual([true, true, false]);
 });
 
-test('it does not wait for long when they do not, nor with something in flight, nor for others', () => {
-  const cluster = answered(['01', '02', '03']);
+test('lingering is bounded, and skipped with a batch in flight, one client, or compatible mode', () => {
+  const cluster = clusterAfterBatch(['01', '02', '03']);
   const leader = cluster.hosts[0];
-  const countLooks = (): number => {
-    let looks = 0;
-    while (leader.expectsMore()) looks++;
-    return looks;
+  const countPolls = (): number => {
+    let polls = 0;
+    while (leader.expectsMore()) polls++;
+    return polls;
   };
   cluster.send('01', 'a0', request(2));
   cluster.step(0);
-  expect(countLooks()).toBe(4);
+  expect(countPolls()).toBe(4);
   expect(cluster.step(0)).toBe('proposeBatch');
   cluster.send('02', 'a0', request(2));
   cluster.step(0);
-  expect(countLooks()).toBe(0);
+  expect(countPolls()).toBe(0);
 
-  for (const alone of [answered(['01']), answered(['01', '02', '03'], COMPATIBLE)]) {
-    alone.send('01', 'a0', request(2));
-    alone.step(0);
-    expect(alone.hosts[0].expectsMore()).toBe(false);
+  for (const other of [
+    clusterAfterBatch(['01']),
+    clusterAfterBatch(['01', '02', '03'], COMPATIBLE),
+  ]) {
+    other.send('01', 'a0', request(2));
+    other.step(0);
+    expect(other.hosts[0].expectsMore()).toBe(false);
   }
 });
 
-test('a replica that is not needed for a quorum need not hear of a proposal at once', () => {
-  const waiting: EndPoint[] = [];
+test('proposals to replicas outside the fastest quorum are deferred', () => {
+  const deferred: EndPoint[] = [];
   const flow = {
     hold() {},
     release() {},
     takesChosen: () => true,
-    letWait: (server: EndPoint) => void waiting.push(server),
+    letWait: (server: EndPoint) => void deferred.push(server),
   };
   const cluster = new RunningReplicas(3, DEFAULT, CounterService, () => ({ flow }));
   cluster.settle();
-  const ask = (seqno: number): readonly EndPoint[] => {
-    waiting.length = 0;
+  const submit = (seqno: number): readonly EndPoint[] => {
+    deferred.length = 0;
     cluster.send('01', 'a0', request(seqno));
     cluster.settle();
     expect(cluster.replies().length).toBe(1);
-    return [...waiting];
+    return [...deferred];
   };
-  expect(ask(1)).toEqual([]);
-  expect(ask(2)).toEqual(['c0']);
-  // The other one votes first as soon as this one does not.
+  expect(submit(1)).toEqual([]);
+  expect(submit(2)).toEqual(['c0']);
+  // When b0 stops voting, c0 replaces it in the fastest quorum.
   cluster.isLost = ({ src, dst }) => src === 'b0' || dst === 'b0';
-  ask(3);
-  expect(ask(4)).toEqual(['b0']);
+  submit(3);
+  expect(submit(4)).toEqual(['b0']);
 });
 
 const requestOf = (client: string): Request => ({ client, seqno: 1, request: new Uint8Array(0) });
@@ -161,24 +169,24 @@ const queueFrom = (...clients: readonly string[]): RequestQueue => {
   return queue;
 };
 
-test('a request is in the way while an operation with another of its client is in flight', () => {
-  const inFlight = new InFlight();
-  inFlight.note(4, batchFrom('01', '02'), 4);
+test('a request is blocked while its client has an operation in flight', () => {
+  const inFlight = new InFlightClients();
+  inFlight.add(4, batchFrom('01', '02'), 4);
   const queue = queueFrom('03', '02');
   expect(inFlight.blocksNextBatch(queue, 4)).toBe(true);
-  inFlight.done(4, batchFrom('01', '02'));
+  inFlight.remove(4, batchFrom('01', '02'));
   expect(inFlight.blocksNextBatch(queue, 5)).toBe(false);
 });
 
-test('only the next batch is looked at', () => {
-  const inFlight = new InFlight();
-  inFlight.note(4, batchFrom('01'), 4);
+test('only the next batch is checked', () => {
+  const inFlight = new InFlightClients();
+  inFlight.add(4, batchFrom('01'), 4);
   expect(inFlight.blocksNextBatch(queueFrom('02', '03', '01'), 4)).toBe(false);
 });
 
-test('requests that join the batch later are looked at as well', () => {
-  const inFlight = new InFlight();
-  inFlight.note(4, batchFrom('01'), 4);
+test('requests that join the batch later are also checked', () => {
+  const inFlight = new InFlightClients();
+  inFlight.add(4, batchFrom('01'), 4);
   const queue = queueFrom('02');
   expect(inFlight.blocksNextBatch(queue, 4)).toBe(false);
   queue.push(requestOf('01'));
@@ -186,25 +194,25 @@ test('requests that join the batch later are looked at as well', () => {
 });
 
 test('a client waits for the last of its operations', () => {
-  const inFlight = new InFlight();
-  inFlight.note(4, batchFrom('01'), 4);
-  inFlight.note(5, batchFrom('01'), 4);
-  inFlight.done(4, batchFrom('01'));
+  const inFlight = new InFlightClients();
+  inFlight.add(4, batchFrom('01'), 4);
+  inFlight.add(5, batchFrom('01'), 4);
+  inFlight.remove(4, batchFrom('01'));
   expect(inFlight.blocksNextBatch(queueFrom('01'), 5)).toBe(true);
-  inFlight.done(5, batchFrom('01'));
+  inFlight.remove(5, batchFrom('01'));
   expect(inFlight.blocksNextBatch(queueFrom('01'), 6)).toBe(false);
 });
 
 test.each([
-  ['what others have executed is not in flight', '01', false],
-  ['what they have not executed is', '02', true],
-  ['what was executed before it was proposed is not', '03', false],
+  ['an operation covered by a snapshot is not in flight', '01', false],
+  ['an operation after the snapshot stays in flight', '02', true],
+  ['an operation that was executed before it was proposed is not in flight', '03', false],
 ])('%s', (_, client, expected) => {
-  const inFlight = new InFlight();
-  inFlight.note(4, batchFrom('01'), 4);
-  inFlight.note(7, batchFrom('02'), 4);
-  inFlight.note(3, batchFrom('03'), 4);
-  inFlight.doneBefore(6);
+  const inFlight = new InFlightClients();
+  inFlight.add(4, batchFrom('01'), 4);
+  inFlight.add(7, batchFrom('02'), 4);
+  inFlight.add(3, batchFrom('03'), 4);
+  inFlight.removeBefore(6);
   expect(inFlight.blocksNextBatch(queueFrom(client), 6)).toBe(expected);
   inFlight.clear();
   expect(inFlight.blocksNextBatch(queueFrom(client), 6)).toBe(false);

@@ -1,21 +1,20 @@
 /**
  * # Queued requests
  *
- * The requests that are to be proposed, in their order, and how many of them would be proposed
- * together now: as many as the limits of number and of bytes allow, but the first in any case,
- * however long it is. That is kept up to date, not counted anew.
+ * A FIFO queue of the requests to propose. It maintains the size of the next batch incrementally. A batch has as many
+ * requests as the count and byte limits allow, but at least one, however long.
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Batch, Request } from './batch.ts';
 import type { Parameters } from './parameters.ts';
-import type { Proposing } from './proposer.ts';
-import type { Requests } from './replicaState.ts';
+import type { ProposerContext } from './proposer.ts';
+import type { RequestList } from './replicaState.ts';
 
-/** How many places may lie idle before those that are used move to the front. */
-const IDLE = 1024;
+/** The number of consumed slots above which the array may be compacted. */
+const COMPACTION_THRESHOLD = 1024;
 
-export class RequestQueue implements Requests {
+export class RequestQueue implements RequestList {
   readonly #maxSize: number;
   readonly #maxBytes: number;
   #items: (Request | undefined)[] = [];
@@ -38,7 +37,7 @@ export class RequestQueue implements Requests {
     return this.#batchSize;
   }
 
-  /** Whether no request can join the next batch any more: the next does not fit, or none would. */
+  /** True if the next batch has reached a limit, or the next queued request does not fit in it. */
   get isFull(): boolean {
     return (
       this.#batchSize < this.length
@@ -47,13 +46,13 @@ export class RequestQueue implements Requests {
     );
   }
 
-  /** The request at a place, counting from 0. */
-  at(place: number): Request | undefined {
-    return this.#items[this.#head + place];
+  /** Returns the request at `index`, counted from the front. */
+  at(index: number): Request | undefined {
+    return this.#items[this.#head + index];
   }
 
   *[Symbol.iterator](): Generator<Request> {
-    for (let place = 0; place < this.length; place++) yield this.at(place) as Request;
+    for (let index = 0; index < this.length; index++) yield this.at(index) as Request;
   }
 
   push(request: Request): void {
@@ -65,9 +64,9 @@ export class RequestQueue implements Requests {
   takeBatch(): readonly Request[] {
     const end = this.#head + this.#batchSize;
     const batch = this.#items.slice(this.#head, end) as Request[];
-    this.#items.fill(undefined, this.#head, end); // What has been taken is not kept alive.
+    this.#items.fill(undefined, this.#head, end); // Allow garbage collection.
     this.#head = end;
-    if (this.length === 0 || (this.#head > IDLE && this.#head > this.length)) {
+    if (this.length === 0 || (this.#head > COMPACTION_THRESHOLD && this.#head > this.length)) {
       this.#items = this.#items.slice(this.#head);
       this.#head = 0;
     }
@@ -96,64 +95,70 @@ export class RequestQueue implements Requests {
   }
 }
 
-/** How often it looks in vain. */
-const LOOKS = 4;
+/** How often to poll without getting a new request. */
+const MAX_EMPTY_POLLS = 4;
 
 /**
- * Gathering requests. Clients that are answered together soon ask again. If the first of their requests were proposed
- * alone, all others would wait for it. So with nothing in flight, the leader first looks a few times whether more
- * have come, until it has as many as in the latest batch. That takes microseconds, and a lone client waits for
- * nothing.
+ * Waits briefly for a batch to fill. Clients that are answered together soon send their next requests. If the first
+ * were proposed alone, all others would wait behind it. So with nothing in flight, the leader polls a few times for
+ * more requests, until it has as many as in the latest batch. This takes microseconds, and a single client never waits.
  */
-export class Gathering {
-  #gathered = 0;
-  #looks = 0;
+export class BatchLinger {
+  #lastLength = 0;
+  #polls = 0;
 
-  /** Whether to look again before anything is done. To be asked once after each look. */
-  goesOn({ proposer: p, constants }: Pick<Proposing, 'proposer' | 'constants'>): boolean {
+  /** True if the network should be polled again before acting. Call once after each poll. */
+  shouldPollAgain({
+    proposer: p,
+    constants,
+  }: Pick<ProposerContext, 'proposer' | 'constants'>): boolean {
     const { length, isFull } = p.requestQueue;
-    const isWorthIt = length > 0 && length < p.latestBatchSize && !isFull && p.proposed.size === 0;
-    if (!isWorthIt || p.phase !== 2 || constants.parameters.compatible) {
-      this.#gathered = 0;
+    const expectsMore =
+      length > 0 && length < p.latestBatchSize && !isFull && p.proposed.size === 0;
+    if (!expectsMore || p.phase !== 2 || constants.parameters.compatible) {
+      this.#lastLength = 0;
       return false;
     }
-    if (length > this.#gathered) this.#looks = 0;
-    this.#gathered = length;
-    return ++this.#looks <= LOOKS;
+    if (length > this.#lastLength) this.#polls = 0;
+    this.#lastLength = length;
+    return ++this.#polls <= MAX_EMPTY_POLLS;
   }
 }
 
 /**
- * Clients with requests in flight. A client may have many requests in flight, and counts on their being executed in
- * the order of their numbers. If two operations with requests of one client were in flight, and the first were lost
- * with its leader, the second could settle requests that were never executed. So a leader has one such operation in
- * flight at a time. Which client's that is, and how long, is known here.
+ * Tracks which clients have requests in flight. A client may pipeline requests, and relies on execution in
+ * sequence-number order. If two operations with requests from one client were in flight, and the first were lost with
+ * its leader, the second could settle requests that were never executed. So a leader has at most one operation in
+ * flight per client.
  */
-export class InFlight {
-  /** For each client the latest operation that has requests of it. */
+export class InFlightClients {
+  /** For each client, the latest operation that contains one of its requests. */
   readonly #operations = new Map<EndPoint, number>();
-  /** How many queued requests, from the first, are known to be of clients with none in flight. */
-  #clear = 0;
-  /** The operation for which the request after those waits. */
-  #obstacle = -1;
+  /** Length of the queue's prefix whose clients are known to have nothing in flight. */
+  #unblockedCount = 0;
+  /** The operation that blocks the first request after that prefix. */
+  #blockingOperation = -1;
 
-  /** An operation is proposed, when all before `complete` are executed: the queue is another. */
-  note(operation: number, { requests }: Batch, complete: number): void {
-    this.#clear = 0;
-    this.#obstacle = -1;
+  /**
+   * Records a proposal, and restarts the scan because the queue has changed. All operations before `complete` are
+   * executed.
+   */
+  add(operation: number, { requests }: Batch, complete: number): void {
+    this.#unblockedCount = 0;
+    this.#blockingOperation = -1;
     if (operation < complete) return;
     for (const { client } of requests) this.#operations.set(client, operation);
   }
 
-  /** An operation is executed. */
-  done(operation: number, { requests }: Batch): void {
+  /** Called when an operation has been executed. */
+  remove(operation: number, { requests }: Batch): void {
     for (const { client } of requests) {
       if ((this.#operations.get(client) ?? Infinity) <= operation) this.#operations.delete(client);
     }
   }
 
-  /** All operations before this one are executed. */
-  doneBefore(operation: number): void {
+  /** Called when all operations before this one have been executed. */
+  removeBefore(operation: number): void {
     for (const [client, latest] of this.#operations) {
       if (latest < operation) this.#operations.delete(client);
     }
@@ -161,20 +166,20 @@ export class InFlight {
 
   clear(): void {
     this.#operations.clear();
-    this.#clear = 0;
-    this.#obstacle = -1;
+    this.#unblockedCount = 0;
+    this.#blockingOperation = -1;
   }
 
   /**
-   * Whether the next batch of the queue would have a request of a client with another in flight,
-   * when all operations before `complete` are executed. Looks at each request once.
+   * True if a client in the next batch already has a request in flight. All operations before `complete` are executed.
+   * Scans each request only once.
    */
   blocksNextBatch(queue: RequestQueue, complete: number): boolean {
-    if (this.#obstacle >= complete) return true;
-    for (; this.#clear < queue.batchSize; this.#clear++) {
-      const client = queue.at(this.#clear)?.client ?? '';
-      this.#obstacle = this.#operations.get(client) ?? -1;
-      if (this.#obstacle >= complete) return true;
+    if (this.#blockingOperation >= complete) return true;
+    for (; this.#unblockedCount < queue.batchSize; this.#unblockedCount++) {
+      const client = queue.at(this.#unblockedCount)?.client ?? '';
+      this.#blockingOperation = this.#operations.get(client) ?? -1;
+      if (this.#blockingOperation >= complete) return true;
     }
     return false;
   }

@@ -12,12 +12,12 @@ const request = (seqno: number): Message => ({
   request: new Uint8Array(8),
 });
 
-test('what is lost is said again, and no leader is replaced for it', () => {
+test('lost messages are resent without a view change', () => {
   const losses = fc.tuple(fc.constantFrom(1, 2, 3, 4), fc.constantFrom('a0', 'b0', 'c0'));
   fc.assert(
     fc.property(fc.array(losses, { maxLength: 4 }), (lost) => {
       const cluster = new RunningReplicas(3, DEFAULT, CounterService);
-      // Each is lost once: a message of a kind on its way to a replica.
+      // Each pair of message type and destination is dropped once.
       const toLose = new Set(lost.map(([kind, dst]) => `${kind} ${dst}`));
       cluster.isLost = ({ dst, bytes }) => toLose.delete(`${bytes[7]} ${dst}`);
       cluster.settle();
@@ -32,11 +32,11 @@ test('what is lost is said again, and no leader is replaced for it', () => {
   );
 });
 
-test('a replica that is stuck asks the others for votes and for their states, in turn, the leader last', () => {
+test('a stuck replica requests votes, and snapshots round-robin with the leader last', () => {
   const cluster = new RunningReplicas(4, DEFAULT, CounterService);
-  const asked: string[] = [];
+  const sources: string[] = [];
   cluster.isLost = ({ src, dst, bytes }) => {
-    if (src === 'd0' && bytes[7] === 7) asked.push(dst);
+    if (src === 'd0' && bytes[7] === 7) sources.push(dst);
     return src === 'd0';
   };
   cluster.send('a0', 'd0', {
@@ -47,10 +47,10 @@ test('a replica that is stuck asks the others for votes and for their states, in
   });
   cluster.pass(300 * DEFAULT.retryPeriod, [3]);
   expect(cluster.count('askForVotes', 3)).toBeGreaterThan(3);
-  expect(asked.slice(0, 5)).toEqual(['b0', 'c0', 'a0', 'b0', 'c0']);
+  expect(sources.slice(0, 5)).toEqual(['b0', 'c0', 'a0', 'b0', 'c0']);
 });
 
-test('a lone replica has nobody to ask', () => {
+test('a single replica never requests a snapshot', () => {
   const cluster = new RunningReplicas(1, DEFAULT, CounterService);
   cluster.settle();
   cluster.isLost = ({ bytes }) => bytes[7] === 4;
@@ -65,7 +65,7 @@ test('a lone replica has nobody to ask', () => {
   );
 });
 
-test('the original says nothing again', () => {
+test('compatible mode never retries', () => {
   const cluster = new RunningReplicas(3, COMPATIBLE, CounterService);
   cluster.isLost = ({ bytes }) => bytes[7] === 1;
   cluster.pass(500);
@@ -73,7 +73,7 @@ test('the original says nothing again', () => {
 });
 
 const PERIOD = DEFAULT.retryPeriod;
-const TRIES = ['askForVotes', 'askForState', 'repeat1a', 'repeat2a'];
+const RETRY_ACTIONS = ['askForVotes', 'askForState', 'repeat1a', 'repeat2a'];
 
 const heartbeat = (checkpoint: number): Message => ({
   type: 'heartbeat',
@@ -90,16 +90,16 @@ const supply = (operation: number, reply: number): Message => ({
   replyCache: [['01', { seqno: 1, reply: new Uint8Array(reply) }]],
 });
 
-/** The last of three replicas, who hears nothing but what the test tells. */
-function alone() {
+/** The last of three replicas, which receives only the messages that the test delivers. */
+function isolatedReplica() {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
   cluster.isLost = ({ src }) => src === 'c0';
-  const hear = (msg: Message): void => {
+  const deliver = (msg: Message): void => {
     cluster.send('a0', 'c0', msg);
     cluster.settle([2]);
   };
-  /** When it tried what, until the end. */
-  const tries = (until: number, kinds = TRIES): number[] => {
+  /** Runs until the given time, and returns the times of the retries. */
+  const tries = (until: number, kinds = RETRY_ACTIONS): number[] => {
     const times: number[] = [];
     while (cluster.now < until) {
       const before = cluster.taken.length;
@@ -109,36 +109,37 @@ function alone() {
     }
     return times;
   };
-  return { cluster, hear, tries };
+  return { cluster, hear: deliver, tries };
 }
 
 const gaps = (times: readonly number[]): number[] =>
   times.slice(1).map((time, index) => (time - (times[index] ?? 0)) / PERIOD);
 
-test('who tries again in vain waits twice as long each time, up to a bound', () => {
-  const { hear, tries } = alone();
-  hear(heartbeat(9));
-  // 10 periods between two states are less than the second and the fourth try are apart.
+test('retries back off exponentially, up to a limit', () => {
+  const { hear: deliver, tries } = isolatedReplica();
+  deliver(heartbeat(9));
+  // The minimum of 10 periods between snapshot requests has no effect: retries 2 and 4 are further apart.
   expect(gaps(tries(200 * PERIOD)).slice(0, 8)).toEqual([2, 4, 8, 16, 32, 32, 32, 32]);
 });
 
-test('who hears a replica that was silent tries again at once', () => {
-  const { cluster, hear, tries } = alone();
-  const count = (): number => cluster.taken.filter(({ action }) => TRIES.includes(action)).length;
-  hear(heartbeat(9));
+test('a heartbeat from a replica that was silent triggers an immediate retry', () => {
+  const { cluster, hear: deliver, tries } = isolatedReplica();
+  const count = (): number =>
+    cluster.taken.filter(({ action }) => RETRY_ACTIONS.includes(action)).length;
+  deliver(heartbeat(9));
   tries(100 * PERIOD);
   const before = count();
-  hear(heartbeat(9));
+  deliver(heartbeat(9));
   expect(count()).toBe(before + 1);
-  // One that is heard all the time is no reason.
-  for (let heard = 0; heard < 31; heard++) {
+  // Regular heartbeats do not reset the back-off.
+  for (let beats = 0; beats < 31; beats++) {
     cluster.pass(DEFAULT.heartbeatPeriod, [2]);
-    hear(heartbeat(9));
+    deliver(heartbeat(9));
   }
   expect(count()).toBeLessThanOrEqual(before + 5);
 });
 
-test('a leader goes on as soon as enough replicas are back that were away for long', () => {
+test('a leader resumes promptly when a quorum returns after a long outage', () => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
   cluster.settle();
   cluster.send('01', 'a0', request(1));
@@ -151,13 +152,13 @@ test('a leader goes on as soon as enough replicas are back that were away for lo
   expect(cluster.count('changeView')).toBe(0);
 });
 
-test('who has moved looks after the usual time, and tries as soon as at first', () => {
-  const { cluster, hear, tries } = alone();
-  hear(heartbeat(9));
+test('progress resets the back-off', () => {
+  const { cluster, hear: deliver, tries } = isolatedReplica();
+  deliver(heartbeat(9));
   tries(20 * PERIOD);
   const { retry } = cluster.hosts[2];
   expect(retry.tries).toBeGreaterThan(3);
-  hear(supply(5, 1));
+  deliver(supply(5, 1));
   cluster.pass(1, [2]);
   expect(retry.tries).toBe(0);
   const start = cluster.now;
@@ -166,44 +167,44 @@ test('who has moved looks after the usual time, and tries as soon as at first', 
   expect(second - first).toBeLessThanOrEqual(10 * PERIOD);
 });
 
-test('between two states that are asked for there is time for the last one to come', () => {
-  const { cluster, hear, tries } = alone();
+test('snapshot requests are spaced by the transfer time of the last snapshot', () => {
+  const { cluster, hear: deliver, tries } = isolatedReplica();
   const bytes = 60_000_000; // 6 seconds.
-  hear(heartbeat(99));
-  const asked = ['askForState'];
-  const [first = 0] = tries(5 * PERIOD, asked);
-  hear(supply(5, 1));
-  const [second = 0, ...more] = tries(30 * PERIOD, asked);
+  deliver(heartbeat(99));
+  const stateRequests = ['askForState'];
+  const [first = 0] = tries(5 * PERIOD, stateRequests);
+  deliver(supply(5, 1));
+  const [second = 0, ...more] = tries(30 * PERIOD, stateRequests);
   expect(second - first).toBe(10 * PERIOD);
   const latest = more.at(-1) ?? second;
-  hear(supply(6, bytes));
-  const [third = 0] = tries(latest + 100 * PERIOD, asked);
+  deliver(supply(6, bytes));
+  const [third = 0] = tries(latest + 100 * PERIOD, stateRequests);
   expect(third - latest).toBeGreaterThanOrEqual(6_000);
   expect(third - latest).toBeLessThan(6_010);
   expect(cluster.hosts[2].nextDeadline()).toBeGreaterThan(cluster.now);
 });
 
-test('a clock that was set back does not keep anybody from asking', () => {
-  const { cluster, hear, tries } = alone();
-  hear(heartbeat(9));
+test('setting the clock back does not block snapshot requests', () => {
+  const { cluster, hear: deliver, tries } = isolatedReplica();
+  deliver(heartbeat(9));
   cluster.now = 1_000_000;
-  const [asked = 0] = tries(1_001_000, ['askForState']);
-  expect(asked).toBeGreaterThan(1_000_000);
+  const [requestedAt = 0] = tries(1_001_000, ['askForState']);
+  expect(requestedAt).toBeGreaterThan(1_000_000);
   cluster.now = 0;
   const { retry } = cluster.hosts[2];
-  retry.time = 0; // As after a start from there.
+  retry.time = 0; // As if the replica had started at this time.
   retry.tries = 1;
-  retry.triesInVain = 1;
+  retry.failedTries = 1;
   cluster.hosts[2].nextHeartbeat = 0;
   expect(tries(2 * PERIOD, ['askForState'])).toEqual([PERIOD]);
 });
 
-test('long batches are repeated later than short ones', () => {
+test('large batches are retried later than small ones', () => {
   const firstTry = (bytes: number): number => {
-    const { hear, tries } = alone();
+    const { hear: deliver, tries } = isolatedReplica();
     const requests = [{ client: '01', seqno: 1, request: new Uint8Array(bytes) }];
     const ballot = { seqno: 1, proposer: 0 };
-    hear({ type: '2b', ballot, operation: 0, batch: batchOf(requests) });
+    deliver({ type: '2b', ballot, operation: 0, batch: batchOf(requests) });
     return tries(60 * PERIOD)[0] ?? Number.NaN;
   };
   const short = firstTry(8);

@@ -1,13 +1,13 @@
 /**
- * # Trying again
+ * # Retries
  *
- * A replica that has something outstanding, and sees nothing move for a retry period, repeats what
- * it has said or asks for what it has missed: first votes, then a whole state.
+ * A replica with outstanding work that sees no progress for a retry period resends its messages, or requests what it
+ * has missed: first votes, then a snapshot.
  *
- * The protocol lets it try at any time from `time` on. It does so later each time in a row, and
- * later the more bytes have to come: what is only slow would be made slower by being sent again. When
- * a replica is heard again that was silent, because it was down for instance, it tries at once. Where
- * nothing is outstanding it does not look again until something is.
+ * The protocol allows a retry at any time from `time` on. The implementation backs off exponentially, and waits longer
+ * the more bytes are in transit, because resending would make a slow transfer slower. The back-off is reset by a
+ * heartbeat from a replica that had been silent, for instance because it was down. With nothing outstanding, the timer
+ * is off.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl, Io } from '../framework/io.ts';
@@ -18,15 +18,15 @@ import type { Election } from './election.ts';
 import type { Learner } from './learner.ts';
 import { type Ballot, marshal } from './messages.ts';
 import type { Proposer } from './proposer.ts';
-import type { Knowing } from './role.ts';
+import type { RoleContext } from './roleContext.ts';
 
-/** From this try on the waiting grows no more: 31 retry periods besides the usual one. */
-export const MOST_DOUBLINGS = 5;
-/** A replica that was not heard for more heartbeat periods than this was silent. */
-export const MOST_MISSED_HEARTBEATS = 5;
-/** How many retry periods there are at least between a replica's asking for states. */
+/** Caps the back-off at 31 retry periods, in addition to the regular one. */
+export const MAX_DOUBLINGS = 5;
+/** A replica is considered down after this many periods without a heartbeat. */
+export const MAX_MISSED_HEARTBEATS = 5;
+/** Minimum number of retry periods between two snapshot requests. */
 export const PERIODS_BETWEEN_STATES = 10;
-/** What is taken to come through within a millisecond: 10 MB a second. */
+/** Assumed throughput: 10 MB per second. */
 export const BYTES_PER_MILLISECOND = 10_000;
 
 export class Retry {
@@ -34,71 +34,68 @@ export class Retry {
   view: Ballot = NO_BALLOT;
   operation = 0;
   tries = 0;
-  /** How often it has tried since a silent replica was heard again. */
-  triesInVain = 0;
-  readonly #silence: number;
-  /** When each replica was last heard, by its index. */
-  readonly #heardAt: number[];
-  readonly #leastBetweenStates: number;
-  /** How often a state has been asked for since one has come. */
-  #asked = 0;
-  /** When one was asked for last. */
-  #askedAt = Number.NEGATIVE_INFINITY;
+  /** The back-off exponent: retries since the last progress, or since a silent replica came back. */
+  failedTries = 0;
+  readonly #livenessTimeout: number;
+  /** Indexed by replica. */
+  readonly #lastHeartbeatAt: number[];
+  readonly #minStateInterval: number;
+  /** Snapshot requests sent since the last snapshot arrived. */
+  #stateRequests = 0;
+  #stateRequestedAt = Number.NEGATIVE_INFINITY;
   #stateBytes = 0;
-  /** Whether a state has come that this replica receives once it is on disk. */
-  isStateOnItsWay = false;
-  /** Whether nothing was outstanding at the latest look. */
-  isAtRest = false;
-  /** Not to try before this time, a retry period after something has become outstanding. */
-  earliest = 0;
+  /** True if a snapshot has arrived and will be received once it is on disk. */
+  isSnapshotPending = false;
+  /** True if nothing was outstanding at the last check. */
+  isIdle = false;
+  /** The earliest time for a retry: one retry period after work became outstanding. */
+  notBefore = 0;
 
   constructor({ replicas, parameters }: Constants) {
-    this.#leastBetweenStates = PERIODS_BETWEEN_STATES * parameters.retryPeriod;
-    this.#silence = MOST_MISSED_HEARTBEATS * parameters.heartbeatPeriod;
-    this.#heardAt = replicas.map(() => Number.NEGATIVE_INFINITY);
+    this.#minStateInterval = PERIODS_BETWEEN_STATES * parameters.retryPeriod;
+    this.#livenessTimeout = MAX_MISSED_HEARTBEATS * parameters.heartbeatPeriod;
+    this.#lastHeartbeatAt = replicas.map(() => Number.NEGATIVE_INFINITY);
   }
 
-  /** A heartbeat of a replica has come. */
-  noteHeard(from: number, now: number): void {
-    if (now - (this.#heardAt[from] ?? now) > this.#silence) this.triesInVain = 0;
-    this.#heardAt[from] = now;
+  onHeartbeat(from: number, now: number): void {
+    if (now - (this.#lastHeartbeatAt[from] ?? now) > this.#livenessTimeout) this.failedTries = 0;
+    this.#lastHeartbeatAt[from] = now;
   }
 
-  /** Whether a replica was heard lately. */
-  isAlive(place: number, now: number): boolean {
-    return now - (this.#heardAt[place] ?? now) <= this.#silence;
+  /** True if the replica has sent a heartbeat recently. */
+  isAlive(index: number, now: number): boolean {
+    return now - (this.#lastHeartbeatAt[index] ?? now) <= this.#livenessTimeout;
   }
 
-  /** Which of these to ask for a state: one after the other, the leader last, for it has most to do. */
-  nextToAsk(
+  /** Picks the replica to request a snapshot from: round-robin, with the leader last because it is the busiest. */
+  nextStateSource(
     now: number,
     others: readonly EndPoint[],
     leader: EndPoint | undefined,
   ): EndPoint | undefined {
-    this.#askedAt = now;
+    this.#stateRequestedAt = now;
     const isLeader = (replica: EndPoint): boolean => replica === leader;
-    const inTurn = [...others.filter((other) => !isLeader(other)), ...others.filter(isLeader)];
-    return inTurn[this.#asked++ % inTurn.length];
+    const rotation = [...others.filter((other) => !isLeader(other)), ...others.filter(isLeader)];
+    return rotation[this.#stateRequests++ % rotation.length];
   }
 
-  /** A state of so many bytes has come, so the next may have as many. */
-  noteState(bytes: number): void {
+  /** Records a snapshot's size, as an estimate for the next one. */
+  onStateReceived(bytes: number): void {
     this.#stateBytes = bytes;
-    this.isStateOnItsWay = false;
-    this.#asked = 0;
+    this.isSnapshotPending = false;
+    this.#stateRequests = 0;
   }
 
-  /** From when on a state may be asked for. */
-  get stateTime(): number {
-    // Each try sets `time` beyond itself. If it is not, the clock was set back: then never mind.
-    if (this.#askedAt > this.time) return this.time;
-    const bytesTake = this.#stateBytes / BYTES_PER_MILLISECOND;
-    return this.#askedAt + Math.max(this.#leastBetweenStates, bytesTake);
+  get nextStateRequestAt(): number {
+    // Each retry sets `time` to the future. If it is before the last request, the clock was set back: do not wait.
+    if (this.#stateRequestedAt > this.time) return this.time;
+    const transferMs = this.#stateBytes / BYTES_PER_MILLISECOND;
+    return this.#stateRequestedAt + Math.max(this.#minStateInterval, transferMs);
   }
 }
 
-/** What these actions see of a replica: all roles, of which they change none. */
-interface Retrying extends Knowing {
+/** The part of a replica that retries use. They read all roles and change none. */
+interface RetryContext extends RoleContext {
   readonly retry: Retry;
   readonly proposer: Proposer;
   readonly election: Election;
@@ -108,10 +105,10 @@ interface Retrying extends Knowing {
 }
 
 /**
- * It knows of something that it has not executed yet, or waits for promises. A replica that is removed
- * need not go on.
+ * True if the replica knows of an operation that it has not executed, or is waiting for promises. A removed replica
+ * need not make progress.
  */
-function isWaiting(r: Retrying): boolean {
+function isWaiting(r: RetryContext): boolean {
   const { proposer, acceptor, learner, executor, membership, constants } = r;
   const { operationsComplete: next } = executor;
   if (membership.isRemoved(constants.index)) return false;
@@ -125,35 +122,35 @@ function isWaiting(r: Retrying): boolean {
   );
 }
 
-/** It waits, and nothing has moved since it looked last. */
-function isStuck(r: Retrying): boolean {
-  const { retry: latest, election, executor } = r;
+/** True if the replica is waiting and has made no progress since the last check. */
+function isStuck(r: RetryContext): boolean {
+  const { retry: state, election, executor } = r;
   const { operationsComplete: operation } = executor;
-  const hasMoved = latest.operation !== operation || !isSame(latest.view, election.view);
-  return !hasMoved && isWaiting(r);
+  const hasProgressed = state.operation !== operation || !isSame(state.view, election.view);
+  return !hasProgressed && isWaiting(r);
 }
 
-/** It tries one thing and then the other, if there is another replica. */
-const isSecondTry = ({ retry: latest, membership }: Retrying): boolean =>
-  latest.tries % 2 === 1 && membership.others.length > 0;
+/** Every second retry requests a snapshot, if there is another replica. */
+const isStateRequestTurn = ({ retry: state, membership }: RetryContext): boolean =>
+  state.tries % 2 === 1 && membership.others.length > 0;
 
-/** When to look whether anything has moved, or to try something. */
-export function retryTime(r: Retrying): number {
-  const { retry: latest, constants, proposer, flow } = r;
-  if (latest.isAtRest) return isWaiting(r) ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
-  if (!isStuck(r)) return Math.max(latest.time, latest.earliest);
-  // What it needs is coming.
-  if (flow.isReceivingLong || latest.isStateOnItsWay) return Number.POSITIVE_INFINITY;
-  const periods = 2 ** Math.min(latest.triesInVain, MOST_DOUBLINGS) - 1;
+/** The time of the next progress check or retry. */
+export function retryTime(r: RetryContext): number {
+  const { retry: state, constants, proposer, flow } = r;
+  if (state.isIdle) return isWaiting(r) ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
+  if (!isStuck(r)) return Math.max(state.time, state.notBefore);
+  // The missing data is already arriving.
+  if (flow.isReceivingLong || state.isSnapshotPending) return Number.POSITIVE_INFINITY;
+  const periods = 2 ** Math.min(state.failedTries, MAX_DOUBLINGS) - 1;
   const { retryPeriod } = constants.parameters;
-  const time = Math.max(latest.time, latest.earliest) + periods * retryPeriod;
+  const time = Math.max(state.time, state.notBefore) + periods * retryPeriod;
   if (proposer.phase === 1) return time + r.acceptor.voteBytes / BYTES_PER_MILLISECOND;
-  if (isSecondTry(r)) return Math.max(time, latest.stateTime);
+  if (isStateRequestTurn(r)) return Math.max(time, state.nextStateRequestAt);
   return time + outstandingBytes(r) / BYTES_PER_MILLISECOND;
 }
 
-/** How many bytes the batches have that it has proposed, or knows of, and has not executed. */
-function outstandingBytes({ proposer, learner, acceptor, executor }: Retrying): number {
+/** Total size of the batches that the replica has proposed or seen, but not executed. */
+function outstandingBytes({ proposer, learner, acceptor, executor }: RetryContext): number {
   let bytes = 0;
   for (const batch of proposer.proposed.values()) bytes += batch.bytes.length;
   if (bytes > 0) return bytes;
@@ -165,40 +162,40 @@ function outstandingBytes({ proposer, learner, acceptor, executor }: Retrying): 
   return bytes;
 }
 
-/** Looks whether anything has moved, and if not, though something should, tries something. */
-export function retry(r: Retrying, io: Io, now: number): string {
-  const { retry: latest, election, executor, constants, proposer } = r;
+/** Checks for progress, and retries if the replica is stuck. */
+export function retry(r: RetryContext, io: Io, now: number): string {
+  const { retry: state, election, executor, constants, proposer } = r;
   const { parameters } = constants;
-  if (latest.isAtRest) {
-    latest.isAtRest = false;
-    latest.earliest = boundedSum(now, parameters.retryPeriod, parameters);
+  if (state.isIdle) {
+    state.isIdle = false;
+    state.notBefore = boundedSum(now, parameters.retryPeriod, parameters);
     return 'idle';
   }
   const wasStuck = isStuck(r);
-  latest.time = boundedSum(now, parameters.retryPeriod, parameters);
+  state.time = boundedSum(now, parameters.retryPeriod, parameters);
   const { operationsComplete: operation } = executor;
   if (!wasStuck) {
-    latest.view = election.view;
-    latest.operation = operation;
-    latest.tries = 0;
-    latest.triesInVain = 0;
-    latest.isAtRest = !isWaiting(r);
+    state.view = election.view;
+    state.operation = operation;
+    state.tries = 0;
+    state.failedTries = 0;
+    state.isIdle = !isWaiting(r);
     return 'noteProgress';
   }
-  const isSecond = isSecondTry(r);
-  latest.tries++;
-  latest.triesInVain++;
+  const wantsState = isStateRequestTurn(r);
+  state.tries++;
+  state.failedTries++;
   if (proposer.phase === 1) {
     r.broadcast(io, marshal({ type: '1a', ballot: proposer.maxBallotSent1a }));
     return 'repeat1a';
   }
-  if (isSecond) return askForState(r, io, now);
+  if (wantsState) return sendStateRequest(r, io, now);
   if (proposer.proposed.size > 0) return repeat2a(r, io);
   r.broadcast(io, marshal({ type: 'voteRequest', operation }));
   return 'askForVotes';
 }
 
-function repeat2a(r: Retrying, io: Io): string {
+function repeat2a(r: RetryContext, io: Io): string {
   const { maxBallotSent1a: ballot, proposed } = r.proposer;
   for (const [operation, batch] of proposed) {
     r.broadcast(io, marshal({ type: '2a', ballot, operation, batch }));
@@ -206,19 +203,19 @@ function repeat2a(r: Retrying, io: Io): string {
   return 'repeat2a';
 }
 
-function askForState(
-  { retry: latest, election, executor, membership }: Retrying,
+function sendStateRequest(
+  { retry: state, election, executor, membership }: RetryContext,
   io: Io,
   now: number,
 ): string {
   const leader = membership.replicas[election.view.proposer];
-  const { others, places } = membership;
-  // Of those that a joining replica knows, some may have been removed long ago.
-  const alive = others.filter((other) => latest.isAlive(places.get(other) ?? -1, now));
-  const answering = membership.hasJoined || alive.length === 0 ? others : alive;
-  const ask = latest.nextToAsk(now, answering, leader);
+  const { others, places: indices } = membership;
+  // Some of the peers that a joining replica knows may have been removed long ago.
+  const alive = others.filter((other) => state.isAlive(indices.get(other) ?? -1, now));
+  const candidates = membership.hasJoined || alive.length === 0 ? others : alive;
+  const source = state.nextStateSource(now, candidates, leader);
   const operation = executor.operationsComplete + 1;
   const msg = marshal({ type: 'appStateRequest', ballot: election.view, operation });
-  if (ask !== undefined) io.send(ask, msg);
+  if (source !== undefined) io.send(source, msg);
   return 'askForState';
 }

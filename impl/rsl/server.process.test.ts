@@ -11,13 +11,13 @@ import { runRslServer } from './server.ts';
 const folder = mkdtempSync(join(tmpdir(), 'versions-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test('servers refuse each other if one knows requests that the other does not', async () => {
+test('servers with different request versions reject each other', async () => {
   const service = await TestService.create('IronRSLCounter', folder, { count: 2, useSsl: false });
   const stop = new AbortController();
   const run = (number: number, requestsVersion: number) => {
     const output = new PassThrough();
     const { serviceName, initialize, deserialize } = CounterService;
-    const ended = runRslServer(
+    const exitCode = runRslServer(
       { serviceName, initialize, deserialize, requestsVersion },
       {
         serviceFile: service.serviceFile,
@@ -26,20 +26,20 @@ test('servers refuse each other if one knows requests that the other does not', 
       },
       { stdout: output, stderr: output, signal: stop.signal },
     );
-    return { output, ended };
+    return { output, ended: exitCode };
   };
-  const refusalIn = async ({ output }: { output: PassThrough }) => {
+  const rejectionLine = async ({ output }: { output: PassThrough }) => {
     for await (const line of createInterface(output)) if (line.includes('Refused')) return line;
     return 'none';
   };
   const servers = [run(1, 1), run(2, 2)];
-  const [ofNew, ofOld] = await Promise.all(servers.map(refusalIn));
-  expect(ofNew).toContain(
+  const [aboutNew, aboutOld] = await Promise.all(servers.map(rejectionLine));
+  expect(aboutNew).toContain(
     'it runs with requestsversion=2, and this server with no requestsversion=',
   );
-  expect(ofOld).toContain(
+  expect(aboutOld).toContain(
     'it runs with no requestsversion=, and this server with requestsversion=2',
   );
   stop.abort();
-  expect(await Promise.all(servers.map(({ ended }) => ended))).toEqual([0, 0]);
+  expect(await Promise.all(servers.map(({ ended: exitCode }) => exitCode))).toEqual([0, 0]);
 });

@@ -9,8 +9,8 @@ import { marshal } from './messages.ts';
 import { COMPATIBLE, DEFAULT, NO_BUDGET } from './parameters.ts';
 import { longestMessageOf, membersOf, runRslServer } from './server.ts';
 
-/** Why a server does not start that is given a budget, and files that do not exist. */
-async function refusalOf(serviceClass: ServiceClass, budget: string): Promise<string> {
+/** Starts a server with this budget and nonexistent files, and returns the error message. */
+async function startupError(serviceClass: ServiceClass, budget: string): Promise<string> {
   const files = { serviceFile: 'no service', privateKeyFile: 'no key' };
   const output = { stdout: new PassThrough(), stderr: new PassThrough() };
   const surroundings = { ...output, signal: new AbortController().signal };
@@ -22,29 +22,29 @@ async function refusalOf(serviceClass: ServiceClass, budget: string): Promise<st
   );
 }
 
-test('a service without a budget is given none', async () => {
-  expect(await refusalOf(CounterService, '1M')).toBe(
+test('storebytes= is rejected for a class without limitedTo', async () => {
+  expect(await startupError(CounterService, '1M')).toBe(
     'storebytes= cannot be used with Counter: its class has no method limitedTo, so its state has no '
       + 'limit',
   );
 });
 
 test('a budget must fit into the heap of the server', async () => {
-  expect(await refusalOf(KeyValueService, '1000g')).toContain('does not fit into the heap');
-  expect(await refusalOf(KeyValueService, '1M')).toContain('no service');
+  expect(await startupError(KeyValueService, '1000g')).toContain('does not fit into the heap');
+  expect(await startupError(KeyValueService, '1M')).toContain('no service');
 });
 
-test('a class whose limitedTo is no method is its author’s to mend', async () => {
-  const wrong = {
+test('defineServer throws a TypeError if limitedTo is not a method', async () => {
+  const invalidClass = {
     serviceName: 'Wrong',
     initialize: CounterService.initialize,
     deserialize: CounterService.deserialize,
     limitedTo: 1_000_000,
   };
-  await expect(defineServer(wrong as never, [])).rejects.toThrow(TypeError);
+  await expect(defineServer(invalidClass as never, [])).rejects.toThrow(TypeError);
 });
 
-test('members may change where administrators are known by their keys, and no server is an original', () => {
+test('dynamic membership needs administrators and TLS, and is off in compatible mode', () => {
   const server = { friendlyName: 's', publicKey: new Uint8Array(0), host: 'h', port: 1 };
   const service = {
     friendlyName: 'My',
@@ -64,7 +64,7 @@ test('members may change where administrators are known by their keys, and no se
 
 const MiB = 2 ** 20;
 
-test('a message may have 512 MiB, and more where a state may', () => {
+test('the message limit is 512 MiB, or more for a large state budget', () => {
   expect(longestMessageOf(DEFAULT)).toBe(512 * MiB);
   expect(longestMessageOf(COMPATIBLE)).toBe(512 * MiB);
   expect(longestMessageOf({ ...DEFAULT, maxStateBytes: NO_BUDGET })).toBe(512 * MiB);
@@ -73,7 +73,7 @@ test('a message may have 512 MiB, and more where a state may', () => {
   expect(large).toBeLessThan((1024 + 162) * MiB);
 });
 
-test('a full state fits, with as many clients and replies as are remembered', () => {
+test('a full state with a full reply cache fits in one message', () => {
   const parameters = { ...DEFAULT, maxStateBytes: 600 * MiB, maxCachedReplies: 100_000 };
   const client = 'ab'.repeat(32);
   const empty = marshal({
@@ -90,7 +90,7 @@ test('a full state fits, with as many clients and replies as are remembered', ()
   expect(empty.length + maxStateBytes + maxCachedBytes).toBeLessThan(longestMessageOf(parameters));
 });
 
-test('a budget is refused with which a state would not fit, and the largest is named', () => {
+test('an excessive budget is rejected, and the error names the maximum', () => {
   const withBudget = (mebibytes: number) => () =>
     longestMessageOf({ ...DEFAULT, maxStateBytes: mebibytes * MiB });
   expect(withBudget(3967)).toThrow(UsageError);

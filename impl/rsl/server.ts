@@ -1,13 +1,11 @@
 /**
  * # The server of a replicated service
  *
- * One replica of any service, on the network. Without a data folder it deletes its private key once
- * nothing is left that could keep it from serving, because it keeps what it promises in memory only:
- * started again, it would break its promises.
+ * Runs one replica of any service on the network. Without a data folder, its promises are only in memory, and a restart
+ * would break them. So the server deletes its private key as soon as startup can no longer fail.
  *
- * Follows Services/RSL/Program.cs of IronFleet, with its arguments and its output; departs from it
- * in the options that it adds, in that it fails with an exit code, and in that a slip in the
- * arguments does not cost the key.
+ * Follows Services/RSL/Program.cs of IronFleet, with its arguments and its output; departs from it in the options that
+ * it adds, in that it fails with an exit code, and in that invalid arguments do not cause the key to be deleted.
  */
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -31,22 +29,21 @@ import { storeExtension } from '../store/extension.ts';
 import { BUMP_SUFFIX } from '../store/setup.ts';
 import type { MembershipOptions } from './membership.ts';
 import { NO_BUDGET, PARAMETERS, type ServiceParameters } from './parameters.ts';
-import { type Observer, Replica } from './replica.ts';
-import { beginningOf, restoreWarnings } from './restoring.ts';
+import { Replica, type ReplicaObserver } from './replica.ts';
+import { resolveInitialService, restoreWarnings } from './restoreBackup.ts';
 import { parseServerOptions } from './serverOptions.ts';
 
 export type { ServerArguments as RslServerArguments } from '../server/serverArguments.ts';
 
-/** What a service file must say for a server of this class to serve it. */
+/** The service type that the service file must declare for this class. */
 export const serviceTypeOf = ({ serviceName }: ServiceClass): string => `IronRSL${serviceName}`;
 
-/** The longest message of a client: a request of 128 MiB, its number and its length. */
-const LONGEST_REQUEST = MAX_REQUEST_BYTES + 24;
+/** A request of 128 MiB, plus its header. */
+const MAX_CLIENT_MESSAGE_BYTES = MAX_REQUEST_BYTES + 24;
 
 /**
- * Runs one replica of a service until it is told to stop; gives the exit code. Throws a
- * {@link UsageError} if the arguments or the files will not do, or the server cannot listen or
- * record.
+ * Runs one replica of a service until it is stopped, and returns the exit code. Throws a {@link UsageError} if the
+ * arguments or files are invalid, or if the server cannot listen or record.
  */
 export async function runRslServer(
   serviceClass: ServiceClass,
@@ -55,35 +52,36 @@ export async function runRslServer(
 ): Promise<0 | 1> {
   const type = serviceTypeOf(serviceClass);
   const warn = announceStart(`${type}Server`, options, surroundings);
-  const first = parseServerOptions(options);
-  const final = await whenFilesAreThere({ options, ...files }, first, surroundings);
-  const stored = storedStateBytes(parseServerOptions(final).data);
-  const given = parseServerOptions(
-    final,
-    serviceClass.limitedTo === undefined ? NO_BUDGET : (stored ?? defaultStateBytes()),
+  const initialOptions = parseServerOptions(options);
+  const finalArgs = await whenFilesAreThere({ options, ...files }, initialOptions, surroundings);
+  const storedBudget = storedStateBytes(parseServerOptions(finalArgs).data);
+  const parsedOptions = parseServerOptions(
+    finalArgs,
+    serviceClass.limitedTo === undefined ? NO_BUDGET : (storedBudget ?? defaultStateBytes()),
   );
-  const limited = withBudget(serviceClass, given.parameters, stored, warn);
-  const common = commonSettings(type, files, given);
+  const limitedClass = withBudget(serviceClass, parsedOptions.parameters, storedBudget, warn);
+  const common = commonSettings(type, files, parsedOptions);
   const { service, me, data } = common;
-  const { parameters, progress = false, safeguard = true } = given;
+  const { parameters, progress = false, safeguard = true } = parsedOptions;
   const replicas = endPointsByIndex(service);
   const members = membersOf(service, parameters);
-  const place = replicas.indexOf(me.endPoint);
-  const isFounder = place < (members?.founders ?? replicas.length);
+  const index = replicas.indexOf(me.endPoint);
+  const isFounder = index < (members?.founders ?? replicas.length);
   const extension = storeExtension(serviceClass, service, parameters);
   const suffix = extension && BUMP_SUFFIX;
-  const beginning = beginningOf(limited, type, given, isFounder, suffix);
+  const initial = resolveInitialService(limitedClass, type, parsedOptions, isFounder, suffix);
   const hasChangedMembers = service.change !== undefined;
-  for (const warning of restoreWarnings(given, { hasChangedMembers, suffix })) warn(warning);
-  const { restored } = beginning;
+  for (const warning of restoreWarnings(parsedOptions, { hasChangedMembers, suffix }))
+    warn(warning);
+  const { restored } = initial;
   const longestMessage = longestMessageOf(parameters);
   return serve(
     {
       ...common,
-      resp: respSettings(given),
+      resp: respSettings(parsedOptions),
       acceptClients: true,
       longestMessage,
-      longestRequest: LONGEST_REQUEST,
+      longestRequest: MAX_CLIENT_MESSAGE_BYTES,
       dataFormat: 3,
       parameters: data === undefined ? parameters : { ...parameters, durable: true },
       members,
@@ -93,22 +91,22 @@ export async function runRslServer(
       heartbeatMs: parameters.heartbeatPeriod,
       createExtension: extension && ((transport) => extension(transport, restored)),
       beforeReady: (print) => {
-        // A replica that is told to stop before it has served may keep its key.
+        // A replica that is stopped before it has served may keep its key.
         if (surroundings.signal.aborted || data !== undefined) return;
         if (safeguard) deleteKeyFile(files.privateKeyFile);
-        (safeguard ? DELETED : DANGER).forEach(print);
+        (safeguard ? KEY_DELETED_LINES : SAFEGUARD_OFF_LINES).forEach(print);
       },
       createHost: (announce, flow, storage, requests) => {
         const warnings = new RateLimitedLog(announce);
-        const stateTooLarge = (why: string): void =>
+        const stateTooLarge = (reason: string): void =>
           warnings.line(
             'WARNING - A replica has fallen behind and cannot catch up, because the state of the '
-              + `service is too large to be handed over: ${why}`,
+              + `service is too large to be handed over: ${reason}`,
           );
-        const leads = (): void => announce(LEADS);
-        const telling = progress ? tellingOf(service, announce) : undefined;
-        const observer = { ...bothOf(telling, requests), stateTooLarge, leads };
-        return new Replica(me.endPoint, replicas, parameters, beginning.serviceClass, {
+        const leads = (): void => announce(LEADER_LINE);
+        const logger = progress ? progressLogger(service, announce) : undefined;
+        const observer = { ...combineObservers(logger, requests), stateTooLarge, leads };
+        return new Replica(me.endPoint, replicas, parameters, initial.serviceClass, {
           flow,
           observer,
           longestMessage,
@@ -121,24 +119,24 @@ export async function runRslServer(
   );
 }
 
-/** What a replica prints when it begins to lead. */
-export const LEADS = 'This replica leads now';
+/** Printed when a replica becomes the leader. */
+export const LEADER_LINE = 'This replica leads now';
 
-const DELETED = [
+const KEY_DELETED_LINES = [
   'Deleted private key file after reading it since RSL servers should never run twice.',
 ];
 
-const DANGER = [
+const SAFEGUARD_OFF_LINES = [
   '  *** DANGER:  safeguard=false keeps the private key file. If this server is ***',
   '  *** ever started again, it will break the promises that it has made, and   ***',
-  '  *** replicas may part. Do this for tests only.                             ***',
+  '  *** replicas may diverge. Do this for tests only.                          ***',
 ];
 
-/** The class with the budget that it is given. Throws a {@link UsageError} where it takes none. */
+/** Applies the state budget to the class. Throws a {@link UsageError} if the class does not support one. */
 function withBudget(
   serviceClass: ServiceClass,
   { maxStateBytes }: ServiceParameters,
-  stored: number | undefined,
+  storedBudget: number | undefined,
   warn: (warning: string) => void,
 ): ServiceClass {
   if (maxStateBytes === NO_BUDGET) return serviceClass;
@@ -148,13 +146,13 @@ function withBudget(
         + 'so its state has no limit',
     );
   }
-  checkStateBytes(maxStateBytes, warn, memoryOfProcess(), stored);
+  checkStateBytes(maxStateBytes, warn, memoryOfProcess(), storedBudget);
   return serviceClass.limitedTo(maxStateBytes);
 }
 
 /**
- * How the members of a service may change: by the orders of its administrators, if TLS tells who they are
- * and no server is an original.
+ * Returns the options for dynamic membership, or `undefined` if it is unavailable. It needs administrators and TLS to
+ * authenticate them, and does not work in compatible mode.
  */
 export function membersOf(
   { administrators = [], change, servers, useSsl }: ServiceIdentity,
@@ -167,65 +165,68 @@ export function membersOf(
   };
 }
 
-/** Has both hear of requests and replies. */
-const bothOf = (telling: Observer | undefined, requests: RequestWatch | undefined): Observer =>
+/** Returns an observer that notifies both arguments of requests and replies. */
+const combineObservers = (
+  logger: ReplicaObserver | undefined,
+  requests: RequestWatch | undefined,
+): ReplicaObserver =>
   requests === undefined
-    ? { ...telling }
+    ? { ...logger }
     : {
-        ...telling,
+        ...logger,
         requestReceived(client, seqno) {
           requests.requestReceived(client, seqno);
-          telling?.requestReceived?.(client, seqno);
+          logger?.requestReceived?.(client, seqno);
         },
         replySent(client, seqno) {
           requests.replySent(client, seqno);
-          telling?.replySent?.(client, seqno);
+          logger?.replySent?.(client, seqno);
         },
       };
 
 /** Prints a line for each request and each reply. */
-function tellingOf(service: ServiceIdentity, print: (line: string) => void): Observer {
-  const tell = (what: string) => (client: EndPoint, seqno: number) =>
-    print(`${what} client ${describeEndPoint(service, client)} with sequence number ${seqno}`);
+function progressLogger(service: ServiceIdentity, print: (line: string) => void): ReplicaObserver {
+  const logAs = (prefix: string) => (client: EndPoint, seqno: number) =>
+    print(`${prefix} client ${describeEndPoint(service, client)} with sequence number ${seqno}`);
   return {
-    requestReceived: tell('Received request from'),
-    replySent: tell('Sending reply to'),
-    cachedReplySent: tell('Sending cached reply to'),
+    requestReceived: logAs('Received request from'),
+    replySent: logAs('Sending reply to'),
+    cachedReplySent: logAs('Sending cached reply to'),
   };
 }
 
 const MEBIBYTE = 2 ** 20;
 
 /**
- * Enough for a promise with a whole log, which may hold 64 MiB when the longest batch is added to
- * it. The state of a service without a budget must do with it.
+ * Enough for a promise with a full log: 64 MiB plus the longest batch. The snapshot of a service without a budget must
+ * also fit.
  */
-const USUAL = 512 * MEBIBYTE;
+const DEFAULT_MESSAGE_LIMIT = 512 * MEBIBYTE;
 
-/** Node 20 has no longer arrays than 4 GiB. */
-const LONGEST = 4095 * MEBIBYTE;
+/** Node 20 limits arrays to 4 GiB. */
+const MAX_MESSAGE_LIMIT = 4095 * MEBIBYTE;
 
-/** Enough for what a state has beside its budget: the latest changes and the users of a store. */
-const BESIDE_BUDGET = 32 * MEBIBYTE;
+/** Allowance for state that the budget does not count: a store's change log and users. */
+const UNBUDGETED_BYTES = 32 * MEBIBYTE;
 
-/** What a reply takes besides its bytes: the name of its client, and some numbers. */
+/** Overhead per cached reply, in bytes: the client id and a few numbers. */
 const REPLY_COST = 64;
 
 /**
- * The longest message that a replica accepts. It is usually the state that is handed to a replica
- * that lags behind, with the replies that go with it: if that did not fit, the replica could never
- * catch up.
+ * Returns the size in bytes of the longest message that a replica accepts. This is normally a snapshot with its reply
+ * cache: if that did not fit, a lagging replica could never catch up.
  *
- * In bytes. Throws a {@link UsageError} where a state that is within its budget would not fit.
+ * Throws a {@link UsageError} if a state within the budget might not fit.
  */
 export function longestMessageOf(parameters: ServiceParameters): number {
   const { maxStateBytes, maxCachedBytes, maxCachedReplies } = parameters;
-  if (maxStateBytes === NO_BUDGET) return USUAL;
-  const others = maxCachedBytes + maxCachedReplies * REPLY_COST + MEBIBYTE;
-  const whole = maxStateBytes + others;
-  if (whole <= LONGEST) return Math.min(Math.max(whole + BESIDE_BUDGET, USUAL), LONGEST);
+  if (maxStateBytes === NO_BUDGET) return DEFAULT_MESSAGE_LIMIT;
+  const overhead = maxCachedBytes + maxCachedReplies * REPLY_COST + MEBIBYTE;
+  const total = maxStateBytes + overhead;
+  if (total <= MAX_MESSAGE_LIMIT)
+    return Math.min(Math.max(total + UNBUDGETED_BYTES, DEFAULT_MESSAGE_LIMIT), MAX_MESSAGE_LIMIT);
   throw new UsageError(
-    `storebytes=${maxStateBytes} is more than a replica that lags behind can be handed at once: `
-      + `give all servers storebytes=${Math.floor((LONGEST - others) / MEBIBYTE)}MiB or less`,
+    `storebytes=${maxStateBytes} is too large for a snapshot to be sent to a lagging replica: `
+      + `give all servers storebytes=${Math.floor((MAX_MESSAGE_LIMIT - overhead) / MEBIBYTE)}MiB or less`,
   );
 }

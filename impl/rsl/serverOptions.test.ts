@@ -4,7 +4,7 @@ import { asOptions } from '../server/sharedOptions.ts';
 import { COMPATIBLE, DEFAULT, NO_BUDGET, PARAMETERS } from './parameters.ts';
 import { optionsFor, parseServerOptions } from './serverOptions.ts';
 
-test('servers tell each other what release 0.2 does, so that both serve together in an upgrade', () => {
+test('the default shared options equal those of release 0.2, which allows a rolling upgrade', () => {
   expect(asOptions(DEFAULT, PARAMETERS)).toEqual({
     compatible: false,
     window: 256,
@@ -20,19 +20,22 @@ test('servers tell each other what release 0.2 does, so that both serve together
   });
 });
 
-test('a new server is told what differs from the defaults, and always the budget', () => {
-  const told = {
+test('optionsFor lists the non-default options, and always the budget', () => {
+  const reported = {
     ...asOptions(DEFAULT, PARAMETERS),
     window: 8,
     servicefile: 'x',
     members: true,
   };
-  expect(optionsFor(told)).toEqual(['window=8', `storebytes=${DEFAULT.maxStateBytes}`]);
-  expect(parseServerOptions(optionsFor(told)).parameters).toEqual({ ...DEFAULT, maxLogLength: 8 });
+  expect(optionsFor(reported)).toEqual(['window=8', `storebytes=${DEFAULT.maxStateBytes}`]);
+  expect(parseServerOptions(optionsFor(reported)).parameters).toEqual({
+    ...DEFAULT,
+    maxLogLength: 8,
+  });
 });
 
 describe('the options of a server', () => {
-  test('are the original’s, with its values, where nothing is given', () => {
+  test('yield the default parameters if none are given', () => {
     expect(parseServerOptions([])).toEqual({ parameters: DEFAULT });
   });
 
@@ -41,7 +44,7 @@ describe('the options of a server', () => {
     expect(parseServerOptions(['compatible=false']).parameters).toEqual(DEFAULT);
   });
 
-  test('each reach the parameter that they are for', () => {
+  test('each set their parameter', () => {
     const args = ['window=1', 'batch=2', 'batchbytes=3', 'batchdelay=4', 'ViewTimeout=5'];
     const { parameters } = parseServerOptions([
       ...args,
@@ -67,13 +70,13 @@ describe('the options of a server', () => {
     });
   });
 
-  test('leave the budget as the server works it out, but for the original, which has none', () => {
+  test('default to the computed budget, or to none in compatible mode', () => {
     expect(parseServerOptions([], 7).parameters.maxStateBytes).toBe(7);
     expect(parseServerOptions(['storebytes=9'], 7).parameters.maxStateBytes).toBe(9);
     expect(parseServerOptions(['compatible=true'], 7).parameters.maxStateBytes).toBe(NO_BUDGET);
   });
 
-  test('change what the original has, too, where it could follow', () => {
+  test('can override parameters in compatible mode, within the limits of the original', () => {
     const args = ['compatible=true', 'window=3', 'batch=100', 'batchdelay=0', 'heartbeat=10'];
     expect(parseServerOptions([...args, 'viewtimeout=100000'])).toMatchObject({
       parameters: {
@@ -101,7 +104,7 @@ describe('the options of a server', () => {
     [/cachedbytes= cannot be used with compatible=true/, 'compatible=true', 'cachedbytes=9'],
     [/storebytes= cannot be used with compatible=true/, 'compatible=true', 'storebytes=9'],
     [/storebytes must be a whole number/, 'storebytes=0'],
-  ])('are refused with %s', (message, ...args) => {
+  ])('are rejected with %s', (message, ...args) => {
     expect(() => parseServerOptions(args)).toThrow(UsageError);
     expect(() => parseServerOptions(args)).toThrow(message);
   });

@@ -1,7 +1,7 @@
 /**
- * # What a server of a replicated service can be told
+ * # Options of the RSL server
  *
- * The options of the original's servers, and what this project adds. Those that set parameters stand in parameters.ts.
+ * The original's options, and those that this project adds. Options that set parameters are defined in parameters.ts.
  */
 import { flag, parseKeyValues, text } from '../commandLine/keyValue.ts';
 import type { NamedParameters } from '../network/hello.ts';
@@ -14,11 +14,11 @@ import { COMPATIBLE, DEFAULT, NO_BUDGET, PARAMETERS } from './parameters.ts';
 export const ORIGINAL = {
   ...ORIGINAL_OPTIONS,
   ...PROFILE,
-  progress: option(flag, 'BOOL', 'tell of every request received and every reply sent', 'false'),
+  progress: option(flag, 'BOOL', 'log every request received and every reply sent', 'false'),
   safeguard: option(
     flag,
     'BOOL',
-    'delete the private key file when nothing prevents serving any more',
+    'delete the private key file once the server is ready to serve',
     'true',
   ),
 };
@@ -27,55 +27,55 @@ export const OTHERS = {
   data: option(
     text,
     'DIR',
-    'keep in this folder what the replica must remember, so that it can be\n'
+    'folder for the durable state of the replica, so that it can be\n'
       + 'stopped, killed and started again; each replica has its own;\n'
       + 'not possible with compatible=true',
   ),
   restore: option(
     text,
     'FILE',
-    'begin a new service with this backup, at all of its replicas;\n'
+    'start a new service from this backup, on all of its replicas;\n'
       + 'see `ironfleet backup --help`',
   ),
   ...COMMON_OPTIONS,
   ...RESP_OPTIONS,
 };
 
-/** All replicas of a service must be given these alike. */
+/** Options that must be equal on all replicas of a service. */
 export const SHARED = sharedOptions(
   PARAMETERS,
-  'do only what the original does, to replicate together with it',
+  'behave exactly like the original, to form a cluster with it',
 );
 
 const OPTIONS = {
   ...ORIGINAL,
   ...OTHERS,
-  /** Which backup a service has begun with, for a server that joins it later. */
+  /** The id of the backup that the service started from, for a server that joins later. */
   restored: text,
   ...SHARED,
 };
 
-/** The keys of the options. */
 export const SERVER_KEYS = Object.keys(OPTIONS);
 
 /**
- * Reads the options of a server, `key=value` each. Throws a {@link UsageError}. The service's budget
- * is `stateBytes`, unless the options say another.
+ * Parses a server's `key=value` options. `stateBytes` is the default state budget. Throws a {@link UsageError} for
+ * invalid options.
  */
 export function parseServerOptions(args: readonly string[], stateBytes = DEFAULT.maxStateBytes) {
-  const given = parseKeyValues(args, OPTIONS);
-  const base = given.compatible ? COMPATIBLE : { ...DEFAULT, maxStateBytes: stateBytes };
-  if (given.compatible) requireOriginal(given, PARAMETERS, ['data', 'restore', 'restored']);
-  return { ...given, parameters: withOptions(base, given, PARAMETERS) };
+  const parsedOptions = parseKeyValues(args, OPTIONS);
+  const base = parsedOptions.compatible ? COMPATIBLE : { ...DEFAULT, maxStateBytes: stateBytes };
+  if (parsedOptions.compatible)
+    requireOriginal(parsedOptions, PARAMETERS, ['data', 'restore', 'restored']);
+  return { ...parsedOptions, parameters: withOptions(base, parsedOptions, PARAMETERS) };
 }
 
 /**
- * What a new server must be told so that it has these parameters, which others have told. The budget of the
- * state is always among them, since its default depends on the machine.
+ * Returns the options that a new server needs to match the parameters that running servers report. Always includes the
+ * state budget, because its default depends on the machine.
  */
 export function optionsFor(parameters: NamedParameters): readonly string[] {
-  const usual = asOptions({ ...DEFAULT, maxStateBytes: NO_BUDGET }, PARAMETERS);
+  const defaults = asOptions({ ...DEFAULT, maxStateBytes: NO_BUDGET }, PARAMETERS);
   return [...Object.keys(SHARED), 'restored']
-    .filter((name) => name in parameters && parameters[name] !== usual[name])
+    .filter((name) => name in parameters && parameters[name] !== defaults[name])
     .map((name) => `${name}=${parameters[name]}`);
 }

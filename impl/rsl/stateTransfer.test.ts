@@ -11,7 +11,7 @@ import { COMPATIBLE, DEFAULT } from './parameters.ts';
 const LIMITS = { keys: 100, keyLength: 100, valueLength: 100, reply: 1000 };
 
 /** The request that sets a key of the store. */
-const setting = (key: string, value: string): Uint8Array => {
+const setRequest = (key: string, value: string): Uint8Array => {
   const field = (text: string) => [0, 0, 0, text.length, ...Buffer.from(text)];
   return Uint8Array.from([0, 0, 0, 2, ...field(key), ...field(value)]);
 };
@@ -34,11 +34,11 @@ const supply = (app: Uint8Array, replyCache: 'with' | 'without'): Message => ({
 const FIVE = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 5);
 
 test.each([
-  ['a state that is none', DEFAULT, 'b0', supply(Uint8Array.of(1), 'with'), 1],
-  ['a state without replies', DEFAULT, 'b0', supply(FIVE, 'without'), 0],
-  ['a state with replies, for an original', COMPATIBLE, 'b0', supply(FIVE, 'with'), 1],
-  ['a state of a stranger', DEFAULT, '01', supply(FIVE, 'with'), 0],
-])('%s is not taken', (_, parameters, src, msg, malformed) => {
+  ['a malformed snapshot', DEFAULT, 'b0', supply(Uint8Array.of(1), 'with'), 1],
+  ['a snapshot without a reply cache', DEFAULT, 'b0', supply(FIVE, 'without'), 0],
+  ['a snapshot with a reply cache in compatible mode', COMPATIBLE, 'b0', supply(FIVE, 'with'), 1],
+  ['a snapshot from a non-member', DEFAULT, '01', supply(FIVE, 'with'), 0],
+])('%s is ignored', (_, parameters, src, msg, malformed) => {
   const cluster = new RunningReplicas(3, parameters, CounterService);
   cluster.send(src, 'a0', msg);
   expect(cluster.step(0)).toBe('ignore');
@@ -46,7 +46,7 @@ test.each([
   expect(cluster.hosts[0].counters.malformed).toBe(malformed);
 });
 
-test('the original takes over a state and keeps its own memory of clients', () => {
+test('in compatible mode, a replica adopts a state but keeps its own reply cache', () => {
   const cluster = new RunningReplicas(3, COMPATIBLE, CounterService);
   cluster.send('b0', 'a0', supply(FIVE, 'without'));
   expect(cluster.step(0)).toBe('adoptState');
@@ -55,9 +55,9 @@ test('the original takes over a state and keeps its own memory of clients', () =
 });
 
 test.each([
-  ['that is longer than others take', {}, 'it takes more than the 80 bytes that can be sent'],
+  ['above the message limit', {}, 'it takes more than the 80 bytes that can be sent'],
   [
-    'for which there is no array',
+    'above the maximum array length',
     {
       serialize: () => {
         throw new RangeError('Invalid array length');
@@ -65,7 +65,7 @@ test.each([
     },
     'Invalid array length',
   ],
-])('a state %s is not handed over, and the replica goes on', (_, broken, why) => {
+])('a snapshot %s is not sent, and the replica keeps serving', (_, overrides, expectedReason) => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
   cluster.settle();
   cluster.send('01', 'a0', request(1));
@@ -75,12 +75,12 @@ test.each([
   const { executor } = replica;
   Object.assign(replica, { longestMessage: 80 });
   Object.assign(replica.observer, { stateTooLarge: (reason: string) => reasons.push(reason) });
-  Object.assign(executor.app, broken);
-  const ask = { type: 'appStateRequest', ballot: executor.maxBallotReflected } as const;
-  for (const src of ['b0', 'c0']) cluster.send(src, 'a0', { ...ask, operation: 1 });
+  Object.assign(executor.app, overrides);
+  const stateRequest = { type: 'appStateRequest', ballot: executor.maxBallotReflected } as const;
+  for (const src of ['b0', 'c0']) cluster.send(src, 'a0', { ...stateRequest, operation: 1 });
   cluster.settle();
   expect(cluster.count('supplyState', 0)).toBe(2);
-  expect(reasons).toEqual([why, why]);
+  expect(reasons).toEqual([expectedReason, expectedReason]);
   cluster.replies();
   Reflect.deleteProperty(executor.app, 'serialize');
   cluster.send('01', 'a0', request(2));
@@ -88,38 +88,38 @@ test.each([
   expect(cluster.replies()).toHaveLength(1);
 });
 
-test('a state is written while the replica goes on, and is that of the time when it was asked for', () => {
+test('a snapshot is unaffected by writes made while it is being encoded', () => {
   const services = KeyValueService.within(LIMITS, 1);
   const cluster = new RunningReplicas(3, DEFAULT, services);
   cluster.settle();
   const set = (seqno: number, key: string) => {
-    cluster.send('01', 'a0', { type: 'request', seqno, request: setting(key, `${seqno}`) });
+    cluster.send('01', 'a0', { type: 'request', seqno, request: setRequest(key, `${seqno}`) });
     cluster.settle();
   };
   for (const [index, key] of ['a', 'b', 'c'].entries()) set(index + 1, key);
   const { executor } = cluster.hosts[0];
-  const begun: ChunkedMessage[] = [];
-  const ask = marshal({
+  const snapshots: ChunkedMessage[] = [];
+  const stateRequest = marshal({
     type: 'appStateRequest',
     ballot: executor.maxBallotReflected,
     operation: 1,
   });
   const io: Io = {
-    receive: () => ({ src: 'b0', bytes: ask }),
+    receive: () => ({ src: 'b0', bytes: stateRequest }),
     readClock: () => 0,
     send: () => expect.unreachable(),
-    sendInPieces: (_, begin) => begun.push(begin(), begin()),
+    sendInPieces: (_, begin) => snapshots.push(begin(), begin()),
   };
   expect(cluster.hosts[0].step(io, 'packet')).toBe('supplyState');
-  const [now, later] = begun as [ChunkedMessage, ChunkedMessage];
-  const told = joinChunks(now) as Uint8Array;
+  const [now, later] = snapshots as [ChunkedMessage, ChunkedMessage];
+  const expected = joinChunks(now) as Uint8Array;
   for (const [index, key] of ['a', 'd', 'b'].entries()) set(index + 4, key);
-  expect(joinChunks(later)).toEqual(told);
-  expect(parse(told, false)).toMatchObject({ type: 'appStateSupply', operation: 3 });
+  expect(joinChunks(later)).toEqual(expected);
+  expect(parse(expected, false)).toMatchObject({ type: 'appStateSupply', operation: 3 });
 });
 
-test('a replica is level after a state that was long on its way, though others forgot the votes since', () => {
-  const again = (id: string) => ({
+test('a replica catches up after a slow snapshot, although the others have truncated later votes', () => {
+  const withRedelivery = (id: string) => ({
     flow: {
       hold() {},
       release() {},
@@ -127,9 +127,14 @@ test('a replica is level after a state that was long on its way, though others f
     },
   });
   const parameters = { ...DEFAULT, maxLogLength: 4 };
-  const cluster: RunningReplicas = new RunningReplicas(3, parameters, CounterService, again);
+  const cluster: RunningReplicas = new RunningReplicas(
+    3,
+    parameters,
+    CounterService,
+    withRedelivery,
+  );
   let seqno = 0;
-  const ask = (times: number) => {
+  const submit = (times: number) => {
     for (const end = seqno + times; seqno < end; ) {
       cluster.send('01', 'a0', request(++seqno));
       cluster.pass(5);
@@ -137,14 +142,14 @@ test('a replica is level after a state that was long on its way, though others f
   };
   cluster.settle();
   cluster.isLost = ({ src, dst }) => src === 'c0' || dst === 'c0';
-  ask(50);
+  submit(50);
   const supplied: Travelling[] = [];
   cluster.isLost = (packet) => {
     const isSupply = packet.dst === 'c0' && packet.bytes[7] === 11;
     if (isSupply) supplied.push(packet);
     return isSupply;
   };
-  ask(500);
+  submit(500);
   const [{ src, dst, bytes }] = supplied as [Travelling];
   cluster.isLost = () => false;
   cluster.send(src, dst, bytes);

@@ -1,7 +1,7 @@
 /**
  * # State transfer
  *
- * A replica that has fallen behind further than others remember takes over the state of one.
+ * A replica that has fallen behind the other replicas' logs adopts a snapshot from one of them.
  *
  * Follows Impl/RSL/ExecutorModel.i.dfy of IronFleet.
  */
@@ -24,28 +24,32 @@ import {
   SUPPLY_HEADER,
   type SupplyMetadata,
 } from './messages.ts';
-import { RememberedReply, ReplyCache } from './replyCache.ts';
+import { EncodedReply, ReplyCache } from './replyCache.ts';
 import type { Retry } from './retry.ts';
 
-/** What is seen of a replica when it takes over a state, or gives its own. */
-export interface Transferring extends ExecutorContext {
+/** The part of a replica that sends and adopts snapshots. */
+export interface StateTransferContext extends ExecutorContext {
   readonly retry: Retry;
-  /** The longest message that other replicas take, in bytes. */
+  /** The longest message that other replicas accept, in bytes. */
   readonly longestMessage: number;
   readonly counters: ExecutorContext['counters'] & { malformed: number };
   readonly observer: ExecutorContext['observer'] & {
-    /** Another replica needs the state, which cannot be sent; `why` says so in words. */
-    stateTooLarge?(why: string): void;
+    /** Called when another replica needs a snapshot that is too large to send. */
+    stateTooLarge?(reason: string): void;
   };
-  /** Services in states that others have supplied, by the messages, which are yet to be received. */
+  /** Services deserialised in advance, keyed by the snapshot message that has yet to be received. */
   readonly preparedStates: WeakMap<Uint8Array, Service>;
 }
 
 /**
- * A new leader begins where this replica has not come yet: as the original it asks everyone for their
- * state. Otherwise it asks one after the other, when it is stuck.
+ * In compatible mode, broadcasts a snapshot request if a new leader starts ahead of this replica. Otherwise snapshots
+ * are requested from one replica at a time, and only when this one is stuck.
  */
-export function requestState(r: Transferring, io: Io, msg: Message & { type: 'startingPhase2' }) {
+export function requestState(
+  r: StateTransferContext,
+  io: Io,
+  msg: Message & { type: 'startingPhase2' },
+) {
   const { ballot, logTruncationPoint: operation } = msg;
   if (!r.constants.parameters.compatible) return 'ignore';
   if (operation <= r.executor.operationsComplete) return 'ignore';
@@ -54,45 +58,45 @@ export function requestState(r: Transferring, io: Io, msg: Message & { type: 'st
 }
 
 /**
- * Gives the whole state to a replica that has fallen behind: the state of now, which is written while
- * this replica goes on.
+ * Sends a snapshot of the current state to a lagging replica. It is encoded incrementally, while this replica keeps
+ * running.
  */
 export function supplyState(
-  r: Transferring,
+  r: StateTransferContext,
   io: Io,
   src: EndPoint,
   { ballot, operation }: Message & { type: 'appStateRequest' },
 ): string {
   const { operationsComplete, maxBallotReflected } = r.executor;
   if (isBelow(ballot, maxBallotReflected) || operationsComplete < operation) return 'ignore';
-  sendChunked(io, src, () => new StateInPieces(r));
+  sendChunked(io, src, () => new ChunkedSnapshot(r));
   return 'supplyState';
 }
 
 /**
- * The state as it is when this is made. One that is too large is no reason to end: this replica goes
- * on, and only those that have fallen behind cannot.
+ * A snapshot of the state at construction time. An oversized snapshot is not fatal: this replica continues, but lagging
+ * replicas cannot catch up.
  */
-class StateInPieces implements ChunkedMessage, Iterator<Uint8Array> {
-  readonly #replica: Transferring;
-  readonly #told: SupplyMetadata;
+class ChunkedSnapshot implements ChunkedMessage, Iterator<Uint8Array> {
+  readonly #replica: StateTransferContext;
+  readonly #metadata: SupplyMetadata;
   #app: Iterator<Uint8Array> | undefined;
-  /** The replies and the members. */
-  readonly #end: Iterator<Uint8Array>;
-  /** How many bytes of the application's state and of the whole message have been handed out. */
+  /** The reply cache and the configurations. */
+  readonly #trailer: Iterator<Uint8Array>;
+  /** Bytes produced so far: of the application state, and of the entire message. */
   #appBytes = 0;
   #bytes = SUPPLY_HEADER;
   #isTooLarge = false;
 
-  constructor(r: Transferring) {
+  constructor(r: StateTransferContext) {
     const { app, operationsComplete: operation, maxBallotReflected: ballot } = r.executor;
     const { configurations } = r.executor;
     const { compatible } = r.constants.parameters;
     const replyCache = compatible ? undefined : [...r.executor.replyCache];
     this.#replica = r;
-    this.#told = { type: 'appStateSupply', ballot, operation, replyCache, configurations };
-    this.#end = marshalSupplyTrailer(this.#told);
-    this.#try(() => {
+    this.#metadata = { type: 'appStateSupply', ballot, operation, replyCache, configurations };
+    this.#trailer = marshalSupplyTrailer(this.#metadata);
+    this.#catchTooLarge(() => {
       this.#app = snapshotOf(app);
     });
   }
@@ -102,18 +106,18 @@ class StateInPieces implements ChunkedMessage, Iterator<Uint8Array> {
   }
 
   header(): Uint8Array | undefined {
-    return this.#isTooLarge ? undefined : marshalSupplyHeader(this.#told, this.#appBytes);
+    return this.#isTooLarge ? undefined : marshalSupplyHeader(this.#metadata, this.#appBytes);
   }
 
   next(): IteratorResult<Uint8Array> {
-    const piece = this.#try(() => this.#nextPiece());
+    const chunk = this.#catchTooLarge(() => this.#nextChunk());
     const { longestMessage } = this.#replica;
-    this.#bytes += piece?.length ?? 0;
+    this.#bytes += chunk?.length ?? 0;
     if (this.#bytes > longestMessage) {
-      this.#refuse(`it takes more than the ${longestMessage} bytes that can be sent`);
+      this.#abort(`it takes more than the ${longestMessage} bytes that can be sent`);
     }
-    if (piece === undefined || this.#isTooLarge) return { done: true, value: undefined };
-    return { done: false, value: piece };
+    if (chunk === undefined || this.#isTooLarge) return { done: true, value: undefined };
+    return { done: false, value: chunk };
   }
 
   return(): IteratorResult<Uint8Array> {
@@ -122,65 +126,62 @@ class StateInPieces implements ChunkedMessage, Iterator<Uint8Array> {
     return { done: true, value: undefined };
   }
 
-  #nextPiece(): Uint8Array | undefined {
+  #nextChunk(): Uint8Array | undefined {
     const { done, value } = this.#app?.next() ?? { done: true };
     if (done) {
       this.#app = undefined;
-      return this.#end.next().value;
+      return this.#trailer.next().value;
     }
     this.#appBytes += value.length;
     return value;
   }
 
-  /** What the platform says of arrays and strings that are too long. */
-  #try<T>(act: () => T): T | undefined {
+  /** Aborts on a RangeError, which the runtime throws for arrays and strings that are too long. */
+  #catchTooLarge<T>(run: () => T): T | undefined {
     try {
-      return act();
+      return run();
     } catch (cause) {
       if (!(cause instanceof RangeError)) throw cause;
-      this.#refuse(cause.message);
+      this.#abort(cause.message);
       return undefined;
     }
   }
 
-  #refuse(why: string): void {
+  #abort(reason: string): void {
     this.#isTooLarge = true;
     this.return();
-    this.#replica.observer.stateTooLarge?.(why);
+    this.#replica.observer.stateTooLarge?.(reason);
   }
 }
 
-/** Whether these bytes, if they are a message, are a state with its replies. */
+/** True if the case number is that of a snapshot with a reply cache. */
 export const isSupply = (bytes: Uint8Array): boolean =>
   bytes[0] === 0
   && (bytes[CASE_OFFSET] === 11 || bytes[CASE_OFFSET] === 13 || bytes[CASE_OFFSET] === 15);
 
-/**
- * Restores the service from a message that is yet to be received, in steps: this replica goes on
- * meanwhile.
- */
-export function* prepareState(r: Transferring, bytes: Uint8Array): Generator<unknown> {
+/** Deserialises a snapshot before its message is received. Works in steps, so that the replica keeps running. */
+export function* prepareState(r: StateTransferContext, bytes: Uint8Array): Generator<unknown> {
   const msg = parse(bytes, r.constants.parameters.compatible);
   if (msg?.type !== 'appStateSupply') return;
   try {
     r.preparedStates.set(bytes, yield* deserializeInSteps(r.service, msg.app));
   } catch {
-    // It is no state, which is told when it is received.
+    // A malformed snapshot is counted when its message is received.
   }
 }
 
 /**
- * Takes over the state of a replica that is ahead, and with it its memory of clients. `prepared` is the
- * service in this state, if it has been restored already.
+ * Adopts the state and reply cache of a replica that is ahead. `prepared` is the service, if it has already been
+ * deserialised.
  */
 export function adoptState(
-  r: Transferring,
+  r: StateTransferContext,
   msg: Message & { type: 'appStateSupply' },
   prepared?: Service,
 ): string {
   const { executor, constants, proposer } = r;
   const { compatible } = constants.parameters;
-  r.retry.noteState(bytesOf(msg));
+  r.retry.onStateReceived(payloadBytes(msg));
   if (msg.operation <= executor.operationsComplete) return 'ignore';
   if (!compatible && msg.replyCache === undefined) return 'ignore';
   if (r.membership.mayChange && msg.configurations === undefined) return 'ignore';
@@ -191,29 +192,35 @@ export function adoptState(
   executor.operationsComplete = msg.operation;
   executor.maxBallotReflected = msg.ballot;
   executor.decided = undefined;
-  if (!compatible) executor.replyCache = remembered(msg.replyCache ?? []);
-  if (r.membership.mayChange) r.membership.adopt((msg.configurations ?? []).map(withoutMessage));
+  if (!compatible) executor.replyCache = buildReplyCache(msg.replyCache ?? []);
+  if (r.membership.mayChange) r.membership.adopt((msg.configurations ?? []).map(withCopiedFile));
   r.noteProgress();
   r.learner.forgetBefore(msg.operation);
   r.earlyVotes.forgetBefore(msg.operation);
   r.earlyVotes.deliver(msg.operation, msg.operation + voteLookahead(r));
   if (!compatible) r.election.onStateAdopted(executor.replyCache);
-  proposer.noteSettled(msg.operation, executor.replyCache);
+  proposer.onStateAdopted(msg.operation, executor.replyCache);
   return 'adoptState';
 }
 
-/** The file of a configuration is a part of the message, which need not be kept. */
-const withoutMessage = (one: Configuration): Configuration => ({ ...one, file: one.file.slice() });
+/** `file` is a view of the message. Copying it lets the message be freed. */
+const withCopiedFile = (configuration: Configuration): Configuration => ({
+  ...configuration,
+  file: configuration.file.slice(),
+});
 
-/** How many bytes a state has, but for its lengths. */
-function bytesOf({ app, replyCache = [] }: Message & { type: 'appStateSupply' }): number {
+/** The size of a snapshot, excluding length prefixes. */
+function payloadBytes({ app, replyCache = [] }: Message & { type: 'appStateSupply' }): number {
   let bytes = app.length;
   for (const [, { reply }] of replyCache) if (typeof reply !== 'number') bytes += reply.length;
   return bytes;
 }
 
-/** The service in a state that was told, if it is one. */
-function restore({ service, counters }: Transferring, state: Uint8Array): Service | undefined {
+/** Deserialises a received state. Returns `undefined` if it is malformed. */
+function restore(
+  { service, counters }: StateTransferContext,
+  state: Uint8Array,
+): Service | undefined {
   try {
     return service.deserialize(state);
   } catch {
@@ -222,10 +229,10 @@ function restore({ service, counters }: Transferring, state: Uint8Array): Servic
   }
 }
 
-function remembered(cache: NonNullable<(Message & { type: 'appStateSupply' })['replyCache']>) {
+function buildReplyCache(cache: NonNullable<(Message & { type: 'appStateSupply' })['replyCache']>) {
   const replies = new ReplyCache();
   for (const [client, { seqno, reply }] of cache) {
-    replies.set(client, new RememberedReply(seqno, reply));
+    replies.set(client, new EncodedReply(seqno, reply));
   }
   return replies;
 }

@@ -1,8 +1,8 @@
 /**
- * # A replica in a few numbers
+ * # Replica summary
  *
- * What a trace keeps of a replica after each step: plain data that JSON can carry. What are lists or maps
- * in the replica are their sizes here. The packets tell the rest, and these numbers check it.
+ * The JSON data that a trace records about a replica after each step. Lists and maps are reduced to their sizes. The
+ * full state can be reconstructed from the packets, and is checked against these numbers.
  */
 import type { Ballot } from './messages.ts';
 import type { ReplicaState } from './replicaState.ts';
@@ -28,7 +28,7 @@ export function summarize(r: ReplicaState) {
     retryTries: retry.tries,
     phase: proposer.phase,
     queue: proposer.requestQueue.length,
-    /** The highest ballot that it has attempted. */
+    /** The highest ballot that the replica has started. */
     ballot: ballotOf(proposer.maxBallotSent1a),
     nextOperation: proposer.nextOperation,
     promises: proposer.received1bs.size,
@@ -45,7 +45,7 @@ export function summarize(r: ReplicaState) {
     /** The ballot that it has promised. */
     promised: ballotOf(acceptor.maxBallot),
     votes: acceptor.votes.size,
-    /** How far each replica says it has come, by place. */
+    /** The announced checkpoint of each replica, by index. */
     checkpoints: listOf(acceptor.lastCheckpointed),
     truncationPoint: acceptor.logTruncationPoint,
     /** The highest ballot in which it has seen a vote. */
@@ -57,11 +57,11 @@ export function summarize(r: ReplicaState) {
     decided: executor.decided !== undefined,
     /** Absent if the replica is not durable. */
     ...(executor.checkpoint !== undefined && { checkpoint: executor.checkpoint }),
-    /** Reads that wait, and how many rounds there have been for them. */
+    /** The number of pending reads, and of confirmation rounds so far. */
     reads: reads.waiting.length + (reads.round?.reads.length ?? 0),
     rounds: reads.rounds,
     confirmations: reads.round?.confirmedBy.size ?? 0,
-    /** The numbers of those that it knows; absent where replicas are fixed. */
+    /** The numbers of the known configurations. Absent if membership is fixed. */
     ...(executor.configurations && {
       configurations: listOf(executor.configurations.map(({ number }) => number)),
     }),

@@ -16,7 +16,7 @@ import { batchOf } from '../../../impl/rsl/batch.ts';
 import type * as impl from '../../../impl/rsl/messages.ts';
 import type { Parameters } from '../../../impl/rsl/parameters.ts';
 import { Replica } from '../../../impl/rsl/replica.ts';
-import { RememberedReply } from '../../../impl/rsl/replyCache.ts';
+import { EncodedReply } from '../../../impl/rsl/replyCache.ts';
 import type { Batch, Message, Promise1b, Request, Votes } from '../../../protocol/rsl/messages.ts';
 import type { Replica as State } from '../../../protocol/rsl/replica.ts';
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
@@ -278,7 +278,7 @@ export function replicaFromState(
   }
   for (const [client, { seqno, reply }] of executor.replyCache) {
     const cached = typeof reply === 'number' ? reply : ofBytes(reply);
-    r.executor.replyCache.set(client, new RememberedReply(seqno, cached));
+    r.executor.replyCache.set(client, new EncodedReply(seqno, cached));
   }
   loadReads(r, state);
   const { decided } = executor;
@@ -292,14 +292,14 @@ function loadProposer({ proposer: p }: Replica, { constants, proposer, executor 
   p.nextOperation = proposer.nextOperation;
   p.batchDeadline = proposer.batchDeadline;
   p.toldChosen = proposer.toldChosen;
-  p.isBrief = !constants.parameters.compatible;
+  p.usesDirectVotes = !constants.parameters.compatible;
   for (const request of proposer.requestQueue) p.requestQueue.push(toImplRequest(request));
   for (const [src, msg] of proposer.received1bs) {
-    p.keepPromise(src, constants.replicas.indexOf(src), toImplPromise(msg));
+    p.recordPromise(src, constants.replicas.indexOf(src), toImplPromise(msg));
   }
   for (const [client, seqno] of proposer.highestRequested) p.highestRequested.set(client, seqno);
   for (const [operation, batch] of proposer.proposed) {
-    p.noteProposed(operation, toImplBatch(batch), executor.operationsComplete);
+    p.onProposed(operation, toImplBatch(batch), executor.operationsComplete);
   }
 }
 

@@ -65,7 +65,7 @@
  * the others.
  */
 import { IDLE_HEARTBEAT_PERIODS } from '../../../impl/rsl/heartbeat.ts';
-import { MOST_DOUBLINGS, PERIODS_BETWEEN_STATES } from '../../../impl/rsl/retry.ts';
+import { MAX_DOUBLINGS, PERIODS_BETWEEN_STATES } from '../../../impl/rsl/retry.ts';
 import { type Ballot, compareBallots, NO_BALLOT } from '../../../protocol/rsl/ballot.ts';
 import { type Parameters, quorumOf } from '../../../protocol/rsl/configuration.ts';
 import {
@@ -110,7 +110,7 @@ interface ReplicaTiming {
 /** The implementation has one operation per client in flight, backs off, and sends fewer heartbeats when idle. */
 export const IMPL_TIMING: ReplicaTiming = {
   window: 1,
-  patience: Math.max(2 ** MOST_DOUBLINGS, PERIODS_BETWEEN_STATES),
+  patience: Math.max(2 ** MAX_DOUBLINGS, PERIODS_BETWEEN_STATES),
   rest: IDLE_HEARTBEAT_PERIODS,
 };
 

@@ -6,8 +6,8 @@
  *     await administrator.change({ leaving: 0 });
  *     administrator.close();
  *
- * Shows the members of the service, and changes them while it runs. If this program ends in the
- * midst of a change, the same change goes on from there when it is asked for again.
+ * Shows the service's members, and changes them while it runs. If the program exits during a change, requesting the
+ * same change again resumes it.
  */
 import { type AdministratorOptions, requireAdministrator } from '../../client/caller.ts';
 import { UsageError } from '../../commandLine/usageError.ts';
@@ -32,10 +32,10 @@ import type { MemberSurvey } from './memberSurvey.ts';
 const TIMEOUT_MS = 10_000;
 
 export class RslAdministrator {
-  /** The administrator's own. */
+  /** The administrator's credentials. */
   readonly key: Credentials | undefined;
   readonly #links: MemberLinks;
-  /** How long it waits for a server, in milliseconds. */
+  /** How long to wait for a server, in milliseconds. */
   readonly timeout: number;
 
   private constructor(links: MemberLinks, key: Credentials | undefined, timeout: number) {
@@ -45,9 +45,9 @@ export class RslAdministrator {
   }
 
   /**
-   * Connects to the servers of a service, given as it is or as the path of its service file. Throws a
-   * UsageError if the file cannot be read, the members of such a service cannot change, or the key is
-   * not one of an administrator; and a ServiceUnreachableError if no member is reached in time.
+   * Connects to a service, given as an identity or as the path of its service file. Throws a UsageError if the file
+   * cannot be read, the service is not replicated, or the key is not an administrator's. Throws a
+   * ServiceUnreachableError if no member is reached in time.
    */
   static async connect(
     service: ServiceIdentity | string,
@@ -68,20 +68,19 @@ export class RslAdministrator {
     return new RslAdministrator(links, key, timeout);
   }
 
-  /** The newest service file that any server has told. */
+  /** The newest service file that any server has sent. */
   get service(): ServiceIdentity {
     return this.#links.service;
   }
 
-  /** Asks all servers for the members, and how far each of them is. */
+  /** Polls all servers for the membership and their progress. */
   survey(): Promise<MemberSurvey> {
     return this.#links.survey();
   }
 
   /**
-   * Changes the members, step by step, and gives what is true in the end. Throws an
-   * {@link ImpossibleMembersError} if the service cannot have these members, a StuckError if nothing
-   * moves for too long, and the signal's reason if that is aborted.
+   * Changes the members step by step, and returns the final status. Throws an {@link ImpossibleMembersError} if the
+   * change is invalid, a StuckError if there is no progress for too long, and the signal's reason on abort.
    */
   async change(change: MemberChange, options: ChangeOptions = {}): Promise<MemberSurvey> {
     requireChangeable(this.service);
@@ -92,15 +91,15 @@ export class RslAdministrator {
   }
 
   /**
-   * Puts the newest service file in the place of an older one; says whether it was older. Throws a
-   * UsageError if it cannot be written.
+   * Replaces the service file at `path` if a newer one is known, and returns true if it did. Throws a UsageError if the
+   * file cannot be written.
    */
   async saveService(path: string): Promise<boolean> {
     const { file, service } = this.#links;
     return file !== undefined && replaceServiceFile(path, file, service);
   }
 
-  /** Orders these members. Whether they are, the next survey tells. */
+  /** Submits a membership command. The next status poll shows whether it took effect. */
   async order(
     { service, members: last }: MemberSurvey,
     { voters, learners }: Pick<MembershipCommand, 'voters' | 'learners'>,
@@ -109,22 +108,27 @@ export class RslAdministrator {
     if (last === undefined || this.key === undefined) return;
     const known = new Map(serversByIndex(service));
     if (joining?.number !== undefined) known.set(joining.number, joining);
-    const isMember = (place: number) => voters.includes(place) || learners.includes(place);
-    const members = new Map([...known].filter(([place]) => isMember(place)));
+    const isMember = (index: number) => voters.includes(index) || learners.includes(index);
+    const members = new Map([...known].filter(([index]) => isMember(index)));
     const next = changedService(service, last.number + 1, members);
     const file = signService(next, service, this.key).text;
-    const order = { after: last.number, voters, learners, file: Buffer.from(file) };
-    const reply = await this.#links.ask(encodeCommand(order), this.timeout);
-    // The other answers are about changes that others make at the same time.
+    const command = { after: last.number, voters, learners, file: Buffer.from(file) };
+    const reply = await this.#links.ask(encodeCommand(command), this.timeout);
+    // The other rejections are caused by concurrent changes.
     if (reply === undefined || parse(u64, reply) !== COMMAND_RESULTS.impossible) return;
-    throw new ImpossibleMembersError('the service refuses them');
+    throw new ImpossibleMembersError('the service rejects them');
   }
 
-  /** Has the service execute a request that changes nothing: an order that is outdated. */
+  /** Submits a no-op: a command that is deliberately outdated. */
   async probe({ members }: MemberSurvey): Promise<void> {
     if (members === undefined || members.number === 0) return;
-    const order = { after: members.number - 1, voters: [], learners: [], file: new Uint8Array(0) };
-    await this.#links.ask(encodeCommand(order), this.timeout);
+    const command = {
+      after: members.number - 1,
+      voters: [],
+      learners: [],
+      file: new Uint8Array(0),
+    };
+    await this.#links.ask(encodeCommand(command), this.timeout);
   }
 
   now(): number {
@@ -135,7 +139,7 @@ export class RslAdministrator {
     return new Promise((resolve) => void systemTimers.after(ms, resolve));
   }
 
-  /** Ends all connections. What was ordered is done all the same. */
+  /** Closes all connections. Commands already submitted are not cancelled. */
   close(): void {
     this.#links.close();
   }
@@ -150,14 +154,14 @@ export function requireReplicated({ friendlyName, serviceType }: ServiceIdentity
   );
 }
 
-/** Throws a {@link UsageError} where the members of a service are fixed for ever. */
+/** Throws a {@link UsageError} if the service's membership is fixed. */
 export function requireChangeable(service: ServiceIdentity): void {
   const { friendlyName, administrators = [], useSsl } = service;
-  const why =
+  const reason =
     administrators.length === 0 ? 'it has no administrators' : useSsl ? undefined : 'it has no TLS';
-  if (why === undefined) return;
+  if (reason === undefined) return;
   throw new UsageError(
-    `The members of ${friendlyName} cannot change, because ${why}: create a new service with `
+    `The members of ${friendlyName} cannot change, because ${reason}: create a new service with `
       + 'create-certs admins=1, and with TLS',
   );
 }

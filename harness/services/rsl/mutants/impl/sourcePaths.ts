@@ -23,4 +23,4 @@ export const REPLY_CACHE = 'impl/rsl/replyCache.ts';
 export const RETRY = 'impl/rsl/retry.ts';
 export const TRANSFER = 'impl/rsl/stateTransfer.ts';
 export const IN_FLIGHT = 'impl/rsl/requestQueue.ts';
-export const SNAPSHOT = 'impl/rsl/wholeState.ts';
+export const SNAPSHOT = 'impl/rsl/snapshot.ts';

@@ -2,10 +2,16 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import type { Request } from './batch.ts';
-import { BackPressure, MAX_CLIENT_LOAD, MAX_LOAD, REQUEST_COST, Waiting } from './waiting.ts';
+import {
+  BackPressure,
+  MAX_CLIENT_LOAD,
+  MAX_LOAD,
+  PendingRequests,
+  REQUEST_COST,
+} from './pendingRequests.ts';
 
-/** The same in two plain lists, as the protocol has them. */
-class Lists {
+/** Reference model: two plain lists, as in the protocol. */
+class ListModel {
   earlier: readonly Request[] = [];
   new: readonly Request[] = [];
   readonly #max: number;
@@ -27,9 +33,9 @@ class Lists {
   }
 
   settle(client: string, seqno: number): void {
-    const waits = (request: Request) => request.client !== client || request.seqno > seqno;
-    this.earlier = this.earlier.filter(waits);
-    this.new = this.new.filter(waits);
+    const isPending = (request: Request) => request.client !== client || request.seqno > seqno;
+    this.earlier = this.earlier.filter(isPending);
+    this.new = this.new.filter(isPending);
   }
 }
 
@@ -41,36 +47,36 @@ const operation = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('startEpoch' as const) }) },
 );
 
-test('requests wait in the order in which they came, each once, until they are settled', () => {
+test('requests stay in arrival order, without duplicates, until they are settled', () => {
   fc.assert(
     fc.property(
       fc.array(operation, { maxLength: 60 }),
       fc.integer({ min: 1, max: 9 }),
-      (all, max) => {
+      (steps, max) => {
         const backPressure = new BackPressure(NO_FLOW_CONTROL);
-        const waiting = new Waiting(max, backPressure);
-        const lists = new Lists(max);
-        for (const [index, each] of all.entries()) {
-          if (each.type === 'startEpoch') {
+        const waiting = new PendingRequests(max, backPressure);
+        const model = new ListModel(max);
+        for (const [index, step] of steps.entries()) {
+          if (step.type === 'startEpoch') {
             waiting.startEpoch();
-            lists.startEpoch();
-          } else if (each.type === 'settle') {
-            waiting.settle(each.client, each.seqno);
-            lists.settle(each.client, each.seqno);
+            model.startEpoch();
+          } else if (step.type === 'settle') {
+            waiting.settle(step.client, step.seqno);
+            model.settle(step.client, step.seqno);
           } else {
-            const request = { ...each, request: new Uint8Array(index) };
+            const request = { ...step, request: new Uint8Array(index) };
             waiting.add(request);
-            lists.add(request);
+            model.add(request);
           }
-          expect([...waiting.earlier]).toEqual(lists.earlier);
-          expect([...waiting.new]).toEqual(lists.new);
+          expect([...waiting.earlier]).toEqual(model.earlier);
+          expect([...waiting.new]).toEqual(model.new);
           const counts = [waiting.earlier.length, waiting.new.length, waiting.earlierCount];
-          expect(counts).toEqual([lists.earlier.length, lists.new.length, lists.earlier.length]);
-          const kept = [...lists.earlier, ...lists.new];
+          expect(counts).toEqual([model.earlier.length, model.new.length, model.earlier.length]);
+          const pending = [...model.earlier, ...model.new];
           const clients = new Set<string>();
           waiting.forEachClient((id) => clients.add(id));
-          expect(clients).toEqual(new Set(kept.map((request) => request.client)));
-          const cost = kept.reduce((sum, { request }) => sum + request.length + REQUEST_COST, 0);
+          expect(clients).toEqual(new Set(pending.map((request) => request.client)));
+          const cost = pending.reduce((sum, { request }) => sum + request.length + REQUEST_COST, 0);
           expect(backPressure.total).toBe(cost);
         }
       },
@@ -79,8 +85,8 @@ test('requests wait in the order in which they came, each once, until they are s
   );
 });
 
-test('a hundred thousand clients come twice and are done in no time', () => {
-  const waiting = new Waiting(Number.MAX_SAFE_INTEGER, new BackPressure(NO_FLOW_CONTROL));
+test('adding, deduplicating and settling is fast for 100,000 clients', () => {
+  const waiting = new PendingRequests(Number.MAX_SAFE_INTEGER, new BackPressure(NO_FLOW_CONTROL));
   const request = new Uint8Array(0);
   const clients = Array.from({ length: 100_000 }, (_, index) => index.toString(16));
   const before = performance.now();
@@ -89,13 +95,13 @@ test('a hundred thousand clients come twice and are done in no time', () => {
   expect(waiting.earlier.length).toBe(clients.length);
   for (const id of clients.reverse()) waiting.settle(id, 1);
   expect(waiting.earlier.length).toBe(0);
-  // It takes a tenth of a second; whatever searches takes minutes.
+  // This takes a tenth of a second. A linear search would take minutes.
   expect(performance.now() - before).toBeLessThan(20_000);
 });
 
 const MIB = 1024 * 1024;
 
-function waitingRoom() {
+function setUp() {
   const held = new Set<string>();
   const calls: string[] = [];
   const backPressure = new BackPressure({
@@ -108,11 +114,11 @@ function waitingRoom() {
       held.delete(src);
     },
   });
-  const waiting = new Waiting(Number.MAX_SAFE_INTEGER, backPressure);
+  const waiting = new PendingRequests(Number.MAX_SAFE_INTEGER, backPressure);
   const requestOf = (client: string, seqno: number, bytes: number): Request => ({
     client,
     seqno,
-    // Nobody looks at the bytes, so they need not be there.
+    // Only the length is read, so nothing is allocated.
     request: { length: bytes } as Uint8Array,
   });
   const add = (client: string, seqno: number, bytes = 8): void =>
@@ -120,8 +126,8 @@ function waitingRoom() {
   return { held, calls, waiting, backPressure, add };
 }
 
-test('a client with 256 requests waiting is held until half are done, once', () => {
-  const { held, calls, waiting, add } = waitingRoom();
+test('a client with 256 pending requests is paused once, until half are settled', () => {
+  const { held, calls, waiting, add } = setUp();
   for (let seqno = 1; seqno < MAX_CLIENT_LOAD.requests; seqno++) add('01', seqno);
   add('02', 1);
   expect(calls).toEqual([]);
@@ -135,8 +141,8 @@ test('a client with 256 requests waiting is held until half are done, once', () 
   expect(calls).toEqual(['hold 01', 'release 01']);
 });
 
-test('a client with 64 MiB waiting is held until half are done', () => {
-  const { calls, waiting, add } = waitingRoom();
+test('a client with 64 MiB pending is paused until half is settled', () => {
+  const { calls, waiting, add } = setUp();
   for (let seqno = 1; seqno <= 3; seqno++) add('01', seqno, 16 * MIB);
   expect(calls).toEqual([]);
   add('01', 4, 16 * MIB);
@@ -147,11 +153,11 @@ test('a client with 64 MiB waiting is held until half are done', () => {
   expect(calls).toEqual(['hold 01', 'release 01']);
 });
 
-test('whoever adds to very much is held, and all go on when half of that is done', () => {
-  const { held, waiting, backPressure, add } = waitingRoom();
-  const each = 32 * MIB - REQUEST_COST;
+test('above the total limit, clients that add requests are paused until the total halves', () => {
+  const { held, waiting, backPressure, add } = setUp();
+  const requestBytes = 32 * MIB - REQUEST_COST;
   const clients = Array.from({ length: MAX_LOAD / (32 * MIB) }, (_, index) => `${index + 10}`);
-  for (const client of clients) add(client, 1, each);
+  for (const client of clients) add(client, 1, requestBytes);
   expect([held.size, backPressure.total]).toEqual([0, MAX_LOAD]);
   add('98', 1);
   add('99', 1);
@@ -164,8 +170,8 @@ test('whoever adds to very much is held, and all go on when half of that is done
   expect([held.size, backPressure.held]).toEqual([0, 0]);
 });
 
-test('who has too much himself is not released because all others are done', () => {
-  const { held, waiting, add } = waitingRoom();
+test('a client over its own limit stays paused when the total load drops', () => {
+  const { held, waiting, add } = setUp();
   for (let client = 10; client < 50; client++) add(`${client}`, 1, 8 * MIB);
   for (let seqno = 1; seqno <= 256; seqno++) add('01', seqno);
   for (let client = 10; client < 50; client++) waiting.settle(`${client}`, 1);

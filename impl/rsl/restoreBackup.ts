@@ -1,8 +1,8 @@
 /**
- * # A replicated service that begins with a backup
+ * # Starting a replicated service from a backup
  *
- * All replicas must begin in the same state. So each remembers the id of the backup, and replicas tell it to each other
- * as an option that must be the same everywhere: one that has begun without it, or with another, is refused.
+ * All replicas must start in the same state. So each stores the backup's id and announces it as a shared option. A
+ * replica that started without the backup, or from a different one, is rejected.
  */
 import type { Service, ServiceClass } from '../apps/service.ts';
 import { restoreFrom, StateTooLargeError } from '../apps/snapshots.ts';
@@ -10,8 +10,8 @@ import { UsageError } from '../commandLine/usageError.ts';
 import { Backup } from '../storage/backup.ts';
 import { manifestIn } from '../storage/dataFolder.ts';
 
-export interface Restoring {
-  /** The backup, which is read until the whole state is in the data folder. */
+export interface RestoreOptions {
+  /** Path of the backup. It is read at every start until the data folder has a snapshot. */
   readonly restore?: string;
   /** The id of the backup, for a replica that joins later: it gets the state from the others. */
   readonly restored?: string;
@@ -19,38 +19,39 @@ export interface Restoring {
   readonly trace?: string;
 }
 
-interface Beginning {
-  /** The class, whose services begin in the state of the backup. */
+interface InitialService {
+  /** The service class, whose `initialize` loads the backup if necessary. */
   readonly serviceClass: ServiceClass;
   /** The id of the backup, if there is one. */
   readonly restored?: string | undefined;
 }
 
 /**
- * What a replica begins with. Throws a {@link UsageError} if that contradicts its options. A new service adds `suffix` to the
- * id of the backup if its replicas must refuse those of earlier releases, which restore the same backup differently.
+ * Determines a replica's initial state. Throws a {@link UsageError} if the options conflict with each other or with its
+ * data. A new service appends `suffix` to the backup's id if it must reject replicas of earlier releases, which restore
+ * the same backup differently.
  */
-export function beginningOf(
+export function resolveInitialService(
   serviceClass: ServiceClass,
   serviceType: string,
-  { restore, restored, data, trace }: Restoring,
+  { restore, restored, data, trace }: RestoreOptions,
   isFounder: boolean,
   suffix = '',
-): Beginning {
-  const stored = data === undefined ? undefined : manifestIn(data);
-  const known = stored?.parameters['restored']?.toString();
-  if (stored !== undefined && known === undefined && restore !== undefined) {
+): InitialService {
+  const manifest = data === undefined ? undefined : manifestIn(data);
+  const storedId = manifest?.parameters['restored']?.toString();
+  if (manifest !== undefined && storedId === undefined && restore !== undefined) {
     throw new UsageError(
       `${data} has data that did not begin with a backup. restore= is for new services. If this is one, and the `
         + 'server has served nothing yet, delete the folder and the note beside its private key file',
     );
   }
-  const isNeeded = isFounder && stored?.state === undefined;
-  if (!isNeeded) return { serviceClass, restored: known ?? restored };
+  const needsBackup = isFounder && manifest?.state === undefined;
+  if (!needsBackup) return { serviceClass, restored: storedId ?? restored };
   if (restore === undefined) {
-    if (known === undefined && restored === undefined) return { serviceClass };
+    if (storedId === undefined && restored === undefined) return { serviceClass };
     throw new UsageError(
-      `This server begins with backup ${known ?? restored}: give restore= the file that has it`,
+      `This server begins with backup ${storedId ?? restored}: give restore= the file that has it`,
     );
   }
   if (data === undefined) throw new UsageError('restore= needs data=, where the state is kept');
@@ -61,15 +62,15 @@ export function beginningOf(
   }
   const backup = Backup.open(restore);
   const { id, serviceType: from } = backup.header;
-  if (known !== undefined && known !== id && known !== id + suffix) {
+  if (storedId !== undefined && storedId !== id && storedId !== id + suffix) {
     throw new UsageError(`${restore} is another backup than the one that this server began with`);
   }
   if (!isReadable(from, serviceType)) {
     throw new UsageError(`${restore} is of type ${from}, and this service of type ${serviceType}`);
   }
   // With the plain id as restored=, a server takes part in a service that an earlier release has restored.
-  const name = known ?? (restored === id ? id : id + suffix);
-  return { serviceClass: beginningWith(serviceClass, backup), restored: name };
+  const restoredId = storedId ?? (restored === id ? id : id + suffix);
+  return { serviceClass: withInitialState(serviceClass, backup), restored: restoredId };
 }
 
 /**
@@ -77,7 +78,7 @@ export function beginningOf(
  * service, and a server cannot know which it is.
  */
 export function restoreWarnings(
-  { restore, restored, data }: Restoring,
+  { restore, restored, data }: RestoreOptions,
   { hasChangedMembers, suffix }: { hasChangedMembers: boolean; suffix: string | undefined },
 ): readonly string[] {
   if (restore === undefined || data === undefined || manifestIn(data) !== undefined) return [];
@@ -96,18 +97,18 @@ const NO_BUMP =
 const isReadable = (from: string, to: string): boolean =>
   from === to || (from === 'IronRSLKV' && to === 'IronRSLStore');
 
-function beginningWith(serviceClass: ServiceClass, backup: Backup): ServiceClass {
+function withInitialState(serviceClass: ServiceClass, backup: Backup): ServiceClass {
   const { serviceName, deserializeInSteps, restore } = serviceClass;
   return {
     serviceName,
-    initialize: () => restored(serviceClass, backup),
+    initialize: () => loadBackup(serviceClass, backup),
     deserialize: (state) => serviceClass.deserialize(state),
     ...(deserializeInSteps && { deserializeInSteps: deserializeInSteps.bind(serviceClass) }),
     ...(restore && { restore: restore.bind(serviceClass) }),
   };
 }
 
-function restored(serviceClass: ServiceClass, backup: Backup): Service {
+function loadBackup(serviceClass: ServiceClass, backup: Backup): Service {
   try {
     return restoreFrom(serviceClass, backup.pieces());
   } catch (error) {

@@ -1,77 +1,76 @@
 /**
- * # Requests that wait
+ * # Pending requests
  *
- * All requests that a replica knows of and has not executed, in the order in which they came: those
- * of earlier epochs, then those of this one. A new epoch moves the boundary and nothing else. Those
- * of one client also hang together, in the order of their numbers, so whether one is known is seen
- * at once, and what an execution settles is found without looking at others.
+ * A linked list of the requests that a replica has received and not executed, in arrival order: first those of earlier
+ * epochs, then those of the current one. A new epoch only moves the boundary. Each client's requests are also linked by
+ * sequence number, so duplicates and settled requests are found without scanning other clients.
  *
- * Follows the lists and the caches for them of Impl/RSL/ElectionState.i.dfy of IronFleet.
+ * Follows the request lists and their caches in Impl/RSL/ElectionState.i.dfy of IronFleet.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl } from '../framework/io.ts';
 import type { Request } from './batch.ts';
-import type { Requests } from './replicaState.ts';
+import type { RequestList } from './replicaState.ts';
 
 interface Entry {
   readonly request: Request;
-  /** The epoch in which it came. */
+  /** The epoch in which the request arrived. */
   readonly epoch: number;
   before: Entry | undefined;
   after: Entry | undefined;
-  /** Its neighbours among those of its client. */
+  /** Neighbours in the client's list, by sequence number. */
   lower: Entry | undefined;
   higher: Entry | undefined;
 }
 
-/** What one client has waiting; at least one. */
-interface Client extends Load {
+/** One client's pending requests. Never empty. */
+interface ClientQueue extends ClientLoad {
   lowest: Entry;
   highest: Entry;
 }
 
-export class Waiting {
+export class PendingRequests {
   readonly #max: number;
   readonly #backPressure: BackPressure;
-  readonly #clients = new Map<EndPoint, Client>();
+  readonly #clients = new Map<EndPoint, ClientQueue>();
   #first: Entry | undefined;
   #last: Entry | undefined;
-  /** The first that came in this epoch. */
+  /** The first entry of the current epoch. */
   #firstNew: Entry | undefined;
   #epoch = 0;
-  #earlier = 0;
-  #new = 0;
+  #earlierCount = 0;
+  #newCount = 0;
 
-  /** Holds at most `max` requests of an epoch, and of all earlier ones. */
+  /** Holds at most `max` requests of the current epoch, and `max` of all earlier epochs together. */
   constructor(max: number, backPressure: BackPressure) {
     this.#max = max;
     this.#backPressure = backPressure;
   }
 
-  /** Those of earlier epochs, to look at now. */
-  get earlier(): Requests {
-    return new Range(this.#first, this.#firstNew, this.#earlier);
+  /** The requests of earlier epochs. Valid only until the next change. */
+  get earlier(): RequestList {
+    return new Range(this.#first, this.#firstNew, this.#earlierCount);
   }
 
-  /** Those of this epoch, to look at now. */
-  get new(): Requests {
-    return new Range(this.#firstNew, undefined, this.#new);
+  /** The requests of the current epoch. Valid only until the next change. */
+  get new(): RequestList {
+    return new Range(this.#firstNew, undefined, this.#newCount);
   }
 
   get earlierCount(): number {
-    return this.#earlier;
+    return this.#earlierCount;
   }
 
   get isEmpty(): boolean {
     return this.#first === undefined;
   }
 
-  /** Adds a request to those of this epoch, unless it is known or there are too many. */
+  /** Adds a request to the current epoch, unless it is a duplicate or the limit is reached. */
   add(request: Request): void {
     const client = this.#clients.get(request.client);
     let lower = client?.highest;
     while (lower !== undefined && lower.request.seqno > request.seqno) lower = lower.lower;
-    if (lower?.request.seqno === request.seqno || this.#new >= this.#max) return;
+    if (lower?.request.seqno === request.seqno || this.#newCount >= this.#max) return;
     const entry: Entry = {
       request,
       epoch: this.#epoch,
@@ -84,25 +83,25 @@ export class Waiting {
     else this.#last.after = entry;
     this.#last = entry;
     this.#firstNew ??= entry;
-    this.#new++;
+    this.#newCount++;
     const cost = costOf(request);
     const load = client ?? this.#newClient(entry);
     if (client !== undefined) insert(client, entry);
     load.requests++;
     load.cost += cost;
-    this.#backPressure.added(request.client, load, cost);
+    this.#backPressure.onAdded(request.client, load, cost);
   }
 
-  /** An epoch begins: all that wait are of earlier ones, and if they are too many, the last go. */
+  /** Marks all requests as earlier ones, and drops the newest if they exceed the limit. */
   startEpoch(): void {
     this.#epoch++;
-    this.#earlier += this.#new;
-    this.#new = 0;
+    this.#earlierCount += this.#newCount;
+    this.#newCount = 0;
     this.#firstNew = undefined;
-    while (this.#earlier > this.#max && this.#last !== undefined) this.#remove(this.#last);
+    while (this.#earlierCount > this.#max && this.#last !== undefined) this.#remove(this.#last);
   }
 
-  /** A client's request is executed: it and those before it wait no longer. */
+  /** Removes an executed request, and all earlier requests of the same client. */
   settle(client: EndPoint, seqno: number): void {
     let entry = this.#clients.get(client)?.lowest;
     while (entry !== undefined && entry.request.seqno <= seqno) {
@@ -112,26 +111,26 @@ export class Waiting {
     }
   }
 
-  /** For each client that has something waiting. */
+  /** Visits each client that has pending requests. */
   forEachClient(visit: (client: EndPoint) => void): void {
     for (const client of this.#clients.keys()) visit(client);
   }
 
-  #newClient(entry: Entry): Client {
+  #newClient(entry: Entry): ClientQueue {
     const client = { requests: 0, cost: 0, lowest: entry, highest: entry };
     this.#clients.set(entry.request.client, client);
     return client;
   }
 
   #remove(entry: Entry): void {
-    const { request, before, after } = entry;
-    if (before === undefined) this.#first = after;
-    else before.after = after;
-    if (after === undefined) this.#last = before;
-    else after.before = before;
-    if (entry === this.#firstNew) this.#firstNew = after;
-    if (entry.epoch === this.#epoch) this.#new--;
-    else this.#earlier--;
+    const { request, before: previous, after: next } = entry;
+    if (previous === undefined) this.#first = next;
+    else previous.after = next;
+    if (next === undefined) this.#last = previous;
+    else next.before = previous;
+    if (entry === this.#firstNew) this.#firstNew = next;
+    if (entry.epoch === this.#epoch) this.#newCount--;
+    else this.#earlierCount--;
     this.#removeFromClient(request.client, entry);
   }
 
@@ -146,12 +145,12 @@ export class Waiting {
     const cost = costOf(request);
     client.requests--;
     client.cost -= cost;
-    this.#backPressure.removed(id, client, cost);
+    this.#backPressure.onRemoved(id, client, cost);
   }
 }
 
-/** Puts an entry, which knows its lower neighbour, among the others of its client. */
-function insert(client: Client, entry: Entry): void {
+/** Links an entry into its client's list. `entry.lower` must already be set. */
+function insert(client: ClientQueue, entry: Entry): void {
   const { lower } = entry;
   entry.higher = lower === undefined ? client.lowest : lower.higher;
   if (lower === undefined) client.lowest = entry;
@@ -162,8 +161,8 @@ function insert(client: Client, entry: Entry): void {
 
 const costOf = ({ request }: Request): number => request.length + REQUEST_COST;
 
-/** The requests from one entry to another. Campaigns look at them after every step, so there is no generator. */
-class Range implements Requests {
+/** The requests between two entries. Avoids a generator for speed: campaigns iterate after every step. */
+class Range implements RequestList {
   readonly length: number;
   readonly #from: Entry | undefined;
   readonly #to: Entry | undefined;
@@ -188,71 +187,71 @@ class Range implements Requests {
   }
 }
 
-// Back-pressure. A replica takes requests faster than they are executed, and must not be filled up with them. It
-// stops reading from a client that has many waiting until half of them are executed. When all clients together have
-// very much waiting, it stops reading from each client that adds to it.
+// Back-pressure. Requests can arrive faster than they are executed, and must not exhaust memory. A replica stops
+// reading from a client that reaches its limit, until half of its requests are executed. Above the total limit, it
+// stops reading from every client that adds a request.
 
-/** What one client has waiting. */
-export interface Load {
+/** The number and size of one client's pending requests. */
+export interface ClientLoad {
   requests: number;
-  /** What they cost in memory, in bytes. */
+  /** Memory cost, in bytes. */
   cost: number;
 }
 
-/** How much of both one client may have waiting, in requests and bytes. */
-export const MAX_CLIENT_LOAD: Readonly<Load> = { requests: 256, cost: 64 * 1024 * 1024 };
+export const MAX_CLIENT_LOAD: Readonly<ClientLoad> = { requests: 256, cost: 64 * 1024 * 1024 };
 
-/** How much all clients may, in bytes. */
+/** The limit for all clients together, in bytes. */
 export const MAX_LOAD = 256 * 1024 * 1024;
 
-/** What a request costs besides its bytes. It bounds the number of short ones. */
+/** Overhead charged per request, in bytes. It bounds the number of short requests. */
 export const REQUEST_COST = 256;
 
-const isHalfOfOwn = ({ requests, cost }: Load): boolean =>
+const isBelowLowWaterMark = ({ requests, cost }: ClientLoad): boolean =>
   2 * requests <= MAX_CLIENT_LOAD.requests && 2 * cost <= MAX_CLIENT_LOAD.cost;
 
 export class BackPressure {
   readonly #flow: FlowControl;
-  /** The clients that are not read from, and what they have waiting. */
-  readonly #held = new Map<EndPoint, Load>();
+  /** The paused clients, with their loads. */
+  readonly #held = new Map<EndPoint, ClientLoad>();
   #total = 0;
-  /** There was too much waiting, and there is still more than half of that. */
-  #crowded = false;
+  /** Set when the total exceeds `MAX_LOAD`, and cleared when it falls to half of that. */
+  #isOverloaded = false;
 
   constructor(flow: FlowControl) {
     this.#flow = flow;
   }
 
-  /** How many clients are held. */
+  /** The number of paused clients. */
   get held(): number {
     return this.#held.size;
   }
 
-  /** What all requests that wait cost, in bytes. */
+  /** The cost of all pending requests, in bytes. */
   get total(): number {
     return this.#total;
   }
 
-  /** A request of this cost has been added to what its client has waiting. */
-  added(client: EndPoint, load: Load, cost: number): void {
+  /** Call after adding a request of this cost to `load`. */
+  onAdded(client: EndPoint, load: ClientLoad, cost: number): void {
     this.#total += cost;
-    if (this.#total > MAX_LOAD) this.#crowded = true;
-    const isTooMuch =
+    if (this.#total > MAX_LOAD) this.#isOverloaded = true;
+    const isOverLimit =
       load.requests >= MAX_CLIENT_LOAD.requests || load.cost >= MAX_CLIENT_LOAD.cost;
-    if (!isTooMuch && this.#total <= MAX_LOAD) return;
+    if (!isOverLimit && this.#total <= MAX_LOAD) return;
     if (!this.#held.has(client)) this.#flow.hold(client);
     this.#held.set(client, load);
   }
 
-  /** A request of this cost has been taken from what its client has waiting. */
-  removed(client: EndPoint, load: Load, cost: number): void {
+  /** Call after removing a request of this cost from `load`. */
+  onRemoved(client: EndPoint, load: ClientLoad, cost: number): void {
     this.#total -= cost;
     if (this.#held.size === 0) return;
-    if (!this.#crowded) {
-      if (isHalfOfOwn(load)) this.#release(client);
+    if (!this.#isOverloaded) {
+      if (isBelowLowWaterMark(load)) this.#release(client);
     } else if (2 * this.#total <= MAX_LOAD) {
-      this.#crowded = false;
-      for (const [held, own] of this.#held) if (isHalfOfOwn(own)) this.#release(held);
+      this.#isOverloaded = false;
+      for (const [heldClient, heldLoad] of this.#held)
+        if (isBelowLowWaterMark(heldLoad)) this.#release(heldClient);
     }
   }
 

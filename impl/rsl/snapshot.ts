@@ -1,0 +1,197 @@
+/**
+ * # Snapshots and checkpoints of a durable replica
+ *
+ * A snapshot holds all durable state, in chunks: the acceptor's promise and votes, the proposer's highest ballot, the
+ * latest checkpoint with its reply cache, and the configurations if membership is dynamic. The service's own chunks
+ * follow.
+ */
+import type { ServiceClass } from '../apps/service.ts';
+import { restoreFrom, snapshotOf } from '../apps/snapshots.ts';
+import { LONG_BYTES } from '../framework/allocate.ts';
+import type { SnapshotChunk } from '../framework/durable.ts';
+import { endPoint } from '../framework/endPoints.ts';
+import {
+  array,
+  byteArray,
+  type CodecValue,
+  marshal,
+  parse,
+  taggedUnion,
+  tuple,
+  u64,
+} from '../framework/marshal.ts';
+import { inGroups, lengthPrefixed } from '../framework/snapshotChunks.ts';
+import type { Acceptor } from './acceptor.ts';
+import { BATCH, EMPTY_BATCH } from './batch.ts';
+import { CONFIGURATIONS, type Configuration } from './configuration.ts';
+import type { Executor } from './executor.ts';
+import { BALLOT, type Ballot, parse as parseMessage } from './messages.ts';
+import { EncodedReply, ReplyCache } from './replyCache.ts';
+import type { RoleContext } from './roleContext.ts';
+
+/** Target size of a chunk of cached replies. */
+const CHUNK_BYTES = 256 * 1024;
+
+const BYTES = byteArray(Number.POSITIVE_INFINITY);
+
+const CHUNK = taggedUnion({
+  ballots: { started: BALLOT, promised: BALLOT, logTruncationPoint: u64 },
+  vote: { operation: u64, ballot: BALLOT, batch: lengthPrefixed(BATCH) },
+  /** Encoded reply messages, least recently served client first. */
+  replies: { replies: array(tuple({ client: endPoint, message: BYTES })) },
+  /** The last chunk before the service's own. */
+  executed: { operationsComplete: u64, maxBallotReflected: BALLOT },
+  /** Only with dynamic membership. */
+  members: { configurations: CONFIGURATIONS },
+});
+
+type Chunk = CodecValue<typeof CHUNK>;
+
+/** The part of a replica that is saved and restored. */
+export interface SnapshotContext extends RoleContext {
+  readonly executor: Executor;
+  readonly acceptor: Acceptor;
+  readonly proposer: { maxBallotSent1a: Ballot };
+}
+
+/** Restoring also creates the service and refreshes the membership. */
+interface RestoreContext extends SnapshotContext {
+  readonly service: ServiceClass;
+  noteProgress(): void;
+}
+
+/** Captures the current state. The chunks are encoded lazily. */
+export function createSnapshot({
+  executor,
+  acceptor,
+  proposer,
+}: SnapshotContext): Iterator<SnapshotChunk> {
+  const { operationsComplete, maxBallotReflected, configurations } = executor;
+  const { maxBallot: promised, logTruncationPoint } = acceptor;
+  const started = proposer.maxBallotSent1a;
+  const votes = acceptor.votesFrom(logTruncationPoint);
+  const replies = [...executor.replyCache];
+  const app = snapshotOf(executor.app);
+  const generateChunks = function* (): Generator<Chunk> {
+    yield { type: 'ballots', started, promised, logTruncationPoint };
+    for (const [operation, vote] of votes) yield { type: 'vote', operation, ...vote };
+    for (const group of inGroups(replies, CHUNK_BYTES, ([, { message }]) => message.length)) {
+      yield {
+        type: 'replies',
+        replies: group.map(([client, { message }]) => ({ client, message })),
+      };
+    }
+    if (configurations !== undefined) yield { type: 'members', configurations };
+    yield { type: 'executed', operationsComplete, maxBallotReflected };
+  };
+  const replicaChunks = generateChunks();
+  return {
+    next() {
+      const chunk = replicaChunks.next();
+      return chunk.done ? app.next() : { done: false, value: encodeChunk(chunk.value) };
+    },
+    return: () => app.return?.() ?? { done: true, value: undefined },
+  };
+}
+
+/** A long batch is not copied. */
+function encodeChunk(chunk: Chunk): SnapshotChunk {
+  if (chunk.type !== 'vote' || chunk.batch.bytes.length < LONG_BYTES) return marshal(CHUNK, chunk);
+  const { bytes } = chunk.batch;
+  const start = marshal(CHUNK, { ...chunk, batch: EMPTY_BATCH });
+  const length = marshal(u64, bytes.length);
+  return [start.subarray(0, -length.length - EMPTY_BATCH.bytes.length), length, bytes];
+}
+
+/** Restores the replica from a snapshot's chunks. Throws if they are malformed. */
+export function restoreSnapshot(r: RestoreContext, chunks: Iterable<Uint8Array>): void {
+  const { acceptor, proposer, executor, journal } = r;
+  const rest = chunks[Symbol.iterator]();
+  const replyCache = new ReplyCache();
+  let configurations: readonly Configuration[] | undefined;
+  for (;;) {
+    const next = rest.next();
+    const chunk = next.done ? undefined : parse(CHUNK, next.value);
+    switch (chunk?.type) {
+      case 'ballots':
+        proposer.maxBallotSent1a = chunk.started;
+        acceptor.maxBallot = chunk.promised;
+        acceptor.truncateLog(chunk.logTruncationPoint);
+        break;
+      case 'vote': {
+        const { operation, ballot, batch } = chunk;
+        acceptor.storeVote(operation, { ballot, batch });
+        journal?.onVoted(operation, batch);
+        break;
+      }
+      case 'replies':
+        for (const { client, message } of chunk.replies) {
+          const reply = parseMessage(message, false);
+          if (reply?.type !== 'reply') throw malformedSnapshot();
+          replyCache.set(client, new EncodedReply(reply.seqno, reply.reply));
+        }
+        break;
+      case 'members':
+        configurations = chunk.configurations;
+        break;
+      case 'executed':
+        executor.app = restoreFrom(r.service, { [Symbol.iterator]: () => rest });
+        executor.replyCache = replyCache;
+        executor.operationsComplete = chunk.operationsComplete;
+        executor.maxBallotReflected = chunk.maxBallotReflected;
+        executor.checkpoint = chunk.operationsComplete;
+        if (configurations !== undefined) r.membership.adopt(configurations);
+        r.noteProgress();
+        journal?.forgetVotedBefore(chunk.operationsComplete);
+        return;
+      default:
+        throw malformedSnapshot();
+    }
+  }
+}
+
+const malformedSnapshot = (): RangeError => new RangeError('this is not a valid replica snapshot');
+
+// Checkpoints. A durable replica announces only progress that survives a crash: its latest checkpoint. It takes one
+// after advancing a quarter of the window, or after announcing a stale one. When the write-ahead log has grown long, it
+// saves a snapshot at the latest checkpoint.
+
+/** The progress that a replica may announce: its checkpoint if it is durable, or else all that it has executed. */
+export const stableCheckpoint = ({ executor }: Pick<RoleContext, 'executor'>): number =>
+  executor.checkpoint ?? executor.operationsComplete;
+
+/** True if this many operations are worth announcing or persisting immediately. */
+export const isSignificantProgress = (
+  operations: number,
+  { constants }: Pick<RoleContext, 'constants'>,
+): boolean => operations >= constants.parameters.maxLogLength / 4;
+
+export function mayTakeCheckpoint(r: SnapshotContext): boolean {
+  const { journal, executor, acceptor, constants } = r;
+  const { operationsComplete } = executor;
+  if (journal === undefined || operationsComplete === executor.checkpoint) return false;
+  const unannounced = operationsComplete - (acceptor.lastCheckpointed[constants.index] ?? 0);
+  return (
+    (journal.announcedStaleCheckpoint
+      || isSignificantProgress(unannounced, r)
+      || journal.needsSnapshot)
+    && journal.storage.isQuiet
+  );
+}
+
+export function takeCheckpoint({ journal, executor }: SnapshotContext): string {
+  const { operationsComplete, maxBallotReflected } = executor;
+  journal?.writeCheckpoint(operationsComplete, maxBallotReflected);
+  executor.checkpoint = operationsComplete;
+  return 'takeCheckpoint';
+}
+
+/** True if a snapshot is due. Call only once the current state is checkpointed. */
+export const maySaveSnapshot = ({ journal }: RoleContext): boolean =>
+  journal?.needsSnapshot === true && journal.storage.isQuiet;
+
+/** Starts saving a snapshot. For the protocol, this is a stuttering step. */
+export function saveSnapshot(r: SnapshotContext): string {
+  r.journal?.saveSnapshot(createSnapshot(r), r.acceptor.votes);
+  return 'idle';
+}
