@@ -174,7 +174,7 @@ export class ServerLink implements HandshakeListener {
   }
 
   opened(opened: IdentifiedSocket): void {
-    const { listener, timers, told: onServiceFile, greeting } = this.#context;
+    const { listener, timers, told: onServiceFile, greeting: hello } = this.#context;
     if (opened.peer !== this.#server.endPoint) {
       this.#opening = new UnexpectedServer(opened, timers, onServiceFile, (failure) =>
         this.failed(failure),
@@ -199,7 +199,7 @@ export class ServerLink implements HandshakeListener {
     };
     this.#connection = connection;
     reader.limit = MAX_MESSAGE;
-    connection.writer.write(encodeHello(greeting));
+    connection.writer.write(encodeHello(hello));
     const helloReader = new HelloReader();
     const receive = (): void => {
       for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {

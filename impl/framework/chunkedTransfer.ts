@@ -84,9 +84,9 @@ export function decodeChunk(frame: Uint8Array): ChunkFrame | undefined {
   const kind = KINDS[frame[MAGIC.length] as number];
   const { buffer, byteOffset } = frame;
   const view = new DataView(buffer, byteOffset);
-  const place = Number(view.getBigUint64(MAGIC.length + 9));
+  const index = Number(view.getBigUint64(MAGIC.length + 9));
   const transfer = view.getBigUint64(MAGIC.length + 1);
-  return kind && { kind, transfer, place, bytes: frame.subarray(HEADER_BYTES) };
+  return kind && { kind, transfer, place: index, bytes: frame.subarray(HEADER_BYTES) };
 }
 
 /**
@@ -353,7 +353,7 @@ const EXPIRY_MS = 60_000;
 interface IncomingMessage {
   readonly src: EndPoint;
   readonly transfer: bigint;
-  readonly pieces: Uint8Array[];
+  readonly chunks: Uint8Array[];
   bytes: number;
   lastReceivedAt: number;
   /** True once all chunks have arrived. */
@@ -419,7 +419,7 @@ export class ChunkReceiver {
       this.#incoming = {
         src,
         transfer,
-        pieces: [],
+        chunks: [],
         bytes: 0,
         lastReceivedAt: 0,
         isComplete: false,
@@ -427,7 +427,7 @@ export class ChunkReceiver {
     }
     const incoming = isKnown || index === 0 ? this.#incoming : undefined;
     if (incoming === undefined) return encodeChunk('cancel', transfer, 0);
-    const { pieces: chunks } = incoming;
+    const { chunks } = incoming;
     // Ignore duplicates, which are resent after a reconnect.
     if (index === chunks.length && !incoming.isComplete) {
       incoming.bytes += bytes.length;
@@ -460,7 +460,7 @@ export class ChunkReceiver {
   }
 
   /** Assembles, prepares and delivers a message, yielding between units of work. */
-  *#assemble({ src, pieces: chunks, bytes: length }: IncomingMessage): Generator<void> {
+  *#assemble({ src, chunks, bytes: length }: IncomingMessage): Generator<void> {
     const bytes = Buffer.allocUnsafeSlow(length);
     const header = chunks.at(-1) ?? EMPTY;
     bytes.set(header);

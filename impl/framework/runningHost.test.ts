@@ -88,7 +88,7 @@ describe('a host with a disk', () => {
     expect(restarted.state).toEqual({ count: 10 });
   });
 
-  test('sends nothing if the write fails, and completes the same step once it succeeds', () => {
+  test('withholds its messages when the write fails, and completes the same step once it succeeds', () => {
     const storage = new MemoryStorage();
     const { write } = storage;
     storage.write = () => {

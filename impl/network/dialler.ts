@@ -49,11 +49,11 @@ export class Dialler implements HandshakeListener {
 
   constructor(
     server: ServerIdentity,
-    { handshake, limits, greeter }: DiallerContext,
+    { handshake, limits, greeter: helloExchange }: DiallerContext,
     owner: DiallerOwner,
   ) {
     // A server sends its hello first only if the service has none of the original's servers.
-    this.survivesBrokenHandshakes = greeter?.initiates === true;
+    this.survivesBrokenHandshakes = helloExchange?.initiates === true;
     this.#server = server;
     this.#handshake = handshake;
     this.#limits = limits;

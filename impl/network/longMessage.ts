@@ -217,13 +217,13 @@ export class LongReceiver implements InboxOwner {
     return kind === 'begin' || transfer === this.#transfer;
   }
 
-  receive({ kind, transfer, place, bytes }: ChunkFrame): void {
+  receive({ kind, transfer, place: index, bytes }: ChunkFrame): void {
     if (kind === 'cancel') {
       this.discard();
       return;
     }
     if (transfer !== this.#transfer) this.#begin(transfer);
-    const isNew = place === this.#frameCount; // Frames are resent after a reconnect.
+    const isNew = index === this.#frameCount; // Frames are resent after a reconnect.
     if (isNew) {
       if (!this.#add(kind, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))) {
         this.discard();
