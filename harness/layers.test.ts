@@ -21,7 +21,7 @@ const LAYERS = [
 const EXCEPTIONS = [
   // They load a system by its name.
   'search/campaign/worker.ts',
-  'search/explorer/firstRefusal.ts',
+  'search/explorer/firstViolation.ts',
   'search/explorer/firstStatesThread.ts',
   'search/explorer/instanceThread.ts',
   'system/module.ts',

@@ -1,8 +1,8 @@
 /** # Released names of what explores the replicated service, as `explore` does for all systems now. */
 import {
+  type ExploreInstanceOptions,
   exploreInstance as exploreAny,
-  type InstanceOptions,
-} from '../search/explorer/explored.ts';
+} from '../search/explorer/exploreInstance.ts';
 import { summary as summaryOf, systemReportJson } from '../search/explorer/systemReport.ts';
 import {
   type SizedPart as Instance,
@@ -10,7 +10,7 @@ import {
   rslInstance,
 } from '../services/rsl/explorer/exploration.ts';
 
-export { isRefused } from '../search/explorer/explored.ts';
+export { isRefused } from '../search/explorer/exploreInstance.ts';
 export { instanceReport } from '../search/explorer/systemReport.ts';
 export { INSTANCES } from '../services/rsl/explorer/exploration.ts';
 export type { Instance };
@@ -19,7 +19,7 @@ export type Explored = ReturnType<typeof exploreInstance>;
 
 export const exploreInstance = (
   instance: Instance,
-  options: InstanceOptions & RslInstanceOptions = {},
+  options: ExploreInstanceOptions & RslInstanceOptions = {},
 ) => ({ ...exploreAny(rslInstance(instance, options), options), ...instance });
 
 export const summary = (all: readonly Explored[], notBegun = 0): string =>

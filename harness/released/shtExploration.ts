@@ -1,8 +1,8 @@
 /** # Released names of what explores the hash table, as `explore` does for all systems now. */
 import {
+  type ExploreInstanceOptions,
   exploreInstance as exploreAny,
-  type InstanceOptions,
-} from '../search/explorer/explored.ts';
+} from '../search/explorer/exploreInstance.ts';
 import { summary as summaryOf, systemReportJson } from '../search/explorer/systemReport.ts';
 import { shtInstance } from '../services/sht/explorer/exploration.ts';
 import type { Instance } from '../services/sht/explorer/instance.ts';
@@ -12,7 +12,7 @@ import {
   shtModel,
 } from '../services/sht/explorer/model.ts';
 
-export { isRefused } from '../search/explorer/explored.ts';
+export { isRefused } from '../search/explorer/exploreInstance.ts';
 export { instanceReport } from '../search/explorer/systemReport.ts';
 export { refinementOf } from '../services/sht/explorer/model.ts';
 
@@ -20,7 +20,7 @@ export type Explored = ReturnType<typeof exploreInstance>;
 
 export const exploreInstance = (
   instance: Instance,
-  options: InstanceOptions & ShtModelOptions = {},
+  options: ExploreInstanceOptions & ShtModelOptions = {},
 ) => ({ ...exploreAny(shtInstance(instance, options), options), instance });
 
 export const summary = (all: readonly ReturnType<typeof exploreAny>[], notBegun = 0): string =>

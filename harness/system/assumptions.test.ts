@@ -6,7 +6,7 @@ import paxosCommit from '../examples/paxosCommit.ts';
 import { runBatch } from '../search/campaign/batch.ts';
 import { explore } from '../search/explorer/breadthFirst.ts';
 import { DescribedModel } from '../search/explorer/describedModel.ts';
-import { exploreInstance, isRefused } from '../search/explorer/explored.ts';
+import { exploreInstance, isRefused } from '../search/explorer/exploreInstance.ts';
 import { firstStates } from '../search/explorer/firstStates.ts';
 import { defineSystem } from './defineSystem.ts';
 import { DescribedProtocol } from './describedProtocol.ts';

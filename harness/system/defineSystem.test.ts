@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { runBatch } from '../search/campaign/batch.ts';
 import { vacuityOf } from '../search/campaign/coverage.ts';
-import { exploreInstance } from '../search/explorer/explored.ts';
+import { exploreInstance } from '../search/explorer/exploreInstance.ts';
 import { defineSystem } from './defineSystem.ts';
 
 /** Two hosts that count together; `changes` makes it another system. */

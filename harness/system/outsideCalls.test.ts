@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { runBatch } from '../search/campaign/batch.ts';
-import { exploreInstance } from '../search/explorer/explored.ts';
+import { exploreInstance } from '../search/explorer/exploreInstance.ts';
 import { defineSystem } from './defineSystem.ts';
 import { withoutOutsideCalls } from './outsideCalls.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import lease from '../examples/lease.ts';
-import { exploreInstance } from '../search/explorer/explored.ts';
+import { exploreInstance } from '../search/explorer/exploreInstance.ts';
 import { defineSystem } from './defineSystem.ts';
 
 /** One host with a timer `tick`, which counts how often it went off. */

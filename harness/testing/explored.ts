@@ -1,11 +1,14 @@
 /** # A description, explored in a test */
 import type { ExploredInstance } from '../search/explorer/exploration.ts';
-import { exploreInstance, type InstanceOptions } from '../search/explorer/explored.ts';
+import {
+  type ExploreInstanceOptions,
+  exploreInstance,
+} from '../search/explorer/exploreInstance.ts';
 import { instanceReport, summary } from '../search/explorer/systemReport.ts';
 import { defineSystem } from '../system/defineSystem.ts';
 
 /** Explores the first instance of a description, which by default has two hosts and no messages. */
-export async function explored(description: object, options?: InstanceOptions) {
+export async function explored(description: object, options?: ExploreInstanceOptions) {
   const system = defineSystem({ name: 'tested', hosts: 2, messages: {}, ...description } as never);
   const [instance] = (await system.exploration()).instances({});
   const result = exploreInstance(instance as ExploredInstance, options);

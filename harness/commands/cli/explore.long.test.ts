@@ -6,7 +6,7 @@ const explore = (...args: readonly string[]) => ironfleet('explore', ...args);
 describe('ironfleet explore', () => {
   test('is green for the lock', async () => {
     const { code, stdout } = await explore('lock', '--hosts', '4', '--epochs', '8');
-    expect(stdout).toContain('This is all of it: nothing was cut.');
+    expect(stdout).toContain('The search was exhaustive.');
     expect(stdout).toContain('in every fair behaviour');
     expect(code).toBe(0);
   });
@@ -100,7 +100,7 @@ describe('ironfleet explore', () => {
     expect(code).toBe(0);
     const safetyOnly = await explore('rsl', ...singleReplica, '--no-liveness');
     expect(safetyOnly.stdout).not.toContain('fair behaviour');
-    expect(safetyOnly.stdout).toContain('Liveness: not checked, for it was not asked for.');
+    expect(safetyOnly.stdout).toContain('Liveness: not checked, for it was not requested.');
   });
 
   test('is green for a part of the hash table, where keys eventually arrive', async () => {

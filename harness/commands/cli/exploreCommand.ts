@@ -3,9 +3,13 @@ import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { CampaignSettings } from '../../search/campaign/settings.ts';
 import type { ExploreOptions } from '../../search/explorer/breadthFirst.ts';
 import type { ExploredInstance } from '../../search/explorer/exploration.ts';
-import { exploreInstance, isRefused } from '../../search/explorer/explored.ts';
-import { type Findings, findingsOf, recordIn } from '../../search/explorer/findings.ts';
-import { untilRefused } from '../../search/explorer/firstRefusal.ts';
+import { exploreInstance, isRefused } from '../../search/explorer/exploreInstance.ts';
+import {
+  counterexampleRecord,
+  findingsOf,
+  type InstanceFindings,
+} from '../../search/explorer/findings.ts';
+import { exploreUntilViolation } from '../../search/explorer/firstViolation.ts';
 import { jsonOfAll, summary } from '../../search/explorer/systemReport.ts';
 import { LIST } from '../../search/explorer/withMistakes.ts';
 import { loadExploration } from '../../system/load.ts';
@@ -34,9 +38,9 @@ export async function exploreCommand(
   const instances = exploration.instances(chosenSettings);
   const { json = false, signal, jobs, report: folder } = options;
   prepareViews(options);
-  const results: Findings[] = [];
+  const results: InstanceFindings[] = [];
   const startedAt = performance.now();
-  const onResult = (result: Findings): void => {
+  const onResult = (result: InstanceFindings): void => {
     const isKnown = results.some(({ about }) => about.join() === result.about.join());
     results.push(result);
     if (!json) process.stdout.write(`${isKnown ? result.shortReport : result.report}\n\n`);
@@ -48,7 +52,7 @@ export async function exploreCommand(
     instance: ExploredInstance,
     maxStates = options.maxStates,
     pending = 1,
-  ): Findings | undefined => {
+  ): InstanceFindings | undefined => {
     const maxSeconds = time.share(pending);
     if (startedCount++ > 0 && (signal.aborted || maxSeconds === 0)) return undefined;
     const search = (bounds: ExploreOptions) =>
@@ -56,7 +60,8 @@ export async function exploreCommand(
     return findingsOf(name, exploreWithProgress({ ...options, maxStates, maxSeconds }, search));
   };
   if (isMutant) {
-    for (const result of untilRefused(instances, options.maxStates, exploreOne)) onResult(result);
+    for (const result of exploreUntilViolation(instances, options.maxStates, exploreOne))
+      onResult(result);
   } else if (Math.min(jobs, instances.length) > 1) {
     const task = { system: nameOrPath, settings: chosenSettings, instances: instances.length };
     await exploreInParallel(task, { ...options, time }, onResult);
@@ -95,13 +100,19 @@ interface Unexplored {
   readonly leftOut: number;
 }
 
-const isExhaustive = (results: readonly Findings[], { notBegun, leftOut }: Unexplored): boolean =>
+const isExhaustive = (
+  results: readonly InstanceFindings[],
+  { notBegun, leftOut }: Unexplored,
+): boolean =>
   notBegun.length + leftOut === 0
   && results.every(({ figures: { found } }) =>
     found.bounds.every(({ bound }) => bound === 'constraint'),
   );
 
-const formatJson = (results: readonly Findings[], { notBegun, leftOut }: Unexplored): string =>
+const formatJson = (
+  results: readonly InstanceFindings[],
+  { notBegun, leftOut }: Unexplored,
+): string =>
   JSON.stringify({
     ...jsonOfAll(
       results.map(({ figures }) => figures),
@@ -112,7 +123,7 @@ const formatJson = (results: readonly Findings[], { notBegun, leftOut }: Unexplo
   });
 
 function formatSummary(
-  results: readonly Findings[],
+  results: readonly InstanceFindings[],
   { notBegun, leftOut }: Unexplored,
   note: string | undefined,
   seconds: number,
@@ -129,10 +140,10 @@ const MUTANT_SURVIVED =
 
 /** Writes an HTML report for each counterexample, and exports only the first. */
 function writeCounterexamples(
-  results: readonly Findings[],
+  results: readonly InstanceFindings[],
   options: Pick<ExploreCommandOptions, 'report' | 'export'>,
 ): void {
-  const records = results.flatMap((result) => recordIn(result) ?? []);
+  const records = results.flatMap((result) => counterexampleRecord(result) ?? []);
   for (const [index, record] of records.entries()) {
     writeViews(record, index === 0 ? options : { ...options, export: undefined });
   }

@@ -4,8 +4,8 @@ import { ReorderBuffer } from '../../search/campaign/reorderBuffer.ts';
 import type { CampaignSettings } from '../../search/campaign/settings.ts';
 import { StopFlag } from '../../search/campaign/stopFlag.ts';
 import { ThreadPool } from '../../search/campaign/threadPool.ts';
-import type { Findings } from '../../search/explorer/findings.ts';
-import type { InstanceOrder } from '../../search/explorer/instanceThread.ts';
+import type { InstanceFindings } from '../../search/explorer/findings.ts';
+import type { InstanceJob } from '../../search/explorer/instanceThread.ts';
 import { LifeWatch } from '../../system/endlessThread.ts';
 import type { ExploreCommandOptions } from './explore.ts';
 import { clearProgress, printParallelProgress, progressEvery } from './exploreProgress.ts';
@@ -38,7 +38,7 @@ export const checksOf = ({
 export async function exploreInParallel(
   { system, settings, instances }: Instances,
   options: ExploreCommandOptions & { readonly time: TimeBudget },
-  onResult: (result: Findings) => void,
+  onResult: (result: InstanceFindings) => void,
 ): Promise<void> {
   const { maxStates, maxMemory, signal, time, json = false } = options;
   const jobs = Math.min(options.jobs, instances);
@@ -47,7 +47,7 @@ export async function exploreInParallel(
     () => new Int32Array(new SharedArrayBuffer(instances * Int32Array.BYTES_PER_ELEMENT)),
   ) as [Int32Array, Int32Array];
   const watches = new Map<number, { readonly watch: LifeWatch; readonly live: Int32Array }>();
-  const task: Omit<InstanceOrder, 'index' | 'live'> = {
+  const task: Omit<InstanceJob, 'index' | 'live'> = {
     system,
     settings,
     options: {
@@ -60,7 +60,7 @@ export async function exploreInParallel(
     states,
     threads,
   };
-  const results = new ReorderBuffer<Findings>((result) => {
+  const results = new ReorderBuffer<InstanceFindings>((result) => {
     if (!json) clearProgress();
     onResult(result);
   });
@@ -78,7 +78,7 @@ export async function exploreInParallel(
     const distinctStates = states.reduce((sum, each) => sum + each, 0);
     printParallelProgress({ instances, done, distinctStates, seconds });
   }, POLL_MS);
-  const pool = new ThreadPool<InstanceOrder, Findings>({
+  const pool = new ThreadPool<InstanceJob, InstanceFindings>({
     filename: new URL('../../search/explorer/instanceThread.js', import.meta.url).href,
     name: 'explore',
     threads: jobs,

@@ -1,6 +1,6 @@
 /** # Progress output of `ironfleet explore` */
 import { showCount } from '../../../impl/commandLine/counts.ts';
-import type { ExploreOptions, Progress } from '../../search/explorer/breadthFirst.ts';
+import type { ExploreOptions, ExplorerProgress } from '../../search/explorer/breadthFirst.ts';
 import type { ExploreCommandOptions } from './explore.ts';
 import { durationOf } from './progress.ts';
 
@@ -47,7 +47,7 @@ export function exploreWithProgress<Result>(
   { maxStates, maxSeconds, maxMemory, signal, json = false }: ExploreCommandOptions,
   run: (options: ExploreOptions) => Result,
 ): Result {
-  const onProgress = (progress: Progress): void =>
+  const onProgress = (progress: ExplorerProgress): void =>
     printLine(formatProgress(progress, formatTimeLeft(progress, maxStates, maxSeconds)));
   try {
     return run({
@@ -64,7 +64,7 @@ export function exploreWithProgress<Result>(
 }
 
 const formatProgress = (
-  { distinctStates, depth, waiting, seconds }: Progress,
+  { distinctStates, depth, waiting, seconds }: ExplorerProgress,
   timeLeft: string,
 ): string =>
   [
@@ -76,7 +76,7 @@ const formatProgress = (
 
 /** Estimates the time until the search reaches its state limit or its time limit. */
 function formatTimeLeft(
-  { distinctStates, seconds }: Progress,
+  { distinctStates, seconds }: ExplorerProgress,
   maxStates: number,
   maxSeconds = Number.POSITIVE_INFINITY,
 ): string {

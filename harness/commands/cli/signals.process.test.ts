@@ -88,7 +88,7 @@ describe('a command that computes', () => {
     const running = new ServerProcess([CLI, ...ENDLESS]);
     await until(() => running.stderr.includes('distinct states'));
     const { code, stdout } = await running.stop(signal);
-    expect(stdout).toContain('This is not all of it: an interruption left');
+    expect(stdout).toContain('The search was incomplete: an interruption left');
     expect(code).toBe(0);
   });
 

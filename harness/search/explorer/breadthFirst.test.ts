@@ -7,15 +7,15 @@ import { peterson } from './models/peterson.ts';
 import { readersWriters } from './models/readersWriters.ts';
 import { twoPhase } from './models/twoPhase.ts';
 
-/** What is published counts initial states as generated, and levels from one. */
+/** The published figures count initial states as generated, and number levels from 1. */
 const count = (model: Model<never, never>, options?: ExploreOptions) => {
-  const found = explore(model, options);
+  const result = explore(model, options);
   return {
-    states: found.distinctStates,
-    generated: found.transitions + 1,
-    levels: found.depth + 1,
-    complete: found.complete,
-    refusal: found.counterexample?.refusal,
+    states: result.distinctStates,
+    generated: result.transitions + 1,
+    levels: result.depth + 1,
+    complete: result.complete,
+    refusal: result.counterexample?.refusal,
   };
 };
 
@@ -63,7 +63,7 @@ describe('a counterexample', () => {
     expect(bounds).toEqual([]);
   });
 
-  test('of a step ends with that step, although its end is a known state', () => {
+  test('ends with the violating step, even if that leads to a known state', () => {
     const { counterexample } = explore({
       ...dieHard,
       checkStep: (s, action) =>
@@ -88,7 +88,7 @@ describe('a counterexample', () => {
     expect(distinctStates).toBe(2);
   });
 
-  test('may be a state without any step', () => {
+  test('may be a deadlock', () => {
     const counting: Model<number> = {
       name: 'counting to 3',
       initial: () => [0],
@@ -102,65 +102,65 @@ describe('a counterexample', () => {
     expect(counterexample?.behaviour.steps).toHaveLength(3);
   });
 
-  test('is sought in vain where the model does not answer the same again', () => {
-    let asked = 0;
-    const fickle: Model<number> = {
-      name: 'fickle',
+  test('cannot be rebuilt for an impure model', () => {
+    let calls = 0;
+    const impure: Model<number> = {
+      name: 'impure',
       initial: () => [0],
       successors: (s, visit) => {
-        if (asked++ < 3) visit('count', s + 1);
+        if (calls++ < 3) visit('count', s + 1);
       },
       checkState: invariants({ small: (s) => clause('s < 3', s < 3) }),
     };
-    expect(() => explore(fickle)).toThrow('not the same successors');
+    expect(() => explore(impure)).toThrow('different successors');
   });
 });
 
-describe('what cuts the search is reported', () => {
+describe('the explorer reports the limit that it reached', () => {
   test('a bound on states', () => {
-    const found = explore(twoPhase(3), { maxStates: 100 });
-    expect(found.complete).toBe(false);
-    expect(found.distinctStates).toBeGreaterThanOrEqual(100);
-    expect(found.distinctStates).toBeLessThan(110);
-    expect(found.bounds).toEqual([{ bound: 'maxStates', unexpanded: expect.any(Number) }]);
-    expect(found.bounds[0]?.unexpanded).toBeGreaterThan(0);
+    const result = explore(twoPhase(3), { maxStates: 100 });
+    expect(result.complete).toBe(false);
+    expect(result.distinctStates).toBeGreaterThanOrEqual(100);
+    expect(result.distinctStates).toBeLessThan(110);
+    expect(result.bounds).toEqual([{ bound: 'maxStates', unexpanded: expect.any(Number) }]);
+    expect(result.bounds[0]?.unexpanded).toBeGreaterThan(0);
   });
 
-  test('a bound on depth, with every state that is farther away', () => {
-    const found = explore(dieHard, { maxDepth: 1 });
-    expect(found).toMatchObject({ complete: false, depth: 1, distinctStates: 3 });
-    expect(found.bounds).toEqual([{ bound: 'maxDepth', unexpanded: 2 }]);
+  test('a bound on depth, with the number of unexpanded states', () => {
+    const result = explore(dieHard, { maxDepth: 1 });
+    expect(result).toMatchObject({ complete: false, depth: 1, distinctStates: 3 });
+    expect(result.bounds).toEqual([{ bound: 'maxDepth', unexpanded: 2 }]);
     expect(explore(dieHard, { maxDepth: 8 })).toMatchObject({ complete: true, bounds: [] });
   });
 
   test('a bound on time', () => {
     let seconds = 0;
-    const found = explore(twoPhase(5), { maxSeconds: 3, clock: () => seconds++ });
-    expect(found.complete).toBe(false);
-    expect(found.bounds).toEqual([{ bound: 'maxSeconds', unexpanded: expect.any(Number) }]);
+    const result = explore(twoPhase(5), { maxSeconds: 3, clock: () => seconds++ });
+    expect(result.complete).toBe(false);
+    expect(result.bounds).toEqual([{ bound: 'maxSeconds', unexpanded: expect.any(Number) }]);
   });
 
   test('a constraint, though states that break it are still checked', () => {
     const constrained = { ...wants4, constraint: ({ big }: Jugs) => big !== 2 };
-    const found = explore(constrained);
-    expect(found.complete).toBe(false);
-    expect(found.bounds).toEqual([{ bound: 'constraint', unexpanded: expect.any(Number) }]);
+    const result = explore(constrained);
+    expect(result.complete).toBe(false);
+    expect(result.bounds).toEqual([{ bound: 'constraint', unexpanded: expect.any(Number) }]);
     expect(explore({ ...wants4, constraint: ({ big }: Jugs) => big !== 4 })).toMatchObject({
       counterexample: { refusal: { failed: 'not 4' } },
     });
   });
 
-  test('states found plus transitions add up under any bound', () => {
+  test('the action counts add up to the transitions under any bound', () => {
     for (let maxDepth = 0; maxDepth < 12; maxDepth++) {
-      const found = explore(twoPhase(3), { maxDepth });
-      const taken = Object.values(found.coverage).reduce((sum, times) => sum + times, 0);
-      expect(taken).toBe(found.transitions);
-      expect(found.complete).toBe(found.bounds.length === 0);
+      const result = explore(twoPhase(3), { maxDepth });
+      const taken = Object.values(result.coverage).reduce((sum, times) => sum + times, 0);
+      expect(taken).toBe(result.transitions);
+      expect(result.complete).toBe(result.bounds.length === 0);
     }
   });
 });
 
-describe('the explorer tells', () => {
+describe('the explorer reports', () => {
   test('how often each action was taken, and which never was', () => {
     const { coverage, transitions } = explore({ ...dieHard, actions: ['break a jug'] });
     expect(coverage['break a jug']).toBe(0);
@@ -180,19 +180,19 @@ describe('the explorer tells', () => {
     expect(progress).toEqual([...progress].sort((a, b) => a - b));
   });
 
-  test('how likely it is that it lost a state', () => {
+  test('the probability of a fingerprint collision', () => {
     const { collisionProbability } = explore(twoPhase(3));
     expect(collisionProbability).toBeGreaterThan(0);
     expect(collisionProbability).toBeLessThan(1e-14);
   });
 
-  test('counts alike steps as often as they are alike', () => {
-    const found = explore<number>({
+  test('equivalent steps with their multiplicity', () => {
+    const result = explore<number>({
       name: 'alike',
       initial: () => [0],
       successors: (s, visit) => visit('stay', s, 7),
     });
-    expect(found).toMatchObject({ transitions: 7, distinctStates: 1, deadlocks: 0 });
-    expect(found.coverage).toEqual({ stay: 7 });
+    expect(result).toMatchObject({ transitions: 7, distinctStates: 1, deadlocks: 0 });
+    expect(result.coverage).toEqual({ stay: 7 });
   });
 });

@@ -1,36 +1,37 @@
 /**
  * # Combinations of settings
  *
- * Those that differ least from the first values come first: most mistakes need one setting or two.
+ * Combinations are ordered by how many settings differ from their first value, since a bug typically needs only one or
+ * two.
  */
 
-type Values<Value> = readonly (readonly [name: string, values: readonly Value[]])[];
+type SettingValues<Value> = readonly (readonly [name: string, values: readonly Value[]])[];
 
-/** The first combinations, at most `most` of them. */
+/** Returns the first `limit` combinations. */
 export function combinations<Value>(
-  settings: Values<Value>,
-  most: number,
+  settings: SettingValues<Value>,
+  limit: number,
 ): readonly Readonly<Record<string, Value>>[] {
-  const found: Readonly<Record<string, Value>>[] = [];
+  const result: Readonly<Record<string, Value>>[] = [];
   for (let changes = 0; changes <= settings.length; changes++) {
     for (const chosen of withChanges(settings, changes)) {
-      if (found.length === most) return found;
-      found.push(Object.fromEntries(chosen));
+      if (result.length === limit) return result;
+      result.push(Object.fromEntries(chosen));
     }
   }
-  return found;
+  return result;
 }
 
-export const countCombinations = (settings: Values<unknown>): number =>
+export const countCombinations = (settings: SettingValues<unknown>): number =>
   settings.reduce((count, [, values]) => count * values.length, 1);
 
-/** A name, and the values that were chosen. */
+/** Appends the chosen values to a name. */
 export const nameWith = (name: string, chosen: Readonly<Record<string, unknown>>): string =>
   [name, ...Object.entries(chosen).map(([setting, value]) => `${setting} ${value}`)].join(', ');
 
-/** The combinations in which this number of settings do not have their first value. */
+/** Yields the combinations in which exactly `changes` settings differ from their first value. */
 function* withChanges<Value>(
-  [setting, ...others]: Values<Value>,
+  [setting, ...others]: SettingValues<Value>,
   changes: number,
 ): Iterable<readonly (readonly [name: string, value: Value])[]> {
   if (setting === undefined) {
@@ -39,8 +40,8 @@ function* withChanges<Value>(
   }
   const [name, values] = setting;
   for (const [index, value] of values.entries()) {
-    const left = index === 0 ? changes : changes - 1;
-    if (left < 0 || left > others.length) continue;
-    for (const chosen of withChanges(others, left)) yield [[name, value], ...chosen];
+    const remaining = index === 0 ? changes : changes - 1;
+    if (remaining < 0 || remaining > others.length) continue;
+    for (const chosen of withChanges(others, remaining)) yield [[name, value], ...chosen];
   }
 }

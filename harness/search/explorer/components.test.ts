@@ -7,7 +7,7 @@ const edges = fc.array(fc.record({ from: fc.nat(NODES - 1), to: fc.nat(NODES - 1
   maxLength: 24,
 });
 
-/** Whether each node leads to each other node, the slow way. */
+/** Computes the transitive closure naively. */
 function reachability(list: readonly { from: number; to: number }[]): boolean[][] {
   const reach = Array.from({ length: NODES }, (_, a) =>
     Array.from(
@@ -24,7 +24,7 @@ function reachability(list: readonly { from: number; to: number }[]): boolean[][
 }
 
 describe('components', () => {
-  test('two nodes are in one component exactly if each leads to the other', () => {
+  test('two nodes share a component if and only if each is reachable from the other', () => {
     fc.assert(
       fc.property(edges, (list) => {
         const reach = reachability(list);
@@ -41,7 +41,7 @@ describe('components', () => {
     );
   });
 
-  test('a component comes after those that it leads to', () => {
+  test('components are in reverse topological order', () => {
     fc.assert(
       fc.property(edges, (list) => {
         const found = components(graphOf(NODES, list));

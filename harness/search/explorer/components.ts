@@ -1,8 +1,8 @@
 /**
  * # Strongly connected components
  *
- * A behaviour that never ends stays, from some moment on, among states that all lead to one another. They are
- * found by Tarjan's algorithm, without recursion: the graphs are deeper than the machine's stack.
+ * An infinite behaviour eventually stays within one strongly connected component. This is Tarjan's algorithm, written
+ * iteratively because the graphs are deeper than the call stack.
  */
 
 /** A graph on the nodes 0, 1, …: the successors of node n are `targets` from `offsets[n]` to `offsets[n + 1]`. */
@@ -11,26 +11,26 @@ export interface Graph {
   readonly targets: Int32Array;
 }
 
-/** The components of a graph, each as the list of its nodes; a component comes after those that it leads to. */
+/** Returns the components, each as a list of nodes, in reverse topological order. */
 export function components({ offsets, targets }: Graph): number[][] {
   const nodes = offsets.length - 1;
   const order = new Int32Array(nodes); // When a node was entered, from 1; 0 if it was not.
-  const lowest = new Int32Array(nodes); // The earliest node on the stack that it leads back to.
+  const lowLink = new Int32Array(nodes); // The earliest node on the stack that it leads back to.
   const onStack = new Uint8Array(nodes);
   const cursor = offsets.slice(0, nodes); // Which of its successors to look at next.
   const stack: number[] = [];
   const path: number[] = [];
-  const found: number[][] = [];
+  const result: number[][] = [];
   let entered = 0;
 
   const enter = (node: number): void => {
-    order[node] = lowest[node] = ++entered;
+    order[node] = lowLink[node] = ++entered;
     onStack[node] = 1;
     stack.push(node);
     path.push(node);
   };
-  const lower = (node: number, to: number): void => {
-    lowest[node] = Math.min(lowest[node] as number, to);
+  const updateLowLink = (node: number, to: number): void => {
+    lowLink[node] = Math.min(lowLink[node] as number, to);
   };
 
   for (let root = 0; root < nodes; root++) {
@@ -38,27 +38,27 @@ export function components({ offsets, targets }: Graph): number[][] {
     enter(root);
     while (path.length > 0) {
       const node = path.at(-1) as number;
-      const at = cursor[node] as number;
-      if (at < (offsets[node + 1] as number)) {
-        cursor[node] = at + 1;
-        const target = targets[at] as number;
+      const edge = cursor[node] as number;
+      if (edge < (offsets[node + 1] as number)) {
+        cursor[node] = edge + 1;
+        const target = targets[edge] as number;
         if (order[target] === 0) enter(target);
-        else if (onStack[target] === 1) lower(node, order[target] as number);
+        else if (onStack[target] === 1) updateLowLink(node, order[target] as number);
         continue;
       }
       path.pop();
-      const below = path.at(-1);
-      if (below !== undefined) lower(below, lowest[node] as number);
-      if (lowest[node] !== order[node]) continue;
+      const parent = path.at(-1);
+      if (parent !== undefined) updateLowLink(parent, lowLink[node] as number);
+      if (lowLink[node] !== order[node]) continue;
       const component = stack.splice(stack.lastIndexOf(node));
       for (const member of component) onStack[member] = 0;
-      found.push(component);
+      result.push(component);
     }
   }
-  return found;
+  return result;
 }
 
-/** A graph from its edges, which may come in any order. */
+/** Builds a graph from an unordered list of edges. */
 export function graphOf(
   nodes: number,
   edges: readonly { readonly from: number; readonly to: number }[],
@@ -71,9 +71,9 @@ export function graphOf(
   const next = offsets.slice();
   const targets = new Int32Array(edges.length);
   for (const { from, to } of edges) {
-    const at = next[from] as number;
-    targets[at] = to;
-    next[from] = at + 1;
+    const edge = next[from] as number;
+    targets[edge] = to;
+    next[from] = edge + 1;
   }
   return { offsets, targets };
 }

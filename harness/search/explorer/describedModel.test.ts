@@ -3,9 +3,9 @@ import { explored } from '../../testing/explored.ts';
 
 const invariants = { any: () => true };
 
-describe('a timeout that starts again and again', () => {
-  /** a pings b every `beat` ms, and b should come to lead. */
-  const takeover = (beat, more) => ({
+describe('a timeout that is restarted for ever', () => {
+  /** a pings b every `beat` ms, and b should eventually become the leader. */
+  const takeover = (beat, overrides) => ({
     messages: { ping: {} },
     initial({ me, set }) {
       set(me === 'a' ? 'beat' : 'election', me === 'a' ? beat : 500);
@@ -20,7 +20,7 @@ describe('a timeout that starts again and again', () => {
     },
     invariants,
     eventually: { 'b leads': ({ hosts }) => hosts[1].state.leads },
-    ...more,
+    ...overrides,
   });
   const resets = { on: { ping: ({ set }) => set('election', 500) } };
   const delayed = (ping) => ({
@@ -29,18 +29,18 @@ describe('a timeout that starts again and again', () => {
     on: { ping },
   });
 
-  test('is not owed its turn', async () => {
+  test('need not expire', async () => {
     const { liveness, report } = await explored(takeover(50, resets));
     expect(liveness.holds).toBe(false);
     expect(report).toContain('`election` of b is never due');
   });
 
-  test('also if it is cancelled and set, in one step', async () => {
+  test('need not expire if it is cancelled and set in one step', async () => {
     const ping = ({ cancel, set }) => cancel('election') ?? set('election', 500);
     expect((await explored(takeover(50, { on: { ping } }))).liveness.holds).toBe(false);
   });
 
-  test('nor is an action with `after`, if the state goes on changing', async () => {
+  test('starves an action with `after` while the state keeps changing', async () => {
     const flips = ({ state, update }) => update({ parity: !state.parity });
     expect((await explored(takeover(50, delayed(flips)))).liveness.holds).toBe(false);
     expect(
@@ -55,7 +55,7 @@ describe('a timeout that starts again and again', () => {
     ).toBe(true);
   });
 
-  test('or if one with a shorter `after` is taken', async () => {
+  test('starves an action with `after` while one with a shorter `after` is taken', async () => {
     const retries = (after) => {
       const { actions, ...others } = delayed(() => {});
       const retry = { after, do: ({ next, send }) => send(next, { type: 'ping' }) };
@@ -65,30 +65,30 @@ describe('a timeout that starts again and again', () => {
     expect((await explored(retries(900))).liveness.holds).toBe(true);
   });
 
-  test('is left open where it may expire in between', async () => {
+  test('leaves liveness undecided if it may expire between restarts', async () => {
     const { liveness, verdict } = await explored(takeover(5_000, resets));
     expect([liveness.holds, liveness.starved]).toEqual([undefined, ['`election` of b']]);
     expect(verdict).toContain('liveness was not decided');
   });
 
-  test('one that is left alone expires', async () => {
+  test('expires without the restarts', async () => {
     expect((await explored(takeover(50, { on: { ping() {} } }))).liveness.holds).toBe(true);
   });
 });
 
 test('with clocks, an action waits for its `after`, and no longer', async () => {
-  const taken = (time) => ({
+  const delayedCounter = (time) => ({
     hosts: 1,
     clocks: { drift: 0 },
     initial: () => ({ n: 0 }),
     actions: { take: { after: 300, do: ({ state, update }) => update({ n: state.n + 1 }) } },
     invariants: { late: (now) => now.hosts[0].state.n < 2 || now.time > time },
   });
-  expect((await explored(taken(500))).found.counterexample).toBeUndefined();
-  expect((await explored(taken(600))).found.counterexample).toBeDefined();
+  expect((await explored(delayedCounter(500))).found.counterexample).toBeUndefined();
+  expect((await explored(delayedCounter(600))).found.counterexample).toBeDefined();
 });
 
-test('`spec.packets` holds of a packet that is sent again', async () => {
+test('`spec.packets` is checked for a resent packet', async () => {
   const { verdict } = await explored({
     messages: { write: {} },
     initial: () => ({ hasSent: false, isOver: false }),
@@ -110,7 +110,7 @@ test('`spec.packets` holds of a packet that is sent again', async () => {
 });
 
 describe('a deadlock', () => {
-  const waiting = (more) => ({
+  const mutualWait = (overrides) => ({
     network: 'reliable',
     messages: { request: {} },
     initial: () => ({ waits: false }),
@@ -123,20 +123,20 @@ describe('a deadlock', () => {
     },
     on: { request: ({ state, defer }) => (state.waits ? defer() : undefined) },
     invariants,
-    ...more,
+    ...overrides,
   });
 
   test.each([{}, { durable: ['waits'] }, { network: 'in order' }])(
-    'in which messages wait is shown, though faults can happen: %j',
-    async (more) => {
-      const { report, found } = await explored(waiting(more));
+    'with pending messages is shown, even if faults are enabled: %j',
+    async (overrides) => {
+      const { report, found } = await explored(mutualWait(overrides));
       expect(report).toMatch(/This is a deadlock.*a go → b.*b go → a/s);
       expect(found.counterexample).toBeUndefined();
     },
   );
 
-  test('without them is refused on request', async () => {
-    const description = waiting({ on: { request() {} } });
+  test('without pending messages is a violation only with --check-deadlock', async () => {
+    const description = mutualWait({ on: { request() {} } });
     expect((await explored(description)).report).toContain('--check-deadlock');
     const { found } = await explored(description, { refuseDeadlocks: true });
     expect(found.counterexample?.behaviour.steps).toHaveLength(4);
@@ -153,7 +153,7 @@ test('a counterexample of one host shows its state, and what each step chose', a
   expect(report).toMatch(/begin\s+\{at: 0, other: "same"\}.*a turn, chooses 5\s+at 5; view false/s);
 });
 
-test('a message to a role without a handler is named', async () => {
+test('a message to a role without a handler causes a warning', async () => {
   const initial = () => ({});
   const { report } = await explored({
     hosts: { server: 1, worker: 1 },

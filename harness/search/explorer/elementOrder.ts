@@ -1,42 +1,41 @@
 /**
  * # The order of elements
  *
- * Two values are equal, and have the same fingerprint, in whatever order their Maps, Sets and records list
- * what is in them. The explorer takes equal states for one, which is sound only if no step depends on
- * that order. A step that takes the last vote it reads instead of the highest does. So steps are
- * taken again from a copy in another order, and must lead to the same.
+ * Equality and fingerprints ignore the iteration order of Maps, Sets and records. The explorer merges equal states,
+ * which is sound only if no step depends on that order. A step that picks the last vote it reads instead of the highest
+ * does depend on it. So steps are repeated from a reordered copy, and must have the same results.
  */
 import { type Difference, difference, show } from '../../../spec/framework/difference.ts';
 import type { Violation } from '../../../spec/framework/verdict.ts';
 import { contentsOf } from '../../simulation/contents.ts';
 
-type Order = <T>(items: readonly T[]) => readonly T[];
+type Permutation = <T>(items: readonly T[]) => readonly T[];
 
-/** Gives a copy of a value whose Maps, Sets and records, at every depth, list their elements in some order. */
-export type Copy = <T>(value: T) => T;
+/** Returns a deep copy in which the elements of all Maps, Sets and records are permuted. */
+export type ReorderingCopy = <T>(value: T) => T;
 
-/** Copies are kept as long as their values: a host's state is asked for again with each packet. */
-function copyIn(order: Order): Copy {
-  const known = new WeakMap<object, unknown>();
+/** Copies are cached for the lifetime of their values, because a host's state is needed again for each packet. */
+function copierFor(order: Permutation): ReorderingCopy {
+  const cache = new WeakMap<object, unknown>();
   return <T>(value: T): T => {
     if (typeof value !== 'object' || value === null) return value;
-    const copy = known.get(value) ?? copyInOrder(value, order);
-    known.set(value, copy);
+    const copy = cache.get(value) ?? copyInOrder(value, order);
+    cache.set(value, copy);
     return copy as T;
   };
 }
 
-const sameOrder = copyIn((items) => items);
+const sameOrder = copierFor((items) => items);
 
-/** The first changes which of any two elements comes first; the second moves every element. */
-const OTHER_ORDERS: readonly Copy[] = [
-  copyIn((items) => items.toReversed()),
-  copyIn((items) => [...items.slice(1), ...items.slice(0, 1)]),
+/** Reversal swaps every pair of elements; rotation moves every element. */
+const OTHER_ORDERS: readonly ReorderingCopy[] = [
+  copierFor((items) => items.toReversed()),
+  copierFor((items) => [...items.slice(1), ...items.slice(0, 1)]),
 ];
 
-function copyInOrder(value: object, order: Order): unknown {
+function copyInOrder(value: object, order: Permutation): unknown {
   const copies = new Map<unknown, unknown>();
-  // What is one object in the value is one in the copy, for steps that compare identities.
+  // The copy preserves shared references, for steps that compare identities.
   const copyOf = (part: unknown): unknown => {
     if (typeof part !== 'object' || part === null) return part;
     const copy = copies.get(part) ?? copyParts(part, order, copyOf);
@@ -46,46 +45,46 @@ function copyInOrder(value: object, order: Order): unknown {
   return copyOf(value);
 }
 
-function copyParts(value: object, order: Order, copyOf: (part: unknown) => unknown): unknown {
+function copyParts(value: object, order: Permutation, copyOf: (part: unknown) => unknown): unknown {
   const contents = contentsOf(value);
   if (contents === undefined) return value;
   const entries = contents.hasNoOrder ? order(contents.entries) : contents.entries;
   return contents.make(entries.map(([key, part]) => [copyOf(key), copyOf(part)]));
 }
 
-/** A step that leads elsewhere in another order of elements, and the one that takes its place there, if any. */
+/** A step that depends on the order of elements, and its counterpart in the other order, if any. */
 export interface OrderDependence<Step> {
   readonly step: Step;
   readonly instead: Step | undefined;
 }
 
 /**
- * Finds a step that depends on the order of elements. `stepsFrom` takes the steps from copies of what they depend
- * on. Steps that differ, or cannot be computed, where only identities do, are no such steps.
+ * Finds a step that depends on the order of elements. `stepsFrom` computes the steps from copies of their inputs.
+ * Differences and errors that also occur with a copy in the same order are due to object identity, and are ignored.
  */
 export function findOrderDependence<Step extends { readonly action: string }>(
   steps: readonly Step[],
-  stepsFrom: (copy: Copy) => readonly Step[],
-  leadToSame: (a: Step, b: Step) => boolean,
+  stepsFrom: (copy: ReorderingCopy) => readonly Step[],
+  haveSameResult: (a: Step, b: Step) => boolean,
 ): OrderDependence<Step> | undefined {
-  const compareWith = (copy: Copy): OrderDependence<Step> | undefined => {
-    const others = attempt(() => stepsFrom(copy));
-    const here = steps.filter((step) => !others.some((other) => leadToSame(step, other)));
-    const there = others.filter((other) => !steps.some((step) => leadToSame(step, other)));
-    const step = here[0] ?? there[0];
+  const compareWith = (copy: ReorderingCopy): OrderDependence<Step> | undefined => {
+    const others = listOrEmpty(() => stepsFrom(copy));
+    const original = steps.filter((step) => !others.some((other) => haveSameResult(step, other)));
+    const reordered = others.filter((other) => !steps.some((step) => haveSameResult(step, other)));
+    const step = original[0] ?? reordered[0];
     if (step === undefined) return undefined;
     const instead =
-      here.length > 0 ? there.find(({ action }) => action === step.action) : undefined;
+      original.length > 0 ? reordered.find(({ action }) => action === step.action) : undefined;
     return { step, instead };
   };
   for (const copy of OTHER_ORDERS) {
-    const found = compareWith(copy);
-    if (found !== undefined && compareWith(sameOrder) === undefined) return found;
+    const dependence = compareWith(copy);
+    if (dependence !== undefined && compareWith(sameOrder) === undefined) return dependence;
   }
   return undefined;
 }
 
-function attempt<T>(list: () => readonly T[]): readonly T[] {
+function listOrEmpty<T>(list: () => readonly T[]): readonly T[] {
   try {
     return list();
   } catch {
@@ -93,16 +92,16 @@ function attempt<T>(list: () => readonly T[]): readonly T[] {
   }
 }
 
-/** Why a step is refused that depends on the order of elements; with what it leads to in either. */
-export const orderRefusal = (
+/** Returns the violation for an order-dependent step, optionally with its results in both orders. */
+export const orderViolation = (
   action: string,
-  results?: readonly [here: unknown, there: unknown],
+  results?: readonly [original: unknown, reordered: unknown],
 ): Violation => ({
   failed: `${action} does not depend on the order in which a Map, a Set or a record lists its elements`,
   because: [
     {
       failed: `from the same state with its elements in another order, ${
-        results ? `it leads to the same ${placeOf(...results)}` : 'it can be taken as well'
+        results ? `it leads to the same ${formatDifference(...results)}` : 'it can be taken as well'
       }`,
     },
     {
@@ -113,14 +112,14 @@ export const orderRefusal = (
   ],
 });
 
-/** Such as `.winner, and not to 0 here and 1 there`. */
-function placeOf(here: unknown, there: unknown): string {
-  const found = differenceOf(here, there);
-  return found === undefined
+/** For example `.winner, not to 0 here and 1 there`. */
+function formatDifference(original: unknown, reordered: unknown): string {
+  const mismatch = differenceOf(original, reordered);
+  return mismatch === undefined
     ? 'state'
-    : `${found.path || 'state'}, not to ${show(found.expected)} here and ${show(found.actual)} there`;
+    : `${mismatch.path || 'state'}, not to ${show(mismatch.expected)} here and ${show(mismatch.actual)} there`;
 }
 
-/** The first place where two values differ, if both are data. */
+/** Returns the first difference between two values, if both are plain data. */
 export const differenceOf = (a: unknown, b: unknown): Difference | undefined =>
-  attempt(() => [difference(a, b)])[0];
+  listOrEmpty(() => [difference(a, b)])[0];

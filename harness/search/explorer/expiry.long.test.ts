@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import fencing from '../../examples/fencing.ts';
 import storeTime from '../../examples/storeTime.ts';
-import { exploreInstance } from './explored.ts';
+import { exploreInstance } from './exploreInstance.ts';
 
 const EARLY = 'a key is not gone before its time to live has passed';
 const OVERWRITTEN = 'a former holder does not overwrite a later one';
 
-/** For each wrong rule: what refuses it, and after how many steps. The pages of the site tell these steps. */
+/** For each mutant: the violated clause and the length of the counterexample. The site's pages describe these steps. */
 const EXAMPLES = [
   {
     name: 'store time',
@@ -26,19 +26,19 @@ const EXAMPLES = [
 ];
 
 describe.each(EXAMPLES)('$name', ({ system, wrong }) => {
-  async function explored(settings = {}) {
+  async function exploreWith(settings = {}) {
     const [instance] = (await system.exploration()).instances(settings);
     return exploreInstance(instance);
   }
 
-  test('the right rules are not refused, and meet the coverage goals', async () => {
-    const { found, unmet } = await explored();
+  test('the correct rules have no violation and meet the coverage goals', async () => {
+    const { found, unmet } = await exploreWith();
     expect(found.counterexample).toBeUndefined();
     expect(unmet).toEqual([]);
   });
 
-  test.each(Object.entries(wrong))('%s is refused', async (name, [clause, steps]) => {
-    const { refusal, behaviour } = (await explored({ wrong: name })).found.counterexample;
+  test.each(Object.entries(wrong))('the mutant %s is killed', async (name, [clause, steps]) => {
+    const { refusal, behaviour } = (await exploreWith({ wrong: name })).found.counterexample;
     expect(JSON.stringify(refusal)).toContain(clause);
     expect(behaviour.steps).toHaveLength(steps);
   });

@@ -1,7 +1,8 @@
 /**
- * # What the explorer is given of a system
+ * # The explorer's description of a system
  *
- * Some instances, each small enough to know all of it. One type for built-in systems and users' own.
+ * A system provides instances, each small enough to explore exhaustively. Built-in and user-defined systems use the
+ * same types.
  */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type {
@@ -18,68 +19,67 @@ import type { Variant } from './variant.ts';
 export interface SystemExploration {
   /** Options that this system adds to the command. */
   readonly settings: SettingDefinitions;
-  /** What the command's help says of this system: its parts, and examples. */
+  /** The system's section of the command's help: its parts, and examples. */
   readonly help?: string;
-  /** What a reader must know of all reports. */
+  /** A caveat that applies to all reports. */
   readonly note?: string;
-  /** The names of the deliberate mistakes with which the protocol can be explored. */
+  /** The names of the protocol's mutants, for `--wrong`. */
   readonly mistakes?: readonly string[];
   /** The instances to explore. Throws a UsageError if there are none with these settings. */
   instances(settings: CampaignSettings): readonly ExploredInstance[];
-  /** How many more there would be, where they are too many. */
+  /** Returns how many further instances were omitted because there are too many. */
   leftOut?(settings: CampaignSettings): number;
 }
 
-/** One model, and what a reader must know of it. */
+/** A model, with the metadata for its report. */
 export interface ExploredInstance<State = unknown, Label = unknown> {
   /** Such as `agreement: 3 replicas, 1 operation, 2 ballots`. */
   readonly name: string;
-  /** What happens in it, and how it begins, in lines. */
+  /** Lines that describe the scenario and its initial state. */
   readonly about: readonly string[];
-  readonly without: readonly Omission[];
-  /** What the system has and its model lacks, each as a noun phrase. The verdict names them. */
+  readonly without: readonly OmittedActions[];
+  /** Features of the system that the model lacks, each as a noun phrase. The verdict lists them. */
   readonly notChecked?: readonly string[] | undefined;
-  /** What a program is told of it besides the figures. */
+  /** Extra fields for the JSON report. */
   readonly json: Readonly<Record<string, unknown>>;
-  /** How campaigns have the same hosts, if they have them. */
+  /** The equivalent system in a campaign, if there is one. */
   readonly simulated?: SimulatedInstance<unknown> | undefined;
   model(variant?: Variant): Model<State, Label>;
-  /** Whether something is likely to be refused here, so that it is explored before others. */
+  /** True if a violation is likely, so that this instance is explored first. */
   readonly isSuspect?: boolean;
-  /** What should happen in the end. */
-  readonly liveness?: LivenessQuestion<State, Label> | undefined;
-  /** Why that is not asked, though it is promised. */
+  readonly liveness?: LivenessCheck<State, Label> | undefined;
+  /** Why liveness is not checked although the system claims it. */
   readonly whyNotLiveness?: string | undefined;
 }
 
 export interface SimulatedInstance<State> {
   /** The configuration in a campaign. */
   readonly config: unknown;
-  /** The same for behaviours from the initial state with this number, where there are several. */
+  /** The configuration for the initial state with index `start`, if there are several. */
   configAt?(start: number): unknown;
   readonly hasClients: boolean;
-  /** The world's time and what a host's clock reads, where time is a part of hosts' states. */
-  readonly timesOf?: ((host: State) => Times) | undefined;
+  /** Returns the global time and the host's clock reading, if time is part of the hosts' states. */
+  readonly timesOf?: ((host: State) => HostTimes) | undefined;
 }
 
 /** In milliseconds. */
-export interface Times {
+export interface HostTimes {
   readonly time: number;
   readonly clock: number;
 }
 
 /** Actions that an instance leaves out, and why. */
-export interface Omission {
+export interface OmittedActions {
   readonly actions: readonly string[];
   readonly because: string;
-  /** The hosts that have them all the same. */
+  /** The hosts that keep these actions. */
   readonly exceptAt?: readonly string[];
 }
 
-/** The same system, whose hosts do not have the actions that are left out. */
-export function leavingOut<State, Message, Ghost, Spec>(
+/** Removes the given actions from a system's protocol. */
+export function withoutActions<State, Message, Ghost, Spec>(
   refinement: SystemRefinement<State, Message, Ghost, Spec>,
-  without: readonly Pick<Omission, 'actions'>[],
+  without: readonly Pick<OmittedActions, 'actions'>[],
 ): SystemRefinement<State, Message, Ghost, Spec> {
   const { protocol } = refinement;
   const isKept = ({ name }: { readonly name: string }): boolean =>
@@ -87,43 +87,43 @@ export function leavingOut<State, Message, Ghost, Spec>(
   return { ...refinement, protocol: { ...protocol, actions: protocol.actions.filter(isKept) } };
 }
 
-export interface LivenessQuestion<State, Label> {
-  /** All states are kept for it, so it is not asked of more than these. */
+export interface LivenessCheck<State, Label> {
+  /** The check keeps all states in memory, so it is skipped for larger models. */
   readonly maxStates: number;
-  /** A model in which steps that change nothing are visited one by one, and what is asked of it. */
+  /** Returns a model that visits each stuttering step separately, and the property to check. */
   ask(
     variant?: Variant,
   ): readonly [model: Model<State, Label>, property: LivenessProperty<State, Label>];
 }
 
-/** A system of a few hosts, all of which is explored at once. */
+/** A system of a few hosts that is explored in full rather than in parts. */
 export interface SmallSystem<State, Message, Ghost, Spec>
   extends Pick<
     InstanceOptions<State, Message, Ghost, Spec>,
     'clients' | 'constraint' | 'showSpec' | 'sometimes'
   > {
   readonly refinement: SystemRefinement<State, Message, Ghost, Spec>;
-  /** What a reader must know of it, in lines. */
+  /** Lines of description for the report. */
   readonly about?: readonly string[];
   readonly notChecked?: ExploredInstance['notChecked'];
-  /** How campaigns have the same hosts, if they have them. */
+  /** The equivalent system in a campaign, if there is one. */
   readonly simulated?: SimulatedInstance<State>;
-  /** What happens again and again, as a question about two states: the later one, and any before. */
+  /** Liveness properties: every state `then` must be followed by a state `now` for which the predicate holds. */
   readonly eventually?: Readonly<
     Record<string, (now: GlobalState<State, Ghost>, then: GlobalState<State, Ghost>) => boolean>
   >;
-  /** Why that is not asked, though it is promised. */
+  /** Why liveness is not checked although the system claims it. */
   readonly whyNotLiveness?: string | undefined;
 }
 
-/** Throws a UsageError where a number that was given is out of its range. */
+/** Throws a UsageError if a numeric setting is out of range. */
 export function requireRanges(
   settings: CampaignSettings,
-  ranges: Readonly<Record<string, readonly [least: number, greatest: number]>>,
+  ranges: Readonly<Record<string, readonly [min: number, max: number]>>,
 ): void {
-  for (const [name, [least, greatest]] of Object.entries(ranges)) {
+  for (const [name, [min, max]] of Object.entries(ranges)) {
     const value = settings[name];
-    if (typeof value !== 'number' || (least <= value && value <= greatest)) continue;
-    throw new UsageError(`${flagOf(name)} must be a whole number from ${least} to ${greatest}`);
+    if (typeof value !== 'number' || (min <= value && value <= max)) continue;
+    throw new UsageError(`${flagOf(name)} must be a whole number from ${min} to ${max}`);
   }
 }

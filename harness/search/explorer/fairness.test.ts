@@ -1,90 +1,93 @@
 import { expect, test } from 'vitest';
 import { defineSystem } from '../../system/defineSystem.ts';
-import { exploreInstance } from './explored.ts';
+import { exploreInstance } from './exploreInstance.ts';
 import { instanceReport, summary } from './systemReport.ts';
 
-/** The first host asks until it is answered, which is promised; the second does this when it is asked. */
-const asking = (question: (turn: { choose; from; send }) => void, more = {}) =>
+/**
+ * The first host resends a query until it is answered, which must eventually happen. `query` is the second host's
+ * handler.
+ */
+const polling = (query: (turn: { choose; from; send }) => void, overrides = {}) =>
   defineSystem({
-    name: 'asking',
+    name: 'polling',
     hosts: 2,
-    messages: { question: {}, answer: {} },
+    messages: { query: {}, answer: {} },
     initial: ({ me, hosts }) => ({ waits: me === hosts[0] }),
     actions: {
-      ask({ state, next, send }) {
-        if (state.waits) send(next, { type: 'question' });
+      sendQuery({ state, next, send }) {
+        if (state.waits) send(next, { type: 'query' });
       },
     },
     on: {
-      question,
+      query,
       answer: ({ update }) => update({ waits: false }),
     },
     invariants: { 'the second host never waits': ({ hosts }) => !hosts[1]?.state.waits },
     eventually: { 'the first host is answered': ({ hosts }) => !hosts[0].state.waits },
-    ...more,
+    ...overrides,
   });
 
-const explored = async (system: ReturnType<typeof asking>) => {
+const exploreSystem = async (system: ReturnType<typeof polling>) => {
   const [instance] = (await system.exploration()).instances({});
   return exploreInstance(instance as NonNullable<typeof instance>);
 };
 
 const answers = ({ from, send }) => send(from, { type: 'answer' });
 
-test('who is asked again and again must answer', async () => {
-  expect((await explored(asking(answers))).liveness?.holds).toBe(true);
+test('a query that is resent for ever is eventually answered', async () => {
+  expect((await exploreSystem(polling(answers))).liveness?.holds).toBe(true);
 });
 
-test('a message that is ignored has arrived', async () => {
-  const found = await explored(asking(() => {}));
-  expect(found.liveness?.holds).toBe(false);
-  expect(instanceReport(found)).toContain('b ignores ← a: question()');
+test('an ignored message counts as delivered', async () => {
+  const result = await exploreSystem(polling(() => {}));
+  expect(result.liveness?.holds).toBe(false);
+  expect(instanceReport(result)).toContain('b ignores ← a: query()');
 });
 
 test('a packet that is sent once does not arrive for ever', async () => {
-  // Each greeting makes the second host forget what it was asked, and there is one.
-  const greets = {
-    messages: { question: {}, answer: {}, greeting: {} },
-    initial: ({ me, hosts }) => ({ waits: me === hosts[0], greeted: false, asked: false }),
+  // A hello makes the second host forget the query, but only one hello is sent.
+  const withHello = {
+    messages: { query: {}, answer: {}, hello: {} },
+    initial: ({ me, hosts }) => ({ waits: me === hosts[0], sentHello: false, queried: false }),
     actions: {
-      greet({ me, hosts, state, next, send, update }) {
-        if (me !== hosts[0] || state.greeted) return;
-        update({ greeted: true });
-        send(next, { type: 'greeting' });
+      sendHello({ me, hosts, state, next, send, update }) {
+        if (me !== hosts[0] || state.sentHello) return;
+        update({ sentHello: true });
+        send(next, { type: 'hello' });
       },
-      ask({ state, next, send }) {
-        if (state.waits) send(next, { type: 'question' });
+      sendQuery({ state, next, send }) {
+        if (state.waits) send(next, { type: 'query' });
       },
     },
     on: {
-      greeting: ({ update }) => update({ asked: false }),
-      question({ state, from, send, update }) {
-        if (state.asked) send(from, { type: 'answer' });
-        update({ asked: true });
+      hello: ({ update }) => update({ queried: false }),
+      query({ state, from, send, update }) {
+        if (state.queried) send(from, { type: 'answer' });
+        update({ queried: true });
       },
       answer: ({ update }) => update({ waits: false }),
     },
   };
-  expect((await explored(asking(answers, greets))).liveness?.holds).toBe(true);
+  expect((await exploreSystem(polling(answers, withHello))).liveness?.holds).toBe(true);
 });
 
 test('a host that chooses whether to answer may never do so', async () => {
-  const may = (turn) => {
+  const maybeAnswer = (turn) => {
     if (turn.choose([true, false])) answers(turn);
   };
-  const found = await explored(asking(may));
-  expect(found.liveness?.holds).toBe(false);
+  const result = await exploreSystem(polling(maybeAnswer));
+  expect(result.liveness?.holds).toBe(false);
 });
 
-test('nor need a host do what it may choose not to do', async () => {
-  const gives = ({ choose, state, update }) => {
+test('a host may always choose not to act', async () => {
+  const abandon = ({ choose, state, update }) => {
     if (state.waits && choose([true, false])) update({ waits: false });
   };
-  const found = await explored(asking(() => {}, { actions: { gives } }));
-  expect(found.liveness?.lasso?.cycle.map(({ action }) => action)).toEqual(['gives']);
+  const result = await exploreSystem(polling(() => {}, { actions: { abandon } }));
+  expect(result.liveness?.lasso?.cycle.map(({ action }) => action)).toEqual(['abandon']);
 });
 
-test('what happens beyond the constraint is not claimed', async () => {
+test('liveness is not claimed beyond the constraint', async () => {
   const counts = ({ state, update }) => update({ waits: state.waits + 1 });
   const grows = {
     initial: () => ({ waits: 0 }),
@@ -93,37 +96,39 @@ test('what happens beyond the constraint is not claimed', async () => {
     invariants: {},
   };
   const eventually = { 'the first host counts to 9': ({ hosts }) => hosts[0].state.waits === 9 };
-  const found = await explored(asking(() => {}, { ...grows, eventually }));
-  expect(instanceReport(found)).toContain(
+  const result = await exploreSystem(polling(() => {}, { ...grows, eventually }));
+  expect(instanceReport(result)).toContain(
     'in every fair behaviour that the constraint does not end',
   );
 });
 
-test('where time ends each behaviour, nothing is proven', async () => {
-  const found = await explored(asking(() => {}, { clocks: { drift: 0 } }));
-  expect(found.liveness).toBeUndefined();
-  expect(instanceReport(found)).toContain('Liveness: not checked, for with `clocks` time ends');
-  expect(summary([found])).toContain(
-    'not all of it: asking, 2 hosts was cut; and liveness was not',
+test('liveness is not checked if a time limit ends every behaviour', async () => {
+  const result = await exploreSystem(polling(() => {}, { clocks: { drift: 0 } }));
+  expect(result.liveness).toBeUndefined();
+  expect(instanceReport(result)).toContain('Liveness: not checked, for with `clocks` time ends');
+  expect(summary([result])).toContain(
+    'not all of it: polling, 2 hosts was cut; and liveness was not',
   );
 });
 
-test('that clients are answered is not claimed', async () => {
+test('the explorer does not claim that clients are answered', async () => {
   const clients = {
-    request: () => ({ type: 'question' }),
+    request: () => ({ type: 'query' }),
     answers: ({ type }) => type === 'answer',
     machine: { initial: 0, handle: (state) => ({ state, reply: { type: 'answer' } }) },
   };
-  const found = await explored(asking(() => {}, { clients, eventually: undefined }));
-  expect(instanceReport(found)).toContain('for only campaigns check that clients are answered');
-  expect(summary([found])).toContain('not all of it: liveness was not decided');
+  const result = await exploreSystem(polling(() => {}, { clients, eventually: undefined }));
+  expect(instanceReport(result)).toContain(
+    'because only campaigns check that clients are answered',
+  );
+  expect(summary([result])).toContain('not all of it: liveness was not decided');
 });
 
-test('a question that is not decided is named at the end', async () => {
-  const found = await explored(asking(answers));
-  const undecided = { ...found, liveness: { ...found.liveness, holds: undefined } } as never;
-  expect(summary([found])).toContain('all of it is known');
+test('the summary reports undecided liveness', async () => {
+  const result = await exploreSystem(polling(answers));
+  const undecided = { ...result, liveness: { ...result.liveness, holds: undefined } } as never;
+  expect(summary([result])).toContain('all of it is known');
   expect(summary([undecided])).toMatch(
-    /not all of it: liveness was not decided in asking, 2 hosts\.$/,
+    /not all of it: liveness was not decided in polling, 2 hosts\.$/,
   );
 });

@@ -4,29 +4,29 @@ import { campaignAt } from '../../system/system.ts';
 import { explainFailure } from '../campaign/explainFailure.ts';
 import type { CampaignSettings } from '../campaign/settings.ts';
 import { explore } from './breadthFirst.ts';
-import { type FirstFound, firstStates } from './firstStates.ts';
+import { type FirstStatesResult, firstStates } from './firstStates.ts';
 
-/** What a campaign begins with, and the story of what is refused. */
-async function begin(
+/** Runs a campaign's initial exploration, and lists the steps of any counterexample. */
+async function exploreFirstStates(
   system: DescribedSystem<unknown>,
   settings: CampaignSettings = {},
-): Promise<FirstFound & { readonly story?: readonly string[] }> {
+): Promise<FirstStatesResult & { readonly steps?: readonly string[] }> {
   const protocol = campaignAt(system, 'protocol');
   const found = firstStates(await system.exploration(), protocol, { settings });
   if (found.failure === undefined) return found;
-  const { story, refusal } = explainFailure(protocol, found.failure);
-  expect(refusal?.clause).toBe(found.failure.refusal.clause);
-  // Only the schedule leads there.
-  expect(explainFailure(protocol, found.failure, true).refusal?.clause).toBe(refusal?.clause);
-  return { ...found, story: story.map(({ host, action, clock }) => `${host} ${action} ${clock}`) };
+  const { story: steps, refusal: violation } = explainFailure(protocol, found.failure);
+  expect(violation?.clause).toBe(found.failure.refusal.clause);
+  // Only the schedule reproduces the violation.
+  expect(explainFailure(protocol, found.failure, true).refusal?.clause).toBe(violation?.clause);
+  return { ...found, steps: steps.map(({ host, action, clock }) => `${host} ${action} ${clock}`) };
 }
 
-/** Each host votes once, for the first that asks. */
+/** Each host votes once, for the first candidate that solicits its vote. */
 const election = defineSystem({
   name: 'election',
   hosts: 3,
   settings: { keeps: ['vote', 'nothing'] },
-  messages: { ask: {}, vote: {} },
+  messages: { solicit: {}, vote: {} },
   initial: () => ({ votedFor: '', votes: 0, leads: false }),
   durable: ({ settings }) => (settings.keeps === 'vote' ? ['votedFor', 'votes'] : []),
   actions: {
@@ -35,12 +35,12 @@ const election = defineSystem({
       do({ state, me, others, send, update }) {
         if (state.votedFor !== '') return;
         update({ votedFor: me, votes: 1 });
-        send(others, { type: 'ask' });
+        send(others, { type: 'solicit' });
       },
     },
   },
   on: {
-    ask({ state, from, send, update }) {
+    solicit({ state, from, send, update }) {
       if (state.votedFor !== '' && state.votedFor !== from) return;
       update({ votedFor: from });
       send(from, { type: 'vote' });
@@ -54,30 +54,30 @@ const election = defineSystem({
   },
 });
 
-test('a vote that is not durable is refused, in as few steps as can be', async () => {
-  const { failure, story } = await begin(election, { keeps: 'nothing' });
+test('a vote that is not durable yields a shortest counterexample', async () => {
+  const { failure, steps } = await exploreFirstStates(election, { keeps: 'nothing' });
   expect(failure).toMatchObject({ level: 'protocol', config: { hosts: 3 }, length: 7 });
-  expect(story).toEqual([
+  expect(steps).toEqual([
     'a stand 250',
     'b stand 250',
-    'c ask undefined',
+    'c solicit undefined',
     'a vote undefined',
     'c restart undefined',
-    'c ask undefined',
+    'c solicit undefined',
     'b vote undefined',
   ]);
 });
 
-test('of a right system all states are explored', async () => {
-  const { explored, failure } = await begin(election);
+test('a correct system is explored completely', async () => {
+  const { explored, failure } = await exploreFirstStates(election);
   expect(failure).toBeUndefined();
   expect(explored).toMatchObject([
     { instance: 'election, 3 hosts, keeps vote', states: 38, complete: true },
   ]);
 });
 
-describe('what becomes of', () => {
-  test('choices', async () => {
+describe('replay in the simulator', () => {
+  test('preserves choices', async () => {
     const dice = defineSystem({
       name: 'dice',
       hosts: 1,
@@ -93,14 +93,14 @@ describe('what becomes of', () => {
         'no two pairs of threes': ({ hosts: [a] }) => !/3.3.3.3/.test(String(a.state.thrown)),
       },
     });
-    const { failure } = await begin(dice);
+    const { failure } = await exploreFirstStates(dice);
     expect(failure?.schedule?.events).toEqual([
       { step: 'a', action: 'throw', choice: [2, 2], clock: 0 },
       { step: 'a', action: 'throw', choice: [2, 2], clock: 0 },
     ]);
   });
 
-  test('timers: clocks read when they go off', async () => {
+  test('advances clocks to when timers fire', async () => {
     const bomb = defineSystem({
       name: 'bomb',
       hosts: 1,
@@ -112,10 +112,10 @@ describe('what becomes of', () => {
       timers: { fuse: ({ update }) => update({ exploded: true }) },
       invariants: { 'nothing explodes': ({ hosts: [a] }) => !a.state.exploded },
     });
-    expect((await begin(bomb)).story).toEqual(['a fuse 300']);
+    expect((await exploreFirstStates(bomb)).steps).toEqual(['a fuse 300']);
   });
 
-  test('clocks that hosts read', async () => {
+  test('preserves the clock readings of hosts', async () => {
     const late = defineSystem({
       name: 'late',
       hosts: 1,
@@ -129,12 +129,12 @@ describe('what becomes of', () => {
       },
       invariants: { 'a host wakes in time': ({ hosts: [a] }) => !a.state.isLate },
     });
-    const { failure, story } = await begin(late);
-    expect(story).toEqual(['a wake 150']);
+    const { failure, steps } = await exploreFirstStates(late);
+    expect(steps).toEqual(['a wake 150']);
     expect(failure?.schedule?.events).toMatchObject([{ clock: 150, time: 150 }]);
   });
 
-  test('hosts that depend on the order of elements: nothing, as campaigns allow that', async () => {
+  test('is not needed for order dependence, which campaigns allow', async () => {
     const first = defineSystem({
       name: 'first',
       hosts: 1,
@@ -144,20 +144,20 @@ describe('what becomes of', () => {
         see({ state, choose, update }) {
           update({ seen: new Set([...state.seen, choose(['x', 'y'])]) });
         },
-        tell({ state, update }) {
+        pick({ state, update }) {
           update({ first: [...state.seen][0] ?? '' });
         },
       },
-      invariants: { 'something is seen before it is told': () => true },
+      invariants: { 'something is seen before it is picked': () => true },
     });
     const [instance] = (await first.exploration()).instances({});
     expect(instance && explore(instance.model()).counterexample).toBeDefined();
-    const { explored, failure } = await begin(first);
+    const { explored, failure } = await exploreFirstStates(first);
     expect([explored[0]?.complete, failure]).toEqual([true, undefined]);
   });
 });
 
-test('a check in a test suite begins so, too', () => {
+test('`check` also starts with an exploration', () => {
   const check = () => election.check({ settings: { keeps: 'nothing' }, runs: 1, steps: 1 });
   expect(check).toThrow(/in 7 events[\s\S]*✗ one host leads/);
 });

@@ -10,15 +10,18 @@ import { explore } from './breadthFirst.ts';
 import { NO_SYMMETRY, permutations } from './symmetry.ts';
 import { SystemModel } from './systemModel.ts';
 
-/** The lock's history follows from the transfers that were sent, so this model is for it as well. */
-const ghostly = (
+/** The lock's history is a function of the transfers sent, so `ghost: 'packets'` applies to it. */
+const packetGhostModel = (
   instance: LockInstance,
-  laws = instanceRefinement(instance),
+  refinement = instanceRefinement(instance),
   maxRemembered = 1_000_000,
 ) => {
-  const ghost = forgedPackets(instance).reduce((g, packet) => laws.hear(g, packet), laws.begin());
-  const states = laws.protocol.hosts.map((host) => laws.protocol.init(host));
-  return new SystemModel(laws, {
+  const ghost = forgedPackets(instance).reduce(
+    (g, packet) => refinement.hear(g, packet),
+    refinement.begin(),
+  );
+  const states = refinement.protocol.hosts.map((host) => refinement.protocol.init(host));
+  return new SystemModel(refinement, {
     ghost: 'packets',
     beginning: { states, packets: forgedPackets(instance), ghost },
     separate: true,
@@ -35,43 +38,43 @@ const INSTANCES: readonly LockInstance[] = [
 ];
 
 describe('a model whose ghost follows from the packets sent', () => {
-  test.each(INSTANCES)('has the states and steps of the other one: %o', (instance) => {
+  test.each(INSTANCES)('has the states and steps of the default model: %o', (instance) => {
     const expected = explore(lockModel(instance));
-    const found = explore(ghostly(instance));
-    expect(found.distinctStates).toBe(expected.distinctStates);
-    expect(found.transitions).toBe(expected.transitions);
-    expect(found.coverage).toEqual(expected.coverage);
-    expect([found.complete, found.counterexample]).toEqual([true, undefined]);
+    const actual = explore(packetGhostModel(instance));
+    expect(actual.distinctStates).toBe(expected.distinctStates);
+    expect(actual.transitions).toBe(expected.transitions);
+    expect(actual.coverage).toEqual(expected.coverage);
+    expect([actual.complete, actual.counterexample]).toEqual([true, undefined]);
   });
 
-  test('is the same when it forgets sets of packets and makes them anew', () => {
+  test('finds the same states when its cache of packet sets is cleared', () => {
     const instance = { hosts: 4, epochs: 7, compatible: false };
-    const model = ghostly(instance, instanceRefinement(instance), 3);
-    const found = explore(model);
-    const expected = ghostly(instance);
-    expect(found.distinctStates).toBe(explore(expected).distinctStates);
+    const model = packetGhostModel(instance, instanceRefinement(instance), 3);
+    const actual = explore(model);
+    const expected = packetGhostModel(instance);
+    expect(actual.distinctStates).toBe(explore(expected).distinctStates);
     expect(model.parts.packetSets).toBeGreaterThan(expected.parts.packetSets);
   });
 
-  /** Here the ghost moves, or must move, though no packet is new: that is not for this model. */
-  const OTHERS = [
+  /** In these mutants the ghost changes, or should change, without a new packet, which this model does not support. */
+  const INAPPLICABLE = [
     'a step of the service in which nothing happens',
     'a step of the service when nothing happens in the system',
   ];
-  const wrong = LOCK_MUTANTS.filter(([what]) => !OTHERS.includes(what));
+  const mutants = LOCK_MUTANTS.filter(([name]) => !INAPPLICABLE.includes(name));
 
-  test.each(wrong)('refuses %s as early as the other one', (_, mutation) => {
+  test.each(mutants)('kills %s at the same depth as the default model', (_, mutation) => {
     const instance = { hosts: 3, epochs: 4, compatible: false };
-    const laws = mutation(instanceRefinement(instance));
-    const expected = explore(lockModel(instance, { laws })).counterexample;
-    const found = explore(ghostly(instance, laws)).counterexample;
-    expect(found?.behaviour.steps.length).toBe(expected?.behaviour.steps.length);
-    expect(found?.refusal.failed).toBe(expected?.refusal.failed);
+    const refinement = mutation(instanceRefinement(instance));
+    const expected = explore(lockModel(instance, { laws: refinement })).counterexample;
+    const actual = explore(packetGhostModel(instance, refinement)).counterexample;
+    expect(actual?.behaviour.steps.length).toBe(expected?.behaviour.steps.length);
+    expect(actual?.refusal.failed).toBe(expected?.refusal.failed);
   });
 
-  test('is told to a reader', () => {
+  test('formats its steps', () => {
     const instance = { hosts: 2, epochs: 3, compatible: true };
-    const model = ghostly(instance);
+    const model = packetGhostModel(instance);
     const labels: string[] = [];
     model.successors(model.initial()[0], (label, next) => {
       if (next !== model.initial()[0]) labels.push(model.showLabel(label));
@@ -81,13 +84,13 @@ describe('a model whose ghost follows from the packets sent', () => {
 });
 
 describe('symmetry', () => {
-  test('that there is none is a symmetry, too', () => {
+  test('NO_SYMMETRY is the identity', () => {
     const value = { a: 1 };
     expect(NO_SYMMETRY.size).toBe(1);
     expect(NO_SYMMETRY.field(0, 2, 'a', value)).toEqual({ place: 2, value });
   });
 
-  test('has all orders, the given one first', () => {
+  test('`permutations` starts with the given order', () => {
     expect(permutations([1, 2, 3])).toEqual([
       [1, 2, 3],
       [1, 3, 2],

@@ -1,9 +1,8 @@
 /**
- * # What a host can do
+ * # The steps of a host
  *
- * A host's step depends on its own state and its input, and on nothing else; time stands still, and
- * the clock reads what it is said to read. So each is computed once for each state of a host, and
- * once for each packet that reaches it there.
+ * A host's step depends only on its state and its input; time does not advance, and clocks return the configured
+ * readings. So steps are computed once for each host state, and once for each packet that it receives in that state.
  */
 import {
   type Action,
@@ -24,41 +23,48 @@ import {
 } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { Verdict } from '../../../spec/framework/verdict.ts';
-import { type Copy, findOrderDependence, orderRefusal } from './elementOrder.ts';
+import { findOrderDependence, orderViolation, type ReorderingCopy } from './elementOrder.ts';
 import { type HostPart, HostParts } from './hostParts.ts';
-import { NO_BITS, type PacketPart, PacketParts, type PacketSet, withBit } from './packetSets.ts';
+import {
+  type InternedPacketSet,
+  NO_BITS,
+  type PacketPart,
+  PacketParts,
+  withBit,
+} from './packetSets.ts';
 import type { Symmetry } from './symmetry.ts';
 import { B3, brokenLaw, under } from './systemLaws.ts';
 import { byPacket } from './transition.ts';
 
 /** One step of a host in one state. */
-export interface Move<State, Message, Ghost> {
-  /** Different for all moves of hosts. */
+export interface HostMove<State, Message, Ghost> {
+  /** Unique across all hosts. */
   readonly id: number;
   readonly action: string;
-  /** The action's place among those of the protocol. */
+  /** The action's index in the protocol. */
   readonly kind: number;
   readonly packet: PacketPart<Message> | undefined;
   /** What the clock read, if the action reads it. */
   readonly now: number | undefined;
-  /** What was chosen, for an action that leaves something open. */
+  /** The choice made by a nondeterministic action. */
   readonly choice: unknown;
   readonly before: HostPart<State, Message, Ghost>;
   readonly after: HostPart<State, Message, Ghost>;
   /** The packets that it sends, each once. */
   readonly sends: readonly PacketPart<Message>[];
-  /** The step: the state after it is the one that is kept, the packets are as the action gave them. */
+  /** The step, with the interned next state and the packets as the action returned them. */
   readonly step: Step<State, Message>;
-  /** What each of those packets is kept as. */
+  /** The interned form of each packet in `step.sends`. */
   readonly parts: readonly PacketPart<Message>[];
-  /** What a ghost is told of it; made when the first one asks. */
+  /** The step as passed to the ghost; created lazily. */
   act: SystemStep<State, Message> | undefined;
-  /** What the laws of a step say, or that it depends on the order of elements. */
+  /** A violation of a step invariant, or a dependence on the order of elements. */
   readonly refusal: Verdict;
 }
 
-/** What the host at a place might do, for an instance to say whether it is part of it. */
+/** A candidate step, which an instance may exclude. */
 export interface PossibleStep<State, Message> {
+  /** The host's index. */
   readonly place: number;
   readonly action: string;
   readonly state: State;
@@ -66,36 +72,36 @@ export interface PossibleStep<State, Message> {
 }
 
 export interface HostStepsOptions<State, Message> {
-  /** What clocks read; an action that reads the clock may read any of these. */
+  /** An action that reads the clock may see any of these values. */
   readonly clockReadings?: readonly number[];
-  /** Whether an instance has a step; without it, it has all. */
+  /** Filters the steps. By default all are allowed. */
   readonly allows?: (step: PossibleStep<State, Message>) => boolean;
   /** Whether steps that change nothing and send nothing are left out; by default they are not. */
   readonly leavesOutIdle?: boolean;
   /**
-   * Whether a packet with which a host can do nothing arrives all the same, in a step of its own. Questions of
-   * fairness need it: otherwise what is never answered would never arrive.
+   * Whether a packet that enables no action is still delivered, in a separate step. Fairness needs this: otherwise a
+   * packet that is never handled would never arrive.
    */
   readonly ignores?: boolean;
   /** Whether a sample of steps is checked not to depend on the order of elements; by default it is. */
   readonly checksOrder?: boolean;
-  /** A state that does whatever the given one does, and stands for it. */
+  /** Maps a state to an equivalent canonical one. */
   readonly normal?: (state: State) => State;
 }
 
-/** The place of clients and of whoever else is no host. */
+/** The host index of clients and other senders that are not hosts. */
 export const OUTSIDE = -1;
 
-/** The name under which it is counted that they send a packet. */
+/** The action name for a packet sent by a client. */
 export const CLIENT_SENDS = 'client sends';
 
 /** The step with which a host receives a packet and does nothing. */
 export const IGNORES = 'ignores';
 
-/** An action that does not read the clock is told anything. */
+/** A dummy reading for actions that do not read the clock. */
 const NO_READING = [0];
 
-const NOTHING_GIVEN = { packet: undefined, now: undefined, choice: undefined };
+const NO_INPUT = { packet: undefined, now: undefined, choice: undefined };
 
 export class HostSteps<State, Message, Ghost> {
   /** The names of all actions. */
@@ -104,18 +110,18 @@ export class HostSteps<State, Message, Ghost> {
   readonly packets: PacketParts<Message>;
   readonly #protocol: Protocol<State, Message>;
   readonly #kinds: ReadonlyMap<string, number>;
-  readonly #local: readonly Action<State, Message>[];
-  readonly #onPacket: readonly Action<State, Message>[];
-  readonly #stepLaws: InvariantCheck<[before: State, after: State]>;
-  readonly #restartLaws: InvariantCheck<[before: State, after: State]>;
+  readonly #localActions: readonly Action<State, Message>[];
+  readonly #packetActions: readonly Action<State, Message>[];
+  readonly #stepInvariants: InvariantCheck<[before: State, after: State]>;
+  readonly #restartInvariants: InvariantCheck<[before: State, after: State]>;
   readonly #persistence: Persistence<State>;
   readonly #clockReadings: readonly number[];
   readonly #allows: (step: PossibleStep<State, Message>) => boolean;
-  readonly #normal: (state: State) => State;
+  readonly #normalise: (state: State) => State;
   readonly #checksOrder: boolean;
   readonly #leavesOutIdle: boolean;
   readonly #ignores: boolean;
-  #moves = 0;
+  #nextMoveId = 0;
   #outside: HostPart<State, Message, Ghost> | undefined;
 
   constructor(
@@ -126,21 +132,21 @@ export class HostSteps<State, Message, Ghost> {
     symmetry: Symmetry<Message>,
     options: HostStepsOptions<State, Message>,
   ) {
-    const { clockReadings = [0], allows = () => true, normal = same } = options;
+    const { clockReadings = [0], allows = () => true, normal = identity } = options;
     const { checksOrder = true, leavesOutIdle = false, ignores = false } = options;
     const { actions, restart, hosts } = refinement.protocol;
     this.actions = [...actions.map(({ name }) => name), ...(restart ? [RESTART] : [])];
     this.#protocol = refinement.protocol;
     const names = [...this.actions, CLIENT_SENDS, IGNORES];
     this.#kinds = new Map(names.map((action, kind) => [action, kind]));
-    this.#local = actions.filter(({ takes }) => takes === 'nothing');
-    this.#onPacket = actions.filter(({ takes }) => takes === 'packet');
-    this.#stepLaws = invariantCheck(refinement.stepInvariants);
-    this.#restartLaws = invariantCheck(refinement.restartInvariants ?? {});
+    this.#localActions = actions.filter(({ takes }) => takes === 'nothing');
+    this.#packetActions = actions.filter(({ takes }) => takes === 'packet');
+    this.#stepInvariants = invariantCheck(refinement.stepInvariants);
+    this.#restartInvariants = invariantCheck(refinement.restartInvariants ?? {});
     this.#persistence = new Persistence(refinement.protocol);
     this.#clockReadings = clockReadings;
     this.#allows = allows;
-    this.#normal = normal;
+    this.#normalise = normal;
     this.#checksOrder = checksOrder;
     this.#leavesOutIdle = leavesOutIdle;
     this.#ignores = ignores;
@@ -148,37 +154,40 @@ export class HostSteps<State, Message, Ghost> {
     this.packets = new PacketParts(hosts, symmetry);
   }
 
-  /** A host as it is, or as what stands for it. */
-  part(place: number, state: State): HostPart<State, Message, Ghost> {
-    return this.states.intern(place, this.#normal(state));
+  /** Normalises and interns a host's state. */
+  internState(hostIndex: number, state: State): HostPart<State, Message, Ghost> {
+    return this.states.intern(hostIndex, this.#normalise(state));
   }
 
-  /** What the host can do of its own accord; starting again, if it can, comes last. */
-  local(before: HostPart<State, Message, Ghost>): readonly Move<State, Message, Ghost>[] {
-    before.local ??= this.#steps(before, this.#local, undefined);
+  /** Returns the moves that need no packet. A restart, if possible, is last. */
+  local(before: HostPart<State, Message, Ghost>): readonly HostMove<State, Message, Ghost>[] {
+    before.local ??= this.#steps(before, this.#localActions, undefined);
     return before.local;
   }
 
-  /** What the host can do with a packet. */
+  /** Returns the host's moves on a packet. */
   onPacket(
     before: HostPart<State, Message, Ghost>,
     packet: PacketPart<Message>,
-  ): readonly Move<State, Message, Ghost>[] {
-    const steps = this.#steps(before, this.#onPacket, packet);
+  ): readonly HostMove<State, Message, Ghost>[] {
+    const steps = this.#steps(before, this.#packetActions, packet);
     if (steps.length > 0 || !this.#ignores) return steps;
-    const given = { ...NOTHING_GIVEN, packet };
-    return [this.#move(IGNORES, before, before.value, given, unchanged(before.value))];
+    const input = { ...NO_INPUT, packet };
+    return [this.#createMove(IGNORES, before, before.value, input, unchanged(before.value))];
   }
 
-  /** Sees to it that `onPackets` has whatever the host can do with the packets of a set. */
-  hear(before: HostPart<State, Message, Ghost>, sent: PacketSet<Message, Ghost>): void {
-    const to = this.packets.setTo[before.place] ?? NO_BITS;
-    const moves: Move<State, Message, Ghost>[] = [];
-    for (let word = 0; word < to.length; word++) {
-      const arrive = (to[word] as number) & (sent.bits[word] ?? 0);
-      const unheard = arrive & ~(before.heard[word] ?? 0);
-      for (let bit = 0; unheard >>> bit > 0 && bit < 32; bit++) {
-        if (((unheard >>> bit) & 1) === 0) continue;
+  /** Extends `before.onPackets` to cover all packets in `sent`. */
+  updatePacketMoves(
+    before: HostPart<State, Message, Ghost>,
+    sent: InternedPacketSet<Message, Ghost>,
+  ): void {
+    const addressed = this.packets.setTo[before.place] ?? NO_BITS;
+    const moves: HostMove<State, Message, Ghost>[] = [];
+    for (let word = 0; word < addressed.length; word++) {
+      const deliverable = (addressed[word] as number) & (sent.bits[word] ?? 0);
+      const untried = deliverable & ~(before.heard[word] ?? 0);
+      for (let bit = 0; untried >>> bit > 0 && bit < 32; bit++) {
+        if (((untried >>> bit) & 1) === 0) continue;
         const packet = this.packets.all[32 * word + bit] as PacketPart<Message>;
         before.heard = withBit(before.heard, packet.id);
         moves.push(...this.onPacket(before, packet));
@@ -187,12 +196,12 @@ export class HostSteps<State, Message, Ghost> {
     if (moves.length > 0) before.onPackets = [...before.onPackets, ...moves].sort(byPacket);
   }
 
-  /** A client sends a packet. */
-  request(packet: Packet<Message>): Move<State, Message, Ghost> {
+  /** Creates the move in which a client sends a packet. */
+  request(packet: Packet<Message>): HostMove<State, Message, Ghost> {
     this.#outside ??= this.states.intern(OUTSIDE, undefined as State);
     const parts = [this.packets.intern(packet)];
     return {
-      id: this.#moves++,
+      id: this.#nextMoveId++,
       action: CLIENT_SENDS,
       kind: this.actions.length,
       packet: undefined,
@@ -212,90 +221,96 @@ export class HostSteps<State, Message, Ghost> {
     before: HostPart<State, Message, Ghost>,
     actions: readonly Action<State, Message>[],
     packet: PacketPart<Message> | undefined,
-  ): readonly Move<State, Message, Ghost>[] {
-    const stepsFrom = (copy: Copy) => this.#stepsFrom(copy, before, actions, packet);
-    const steps = this.#checksOrder ? withOrderRefused(before, packet, stepsFrom) : stepsFrom(same);
+  ): readonly HostMove<State, Message, Ghost>[] {
+    const stepsFrom = (copy: ReorderingCopy) => this.#stepsFrom(copy, before, actions, packet);
+    const steps = this.#checksOrder
+      ? stepsWithOrderCheck(before, packet, stepsFrom)
+      : stepsFrom(identity);
     return this.#leavesOutIdle ? steps.filter(changesSomething) : steps;
   }
 
   #stepsFrom(
-    copy: Copy,
+    copy: ReorderingCopy,
     before: HostPart<State, Message, Ghost>,
     actions: readonly Action<State, Message>[],
     packet: PacketPart<Message> | undefined,
-  ): Move<State, Message, Ghost>[] {
-    const moves: Move<State, Message, Ghost>[] = [];
+  ): HostMove<State, Message, Ghost>[] {
+    const moves: HostMove<State, Message, Ghost>[] = [];
     const { place } = before;
     const state = copy(before.value);
     const received = copy(packet?.value);
     for (const action of actions) {
       if (!this.#allows({ place, action: action.name, state, packet: received })) continue;
       for (const now of action.readsClock ? this.#clockReadings : NO_READING) {
-        const given = { packet: received, now };
-        // As stepsOf does, without the cost of a generator for each packet that comes up.
-        for (const choice of choicesOf(action, state, given)) {
-          if (guardOf(action, state, given, choice) !== undefined) continue;
-          const step = stepOf(action, state, given, choice);
-          const read = action.readsClock ? now : undefined;
-          moves.push(this.#move(action.name, before, state, { packet, now: read, choice }, step));
+        const input = { packet: received, now };
+        // Like stepsOf, but without the cost of a generator for each packet.
+        for (const choice of choicesOf(action, state, input)) {
+          if (guardOf(action, state, input, choice) !== undefined) continue;
+          const step = stepOf(action, state, input, choice);
+          const reading = action.readsClock ? now : undefined;
+          moves.push(
+            this.#createMove(action.name, before, state, { packet, now: reading, choice }, step),
+          );
         }
       }
     }
     return packet === undefined ? [...moves, ...this.#restart(before, state)] : moves;
   }
 
-  #restart(before: HostPart<State, Message, Ghost>, state: State): Move<State, Message, Ghost>[] {
+  #restart(
+    before: HostPart<State, Message, Ghost>,
+    state: State,
+  ): HostMove<State, Message, Ghost>[] {
     const { place } = before;
     const { restart } = this.#protocol;
     if (restart === undefined) return [];
     if (!this.#allows({ place, action: RESTART, state, packet: undefined })) return [];
     const step = { state: restart(state), sends: [] };
-    return [this.#move(RESTART, before, state, NOTHING_GIVEN, step)];
+    return [this.#createMove(RESTART, before, state, NO_INPUT, step)];
   }
 
-  /** The step from a state, which is that of `before` or a copy of it; laws are not asked of copies. */
-  #move(
+  /** `state` is the value of `before` or a reordered copy. Invariants are not checked on copies. */
+  #createMove(
     action: string,
     before: HostPart<State, Message, Ghost>,
     state: State,
-    given: Pick<Move<State, Message, Ghost>, 'packet' | 'now' | 'choice'>,
+    input: Pick<HostMove<State, Message, Ghost>, 'packet' | 'now' | 'choice'>,
     { state: next, sends }: Step<State, Message>,
-  ): Move<State, Message, Ghost> {
+  ): HostMove<State, Message, Ghost> {
     const unchanged = next === state;
-    const lawless = unchanged || state !== before.value;
+    const skipsChecks = unchanged || state !== before.value;
     const parts = sends.map((sent) => this.packets.intern(sent));
-    const after = unchanged ? before : this.part(before.place, next);
+    const after = unchanged ? before : this.internState(before.place, next);
     return {
-      id: this.#moves++,
+      id: this.#nextMoveId++,
       action,
       kind: this.#kinds.get(action) as number,
-      ...given,
+      ...input,
       before,
       after,
       sends: parts.length > 1 ? [...new Set(parts)] : parts,
       step: { state: after.value, sends },
       parts,
       act: undefined,
-      refusal: lawless ? undefined : this.#refuse(action, before.value, next),
+      refusal: skipsChecks ? undefined : this.#checkStep(action, before.value, next),
     };
   }
 
-  #refuse(action: string, before: State, next: State): Verdict {
-    if (action === RESTART) return brokenLaw(this.#restartLaws, before, next);
+  #checkStep(action: string, before: State, next: State): Verdict {
+    if (action === RESTART) return brokenLaw(this.#restartInvariants, before, next);
     return (
-      brokenLaw(this.#stepLaws, before, next)
+      brokenLaw(this.#stepInvariants, before, next)
       ?? under(B3, this.#persistence.check(action, before, next))
     );
   }
 }
 
-const same = <State>(state: State): State => state;
+const identity = <State>(state: State): State => state;
 
-// Hosts whose steps depend on the order of elements. What a host can do is found out once for each of its states, and
-// for each packet that reaches it there. On a sample of those, the same in every run, it is found out again with the
-// elements of both in other orders.
+// The check for order dependence. For a deterministic sample of host states, the steps are computed again with the
+// elements of the state and the packet reordered.
 
-/** A step of a host, made of parts that are kept once. */
+/** A host's step, made of interned parts. */
 interface HostStep {
   readonly action: string;
   readonly before: { readonly id: number };
@@ -305,31 +320,35 @@ interface HostStep {
 }
 
 /**
- * The sample has all states whose numbers are small, and one in so many of the others: fewer for the steps on
- * packets, of which there are many from each state.
+ * The sample has all states with a small id, and the others at an interval. The interval is longer for steps on
+ * packets, since each state has many.
  */
-const ALL_BELOW = 128;
-const ONE_IN = 4;
-const ONE_IN_ON_PACKET = 32;
+const ALWAYS_SAMPLED_IDS = 128;
+const SAMPLE_INTERVAL = 4;
+const PACKET_SAMPLE_INTERVAL = 32;
 
 /**
- * The steps that a host takes in a state, and one that is refused, if one depends on the order of elements.
- * `stepsFrom` takes them from copies of the state and of the packet.
+ * Returns a host's steps in a state, plus one with a violation if a step depends on the order of elements. `stepsFrom`
+ * computes the steps from copies of the state and the packet.
  */
-export function withOrderRefused<Step extends HostStep>(
+export function stepsWithOrderCheck<Step extends HostStep>(
   { id }: HostStep['before'],
   packet: unknown,
-  stepsFrom: (copy: Copy) => readonly Step[],
+  stepsFrom: (copy: ReorderingCopy) => readonly Step[],
 ): readonly Step[] {
   const steps = stepsFrom((value) => value);
-  const oneIn = packet === undefined ? ONE_IN : ONE_IN_ON_PACKET;
-  if (id >= ALL_BELOW && id % oneIn > 0) return steps;
-  const stepsThatCount = (copy: Copy) => stepsFrom(copy).filter(changesSomething);
-  const found = findOrderDependence(steps.filter(changesSomething), stepsThatCount, leadToSame);
-  if (found === undefined) return steps;
-  const { step, instead } = found;
+  const interval = packet === undefined ? SAMPLE_INTERVAL : PACKET_SAMPLE_INTERVAL;
+  if (id >= ALWAYS_SAMPLED_IDS && id % interval > 0) return steps;
+  const effectiveSteps = (copy: ReorderingCopy) => stepsFrom(copy).filter(changesSomething);
+  const dependence = findOrderDependence(
+    steps.filter(changesSomething),
+    effectiveSteps,
+    haveSameResult,
+  );
+  if (dependence === undefined) return steps;
+  const { step, instead } = dependence;
   const results = instead && ([resultOf(step), resultOf(instead)] as const);
-  return [...steps, { ...step, refusal: orderRefusal(step.action, results) }];
+  return [...steps, { ...step, refusal: orderViolation(step.action, results) }];
 }
 
 /** Whether a step changes its host or sends anything. */
@@ -339,7 +358,7 @@ export const changesSomething = ({
   sends,
 }: Pick<HostStep, 'before' | 'after' | 'sends'>): boolean => before !== after || sends.length > 0;
 
-const leadToSame = (a: HostStep, b: HostStep): boolean =>
+const haveSameResult = (a: HostStep, b: HostStep): boolean =>
   a.action === b.action
   && a.after === b.after
   && a.sends.length === b.sends.length

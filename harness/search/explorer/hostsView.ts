@@ -1,4 +1,4 @@
-/** # What a record is told of a model, if it is one of hosts that send packets */
+/** # A model's hosts and packets, as behaviour records need them */
 import type { Protocol } from '../../../protocol/framework/action.ts';
 import type { SystemRefinement } from '../../../refinement/framework/systemRefinement.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
@@ -7,41 +7,43 @@ import { OUTSIDE } from './hostSteps.ts';
 import type { SystemState } from './systemState.ts';
 import type { Transition } from './transition.ts';
 
-/** A step, but for the states before and after it. */
+/** A step, without the states before and after it. */
 export interface ViewedStep {
-  /** A host, or a client who sends a packet. */
+  /** The host that takes the step, or the client that sends a packet. */
   readonly who: EndPoint;
-  /** The host's place, or -1. */
+  /** The host's index, or -1 for a client. */
   readonly host: number;
   readonly action: string;
   readonly packet: Packet<unknown> | undefined;
   readonly now: number | undefined;
-  /** What was chosen, for an action that leaves something open. */
+  /** The choice made by a nondeterministic action. */
   readonly choice: unknown;
-  /** The same as values, for a reader. */
+  /** The chosen values, for display. */
   readonly chose?: readonly unknown[];
   readonly sends: readonly Packet<unknown>[];
-  /** Those of them that arrive in the same step, because their hosts collect them. */
+  /** The sent packets that arrive in the same step, because their hosts collect them. */
   readonly arrived?: readonly Packet<unknown>[];
 }
 
 export interface HostsView<State, Label> {
   readonly protocol: Protocol<unknown, unknown>;
   readonly refinement: AnyRefinement;
-  /** The same for behaviours from this initial state, where there are several. */
+  /** The refinement for behaviours from `initial`, if there are several initial states. */
   refinementFrom?(initial: State): AnyRefinement;
   /** The hosts' states. */
   statesOf(state: State): readonly unknown[];
-  /** The specification's state; nothing where it was not kept. */
+  /** The specification's state, or `undefined` if the ghost was discarded. */
   specOf(state: State): unknown;
-  /** Equal packets are the same object. Nothing where no host moves. What was chosen may depend on `from`. */
+  /**
+   * Returns `undefined` if no host or client acts. Equal packets are the same object. The choice may depend on `from`.
+   */
   stepOf(label: Label, from?: State): ViewedStep | undefined;
 }
 
 export const hostsOf = <State, Message, Ghost, Spec>(
   refinement: SystemRefinement<State, Message, Ghost, Spec>,
 ): HostsView<SystemState<State, Message, Ghost>, Transition<State, Message, Ghost>> => ({
-  // A record does not know the types.
+  // Behaviour records are untyped.
   protocol: refinement.protocol as unknown as Protocol<unknown, unknown>,
   refinement: refinement as unknown as AnyRefinement,
   statesOf: (s) => s.states(),

@@ -5,35 +5,35 @@ import { LiveCounts } from '../campaign/liveCounts.ts';
 import type { CampaignSettings } from '../campaign/settings.ts';
 import { StopFlag } from '../campaign/stopFlag.ts';
 import { wrapTask } from '../campaign/threadResult.ts';
-import { exploreInstance, type InstanceOptions } from './explored.ts';
-import { type Findings, findingsOf } from './findings.ts';
+import { type ExploreInstanceOptions, exploreInstance } from './exploreInstance.ts';
+import { findingsOf, type InstanceFindings } from './findings.ts';
 
-export interface InstanceOrder {
+export interface InstanceJob {
   readonly system: string;
   readonly settings: CampaignSettings;
-  /** The place of the instance among those that the system has with these settings. */
+  /** The index among the system's instances for these settings. */
   readonly index: number;
-  readonly options: Omit<InstanceOptions, 'signal' | 'onProgress' | 'clock'>;
+  readonly options: Omit<ExploreInstanceOptions, 'signal' | 'onProgress' | 'clock'>;
   /** The memory of a StopFlag. */
   readonly stop: Int32Array;
-  /** How many states are known of each instance, for other threads to see. */
+  /** Shared memory: the number of states found in each instance. */
   readonly states: Int32Array;
-  /** Which thread explores each of them. */
+  /** Shared memory: the id of the thread that explores each instance. */
   readonly threads: Int32Array;
-  /** The memory of {@link LiveCounts}, which shows that the search goes on. */
+  /** The memory of {@link LiveCounts}, which serves as a heartbeat. */
   readonly live: Int32Array;
 }
 
-/** What the pool calls. */
-export const explore = wrapTask(async (order: InstanceOrder): Promise<Findings> => {
-  const { index, options, states, threads } = order;
-  const { name, exploration } = await loadExploration(order.system);
-  const signal = new LiveCounts(order.live).countPolls(new StopFlag(order.stop));
+/** The entry point for the thread pool. */
+export const explore = wrapTask(async (job: InstanceJob): Promise<InstanceFindings> => {
+  const { index, options, states, threads } = job;
+  const { name, exploration } = await loadExploration(job.system);
+  const signal = new LiveCounts(job.live).countPolls(new StopFlag(job.stop));
   Atomics.store(threads, index, threadId);
-  // If a function never returns from here on, that is noticed.
+  // The first poll of the signal arms the watchdog, which detects a function that never returns.
   signal.aborted;
-  const instance = exploration.instances(order.settings)[index];
-  if (instance === undefined) throw new Error(`${order.system} has no such instance any more`);
+  const instance = exploration.instances(job.settings)[index];
+  if (instance === undefined) throw new Error(`${job.system} has no such instance any more`);
   const explored = exploreInstance(instance, {
     ...options,
     signal,

@@ -1,26 +1,26 @@
 /**
  * # Equal values that iterate in different orders
  *
- * Fingerprints ignore the order of the elements of Sets, Maps and records, as TLC does, and a function can read that
- * order. So a search is exact only if no value has come up in two orders. This notices when one has, and computes the
- * part of a fingerprint that distinguishes the orders, for a search that keeps them.
+ * Fingerprints ignore the order of the elements of Sets, Maps and records, as TLC does, but a function can read that
+ * order. So a search is exact only if no value has occurred in two orders. This class detects such values. For a search
+ * that distinguishes orders, it computes the order's contribution to a fingerprint.
  */
 import { kindOf } from '../../../spec/framework/kind.ts';
 import { contentsOf } from '../../simulation/contents.ts';
-import { mix, type Prints } from './prints.ts';
+import { type Fingerprinter, mix } from './fingerprinter.ts';
 
 /** With more values than this, some are assumed to have two orders. */
 const MAX_VALUES = 2 ** 20;
 
 export class IterationOrders {
-  /** Whether two equal values may have come up in different orders. */
+  /** True if two equal values may have occurred in different orders. */
   areMerged = false;
-  readonly #prints: Prints;
+  readonly #fingerprinter: Fingerprinter;
   /** The order of each value, by its fingerprint. */
   readonly #orders = new Map<number, number>();
 
-  constructor(prints: Prints) {
-    this.#prints = prints;
+  constructor(fingerprinter: Fingerprinter) {
+    this.#fingerprinter = fingerprinter;
   }
 
   /** Records a value. It is compared with the equal values that were recorded under an equal key. */
@@ -28,11 +28,11 @@ export class IterationOrders {
     if (this.areMerged) return;
     const order = this.hash(value);
     if (order === 0) return;
-    const { hi, lo } = this.#prints.of([key, value]);
-    const print = hi * 2 ** 21 + (lo >>> 11);
-    const known = this.#orders.get(print);
-    if (known === undefined) this.#orders.set(print, order);
-    this.areMerged = (known ?? order) !== order || this.#orders.size > MAX_VALUES;
+    const { hi, lo } = this.#fingerprinter.of([key, value]);
+    const digest = hi * 2 ** 21 + (lo >>> 11);
+    const previous = this.#orders.get(digest);
+    if (previous === undefined) this.#orders.set(digest, order);
+    this.areMerged = (previous ?? order) !== order || this.#orders.size > MAX_VALUES;
     if (this.areMerged) this.#orders.clear();
   }
 
@@ -47,8 +47,9 @@ export class IterationOrders {
     }
     const { entries = [], hasNoOrder = false } = contentsOf(value) ?? {};
     for (const [key, part] of entries) {
-      const ofKey = hasNoOrder && entries.length > 1 ? this.#prints.of(key).lo : 0;
-      hash = (mix(hash) + ofKey + (kind === 'map' ? mix(this.hash(key)) : 0) + this.hash(part)) | 0;
+      const keyHash = hasNoOrder && entries.length > 1 ? this.#fingerprinter.of(key).lo : 0;
+      hash =
+        (mix(hash) + keyHash + (kind === 'map' ? mix(this.hash(key)) : 0) + this.hash(part)) | 0;
     }
     return hash;
   }

@@ -10,7 +10,7 @@ interface Step {
   readonly to: number;
 }
 
-/** A graph on numbers that begins in 0, from text such as `0 a 1`. */
+/** A graph on numbers with the initial state 0. */
 const graph = (steps: readonly Step[]): Model<number> => ({
   name: 'graph',
   initial: () => [0],
@@ -19,14 +19,17 @@ const graph = (steps: readonly Step[]): Model<number> => ({
   },
 });
 
-const read = (text: string): Step => {
+const parseStep = (text: string): Step => {
   const [from, label = '', to] = text.split(' ');
   return { from: Number(from), label, to: Number(to) };
 };
 
 const GOAL = 9;
 
-/** A label that begins with `+` is progress, `w` is weakly fair as a whole, `?k` asks for k, `!k` grants it. */
+/**
+ * A label that starts with `+` is progress; one that starts with `w` is a weak fairness class. `?k` demands k, and `!k`
+ * grants it.
+ */
 const property: LivenessProperty<number, string> = {
   name: 'good things happen',
   isProgress: (_s, label) => label.startsWith('+'),
@@ -41,21 +44,21 @@ const names = (steps: readonly { readonly action: string }[] = []) =>
 
 describe('liveness', () => {
   test.each<[string, string, ...string[]]>([
-    ['nothing need happen', ' / ', '0 + 0'],
+    ['without fairness the system may stutter', ' / ', '0 + 0'],
     ['a fair step must happen', 'holds', '0 w 9'],
-    ['fair steps in a circle are no progress', ' / w1 w2', '0 w1 1', '1 w2 0'],
-    ['a fair step that changes nothing is no progress', ' / w', '0 w 0'],
-    ['a step that can happen now and then may starve', ' / w1 w2', '0 w1 1', '1 w2 0', '1 w 9'],
-    ['a step that can always happen may not', 'holds', '0 a 1', '1 b 0', '0 w 9', '1 w 9'],
+    ['a cycle of fair steps is not progress', ' / w1 w2', '0 w1 1', '1 w2 0'],
+    ['a fair self-loop is not progress', ' / w', '0 w 0'],
+    ['an intermittently enabled step may starve', ' / w1 w2', '0 w1 1', '1 w2 0', '1 w 9'],
+    ['a continuously enabled step may not starve', 'holds', '0 a 1', '1 b 0', '0 w 9', '1 w 9'],
     ['a state without steps is a dead end', 'a / ', '0 w 9', '0 a 1'],
-    ['what is asked for once need not be granted', '?k / ', '0 ?k 1', '1 !k 9', '0 w 9'],
-    ['what is asked for for ever is granted', 'holds', '0 w?k 0', '0 +!k 9'],
-    ['if there is no other way, asking ends', 'w1 / ', '0 w1 1', '1 ?k 1', '1 +!k 9'],
+    ['a key that is demanded once need not be granted', '?k / ', '0 ?k 1', '1 !k 9', '0 w 9'],
+    ['a key that is demanded for ever is granted', 'holds', '0 w?k 0', '0 +!k 9'],
+    ['a behaviour may stop demanding a key', 'w1 / ', '0 w1 1', '1 ?k 1', '1 +!k 9'],
     ['granting without progress is fair', ' / w?k !k', '0 w?k 0', '0 !k 0'],
-    ['in the goal nothing is owed', 'holds', '0 w 9', '9 a 9'],
-    ['outside of it something is again', 'w a / ', '0 w 9', '9 a 1'],
+    ['a goal requires no progress', 'holds', '0 w 9', '9 a 9'],
+    ['progress is required again after leaving the goal', 'w a / ', '0 w 9', '9 a 1'],
   ])('%s', (_, expected, ...steps) => {
-    const { holds, lasso } = checkLiveness(graph(steps.map(read)), property);
+    const { holds, lasso } = checkLiveness(graph(steps.map(parseStep)), property);
     expect(holds ? 'holds' : `${names(lasso?.stem.steps)} / ${names(lasso?.cycle)}`).toBe(expected);
   });
 
@@ -78,32 +81,32 @@ describe('liveness', () => {
     ),
   });
 
-  test('is decided as by trying every part of the graph', () => {
+  test('agrees with a brute-force check of every subgraph', () => {
     const seen = { holds: 0, fails: 0, cycles: 0 };
     fc.assert(
       fc.property(fc.array(step, { maxLength: 9 }), (steps) => {
         const { holds, lasso } = checkLiveness(graph(steps), property);
-        expect(holds).toBe(!failsSomewhere(steps));
+        expect(holds).toBe(!hasLivelock(steps));
         seen[holds ? 'holds' : 'fails']++;
         if (lasso === undefined) return;
         if (lasso.cycle.length > 0) seen.cycles++;
         const start = lasso.stem.steps.at(-1)?.state ?? 0;
         expect(lasso.cycle.at(-1)?.state ?? start).toBe(start);
-        let at = start;
+        let current = start;
         const cycle = lasso.cycle.map(({ label, state }) => {
-          const taken = { from: at, label, to: state };
+          const taken = { from: current, label, to: state };
           expect(steps).toContainEqual(taken);
-          at = state;
+          current = state;
           return taken;
         });
-        expect(isBad(steps, [start, ...cycle.map(({ to }) => to)], cycle)).toBe(true);
+        expect(isLivelock(steps, [start, ...cycle.map(({ to }) => to)], cycle)).toBe(true);
       }),
       { numRuns: 2000 },
     );
     expect(Math.min(seen.holds, seen.fails, seen.cycles)).toBeGreaterThan(50);
   });
 
-  test('Peterson’s processes get in, if they are treated fairly', () => {
+  test('Peterson’s processes enter the critical section under weak fairness', () => {
     for (const process of [0, 1] as const) {
       expect(checkLiveness(peterson, getsIn(process))).toMatchObject({ holds: true, states: 42 });
       const { weakFairness: _, ...unfair } = getsIn(process);
@@ -111,7 +114,7 @@ describe('liveness', () => {
     }
   });
 
-  test('a bound that cuts the search is reported, and leaves the question open', () => {
+  test('is undecided if the search reaches a bound, which is reported', () => {
     const counting: Model<number> = {
       name: 'counting',
       initial: () => [0],
@@ -125,7 +128,7 @@ describe('liveness', () => {
     expect(late.bounds[0]?.bound).toBe('maxSeconds');
   });
 
-  test('what is found before a bound is a counterexample all the same', () => {
+  test('a lasso found before a bound is still a counterexample', () => {
     const model: Model<number> = {
       name: 'counting or stopping',
       initial: () => [0],
@@ -142,35 +145,39 @@ describe('liveness', () => {
 });
 
 /** Whether staying in these states by these steps for ever is fair and without progress. */
-function isBad(all: readonly Step[], states: readonly number[], steps: readonly Step[]): boolean {
+function isLivelock(
+  all: readonly Step[],
+  states: readonly number[],
+  steps: readonly Step[],
+): boolean {
   const labels = steps.map(({ label }) => label);
   const classesAt = (state: number) =>
     all.filter(({ from, label }) => from === state && label.startsWith('w')).map((s) => s.label);
-  const always = classesAt(states[0] as number).filter((fairly) =>
-    states.every((state) => classesAt(state).includes(fairly)),
+  const alwaysEnabled = classesAt(states[0] as number).filter((fairnessClass) =>
+    states.every((state) => classesAt(state).includes(fairnessClass)),
   );
-  const asked = labels.flatMap((label) => label.match(/(?<=\?)./g) ?? []);
+  const demanded = labels.flatMap((label) => label.match(/(?<=\?)./g) ?? []);
   return (
     !states.includes(GOAL)
     && !labels.some((label) => label.startsWith('+'))
-    && always.every((fairly) => labels.includes(fairly))
-    && asked.every((key) => labels.some((label) => label.includes(`!${key}`)))
+    && alwaysEnabled.every((fairnessClass) => labels.includes(fairnessClass))
+    && demanded.every((key) => labels.some((label) => label.includes(`!${key}`)))
   );
 }
 
-/** Tries every reachable state alone and every set of steps that hangs together. */
-function failsSomewhere(all: readonly Step[]): boolean {
+/** Tries every single reachable state and every strongly connected set of steps. */
+function hasLivelock(all: readonly Step[]): boolean {
   const reachable = reachableFrom(0, all);
-  if (reachable.some((state) => isBad(all, [state], []))) return true;
+  if (reachable.some((state) => isLivelock(all, [state], []))) return true;
   const steps = all.filter(({ from }) => reachable.includes(from));
   for (let set = 1; set < 1 << steps.length; set++) {
     const chosen = steps.filter((_, index) => (set >> index) & 1);
     const states = [...new Set(chosen.flatMap(({ from, to }) => [from, to]))];
-    const together = states.every((state) => {
+    const isConnected = states.every((state) => {
       const reach = reachableFrom(state, chosen);
       return states.every((other) => reach.includes(other));
     });
-    if (together && isBad(all, states, chosen)) return true;
+    if (isConnected && isLivelock(all, states, chosen)) return true;
   }
   return false;
 }

@@ -9,7 +9,7 @@ test.each(Object.entries(RIGHT))('the rule is safe: %s', (_, model) => {
   expect(Object.values(coverage)).not.toContain(0);
 });
 
-/** How many steps lead to harm, at least. */
+/** The length of each mutant's shortest counterexample. */
 const STEPS: Readonly<Record<string, number>> = {
   'old-quorum': 9,
   'too-early': 7,
@@ -24,7 +24,7 @@ const STEPS: Readonly<Record<string, number>> = {
   'left-too-soon': 1,
 };
 
-test.each(Object.entries(WRONG))('a wrong rule is refused: %s', (name, [, model]) => {
+test.each(Object.entries(WRONG))('the mutant is killed: %s', (name, [, model]) => {
   const { counterexample } = explore(model);
   expect(model.checks).toContain(counterexample?.refusal.failed);
   expect(counterexample?.behaviour.steps).toHaveLength(STEPS[name] ?? 0);

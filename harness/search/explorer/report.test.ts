@@ -6,7 +6,7 @@ import {
   lockModel,
 } from '../../services/lock/explorer/model.ts';
 import { type ExploreOptions, explore } from './breadthFirst.ts';
-import { exploreInstance } from './explored.ts';
+import { exploreInstance } from './exploreInstance.ts';
 import { checkLiveness } from './liveness.ts';
 import { invariants, type Model } from './model.ts';
 import { dieHard, type Jugs } from './models/dieHard.ts';
@@ -35,7 +35,7 @@ describe('the report', () => {
     expect(lines(report(model))).toEqual([
       'Die Hard',
       '  16 states, 96 steps, 7 deep, 0.0 s',
-      '  This is all of it: nothing was cut.',
+      '  The search was exhaustive.',
       '  fill the small jug                16',
       '  fill the big jug                  16',
       '  empty the small jug               16',
@@ -52,7 +52,7 @@ describe('the report', () => {
     const model = { ...dieHard, constraint: ({ small }: Jugs) => small < 3 };
     const text = report(model, { maxDepth: 2 });
     expect(text).toMatch(
-      /This is not all of it: the constraint left \d+ states unexpanded, the bound on depth left \d+/,
+      /The search was incomplete: the constraint left \d+ states unexpanded, the bound on depth left \d+/,
     );
   });
 
@@ -63,7 +63,7 @@ describe('the report', () => {
 
   test('of a refusal is a numbered list of steps', () => {
     const shown = lines(report(never4));
-    expect(shown).toContain('  The search stopped at the first refusal.');
+    expect(shown).toContain('  The search stopped at the first violation.');
     expect(shown.at(-1)).toBe('REFUSED in Die Hard.');
     expect(shown.slice(shown.indexOf('REFUSED')).slice(0, 18)).toEqual([
       'REFUSED',
@@ -119,7 +119,7 @@ describe('the report', () => {
       '       history ⟨a⟩',
       '    1  a grant → b: transfer(2)',
       '       history ⟨a b⟩',
-      '  and then again and again, for ever, which is fair:',
+      '  and then this fair cycle repeats for ever:',
       '    2  a offer → b: transfer(2)',
       '       history ⟨a b⟩',
     ]);

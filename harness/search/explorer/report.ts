@@ -1,19 +1,15 @@
-/**
- * # What an exploration has to say
- *
- * The same findings for a reader and, as JSON, for a program.
- */
+/** # Reports of an exploration, as text and as JSON */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import { explain, type Violation } from '../../../spec/framework/verdict.ts';
-import type { Bound, Exploration } from './breadthFirst.ts';
+import type { Exploration, SearchBound } from './breadthFirst.ts';
 import type { LivenessResult } from './liveness.ts';
-import type { Behaviour, Model, Moment } from './model.ts';
+import type { Behaviour, BehaviourStep, Model } from './model.ts';
 
-/** Its released name. */
+/** `number` is the released name. */
 export { showCount as number };
 
-const BOUND: Readonly<Record<Bound['bound'], string>> = {
+const BOUND_NAMES: Readonly<Record<SearchBound['bound'], string>> = {
   maxStates: 'the bound on states',
   maxDepth: 'the bound on depth',
   maxSeconds: 'the bound on time',
@@ -24,45 +20,45 @@ const BOUND: Readonly<Record<Bound['bound'], string>> = {
 };
 
 /**
- * What was found, as lines of text.
+ * Formats the result of an exploration.
  *
- * @public Released for models of a user's own.
+ * @public Released for user-defined models.
  */
 export function report<State, Label>(
   model: Model<State, Label>,
-  found: Exploration<State, Label>,
+  result: Exploration<State, Label>,
 ): string {
-  const { distinctStates, transitions, depth, seconds, coverage } = found;
-  const never = Object.keys(coverage).filter((action) => coverage[action] === 0);
+  const { distinctStates, transitions, depth, seconds, coverage } = result;
+  const neverTaken = Object.keys(coverage).filter((action) => coverage[action] === 0);
   const taken = Object.entries(coverage).filter(([, times]) => times > 0);
   const width = Math.max(0, ...taken.map(([action]) => action.length));
-  const steps = Math.max(0, ...taken.map(([, times]) => showCount(times).length));
+  const countWidth = Math.max(0, ...taken.map(([, times]) => showCount(times).length));
   return [
     `Explored ${model.name}: ${showCount(distinctStates)} distinct states and ${showCount(transitions)}`
       + ` steps between them, ${showCount(depth)} deep,`
-      + ` in ${seconds.toFixed(1)} s (${showCount(found.statesPerSecond)} states/s).`,
+      + ` in ${seconds.toFixed(1)} s (${showCount(result.statesPerSecond)} states/s).`,
     ...taken.map(
-      ([action, times]) => `  ${action.padEnd(width)}  ${showCount(times).padStart(steps)}`,
+      ([action, times]) => `  ${action.padEnd(width)}  ${showCount(times).padStart(countWidth)}`,
     ),
-    ...(never.length > 0 ? [`  never taken: ${never.join(', ')}`] : []),
+    ...(neverTaken.length > 0 ? [`  never taken: ${neverTaken.join(', ')}`] : []),
     ...(model.checks ? [checksReport(model.checks)] : []),
-    ...(found.deadlocks > 0
-      ? [`States from which no step leads: ${showCount(found.deadlocks)}.`]
+    ...(result.deadlocks > 0
+      ? [`States from which no step leads: ${showCount(result.deadlocks)}.`]
       : []),
-    extent(found),
-    `That two states were taken for one has a chance of ${found.collisionProbability.toExponential(0)}.`,
-    ...refusalReport(model, found),
+    formatCompleteness(result),
+    `The probability of a fingerprint collision is ${result.collisionProbability.toExponential(0)}.`,
+    ...violationReport(model, result),
   ].join('\n');
 }
 
-/** What is checked: by numbers, or in sentences. */
+/** Lists the checks: on one line if they are numbers such as B3, or else one per line. */
 export const checksReport = (checks: readonly string[]): string =>
   checks.some((check) => check.includes(' '))
     ? ['Checked in every state and step:', ...checks].join('\n  ')
     : `Checked in every state and step: ${checks.join(' ')}.`;
 
-/** What was refused, if anything was, and the story of it. */
-export const refusalReport = <State, Label>(
+/** Formats the violation and its counterexample, if there is one. */
+export const violationReport = <State, Label>(
   model: Model<State, Label>,
   { counterexample }: Exploration<State, Label>,
 ): string[] =>
@@ -73,49 +69,51 @@ export const refusalReport = <State, Label>(
         'REFUSED',
         explain(counterexample.refusal, '  '),
         '',
-        ...story(model, counterexample.behaviour),
+        ...formatBehaviour(model, counterexample.behaviour),
       ];
 
-/** Whether that is all, and if not why. */
-export function extent<State, Label>({
+/** States whether the search was exhaustive, and if not, why. */
+export function formatCompleteness<State, Label>({
   complete,
   bounds,
   counterexample,
   distinctStates,
 }: Exploration<State, Label>): string {
-  if (complete) return 'This is all of it: nothing was cut.';
-  if (counterexample) return 'The search stopped at the first refusal.';
+  if (complete) return 'The search was exhaustive.';
+  if (counterexample) return 'The search stopped at the first violation.';
   const cuts = bounds.map(
-    ({ bound, unexpanded }) => `${BOUND[bound]} left ${showCount(unexpanded)} states unexpanded`,
+    ({ bound, unexpanded }) =>
+      `${BOUND_NAMES[bound]} left ${showCount(unexpanded)} states unexpanded`,
   );
   const [{ bound, unexpanded } = {}, other] = bounds;
   const within =
     bound === 'constraint' && other === undefined
       ? ` The other ${showCount(distinctStates - (unexpanded ?? 0))} are within it; TLC counts only those.`
       : '';
-  return `This is not all of it: ${cuts.join(', ')}.${within}`;
+  return `The search was incomplete: ${cuts.join(', ')}.${within}`;
 }
 
-/** How many instances are named that were not begun. */
-const NAMED = 10;
+const MAX_LISTED_INSTANCES = 10;
 
 /**
- * What several explorations without a refusal come to: which of them were cut, which others, or how many, were not
- * begun, and what else is missing, each as a sentence without its end.
+ * Formats the verdict on several explorations without a violation. `cut` names those that reached a bound, and
+ * `notStarted` names or counts those that were skipped. `others` lists further gaps, as sentences without a full stop.
  */
-export function extentOfAll(
+export function formatOverallCompleteness(
   cut: readonly string[],
-  notBegun: number | readonly string[],
+  notStarted: number | readonly string[],
   others: readonly string[] = [],
 ): string {
-  const names = typeof notBegun === 'number' ? [] : notBegun;
-  const count = typeof notBegun === 'number' ? notBegun : names.length;
-  const named = names.length > 0 ? `: ${names.slice(0, NAMED).join('; ')}` : '';
+  const names = typeof notStarted === 'number' ? [] : notStarted;
+  const count = typeof notStarted === 'number' ? notStarted : names.length;
+  const named = names.length > 0 ? `: ${names.slice(0, MAX_LISTED_INSTANCES).join('; ')}` : '';
   const missing = [
     ...(cut.length > 0 ? [`${cut.join('; ')} ${cut.length > 1 ? 'were' : 'was'} cut`] : []),
     ...others,
     ...(count > 0
-      ? [`${count} more were not explored${named}${names.length > NAMED ? '; …' : ''}`]
+      ? [
+          `${count} more were not explored${named}${names.length > MAX_LISTED_INSTANCES ? '; …' : ''}`,
+        ]
       : []),
   ];
   return missing.length > 0
@@ -123,7 +121,7 @@ export function extentOfAll(
     : 'Nothing was refused, and nothing was cut: all of it is known.';
 }
 
-/** What was found about liveness, as lines of text. */
+/** Formats the result of a liveness check. */
 export function livenessReport<State, Label>(
   model: Model<State, Label>,
   { property, holds, states, bounds, lasso, seconds, starved = [] }: LivenessResult<State, Label>,
@@ -136,19 +134,19 @@ export function livenessReport<State, Label>(
     return `Liveness: not decided (${size}). It fails if the wait for ${starved.join(' and ')} always starts again before it is over. That depends on durations, which campaigns check.`;
   }
   if (lasso === undefined) {
-    const cuts = bounds.map(({ bound }) => BOUND[bound]).join(', ');
+    const cuts = bounds.map(({ bound }) => BOUND_NAMES[bound]).join(', ');
     return `Liveness: not decided; ${cuts} cut the search (${size}).`;
   }
-  const shown = story(model, lasso.stem);
+  const shown = formatBehaviour(model, lasso.stem);
   return [
-    `REFUSED: not in every fair behaviour does it hold that ${property} (${size}).`,
+    `REFUSED: a fair behaviour violates the property that ${property} (${size}).`,
     '',
     ...shown,
     ...(lasso.cycle.length === 0
       ? ['  and then nothing happens for ever, which is fair.']
       : [
-          '  and then again and again, for ever, which is fair:',
-          ...moments(model, lasso.cycle, lasso.stem.steps.length + 1),
+          '  and then this fair cycle repeats for ever:',
+          ...formatSteps(model, lasso.cycle, lasso.stem.steps.length + 1),
         ]),
     ...starved.map(
       (action) =>
@@ -158,17 +156,20 @@ export function livenessReport<State, Label>(
 }
 
 /** A behaviour as a numbered list of its steps, with the state after each. */
-export const story = <State, Label>(
+export const formatBehaviour = <State, Label>(
   model: Model<State, Label>,
   { initial, steps }: Behaviour<State, Label>,
 ): string[] => [
-  ...moments(model, [{ action: 'begin', label: undefined, state: initial }], 0),
-  ...moments(model, steps, 1),
+  ...formatSteps(model, [{ action: 'begin', label: undefined, state: initial }], 0),
+  ...formatSteps(model, steps, 1),
 ];
 
-function moments<State, Label>(
+function formatSteps<State, Label>(
   model: Model<State, Label>,
-  steps: readonly (Moment<State, Label> | { action: string; label: undefined; state: State })[],
+  steps: readonly (
+    | BehaviourStep<State, Label>
+    | { action: string; label: undefined; state: State }
+  )[],
   from: number,
 ): string[] {
   return steps.flatMap(({ action, label, state }, index) => [
@@ -186,44 +187,44 @@ export const showState = <State, Label>(
   label?: Label,
 ): string => model.showState?.(state, label) ?? show(state);
 
-/** What was found, for a program: one object that JSON can hold. */
+/** Returns the result as a JSON-serialisable object. */
 export function reportJson<State, Label>(
   model: Model<State, Label>,
-  found: Exploration<State, Label>,
+  result: Exploration<State, Label>,
   liveness?: LivenessResult<State, Label>,
   livenessModel = model,
 ) {
-  const { counterexample, stuck, ...figures } = found;
-  const tell = (steps: readonly Moment<State, Label>[], of = model) =>
+  const { counterexample, stuck, ...statistics } = result;
+  const stepsToJson = (steps: readonly BehaviourStep<State, Label>[], source = model) =>
     steps.map(({ action, label, state }) => ({
       action,
-      step: showLabel(of, label),
-      state: showState(of, state),
+      step: showLabel(source, label),
+      state: showState(source, state),
     }));
   return {
-    ...figures,
+    ...statistics,
     counterexample: counterexample && {
-      refusal: path(counterexample.refusal),
+      refusal: clausePath(counterexample.refusal),
       initial: showState(model, counterexample.behaviour.initial),
-      steps: tell(counterexample.behaviour.steps),
+      steps: stepsToJson(counterexample.behaviour.steps),
     },
     ...(stuck && {
-      deadlock: { initial: showState(model, stuck.initial), steps: tell(stuck.steps) },
+      deadlock: { initial: showState(model, stuck.initial), steps: stepsToJson(stuck.steps) },
     }),
     liveness: liveness && {
       ...liveness,
       holds: liveness.holds ?? null,
       lasso: liveness.lasso && {
         initial: showState(livenessModel, liveness.lasso.stem.initial),
-        stem: tell(liveness.lasso.stem.steps, livenessModel),
-        cycle: tell(liveness.lasso.cycle, livenessModel),
+        stem: stepsToJson(liveness.lasso.stem.steps, livenessModel),
+        cycle: stepsToJson(liveness.lasso.cycle, livenessModel),
       },
     },
   };
 }
 
-/** From the boundary to the innermost clause. */
-const path = ({ failed, because = [] }: Violation): string[] => [
+/** Lists the clauses from the boundary to the innermost one. */
+const clausePath = ({ failed, because = [] }: Violation): string[] => [
   failed,
-  ...(because[0] ? path(because[0]) : []),
+  ...(because[0] ? clausePath(because[0]) : []),
 ];

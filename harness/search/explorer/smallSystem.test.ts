@@ -7,7 +7,7 @@ import type {
 import { clause } from '../../../spec/framework/verdict.ts';
 import { explore } from './breadthFirst.ts';
 import type { SmallSystem } from './exploration.ts';
-import { exploreInstance, isRefused } from './explored.ts';
+import { exploreInstance, isRefused } from './exploreInstance.ts';
 import { explorationOf } from './smallSystem.ts';
 import { instanceReport, summary, systemReportJson } from './systemReport.ts';
 

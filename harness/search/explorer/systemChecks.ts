@@ -20,7 +20,7 @@ import type {
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { forAll, type Verdict } from '../../../spec/framework/verdict.ts';
-import { beside, type GhostKind, type GhostPart, GhostParts } from './ghostParts.ts';
+import { detachedGhost, type GhostKind, type GhostPart, GhostParts } from './ghostParts.ts';
 import { OUTSIDE } from './hostSteps.ts';
 import type { PacketPart } from './packetSets.ts';
 import { B3, B4, brokenLaw, checkSpecStep, under } from './systemLaws.ts';
@@ -60,7 +60,7 @@ export class SystemChecks<State, Message, Ghost, Spec> {
 
   /** A ghost as a part of a state, or beside it. */
   part(ghost: Ghost): GhostPart<Ghost> {
-    return this.#kind === 'state' ? this.#ghosts.intern(ghost) : beside(ghost);
+    return this.#kind === 'state' ? this.#ghosts.intern(ghost) : detachedGhost(ghost);
   }
 
   /** Finds out where a transition leads the ghost of a state, and whether it may. */
@@ -101,7 +101,7 @@ export class SystemChecks<State, Message, Ghost, Spec> {
     }
     const refinement = this.#refinement;
     if (sent.ghost === undefined) {
-      sent.ghost = beside(this.#told(from.value, transition));
+      sent.ghost = detachedGhost(this.#told(from.value, transition));
       sent.ghost.toldOf = transition;
     }
     const [before, spec] = [refinement.spec(from.value), refinement.spec(sent.ghost.value)];

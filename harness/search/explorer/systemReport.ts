@@ -5,21 +5,21 @@
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { Exploration } from './breadthFirst.ts';
-import type { Omission } from './exploration.ts';
-import { type Explored, isRefused, NOT_WANTED } from './explored.ts';
+import type { OmittedActions } from './exploration.ts';
+import { type InstanceResult, isRefused, NOT_REQUESTED } from './exploreInstance.ts';
 import {
   checksReport,
-  extent,
-  extentOfAll,
+  formatBehaviour,
+  formatCompleteness,
+  formatOverallCompleteness,
   livenessReport,
-  refusalReport,
   reportJson,
-  story,
+  violationReport,
 } from './report.ts';
 import { collisionProbability } from './stateTable.ts';
 
 /** What was found in an instance, as lines of text; if a reader knows what it is about, in fewer. */
-export function instanceReport(explored: Explored, isKnown = false): string {
+export function instanceReport(explored: InstanceResult, isKnown = false): string {
   const { instance, model, found, standFor, unmet, notChecked = [] } = explored;
   const { liveness, livenessModel, whyNotLiveness } = explored;
   const { distinctStates, transitions, depth, seconds } = found;
@@ -33,7 +33,7 @@ export function instanceReport(explored: Explored, isKnown = false): string {
     ...known.map((line) => `  ${line}`),
     `  ${showCount(distinctStates)} states${saved}, ${showCount(transitions)} steps, ${depth} deep,`
       + ` ${seconds.toFixed(1)} s`,
-    `  ${found.complete && notChecked.length > 0 ? 'Nothing was cut.' : extent(found)}`,
+    `  ${found.complete && notChecked.length > 0 ? 'Nothing was cut.' : formatCompleteness(found)}`,
     ...(notChecked.length > 0 && !isRefused(explored)
       ? [`  Not checked: ${notChecked.join('; ')}.`]
       : []),
@@ -42,11 +42,11 @@ export function instanceReport(explored: Explored, isKnown = false): string {
     ...(unmet.length > 0 ? [`  Coverage goals that no state meets: ${unmet.join('; ')}.`] : []),
     ...(liveness ? [`  ${livenessReport(livenessModel, liveness)}`] : []),
     ...(whyNotLiveness ? [`  Liveness: not checked, for ${whyNotLiveness}.`] : []),
-    ...refusalReport(model, found),
+    ...violationReport(model, found),
   ].join('\n');
 }
 
-function deadlockReport({ model, found }: Explored): readonly string[] {
+function deadlockReport({ model, found }: InstanceResult): readonly string[] {
   const { deadlocks, stuck, counterexample } = found;
   if (deadlocks === 0 || counterexample !== undefined) return [];
   const count = `  No step leads from ${showCount(deadlocks)} of the states.`;
@@ -54,16 +54,16 @@ function deadlockReport({ model, found }: Explored): readonly string[] {
     return [`${count} --check-deadlock refuses that, and shows the steps to the first.`];
   return [
     `${count} This is a deadlock, in which messages wait for ever; --check-deadlock refuses it:`,
-    ...story(model, stuck),
+    ...formatBehaviour(model, stuck),
   ];
 }
 
-function showOmission({ actions, because, exceptAt = [] }: Omission): string {
+function showOmission({ actions, because, exceptAt = [] }: OmittedActions): string {
   const kept = exceptAt.length > 0 ? ` (but at ${exceptAt.join(', ')})` : '';
   return `without ${actions.join(', ')}${kept}: ${because}`;
 }
 
-/** What counts where instances are summed up: a part of {@link Explored}, and of what a thread tells of it. */
+/** What counts where instances are summed up: a part of {@link InstanceResult}, and of what a thread tells of it. */
 export interface Figures {
   readonly instance: { readonly name: string };
   readonly model: { readonly checks?: readonly string[] };
@@ -118,10 +118,14 @@ export function summary(
     ...(never.length > 0 ? [`Never taken: ${never.join(', ')}.`] : []),
     ...(checks.length > 0 ? [checksReport(checks)] : []),
     ...(note ? [note] : []),
-    `That two states were taken for one has a chance of ${chance.toExponential(0)}.`,
+    `The probability of a fingerprint collision is ${chance.toExponential(0)}.`,
     refused.length > 0
       ? `REFUSED in ${refused.join('; ')}.`
-      : extentOfAll(cut.map(nameOf), notBegun, [...notDecided(all), ...gapsOf(all), ...missing]),
+      : formatOverallCompleteness(cut.map(nameOf), notBegun, [
+          ...notDecided(all),
+          ...gapsOf(all),
+          ...missing,
+        ]),
   ].join('\n');
 }
 
@@ -132,11 +136,14 @@ function notDecided(all: readonly Figures[]): readonly string[] {
   const open = all.filter(({ found, liveness, whyNotLiveness }) =>
     whyNotLiveness === undefined
       ? liveness !== undefined && liveness.holds === undefined
-      : whyNotLiveness !== NOT_WANTED && found.bounds.every(({ bound }) => bound === 'constraint'),
+      : whyNotLiveness !== NOT_REQUESTED
+        && found.bounds.every(({ bound }) => bound === 'constraint'),
   );
   return [
     ...(open.length > 0 ? [`liveness was not decided in ${open.map(nameOf).join('; ')}`] : []),
-    ...(all.some((each) => each.whyNotLiveness === NOT_WANTED) ? ['liveness was not checked'] : []),
+    ...(all.some((each) => each.whyNotLiveness === NOT_REQUESTED)
+      ? ['liveness was not checked']
+      : []),
   ];
 }
 
@@ -165,7 +172,7 @@ function coverageOf(all: readonly Figures[]): (readonly [action: string, times: 
  * What was found, for a program: one object that JSON can hold. What is said of the only instance of a
  * system stands beside the list as well.
  */
-export const systemReportJson = (all: readonly Explored[], notBegun = 0) =>
+export const systemReportJson = (all: readonly InstanceResult[], notBegun = 0) =>
   jsonOfAll(all, all.map(instanceJson), notBegun);
 
 /** The same, of instances that were put into words already. */
@@ -195,7 +202,7 @@ export const instanceJson = ({
   livenessModel,
   whyNotLiveness,
   notChecked = [],
-}: Explored) => ({
+}: InstanceResult) => ({
   ...instance.json,
   standFor: standFor ?? null,
   unmet,

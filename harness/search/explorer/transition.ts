@@ -9,13 +9,13 @@ import type { SystemStep } from '../../../refinement/framework/systemRefinement.
 import type { Verdict } from '../../../spec/framework/verdict.ts';
 import type { GhostPart } from './ghostParts.ts';
 import type { HostPart } from './hostParts.ts';
-import type { HostSteps, Move } from './hostSteps.ts';
-import type { PacketPart, PacketSet, PacketSets } from './packetSets.ts';
+import type { HostMove, HostSteps } from './hostSteps.ts';
+import type { InternedPacketSet, PacketPart, PacketSets } from './packetSets.ts';
 
 export class Transition<State, Message, Ghost> {
-  readonly move: Move<State, Message, Ghost>;
+  readonly move: HostMove<State, Message, Ghost>;
   /** The packets after it, and those that are new. */
-  readonly sent: PacketSet<Message, Ghost>;
+  readonly sent: InternedPacketSet<Message, Ghost>;
   readonly fresh: readonly PacketPart<Message>[];
   /** How many transitions this stands for; more than one only if they change no host and send nothing new. */
   readonly times: number;
@@ -32,9 +32,9 @@ export class Transition<State, Message, Ghost> {
   holds = false;
 
   constructor(
-    move: Move<State, Message, Ghost>,
-    before: PacketSet<Message, Ghost>,
-    sent: PacketSet<Message, Ghost>,
+    move: HostMove<State, Message, Ghost>,
+    before: InternedPacketSet<Message, Ghost>,
+    sent: InternedPacketSet<Message, Ghost>,
     fresh: readonly PacketPart<Message>[],
     times: number,
   ) {
@@ -118,7 +118,7 @@ const NOTHING: readonly never[] = [];
 export class RowMaker<State, Message, Ghost> {
   readonly #sets: PacketSets<Message, Ghost>;
   readonly #separate: boolean;
-  #before: PacketSet<Message, Ghost>;
+  #before: InternedPacketSet<Message, Ghost>;
   #loud: Transition<State, Message, Ghost>[] = [];
   #idle: Transition<State, Message, Ghost>[] = [];
 
@@ -136,7 +136,7 @@ export class RowMaker<State, Message, Ghost> {
   find(
     steps: HostSteps<State, Message, Ghost>,
     host: HostPart<State, Message, Ghost>,
-    sent: PacketSet<Message, Ghost>,
+    sent: InternedPacketSet<Message, Ghost>,
   ): Row<State, Message, Ghost> {
     this.#before = sent;
     const before = sent.grownFrom && host.rows.get(sent.grownFrom.id);
@@ -155,11 +155,11 @@ export class RowMaker<State, Message, Ghost> {
     return this.#end();
   }
 
-  #addAll(moves: readonly Move<State, Message, Ghost>[]): void {
+  #addAll(moves: readonly HostMove<State, Message, Ghost>[]): void {
     for (const move of moves) this.#add(move, 1);
   }
 
-  #add(move: Move<State, Message, Ghost>, times: number): void {
+  #add(move: HostMove<State, Message, Ghost>, times: number): void {
     const before = this.#before;
     const fresh = freshOf(move, before);
     if (move.after !== move.before || fresh.length > 0) {
@@ -193,8 +193,8 @@ const inOrder = <State, Message, Ghost>(
 
 /** The packets of a move that are not in a set. */
 export function freshOf<State, Message, Ghost>(
-  { sends }: Move<State, Message, Ghost>,
-  before: PacketSet<Message, Ghost>,
+  { sends }: HostMove<State, Message, Ghost>,
+  before: InternedPacketSet<Message, Ghost>,
 ): readonly PacketPart<Message>[] {
   let fresh = 0;
   for (const packet of sends) if (!before.has(packet)) fresh++;
@@ -204,20 +204,20 @@ export function freshOf<State, Message, Ghost>(
 
 /** Steps without a packet come first. */
 export const byPacket = <State, Message, Ghost>(
-  a: Move<State, Message, Ghost>,
-  b: Move<State, Message, Ghost>,
+  a: HostMove<State, Message, Ghost>,
+  b: HostMove<State, Message, Ghost>,
 ): number => (a.packet?.order ?? -1) - (b.packet?.order ?? -1);
 
 /** By packet and then by action, so that the order does not depend on how a row came about. */
 const order = <State, Message, Ghost>(
-  a: Move<State, Message, Ghost>,
-  b: Move<State, Message, Ghost>,
+  a: HostMove<State, Message, Ghost>,
+  b: HostMove<State, Message, Ghost>,
 ): number => (a.packet?.id ?? -1) - (b.packet?.id ?? -1) || a.kind - b.kind;
 
 /** Whether two idle moves differ in nothing but the packet that they take, which no check depends on. */
 const isAlike = <State, Message, Ghost>(
-  a: Move<State, Message, Ghost>,
-  b: Move<State, Message, Ghost>,
+  a: HostMove<State, Message, Ghost>,
+  b: HostMove<State, Message, Ghost>,
 ): boolean =>
   a.action === b.action
   && a.refusal === b.refusal

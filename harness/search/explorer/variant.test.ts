@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { defineSystem } from '../../system/defineSystem.ts';
-import { exploreInstance } from './explored.ts';
+import { exploreInstance } from './exploreInstance.ts';
 
 /** A host that counts on, though an invariant forbids it. */
 const counter = (promises = {}) =>

@@ -9,7 +9,7 @@ import fc from 'fast-check';
 import { runBatch } from '../../search/campaign/batch.ts';
 import type { AnyCampaignService } from '../../search/campaign/services.ts';
 import type { ExploredInstance } from '../../search/explorer/exploration.ts';
-import { type Explored, exploreInstance } from '../../search/explorer/explored.ts';
+import { exploreInstance, type InstanceResult } from '../../search/explorer/exploreInstance.ts';
 import { instanceReport, summary } from '../../search/explorer/systemReport.ts';
 import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt } from '../../system/system.ts';
@@ -130,7 +130,11 @@ function requireSubset(some: ReadonlySet<string>, all: ReadonlySet<string>, kind
 }
 
 /** Not for quorums: in the explorer it is no step to collect a message. */
-function compareDeadlocks(nodes: readonly Node[], { found }: Explored, outcomes: string[]): void {
+function compareDeadlocks(
+  nodes: readonly Node[],
+  { found }: InstanceResult,
+  outcomes: string[],
+): void {
   const expected = nodes.some(
     ({ isCut, edges }) => !isCut && edges.every(({ isNoStep }) => isNoStep),
   );
@@ -151,7 +155,7 @@ const GAPS: readonly (readonly [Feature, RegExp])[] = [
 function compareCampaign(
   generated: Generated,
   seed: number,
-  explored: Explored,
+  explored: InstanceResult,
   reachable: ReadonlySet<string>,
   outcomes: string[],
 ): void {

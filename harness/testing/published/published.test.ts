@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { exploreInstance, isRefused } from '../../search/explorer/explored.ts';
+import { exploreInstance, isRefused } from '../../search/explorer/exploreInstance.ts';
 import alternatingBit from './alternatingBit.ts';
 import changRoberts from './changRoberts.ts';
 import echo from './echo.ts';

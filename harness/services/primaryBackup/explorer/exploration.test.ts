@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { CampaignSettings } from '../../../search/campaign/settings.ts';
-import { exploreInstance } from '../../../search/explorer/explored.ts';
+import { exploreInstance } from '../../../search/explorer/exploreInstance.ts';
 import { instanceReport } from '../../../search/explorer/systemReport.ts';
 import { system } from '../system.ts';
 

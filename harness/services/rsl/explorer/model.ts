@@ -16,7 +16,7 @@ import { rslRefinement } from '../../../../refinement/rsl/service.ts';
 import { type Application, application } from '../../../../spec/apps/application.ts';
 import type { Bytes } from '../../../../spec/framework/bytes.ts';
 import type { State as Service } from '../../../../spec/replication/service.ts';
-import { leavingOut } from '../../../search/explorer/exploration.ts';
+import { withoutActions } from '../../../search/explorer/exploration.ts';
 import type { PossibleStep } from '../../../search/explorer/hostSteps.ts';
 import { SystemModel } from '../../../search/explorer/systemModel.ts';
 import type { SystemState } from '../../../search/explorer/systemState.ts';
@@ -99,7 +99,7 @@ export function rslModel(
   );
   // Ignoring a packet is a stuttering step, which is modelled only with `separate`.
   const without = separate ? omittedEverywhere : [...omittedEverywhere, { actions: [ignore.name] }];
-  return new SystemModel(leavingOut(refinement, without), {
+  return new SystemModel(withoutActions(refinement, without), {
     name: nameOf(part, size),
     beginning: initial,
     restarts: size.restarts,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
-import { exploreInstance, isRefused } from '../../../search/explorer/explored.ts';
+import { exploreInstance, isRefused } from '../../../search/explorer/exploreInstance.ts';
 import { CLIENT_SENDS } from '../../../search/explorer/hostSteps.ts';
 import {
   instanceReport,
@@ -121,7 +121,7 @@ describe('the report of a replicated service', () => {
     expect(text).toContain('agreement: 2 replicas, 1 operation, 2 ballots');
     expect(text).toContain('without learn, decide, execute (but at b): ');
     expect(text).toMatch(/ states \(for [\d,]+: 1\.\d times as many\), /);
-    expect(text).toContain('This is all of it: nothing was cut.');
+    expect(text).toContain('The search was exhaustive.');
   });
 
   test('states whether the exploration was exhaustive', () => {

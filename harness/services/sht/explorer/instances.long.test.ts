@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
-import { exploreInstance, isRefused } from '../../../search/explorer/explored.ts';
+import { exploreInstance, isRefused } from '../../../search/explorer/exploreInstance.ts';
 import {
   instanceReport,
   summary,
@@ -75,7 +75,7 @@ describe('keys arrive in the end', () => {
     expect(explored.liveness?.holds).toBe(false);
     expect(isRefused(explored)).toBe(true);
     const report = instanceReport(explored);
-    expect(report).toContain('REFUSED: not in every fair behaviour does it hold that all');
+    expect(report).toContain('REFUSED: a fair behaviour violates the property that all');
     expect(report).toContain('a delegate → b: 1:delegate([0,');
     expect(summary([explored])).toContain('REFUSED in lossy: ');
   });
@@ -91,7 +91,7 @@ describe('keys arrive in the end', () => {
 
   test('is not asked where nobody asks, or not all is known', () => {
     const quiet = exploreInstance(shtInstance(named('lossy')), { liveness: false });
-    expect(instanceReport(quiet)).toContain('Liveness: not checked, for it was not asked for.');
+    expect(instanceReport(quiet)).toContain('Liveness: not checked, for it was not requested.');
     const cut = exploreInstance(shtInstance(named('lossy')), { maxStates: 100 });
     expect(cut.whyNotLiveness).toBe('not all states are known');
     expect(summary([cut])).toContain('this is not all of it: lossy: ');
@@ -102,7 +102,7 @@ test('a report says what was said, what was left out, and what was found', () =>
   const report = instanceReport(exploreInstance(shtInstance(named('pieces')), { maxStates: 100 }));
   expect(report).toContain('admin1 to a: 1:shard([−∞,∞),b)');
   expect(report).toContain('without resend: whatever was sent may arrive at any time');
-  expect(instanceReport(lossy)).toContain('This is all of it: nothing was cut.');
+  expect(instanceReport(lossy)).toContain('The search was exhaustive.');
   const { instances, refused, coverage } = systemReportJson([lossy]);
   expect(refused).toBe(false);
   expect(instances[0]).toMatchObject({ name: 'lossy', hosts: 2, complete: true });

@@ -14,7 +14,7 @@ import type { Ghost } from '../../../../refinement/sht/ghost.ts';
 import { inFlight, rangesOf, waitingAt } from '../../../../refinement/sht/keyLocations.ts';
 import { shtSystem } from '../../../../refinement/sht/service.ts';
 import type { State as Service } from '../../../../spec/sht/service.ts';
-import { leavingOut } from '../../../search/explorer/exploration.ts';
+import { withoutActions } from '../../../search/explorer/exploration.ts';
 import { SystemModel } from '../../../search/explorer/systemModel.ts';
 import type { SystemState } from '../../../search/explorer/systemState.ts';
 import type { Transition } from '../../../search/explorer/transition.ts';
@@ -40,7 +40,7 @@ export function shtModel(
 ): ShtModel {
   const { name, said, without } = instance;
   const resends = !without.some(({ actions }) => actions.includes(resend.name));
-  return new SystemModel(leavingOut(refinement, without), {
+  return new SystemModel(withoutActions(refinement, without), {
     name: `sht, ${name}`,
     strangers: said,
     clockReadings: CLOCK_READINGS,

@@ -1,57 +1,57 @@
 /**
- * # An instance, explored
+ * # Exploring one instance
  *
- * All its states, and whether what should happen does happen in the end. For the latter every state is
- * kept, so it is asked only where all states are known and there are not too many.
+ * Checks safety and then liveness. The liveness check keeps every state in memory, so it runs only if the safety search
+ * was exhaustive and found few enough states.
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { exploreInAllOrders } from './allOrders.ts';
 import type { Exploration, ExploreOptions } from './breadthFirst.ts';
-import type { ExploredInstance, LivenessQuestion } from './exploration.ts';
+import type { ExploredInstance, LivenessCheck } from './exploration.ts';
 import { checkLiveness, type LivenessResult } from './liveness.ts';
 import type { Model } from './model.ts';
 
-export interface InstanceOptions extends ExploreOptions {
+export interface ExploreInstanceOptions extends ExploreOptions {
   readonly liveness?: boolean;
-  /** Whether invariants are checked, and not only what the specification promises; by default they are. */
+  /** Whether invariants are checked in addition to the specification. Defaults to true. */
   readonly invariants?: boolean;
   /** Whether equal states whose Sets, Maps or records iterate in different orders are kept apart from the start. */
   readonly keepOrder?: boolean | undefined;
 }
 
-export interface Explored<State = unknown, Label = unknown> {
+export interface InstanceResult<State = unknown, Label = unknown> {
   readonly instance: ExploredInstance<State, Label>;
   readonly model: Model<State, Label>;
   readonly found: Exploration<State, Label>;
-  /** For how many states those that were found stand, where that is known. */
+  /** The number of states without symmetry reduction, if known. */
   readonly standFor: number | undefined;
   /** Coverage goals that no state has met. */
   readonly unmet: readonly string[];
   readonly liveness: LivenessResult<State, Label> | undefined;
-  /** The model that was asked, which tells its behaviours. */
+  /** The model of the liveness check, which is needed to format its counterexample. */
   readonly livenessModel: Model<State, Label>;
-  /** Why liveness was not checked, where the instance has a question about it. */
+  /** Why the instance's liveness property was not checked. */
   readonly whyNotLiveness: string | undefined;
-  /** What was not checked besides, each as a noun phrase. */
+  /** Other unchecked aspects, each as a noun phrase. */
   readonly notChecked?: readonly string[];
 }
 
 export function exploreInstance<State, Label>(
   instance: ExploredInstance<State, Label>,
   {
-    liveness: wanted = true,
+    liveness: checksLiveness = true,
     invariants = true,
     keepOrder = false,
     ...options
-  }: InstanceOptions = {},
-): Explored<State, Label> {
+  }: ExploreInstanceOptions = {},
+): InstanceResult<State, Label> {
   const { liveness } = instance;
   const modelOf = (keepsOrder: boolean) => instance.model({ invariants, keepsOrder });
   const { model, found, keepsOrder, gap } = exploreInAllOrders(modelOf, options, keepOrder);
-  const { whyNotLiveness = liveness && whyNotAsk(found, liveness) } = instance;
-  const reason = wanted ? whyNotLiveness : NOT_WANTED;
+  const { whyNotLiveness = liveness && reasonToSkipLiveness(found, liveness) } = instance;
+  const reason = checksLiveness ? whyNotLiveness : NOT_REQUESTED;
   const { maxSeconds = Number.POSITIVE_INFINITY, signal } = options;
-  const question = reason === undefined ? liveness?.ask({ invariants, keepsOrder }) : undefined;
+  const check = reason === undefined ? liveness?.ask({ invariants, keepsOrder }) : undefined;
   const limits = {
     maxStates: liveness?.maxStates ?? 0,
     maxSeconds: maxSeconds - found.seconds,
@@ -63,8 +63,8 @@ export function exploreInstance<State, Label>(
     found,
     standFor: model.standFor,
     unmet: model.unmet ?? [],
-    liveness: question && checkLiveness(...question, limits),
-    livenessModel: question?.[0] ?? model,
+    liveness: check && checkLiveness(...check, limits),
+    livenessModel: check?.[0] ?? model,
     whyNotLiveness: liveness || instance.whyNotLiveness ? reason : undefined,
     notChecked: [
       ...(instance.notChecked ?? []),
@@ -78,14 +78,14 @@ export function exploreInstance<State, Label>(
 
 const DEADLOCKS_IN_TIME = 'deadlocks, because with `clocks` time can always pass';
 
-export const NOT_WANTED = 'it was not asked for';
+export const NOT_REQUESTED = 'it was not requested';
 
-function whyNotAsk(
+function reasonToSkipLiveness(
   { counterexample, complete, bounds, distinctStates }: Exploration<unknown, unknown>,
-  { maxStates }: Pick<LivenessQuestion<unknown, unknown>, 'maxStates'>,
+  { maxStates }: Pick<LivenessCheck<unknown, unknown>, 'maxStates'>,
 ): string | undefined {
-  if (counterexample !== undefined) return 'what was found is reason enough to refuse';
-  // Beyond a constraint of its own, a system owes nothing.
+  if (counterexample !== undefined) return 'a safety violation was found';
+  // Liveness is not required beyond the system's own constraint.
   if (!complete && bounds.some(({ bound }) => bound !== 'constraint')) {
     return 'not all states are known';
   }
@@ -93,7 +93,7 @@ function whyNotAsk(
   return `more than ${showCount(maxStates)} states are too many to keep; try something smaller`;
 }
 
-/** Whether something was refused. */
+/** True if safety or liveness was violated. */
 export const isRefused = ({
   found,
   liveness,

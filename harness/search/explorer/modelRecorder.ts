@@ -1,8 +1,8 @@
 /**
  * # The record of a behaviour that the explorer found
  *
- * Of a system of hosts it has hosts and packets. Any other model has the participants that it names, or is one itself,
- * whose state is that of the model.
+ * For a system of hosts, the record has hosts and packets. For any other model it has the participants that the model
+ * names, or else the model itself as the only participant.
  */
 
 import { BOUNDARIES } from '../../../refinement/framework/violation.ts';
@@ -11,22 +11,25 @@ import { explain, type Violation } from '../../../spec/framework/verdict.ts';
 import { type DraftPacket, type DraftStep, RecordBuilder } from '../../evidence/record/builder.ts';
 import { withDependencies } from '../../evidence/record/dependencies.ts';
 import type { BehaviourRecord, RecordedSpec } from '../../evidence/record/record.ts';
-import type { Explored } from './explored.ts';
+import type { InstanceResult } from './exploreInstance.ts';
 import type { HostsView, ViewedStep } from './hostsView.ts';
-import type { Behaviour, Model, Moment, ParticipantsView } from './model.ts';
+import type { Behaviour, BehaviourStep, Model, ParticipantsView } from './model.ts';
 import { showLabel, showState } from './report.ts';
 
-/** A behaviour, and what was refused at its end, if anything was. */
-interface Found<State, Label> extends Behaviour<State, Label> {
+/** A behaviour, and the violation at its end, if any. */
+interface ModelBehaviour<State, Label> extends Behaviour<State, Label> {
   /** Steps that follow and are repeated for ever. */
-  readonly cycle?: readonly Moment<State, Label>[];
+  readonly cycle?: readonly BehaviourStep<State, Label>[];
   readonly refusal?: Violation | undefined;
-  /** The refusal in words; by default its clauses. */
+  /** A description of the violation; by default its clauses. */
   readonly message?: string;
 }
 
-/** The record of the behaviour for which an instance was refused; nothing if it was not. */
-export function recordOfExplored(system: string, explored: Explored): BehaviourRecord | undefined {
+/** Returns the record of an instance's counterexample, or `undefined` if there is none. */
+export function recordOfExplored(
+  system: string,
+  explored: InstanceResult,
+): BehaviourRecord | undefined {
   const { model, found, liveness, livenessModel } = explored;
   const { counterexample } = found;
   if (counterexample !== undefined) {
@@ -36,7 +39,7 @@ export function recordOfExplored(system: string, explored: Explored): BehaviourR
   if (liveness?.lasso === undefined) return undefined;
   const { property, lasso } = liveness;
   const refusal = { failed: `liveness (${BOUNDARIES.liveness})`, because: [{ failed: property }] };
-  const message = `In a fair behaviour it need not come to this: ${property}`;
+  const message = `A fair behaviour violates this liveness property: ${property}`;
   return recordOfBehaviour(system, livenessModel, {
     ...lasso.stem,
     cycle: lasso.cycle,
@@ -45,20 +48,20 @@ export function recordOfExplored(system: string, explored: Explored): BehaviourR
   });
 }
 
-/** The record of a way through a model. */
+/** Returns the record of a path through a model. */
 export function recordOfBehaviour<State, Label>(
   system: string,
   model: Model<State, Label>,
-  found: Found<State, Label>,
+  behaviour: ModelBehaviour<State, Label>,
 ): BehaviourRecord {
-  const record = new ModelRecorder(model, found.initial).record(system, found);
+  const record = new ModelRecorder(model, behaviour.initial).record(system, behaviour);
   const { hosts } = model;
   if (hosts === undefined) return record;
-  const refinement = hosts.refinementFrom?.(found.initial) ?? hosts.refinement;
+  const refinement = hosts.refinementFrom?.(behaviour.initial) ?? hosts.refinement;
   return withDependencies(record, hosts.protocol, refinement);
 }
 
-/** In a behaviour that goes on for ever, a packet that never arrives is lost. */
+/** In an infinite behaviour, a packet that never arrives is lost. */
 function loseUnreceived({ steps }: RecordBuilder): void {
   for (const packet of steps.flatMap(({ sent }) => sent)) {
     if (packet.receivedBy.length === 0) packet.fate = 'lost';
@@ -84,25 +87,25 @@ class ModelRecorder<State, Label> {
     };
     const states = this.#hosts?.statesOf(initial);
     const hosts = this.#hosts?.protocol.hosts.map(
-      (name, place) => [name, states?.[place]] as const,
+      (name, hostIndex) => [name, states?.[hostIndex]] as const,
     );
     for (const [name, state] of hosts ?? Object.entries(this.#participants.statesOf(initial))) {
       this.#builder.join({ name, kind: 'host', initial: state });
     }
   }
 
-  record(system: string, found: Found<State, Label>): BehaviourRecord {
-    const { steps, cycle, refusal: whole } = found;
+  record(system: string, behaviour: ModelBehaviour<State, Label>): BehaviourRecord {
+    const { steps, cycle, refusal: outer } = behaviour;
     const builder = this.#builder;
-    for (const moment of steps) this.#add(moment);
+    for (const modelStep of steps) this.#add(modelStep);
     const start = builder.count;
-    for (const moment of cycle ?? []) this.#add(moment);
+    for (const modelStep of cycle ?? []) this.#add(modelStep);
     const head = { system, level: 'protocol', source: 'explorer' } as const;
-    if (whole === undefined) return builder.finish(head);
-    const { failed, because: [inner] = [] } = whole;
+    if (outer === undefined) return builder.finish(head);
+    const { failed, because: [inner] = [] } = outer;
     const boundary = Object.keys(BOUNDARIES).find((each) => failed.startsWith(`${each} (`));
-    const refusal = boundary === undefined || inner === undefined ? whole : inner;
-    const { message = explain(whole) } = found;
+    const refusal = boundary === undefined || inner === undefined ? outer : inner;
+    const { message = explain(outer) } = behaviour;
     const step = cycle === undefined ? builder.steps.at(-1) : undefined;
     if (step?.spec !== undefined) {
       const outcome = `it would lead to ${step.spec.text}`;
@@ -114,25 +117,25 @@ class ModelRecorder<State, Label> {
     return builder.count === start ? record : { ...record, cycle: start };
   }
 
-  /** As the explorer counts: 0 is the initial state. */
+  /** Follows the explorer's numbering, in which 0 is the initial state. */
   get #nextNumber(): number {
     return this.#builder.count + 1;
   }
 
-  #add({ action, label, state }: Moment<State, Label>): void {
+  #add({ action, label, state }: BehaviourStep<State, Label>): void {
     const before = this.#state;
     this.#state = state;
     const spec = this.#specOf(state, label);
     if (this.#hosts === undefined) {
       const participant = this.#participants.nameOf(label);
-      const [was, is] = [before, state].map(
+      const [stateBefore, stateAfter] = [before, state].map(
         (each) => this.#participants.statesOf(each)[participant],
       );
       // The record has the participant and the action already.
-      const told = showLabel(this.#model, label).replace(`${participant}: ${action} `, '');
-      const note = told === action ? {} : { note: told };
-      const about = { participant, number: this.#nextNumber, action, ...note };
-      this.#builder.add({ ...about, before: was, after: is, sent: [], spec });
+      const description = showLabel(this.#model, label).replace(`${participant}: ${action} `, '');
+      const note = description === action ? {} : { note: description };
+      const header = { participant, number: this.#nextNumber, action, ...note };
+      this.#builder.add({ ...header, before: stateBefore, after: stateAfter, sent: [], spec });
       return;
     }
     const viewed = this.#hosts.stepOf(label);
@@ -157,7 +160,7 @@ class ModelRecorder<State, Label> {
       spec,
     });
     if (packet !== undefined) {
-      // Some packets are there from the beginning.
+      // Some packets are already in the initial state.
       this.#builder.join({ name: packet.src, kind: 'client' });
       step.received = this.#packets.get(packet) ?? this.#draft(packet);
       step.received.receivedBy.push(step);

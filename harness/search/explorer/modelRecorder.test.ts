@@ -5,13 +5,13 @@ import ring from '../../examples/ring.ts';
 import { defineSystem } from '../../index.ts';
 import type { System } from '../../system/system.ts';
 import type { ExploredInstance } from './exploration.ts';
-import { exploreInstance } from './explored.ts';
+import { exploreInstance } from './exploreInstance.ts';
 import type { Model } from './model.ts';
-import { recordOfExplored } from './ofModel.ts';
+import { recordOfExplored } from './modelRecorder.ts';
 
 function recordOf(instance: ExploredInstance | undefined): BehaviourRecord {
   const record = instance && recordOfExplored('tested', exploreInstance(instance));
-  if (record === undefined) throw new Error('nothing was refused');
+  if (record === undefined) throw new Error('expected a counterexample');
   return record;
 }
 
@@ -19,8 +19,8 @@ const onlyInstance = async ({ exploration }: System) => (await exploration?.())?
 
 const actionsIn = ({ steps }: BehaviourRecord) => steps.map(({ action }) => action);
 
-describe('the record of what the explorer refused', () => {
-  test('has the hosts, their packets, and what the refused step depended on', async () => {
+describe('the record of a counterexample', () => {
+  test('has the hosts, their packets, and the dependencies of the violating step', async () => {
     const record = recordOf(await onlyInstance(ring));
     expect(record.participants.map(({ name }) => name)).toEqual(['a', 'b']);
     expect(actionsIn(record)).toEqual(['pass', 'token', 'pass', 'token', 'pass', 'thanks']);
@@ -39,7 +39,7 @@ describe('the record of what the explorer refused', () => {
     expect(dependsOn.flatMap(({ steps }) => steps)).toEqual(expect.arrayContaining([1, 4]));
   });
 
-  test('says from which step on the rest is repeated for ever', async () => {
+  test('marks the start of a lasso’s cycle', async () => {
     const lamps = defineSystem({
       name: 'lamps',
       hosts: 2,
@@ -56,18 +56,18 @@ describe('the record of what the explorer refused', () => {
       eventually: { 'a lamp breaks': ({ hosts }) => hosts.some(({ state }) => state.isBroken) },
     });
     const record = recordOf(await onlyInstance(lamps));
-    const { cycle = -1, steps, refusal } = record;
-    expect(refusal).toMatchObject({ boundary: 'liveness', refusal: { failed: 'a lamp breaks' } });
-    expect(refusal?.step).toBeUndefined();
+    const { cycle = -1, steps, refusal: violation } = record;
+    expect(violation).toMatchObject({ boundary: 'liveness', refusal: { failed: 'a lamp breaks' } });
+    expect(violation?.step).toBeUndefined();
     // After the cycle all hosts are as they were before it.
-    for (const place of [0, 1]) {
-      const taken = steps.slice(cycle).filter(({ participant }) => participant === place);
+    for (const hostIndex of [0, 1]) {
+      const taken = steps.slice(cycle).filter(({ participant }) => participant === hostIndex);
       expect(taken.length).toBeGreaterThan(0);
       expect(taken.at(-1)?.after).toEqual(taken[0]?.before);
     }
   });
 
-  test('has one participant where the model is none of hosts', () => {
+  test('has one participant for a model without hosts', () => {
     const counting: Model<number> = {
       name: 'counting',
       initial: () => [0],
@@ -87,7 +87,7 @@ describe('the record of what the explorer refused', () => {
     expect(record.refusal?.boundary).toBeUndefined();
   });
 
-  test('has the participants that a model names, and what each step changed of them', async () => {
+  test('has the participants that a model names, and each step’s changes to them', async () => {
     const { exploration } = membership;
     const record = recordOf((await exploration?.())?.instances({ wrong: 'too-early' })[0]);
     expect(record.participants.map(({ name }) => name)).toEqual(['a', 'b']);

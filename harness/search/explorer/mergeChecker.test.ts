@@ -1,4 +1,4 @@
-/** What the explorer takes for one must do the same; here it does not, in models and systems of a user's own. */
+/** Merged states must behave alike. These tests use custom models and systems in which they do not. */
 import { describe, expect, test } from 'vitest';
 import type { Protocol } from '../../../protocol/framework/action.ts';
 import type { SystemRefinement } from '../../../refinement/framework/systemRefinement.ts';
@@ -18,7 +18,7 @@ interface Election {
   readonly winner?: number | undefined;
 }
 
-/** Voters vote for their ranks in any order, and then somebody wins. */
+/** Voters vote for their ranks in any order, and then a winner is picked. */
 const election = (winnerOf: (votes: readonly number[]) => number): Model<Election> => ({
   name: 'election',
   initial: () => [{ votes: new Map() }],
@@ -31,11 +31,11 @@ const election = (winnerOf: (votes: readonly number[]) => number): Model<Electio
   },
 });
 
-describe('states that are taken for one', () => {
+describe('merged states', () => {
   test.each([
     ['first', (votes: readonly number[]) => votes[0] as number],
     ['last', (votes: readonly number[]) => votes.at(-1) as number],
-  ])('are refused if a step takes the %s element that it reads', (_, winnerOf) => {
+  ])('cause a violation if a step picks the %s element that it reads', (_, winnerOf) => {
     const { counterexample, complete } = explore(election(winnerOf));
     expect(complete).toBe(false);
     expect(counterexample?.refusal.failed).toMatch(DEPENDS);
@@ -46,7 +46,7 @@ describe('states that are taken for one', () => {
     expect(actions).toEqual(['vote', 'vote', 'count']);
   });
 
-  test('are fine if it compares elements', () => {
+  test('pass if the step compares the elements', () => {
     const { complete, distinctStates } = explore(election((votes) => Math.max(...votes)));
     expect([complete, distinctStates]).toEqual([true, 11]);
   });
@@ -60,16 +60,16 @@ describe('states that are taken for one', () => {
     },
   };
 
-  test('are refused if a step takes the middle one of three, deep inside a record', () => {
+  test('cause a violation if a step picks the middle element of a nested record', () => {
     expect(explore(three).counterexample?.refusal.failed).toMatch(DEPENDS);
   });
 
-  test('are fine if their own fingerprint counts the order', () => {
+  test('pass if a custom fingerprint includes the order', () => {
     const ordered = { ...three, fingerprint: (s: unknown) => fingerprint(JSON.stringify(s)) };
     expect(explore(ordered).complete).toBe(true);
   });
 
-  test('are fine if a step knows an object in them by its identity', () => {
+  test('pass if a step compares objects by identity', () => {
     const idle = { since: 0, until: 9 };
     const waiting: Model<{ readonly phase: object }> = {
       name: 'waiting',
@@ -81,7 +81,7 @@ describe('states that are taken for one', () => {
     expect(explore(waiting)).toMatchObject({ complete: true, distinctStates: 2 });
   });
 
-  test('are refused if a step can only be taken, or computed, in one order', () => {
+  test('cause a violation if a step is enabled, or computable, in only one order', () => {
     const only = (leave: (votes: readonly number[]) => boolean): Model<Election> => ({
       ...election(() => 0),
       successors: ({ votes }, visit) => {
@@ -101,7 +101,7 @@ describe('states that are taken for one', () => {
     }
   });
 
-  test('are refused if their own fingerprint leaves out what a step depends on', () => {
+  test('cause a violation if a custom fingerprint omits data that a step reads', () => {
     const walk: Model<{ readonly x: number; readonly y: number }> = {
       name: 'walk',
       initial: () => [{ x: 0, y: 0 }],
@@ -122,35 +122,35 @@ describe('states that are taken for one', () => {
 
 interface Host {
   readonly me: string;
-  readonly greeted: boolean;
-  readonly heard: ReadonlySet<string>;
+  readonly sentHello: boolean;
+  readonly senders: ReadonlySet<string>;
   readonly friend: string | undefined;
 }
 
-/** Everybody greets a host, which makes a friend of somebody among the first two that it hears of. */
-const greeters = (friendOf: (heard: readonly string[]) => string): Protocol<Host, string> => ({
-  name: 'greeters',
+/** The other hosts send a hello to a, which picks a friend from the first two senders. */
+const friendship = (friendOf: (senders: readonly string[]) => string): Protocol<Host, string> => ({
+  name: 'friendship',
   hosts: ['a', 'b', 'c', 'd'],
-  init: (me) => ({ me, greeted: false, heard: new Set(), friend: undefined }),
+  init: (me) => ({ me, sentHello: false, senders: new Set(), friend: undefined }),
   describe: (msg) => msg,
   actions: [
     {
-      name: 'greet',
+      name: 'sendHello',
       takes: 'nothing',
       readsClock: false,
-      guard: ({ me, greeted }) => clause('it has not greeted', me !== 'a' && !greeted),
+      guard: ({ me, sentHello }) => clause('it has not sentHello', me !== 'a' && !sentHello),
       step: (h) => ({
-        state: { ...h, greeted: true },
+        state: { ...h, sentHello: true },
         sends: [{ src: h.me, dst: 'a', msg: 'hello' }],
       }),
     },
     {
-      name: 'hear',
+      name: 'receive',
       takes: 'packet',
       readsClock: false,
       guard: ({ friend }) => clause('it has no friend', friend === undefined),
       step: (h, { packet }) => ({
-        state: { ...h, heard: new Set([...h.heard, packet.src]) },
+        state: { ...h, senders: new Set([...h.senders, packet.src]) },
         sends: [],
       }),
     },
@@ -158,14 +158,14 @@ const greeters = (friendOf: (heard: readonly string[]) => string): Protocol<Host
       name: 'befriend',
       takes: 'nothing',
       readsClock: false,
-      guard: ({ heard }) => clause('it has heard of two', heard.size === 2),
-      step: (h) => ({ state: { ...h, friend: friendOf([...h.heard]) }, sends: [] }),
+      guard: ({ senders }) => clause('it has two senders', senders.size === 2),
+      step: (h) => ({ state: { ...h, friend: friendOf([...h.senders]) }, sends: [] }),
     },
   ],
 });
 
-/** No laws at all: what is refused is refused by the explorer. */
-const lawless = (
+/** Has no invariants, so any violation comes from the explorer's own checks. */
+const trivialRefinement = (
   protocol: Protocol<Host, string>,
 ): SystemRefinement<Host, string, undefined, undefined> => ({
   protocol,
@@ -184,39 +184,43 @@ const lawless = (
   sampledInvariants: {},
 });
 
-const least = (heard: readonly string[]): string => heard.toSorted()[0] as string;
-const last = (heard: readonly string[]): string => heard.at(-1) as string;
+const smallest = (senders: readonly string[]): string => senders.toSorted()[0] as string;
+const last = (senders: readonly string[]): string => senders.at(-1) as string;
 
 const ghostModel = (
-  friendOf: typeof least,
+  friendOf: typeof smallest,
   options: InstanceOptions<Host, string, undefined, undefined> = {},
 ) =>
-  new SystemModel(lawless(greeters(friendOf)), { ghost: 'packets', countsIdle: false, ...options });
+  new SystemModel(trivialRefinement(friendship(friendOf)), {
+    ghost: 'packets',
+    countsIdle: false,
+    ...options,
+  });
 
-describe('hosts whose states are taken for one', () => {
-  test('are refused if a step depends on the order of a set', () => {
-    for (const model of [ghostModel(last), new SystemModel(lawless(greeters(last)))]) {
+describe('merged host states', () => {
+  test('cause a violation if a step depends on the order of a set', () => {
+    for (const model of [ghostModel(last), new SystemModel(trivialRefinement(friendship(last)))]) {
       const { counterexample } = explore(model as Model<unknown, unknown>);
       expect(counterexample?.refusal.failed).toMatch(DEPENDS);
       expect(counterexample?.behaviour.steps.at(-1)?.action).toBe('befriend');
     }
   });
 
-  test('are fine if it compares the elements', () => {
-    const found = explore(ghostModel(least));
+  test('pass if the step compares the elements', () => {
+    const found = explore(ghostModel(smallest));
     expect(found.complete).toBe(true);
-    const system = explore(new SystemModel(lawless(greeters(least))));
+    const system = explore(new SystemModel(trivialRefinement(friendship(smallest))));
     expect([system.complete, system.distinctStates]).toEqual([true, found.distinctStates]);
   });
 
-  /** The hosts b and c change places, with all that they have. */
+  /** Swaps the hosts b and c. */
   const swapped: Symmetry<string> = {
     size: 2,
-    field: (renaming, place, name, value) => {
+    field: (renaming, hostIndex, name, value) => {
       const swap = (host: string) => (renaming === 0 ? host : ({ b: 'c', c: 'b' }[host] ?? host));
-      const to = renaming === 0 ? place : ([0, 2, 1, 3][place] as number);
-      if (name === 'heard') {
-        return { place: to, value: new Set([...(value as Host['heard'])].map(swap)) };
+      const to = renaming === 0 ? hostIndex : ([0, 2, 1, 3][hostIndex] as number);
+      if (name === 'senders') {
+        return { place: to, value: new Set([...(value as Host['senders'])].map(swap)) };
       }
       return { place: to, value: typeof value === 'string' ? swap(value) : value };
     },
@@ -224,24 +228,24 @@ describe('hosts whose states are taken for one', () => {
       renaming === 0 ? packet : { ...packet, src: { b: 'c', c: 'b' }[packet.src] ?? packet.src },
   };
 
-  const partial = (heard: readonly string[]) => (heard.includes('b') ? 'b' : 'd');
+  const prefersB = (senders: readonly string[]) => (senders.includes('b') ? 'b' : 'd');
 
-  test('are refused if a symmetry takes hosts for one another that a step tells apart', () => {
-    const { counterexample } = explore(ghostModel(partial, { symmetry: swapped }));
+  test('cause a violation if a step distinguishes hosts that the symmetry swaps', () => {
+    const { counterexample } = explore(ghostModel(prefersB, { symmetry: swapped }));
     expect(counterexample?.refusal.failed).toBe(ASYMMETRIC);
   });
 
-  test('are refused if the symmetry does not rename all that has a name', () => {
-    const partly: Symmetry<string> = { ...swapped, packet: (_, packet) => packet };
-    const { counterexample } = explore(ghostModel(least, { symmetry: partly }));
+  test('cause a violation if the symmetry misses a name', () => {
+    const incomplete: Symmetry<string> = { ...swapped, packet: (_, packet) => packet };
+    const { counterexample } = explore(ghostModel(smallest, { symmetry: incomplete }));
     expect(counterexample?.refusal.failed).toBe(ASYMMETRIC);
   });
 
-  test('are fine if no step does', () => {
-    const alike = (heard: readonly string[]) => (heard.includes('d') ? 'd' : 'somebody');
-    const all = explore(ghostModel(alike));
-    const few = explore(ghostModel(alike, { symmetry: swapped }));
-    expect([few.complete, few.counterexample]).toEqual([true, undefined]);
-    expect(few.distinctStates).toBeLessThan(all.distinctStates);
+  test('pass if all steps are symmetric', () => {
+    const symmetric = (senders: readonly string[]) => (senders.includes('d') ? 'd' : 'other');
+    const full = explore(ghostModel(symmetric));
+    const reduced = explore(ghostModel(symmetric, { symmetry: swapped }));
+    expect([reduced.complete, reduced.counterexample]).toEqual([true, undefined]);
+    expect(reduced.distinctStates).toBeLessThan(full.distinctStates);
   });
 });

@@ -1,9 +1,9 @@
 /**
- * # A state and a renamed one
+ * # Checking a symmetry
  *
- * Under a symmetry one state is explored for all that differ from it in names. If the symmetry is right, a
- * renamed state has the same fingerprint, and its steps lead to the same states, renamed. If it is wrong
- * states are lost, and nothing else would say so. So steps are taken from renamed states too, on a sample.
+ * Symmetry reduction explores one representative of all states that differ only in names. If the symmetry is valid, a
+ * renamed state has the same fingerprint, and its successors are the renamed successors. An invalid symmetry loses
+ * states silently. So for a sample of states, a renamed state is expanded too and compared.
  */
 import type { SystemRefinement } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
@@ -13,9 +13,9 @@ import type { Model } from './model.ts';
 import type { Symmetry } from './symmetry.ts';
 import type { SystemState } from './systemState.ts';
 
-/** The sample has the first 128 states, and then 16 while their number doubles. */
-export const isInSample = (number: number): boolean =>
-  number < 128 || number % (1 << (27 - Math.clz32(number))) === 0;
+/** Samples the first 128 states, and then 16 for each doubling of their number. */
+export const isInSample = (index: number): boolean =>
+  index < 128 || index % (1 << (27 - Math.clz32(index))) === 0;
 
 /** The hosts' states and the packets after a renaming. */
 export function rename<State, Message, Ghost>(
@@ -37,8 +37,8 @@ export function rename<State, Message, Ghost>(
   };
 }
 
-/** A state and the steps that lead from it, each with its story. */
-export interface Expanded {
+/** The fingerprints of a state and of its successors. Each step has a function that formats it. */
+export interface ExpandedState {
   readonly print: string;
   readonly steps: readonly { readonly story: () => string; readonly print: string }[];
 }
@@ -46,35 +46,38 @@ export interface Expanded {
 export function expand<State extends Fingerprint, Label>(
   model: Pick<Model<State, Label>, 'successors' | 'showLabel'>,
   state: State,
-): Expanded {
-  const steps: Expanded['steps'][number][] = [];
+): ExpandedState {
+  const steps: ExpandedState['steps'][number][] = [];
   model.successors(state, (label, next) => {
     if (next === state) return;
-    steps.push({ story: () => model.showLabel?.(label) ?? '', print: printOf(next) });
+    steps.push({ story: () => model.showLabel?.(label) ?? '', print: digestOf(next) });
   });
-  return { print: printOf(state), steps };
+  return { print: digestOf(state), steps };
 }
 
-const printOf = ({ hi, lo }: Fingerprint): string => `${hi} ${lo}`;
+const digestOf = ({ hi, lo }: Fingerprint): string => `${hi} ${lo}`;
 
-/** Whether a state and a renamed one are the same but for names, as far as fingerprints tell. */
-export function compareRenamed(here: Expanded, renamed: Expanded): Verdict {
-  if (here.print !== renamed.print) {
-    return refusal('a renamed state has the same fingerprint as the state itself');
+/** Checks that a state and its renaming have the same fingerprint, and that their successors do. */
+export function compareRenamed(original: ExpandedState, renamed: ExpandedState): Verdict {
+  if (original.print !== renamed.print) {
+    return symmetryViolation('a renamed state has the same fingerprint as the state itself');
   }
-  const alone = here.steps.find(isNotIn(renamed)) ?? renamed.steps.find(isNotIn(here));
-  return alone && refusal(`"${alone.story()}" leads to the same as a step of the renamed state`);
+  const unmatched = original.steps.find(isNotIn(renamed)) ?? renamed.steps.find(isNotIn(original));
+  return (
+    unmatched
+    && symmetryViolation(`"${unmatched.story()}" leads to the same as a step of the renamed state`)
+  );
 }
 
 const isNotIn =
-  ({ steps }: Expanded) =>
-  ({ print }: Expanded['steps'][number]): boolean =>
+  ({ steps }: ExpandedState) =>
+  ({ print }: ExpandedState['steps'][number]): boolean =>
     !steps.some((other) => other.print === print);
 
-const refusal = (what: string): Violation => ({
+const symmetryViolation = (reason: string): Violation => ({
   failed: 'states that differ only in the names of a symmetry lead to the same states',
   because: [
-    { failed: what },
+    { failed: reason },
     {
       failed:
         'a symmetry renames all that has a name, and takes for one only what all steps treat alike',
@@ -82,8 +85,8 @@ const refusal = (what: string): Violation => ({
   ],
 });
 
-/** The same protocol, of whose steps no ghost is told and no law is asked. */
-export const withoutLaws = <State, Message, Ghost, Spec>(
+/** Returns the refinement without ghost updates and without checks of steps and packets. */
+export const withoutChecks = <State, Message, Ghost, Spec>(
   refinement: SystemRefinement<State, Message, Ghost, Spec>,
 ): SystemRefinement<State, Message, Ghost, Spec> => ({
   ...refinement,
