@@ -1,6 +1,6 @@
 /**
  * The pages of the documentation, and the comments that become pages: links, names of files, lists of
- * modules, npm scripts. For commands see `harness/commands/cli/pages.process.test.ts`.
+ * modules, npm scripts. For commands see `harness/commands/cli/documentedCommands.process.test.ts`.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -41,8 +41,10 @@ export const administrate = <Administrator extends { close(): void }>(
   });
 };
 
-export const stallTimeoutMs = ({ patience }: AdminCommandOptions): number | undefined =>
-  patience === undefined ? undefined : patience * 1000;
+export const stallTimeoutMs = ({
+  patience: stallSeconds,
+}: AdminCommandOptions): number | undefined =>
+  stallSeconds === undefined ? undefined : stallSeconds * 1000;
 
 /** Throws a UsageError if the service has administrators and no key was supplied. `action` is for the message. */
 export function requireKey(

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { TraceProgress, TraceReport } from '../../evidence/trace/checkTraces.ts';
 import { printReport } from './printReport.ts';
-import type { Progress } from './progress.ts';
+import type { ProgressDisplay } from './progress.ts';
 import { inThread } from './thread.ts';
 
 const HELP = `
@@ -71,7 +71,7 @@ async function run(args: readonly string[], options: Options): Promise<number> {
 /** Creates a progress bar that appears with the first update. Only long traces produce updates. */
 async function traceProgress(enabled: boolean) {
   const { showProgress } = await import('./progress.ts');
-  let bar: Progress | undefined;
+  let bar: ProgressDisplay | undefined;
   const update: TraceProgress = (bytes, total, steps) => {
     // The total size of a pipe is unknown.
     bar ??= showProgress('check-trace', total, enabled && total > 0);

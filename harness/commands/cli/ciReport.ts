@@ -1,7 +1,7 @@
 /**
  * # Results for continuous integration
  *
- * Produces a GitHub annotation, which appears beside the source line concerned, and a JUnit file, which most CI
+ * Produces a GitHub annotation, which appears beside the source line concerned, and a JUnit file, which nearly all CI
  * services can read.
  */
 import { existsSync, writeFileSync } from 'node:fs';

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { seconds } from '../../../impl/commandLine/quantity.ts';
 import { optionValue, wholeNumber } from './keyValueArguments.ts';
-import type { Progress } from './progress.ts';
+import type { ProgressDisplay } from './progress.ts';
 
 const HELP = `
 Runs the servers of a service on this machine, as \`ironfleet local\` does, under client
@@ -68,7 +68,7 @@ async function run(name: string, options: Options): Promise<void> {
   const { cycles, time, seed = randomInt(2 ** 31), servers, rate, json = false } = options;
   const service = await findService(name);
   const limits = [stopSignal(), ...(time === undefined ? [] : [abortAfter(time * 1_000)])];
-  const progress: Progress = showProgress(`crash ${service.name}`, cycles, !json);
+  const progress: ProgressDisplay = showProgress(`crash ${service.name}`, cycles, !json);
   const startedAt = performance.now();
   const onCycle = (tally: { readonly cycles: number; readonly kills: number }): void => {
     if (tally.cycles === cycles || tally.cycles % CYCLES_PER_ROUND === 0) {

@@ -2,7 +2,7 @@
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { ExploreOptions, ExplorerProgress } from '../../search/explorer/breadthFirst.ts';
 import type { ExploreCommandOptions } from './explore.ts';
-import { durationOf } from './progress.ts';
+import { formatSeconds } from './progress.ts';
 
 const CLEAR_LINE = '\r\u001b[2K';
 
@@ -81,5 +81,5 @@ function formatTimeLeft(
   maxSeconds = Number.POSITIVE_INFINITY,
 ): string {
   const secondsToMaxStates = ((maxStates - distinctStates) * seconds) / distinctStates;
-  return `at most ${durationOf(Math.max(0, Math.min(secondsToMaxStates, maxSeconds - seconds)))} left`;
+  return `at most ${formatSeconds(Math.max(0, Math.min(secondsToMaxStates, maxSeconds - seconds)))} left`;
 }

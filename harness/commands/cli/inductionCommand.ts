@@ -16,7 +16,7 @@ import type { Stop } from './thread.ts';
 const DEFAULT_STATES = 10_000;
 /** For `--only` and `--table`, which search repeatedly for each invariant. */
 const DEFAULT_STATES_PER_SEARCH = 1_500;
-const STRANGE = 3;
+const FORGED_PACKETS_PER_STATE = 3;
 /** The number of counterexamples to collect before adding an invariant to the hypothesis. */
 const COUNTEREXAMPLES_PER_ROUND = 5;
 
@@ -89,7 +89,7 @@ function checkAllInvariants<State, Message extends object, Ghost, Spec>(
     seed,
     states,
     enough: 1,
-    strange: STRANGE,
+    strange: FORGED_PACKETS_PER_STATE,
     onProgress: ({ states: done, steps }) =>
       progress.update(done, `${done} states, ${steps} steps`),
   });
@@ -136,7 +136,7 @@ function printDependencies<State, Message extends object, Ghost, Spec>(
     const support = supportingInvariants(models, invariant, invariants, {
       seed,
       states,
-      strange: STRANGE,
+      strange: FORGED_PACKETS_PER_STATE,
       enough: COUNTEREXAMPLES_PER_ROUND,
       onProgress: (hypothesis) => {
         if (!json)

@@ -39,9 +39,6 @@ export function register(program: Command): void {
     const { runLockServer } = await import('../../../impl/lock/server.ts');
     const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');
     const serverArgs = serverArguments(args, SERVER_KEYS);
-    await serveInProcess(
-      (environment) => runLockServer(serverArgs, environment),
-      serverArgs.options,
-    );
+    await serveInProcess((context) => runLockServer(serverArgs, context), serverArgs.options);
   });
 }

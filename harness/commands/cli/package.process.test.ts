@@ -26,22 +26,22 @@ import { TestService } from '../../testing/testService.ts';
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const SOURCES = ['spec', 'protocol', 'impl', 'refinement', 'harness'];
 const FILES = ['package.json', 'package-lock.json', 'tsconfig.json', 'README.md', 'LICENSE'];
-const INSTALLED = join(ROOT, 'node_modules');
+const NODE_MODULES = join(ROOT, 'node_modules');
 
 const directory = testFolder();
-/** Where the user works. */
-let home: string;
-let packed: readonly string[];
-/** What the compiler says of the programs that the pages show, and of one that uses all ways in. */
-let complaints: string;
+/** The user's project, in which the package is installed. */
+let projectDir: string;
+let packedFiles: readonly string[];
+/** Compiler output for the README examples, and for a program that imports every entry point. */
+let compilerErrors: string;
 
 beforeAll(async () => {
   const tarball = pack(join(directory, 'build'));
-  home = join(directory, 'home');
-  packed = install(tarball, home);
-  const [store = '', server = '', client = ''] = shownIn('impl', 3);
-  const [ring = '', vitest = '', fastCheck = '', leases = ''] = shownIn('harness', 4);
-  complaints = await compile({
+  projectDir = join(directory, 'home');
+  packedFiles = install(tarball, projectDir);
+  const [store = '', server = '', client = ''] = readmeExamples('impl', 3);
+  const [ring = '', vitest = '', fastCheck = '', leases = ''] = readmeExamples('harness', 4);
+  compilerErrors = await compile({
     'store.ts': store,
     'poll.ts': server,
     'vote.ts': client,
@@ -51,28 +51,33 @@ beforeAll(async () => {
     'twoPhase.ts': readFileSync(join(ROOT, 'harness', 'examples', 'twoPhase.ts'), 'utf8'),
     'register.ts': readFileSync(join(ROOT, 'harness', 'examples', 'register.ts'), 'utf8'),
   });
-  writeFileSync(join(home, 'ring.test.ts'), vitest);
-  writeFileSync(join(home, 'drawn.test.ts'), fastCheck);
+  writeFileSync(join(projectDir, 'ring.test.ts'), vitest);
+  writeFileSync(join(projectDir, 'property.test.ts'), fastCheck);
 }, 600_000);
 
 afterEach(killServers);
 
 /**
- * Commits what stands here to a repository, and lets npm make a package of that as it does for those who
- * install from a Git URL: it clones, installs and builds. Gives the tarball.
+ * Commits the working tree to a new repository, and packs it as npm does when installing from a Git URL: clone,
+ * install, build. Returns the path of the tarball.
  */
 function pack(folder: string): string {
   const repository = join(folder, 'repository');
-  // Few tests are compiled, which takes long; those that are must not come into the package.
+  // Compiling tests is slow, so only a few are copied, to check that they stay out of the package.
   const isWanted = (path: string) => !path.endsWith('.test.ts') || path.includes('/spec/');
   for (const name of [...SOURCES, ...FILES]) {
     cpSync(join(ROOT, name), join(repository, name), { recursive: true, filter: isWanted });
   }
-  // The registry may need them; see vitest.config.ts.
+  // The registry may need these certificates; see vitest.config.ts.
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] };
   const run = (command: string, ...args: readonly string[]) =>
     execFileSync(command, args, { cwd: repository, env, stdio: ['ignore', 'ignore', 'inherit'] });
-  run('npm', 'pkg', 'delete', ...ONLY_TO_CHECK.map((name) => `devDependencies.${name}`));
+  run(
+    'npm',
+    'pkg',
+    'delete',
+    ...LINT_AND_COVERAGE_PACKAGES.map((name) => `devDependencies.${name}`),
+  );
   run('git', 'init', '--quiet');
   run('git', 'add', '.');
   const author = ['-c', 'user.name=Test', '-c', 'user.email=test@example.org'];
@@ -89,41 +94,41 @@ function pack(folder: string): string {
   return join(folder, tarball ?? 'no tarball');
 }
 
-/** Large packages without which the project can be built. */
-const ONLY_TO_CHECK = ['@biomejs/biome', '@vitest/coverage-v8', 'knip'];
+/** Large packages that the build does not need. */
+const LINT_AND_COVERAGE_PACKAGES = ['@biomejs/biome', '@vitest/coverage-v8', 'knip'];
 
 /**
- * Installs the package and the packages that it says it needs, as npm would, but those from here
- * rather than from a registry. Gives the names of the files in the package.
+ * Installs the package and its declared dependencies as npm would, but links the dependencies from this checkout
+ * instead of a registry. Returns the names of the files in the package.
  */
 function install(tarball: string, folder: string): readonly string[] {
   const modules = join(folder, 'node_modules');
   mkdirSync(modules, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   execFileSync('tar', ['-xzf', tarball, '-C', modules]);
-  const own = join(modules, 'ironfleet');
-  renameSync(join(modules, 'package'), own);
-  const { dependencies } = JSON.parse(readFileSync(join(own, 'package.json'), 'utf8'));
-  const files = readdirSync(own, { recursive: true, encoding: 'utf8' });
+  const packageDir = join(modules, 'ironfleet');
+  renameSync(join(modules, 'package'), packageDir);
+  const { dependencies } = JSON.parse(readFileSync(join(packageDir, 'package.json'), 'utf8'));
+  const files = readdirSync(packageDir, { recursive: true, encoding: 'utf8' });
   const link = (name: string, into: string) => {
     mkdirSync(dirname(join(into, name)), { recursive: true });
-    symlinkSync(join(INSTALLED, name), join(into, name));
+    symlinkSync(join(NODE_MODULES, name), join(into, name));
   };
-  const others = ['@types/node', 'vitest', '@fast-check/vitest'];
-  for (const name of [...Object.keys(dependencies), ...others]) {
+  const devPackages = ['@types/node', 'vitest', '@fast-check/vitest'];
+  for (const name of [...Object.keys(dependencies), ...devPackages]) {
     if (name !== 'fast-check') link(name, modules);
   }
-  link('fast-check', join(own, 'node_modules'));
+  link('fast-check', join(packageDir, 'node_modules'));
   installOtherFastCheck(join(modules, 'fast-check'));
   return files;
 }
 
 /**
- * The project's own fast-check is another than that of the package. To the compiler it differs as version 5
- * does, which itself needs Node 22.
+ * Installs a different fast-check in the user's project than the package has. Its types are patched to differ as those
+ * of version 5 do; the real version 5 needs Node 22.
  */
 function installOtherFastCheck(folder: string): void {
-  cpSync(join(INSTALLED, 'fast-check'), folder, { recursive: true, dereference: true });
+  cpSync(join(NODE_MODULES, 'fast-check'), folder, { recursive: true, dereference: true });
   const replace = (name: string, old: string | RegExp, text: string) => {
     const path = join(folder, name);
     const before = readFileSync(path, 'utf8');
@@ -139,23 +144,28 @@ function installOtherFastCheck(folder: string): void {
   );
 }
 
-/** The programs that the page of a folder shows, in order. */
-function shownIn(folder: string, count: number): readonly string[] {
-  const page = join(home, 'node_modules', 'ironfleet', folder, 'README.md');
+/** Returns the TypeScript examples in a folder's README, in order. */
+function readmeExamples(folder: string, count: number): readonly string[] {
+  const page = join(projectDir, 'node_modules', 'ironfleet', folder, 'README.md');
   const programs = [...readFileSync(page, 'utf8').matchAll(/```ts\n([\s\S]*?)```/g)];
   expect(programs).toHaveLength(count);
   return programs.map(([, program = '']) => program);
 }
 
-/** Runs something of Node in the user's folder. */
+/** Runs Node in the user's project. */
 const node = (...args: readonly string[]): Promise<Ended> =>
   new Promise((resolve) => {
-    const child = execFile(process.execPath, args, { cwd: home }, (_error, stdout, stderr) => {
-      resolve({ code: child.exitCode ?? child.signalCode ?? 'nothing', stdout, stderr });
-    });
+    const child = execFile(
+      process.execPath,
+      args,
+      { cwd: projectDir },
+      (_error, stdout, stderr) => {
+        resolve({ code: child.exitCode ?? child.signalCode ?? 'nothing', stdout, stderr });
+      },
+    );
   });
 
-/** As strict as a user can be, with the declarations of packages checked, too. */
+/** The strictest compiler settings, which also check the declaration files of packages. */
 const STRICT = {
   compilerOptions: {
     target: 'es2023',
@@ -175,15 +185,15 @@ const STRICT = {
   include: ['*.ts'],
 };
 
-/** Compiles the user's programs; gives what the compiler complains of. */
+/** Compiles the user's programs, and returns the compiler's errors. */
 async function compile(programs: Readonly<Record<string, string>>): Promise<string> {
-  for (const [name, text] of Object.entries(programs)) writeFileSync(join(home, name), text);
-  writeFileSync(join(home, 'tsconfig.json'), JSON.stringify(STRICT));
-  const { stdout } = await node(join(INSTALLED, 'typescript', 'bin', 'tsc'), '-p', '.');
+  for (const [name, text] of Object.entries(programs)) writeFileSync(join(projectDir, name), text);
+  writeFileSync(join(projectDir, 'tsconfig.json'), JSON.stringify(STRICT));
+  const { stdout } = await node(join(NODE_MODULES, 'typescript', 'bin', 'tsc'), '-p', '.');
   return stdout;
 }
 
-/** Uses what else the package offers, by all its ways in. */
+/** A program that uses the rest of the API, through every entry point. */
 const OTHER_ENTRIES = `
 import * as fc from 'fast-check';
 import { checkService } from 'ironfleet/harness/apps/checkService';
@@ -208,69 +218,70 @@ console.log(Buffer.from(checked.handleRequest(new Uint8Array(8))).toString('hex'
 
 describe('the packed package', () => {
   test('holds what it needs, and no tests, mutants or benchmarks', () => {
-    const command = join(home, 'node_modules', 'ironfleet', 'dist', 'harness', 'cli.js');
+    const command = join(projectDir, 'node_modules', 'ironfleet', 'dist', 'harness', 'cli.js');
     expect(statSync(command).mode & 0o111).toBe(0o111);
     const unwanted =
       /\.test\.|harness\/(mutants|bench|testing)\/.*\.[jt]s|\.js\.map$|tsbuildinfo|tsconfig/;
-    expect(packed.filter((name) => unwanted.test(name))).toEqual([]);
+    expect(packedFiles.filter((name) => unwanted.test(name))).toEqual([]);
   });
 
-  test('holds whatever its pages link to', () => {
-    const own = join(home, 'node_modules', 'ironfleet');
-    const links = packed
+  test('contains every file that its manuals link to', () => {
+    const packageDir = join(projectDir, 'node_modules', 'ironfleet');
+    const links = packedFiles
       .filter((name) => name.endsWith('.md'))
       .flatMap((page) =>
-        [...readFileSync(join(own, page), 'utf8').matchAll(/\]\((?!https?:|#)([^)#]+)/g)].map(
-          ([, target = '']) => join(dirname(page), target),
-        ),
+        [
+          ...readFileSync(join(packageDir, page), 'utf8').matchAll(/\]\((?!https?:|#)([^)#]+)/g),
+        ].map(([, target = '']) => join(dirname(page), target)),
       );
     expect(links).toEqual(expect.arrayContaining(['spec/README.md', 'spec/lock/service.ts']));
-    expect(links.filter((target) => !existsSync(join(own, target)))).toEqual([]);
+    expect(links.filter((target) => !existsSync(join(packageDir, target)))).toEqual([]);
   });
 
-  test('always runs with a fast-check that it knows, whichever a project has', () => {
-    const own = join(home, 'node_modules', 'ironfleet', 'package.json');
-    const { dependencies, peerDependencies } = JSON.parse(readFileSync(own, 'utf8'));
+  test('always uses its own version of fast-check, whichever the project has', () => {
+    const packageDir = join(projectDir, 'node_modules', 'ironfleet', 'package.json');
+    const { dependencies, peerDependencies } = JSON.parse(readFileSync(packageDir, 'utf8'));
     expect(dependencies['fast-check']).toMatch(/^\^4\./);
-    // Package managers would give it the project's own in place of that.
+    // With a peer dependency, package managers would substitute the project's version.
     expect(peerDependencies).not.toHaveProperty('fast-check');
   });
 
-  test('leads editors from its declarations to its sources', () => {
-    const map = join(home, 'node_modules', 'ironfleet', 'dist', 'impl', 'index.d.ts.map');
+  test('has declaration maps that point to its sources', () => {
+    const map = join(projectDir, 'node_modules', 'ironfleet', 'dist', 'impl', 'index.d.ts.map');
     const { sources } = JSON.parse(readFileSync(map, 'utf8'));
     expect(sources).toHaveLength(1);
     expect(existsSync(join(dirname(map), sources[0]))).toBe(true);
   });
 
-  test('can be imported by all its ways in, and passes the strictest compiler', async () => {
-    expect(complaints).toBe('');
+  test('can be imported through every entry point, under the strictest compiler settings', async () => {
+    expect(compilerErrors).toBe('');
     const { stdout, stderr } = await node('entries.js');
     expect({ stdout, stderr }).toEqual({ stdout: '0000000000000001 undefined\n', stderr: '' });
   });
 
-  test('does not take just anything for a class of services', async () => {
+  test('rejects a class that is not a service class', async () => {
     const wrong = `import { defineServer } from 'ironfleet'; await defineServer(class {});`;
     expect(await compile({ 'wrong.ts': wrong })).toMatch(/^wrong\.ts\(1,.*'ServiceClass/m);
-    rmSync(join(home, 'wrong.ts'));
+    rmSync(join(projectDir, 'wrong.ts'));
     const forced = `import { defineServer } from 'ironfleet'; await defineServer(class {}, []);`;
-    writeFileSync(join(home, 'forced.mjs'), forced);
+    writeFileSync(join(projectDir, 'forced.mjs'), forced);
     const { code, stderr } = await node('forced.mjs');
     expect(code).toBe(1);
     expect(stderr).toContain('TypeError: A class of services has a static serviceName');
   });
 
-  test('makes a replicated service of the file that its page shows', async () => {
+  test('runs the README example as a replicated service', async () => {
     const addresses = (await vacantPorts(3)).map(
       (port, index) => `addr${index + 1}=127.0.0.1 port${index + 1}=${port}`,
     );
     const settings = `name=Local type=IronRSLPoll outputdir=ironfleet-poll ${addresses.join(' ')}`;
     const cli = join('node_modules', 'ironfleet', 'dist', 'harness', 'cli.js');
     expect(await node(cli, 'create-certs', ...settings.split(' '))).toMatchObject({ code: 0 });
-    const file = (name: string) => join(home, 'ironfleet-poll', `Local.IronRSLPoll.${name}.txt`);
+    const file = (name: string) =>
+      join(projectDir, 'ironfleet-poll', `Local.IronRSLPoll.${name}.txt`);
     const start = (number: number, ...options: readonly string[]) => {
       const files = [file('service'), file(`server${number}.private`)];
-      return new ServerProcess([join(home, 'poll.js'), ...files, ...options], {});
+      return new ServerProcess([join(projectDir, 'poll.js'), ...files, ...options], {});
     };
     const servers = [start(1), start(2, 'verbose=true'), start(3)];
     await Promise.all(servers.map((each) => each.printed('[[READY]]')));
@@ -278,8 +289,8 @@ describe('the packed package', () => {
     expect(voted).toEqual({ code: 0, stdout: 'tea: 1\ncoffee: 1\ntea: 2\n', stderr: '' });
     await servers[0]?.stop('SIGKILL');
     expect((await node('vote.js')).stdout).toBe('tea: 3\ncoffee: 2\ntea: 4\n');
-    const ended = await Promise.all(servers.slice(1).map((each) => each.stop('SIGINT')));
-    for (const { code, stdout } of ended) {
+    const results = await Promise.all(servers.slice(1).map((each) => each.stop('SIGINT')));
+    for (const { code, stdout } of results) {
       expect(code).toBe(0);
       expect(stdout).toMatch(/^IronRSLPollServer program started\nProcessing .*\nDeleted .*\n/);
       expect(stdout).toMatch(/\nSummary: .*\n\[\[EXIT\]\]\n$/);
@@ -291,14 +302,14 @@ describe('the packed package', () => {
     ['a flag', ['x.txt', 'y.txt', '--fast'], /^ERROR - There is no option --fast; add --help/],
     ['an unknown option', ['x.txt', 'y.txt', 'prot=1'], /^ERROR - .* did you mean port=\?/],
     ['a missing file', ['x.txt', 'y.txt'], /^ERROR - .*service file x\.txt: there is no such file/],
-  ])('whose service is started with %s says so in one line', async (_, args, message) => {
+  ])('prints a one-line error if a server is started with %s', async (_, args, message) => {
     const { code, stderr } = await node('poll.js', ...args);
     expect(code).toBe(2);
     expect(stderr).toMatch(message);
     expect(stderr.split('\n').length).toBe(2);
   });
 
-  test('whose service explains itself, also where it is told nothing', async () => {
+  test("prints a server's help for --help and without arguments", async () => {
     const { code, stdout } = await node('poll.js', '--help');
     expect(code).toBe(0);
     expect(await node('poll.js')).toMatchObject({ code: 2, stderr: stdout });
@@ -309,30 +320,33 @@ describe('the packed package', () => {
   });
 });
 
-describe("a system of one's own", () => {
+describe('a user-defined system', () => {
   const CLI = join('node_modules', 'ironfleet', 'dist', 'harness', 'cli.js');
   const RULE = 'the token goes from its owner to the next host in the ring';
-  const suite = (name: string) =>
+  const runVitest = (name: string) =>
     // Machines may be slow.
     node(join('node_modules', 'vitest', 'vitest.mjs'), 'run', name, '--testTimeout=120000');
 
-  test('does what its page says, until it is repaired', async () => {
-    const page = readFileSync(join(home, 'ring.ts'), 'utf8');
+  test('fails as the README describes, and passes once it is fixed', async () => {
+    const page = readFileSync(join(projectDir, 'ring.ts'), 'utf8');
     expect(page).toBe(readFileSync(join(ROOT, 'harness', 'examples', 'ring.ts'), 'utf8'));
     for (const command of ['campaign ./ring.ts', 'replay ring.failure.json', 'explore ./ring.ts']) {
       const { code, stdout } = await node(CLI, ...command.split(' '));
-      expect({ command, code, said: stdout.includes(RULE) }).toEqual({
+      expect({ command, code, namesRule: stdout.includes(RULE) }).toEqual({
         command,
         code: 1,
-        said: true,
+        namesRule: true,
       });
     }
-    for (const name of ['ring.test.ts', 'drawn.test.ts']) {
-      const { code, stderr } = await suite(name);
+    for (const name of ['ring.test.ts', 'property.test.ts']) {
+      const { code, stderr } = await runVitest(name);
       expect(code).toBe(1);
       expect(stderr).toMatch(/\w thanks +receives thanks\(round \d+\) from \w.*✗ refused/);
     }
-    writeFileSync(join(home, 'ring.ts'), page.replace('<= state.round + 1', '=== state.round + 1'));
+    writeFileSync(
+      join(projectDir, 'ring.ts'),
+      page.replace('<= state.round + 1', '=== state.round + 1'),
+    );
     for (const command of [
       'replay ring.failure.json',
       'campaign ./ring.ts --runs 300 --require-coverage',
@@ -343,12 +357,12 @@ describe("a system of one's own", () => {
         code: 0,
       });
     }
-    expect(await suite('ring.test.ts')).toMatchObject({ code: 0 });
+    expect(await runVitest('ring.test.ts')).toMatchObject({ code: 0 });
   });
 
   test('runs as servers, whose traces are checked', async () => {
-    const program = [join(home, CLI), 'serve', join(home, 'twoPhase.ts')];
-    const service = await TestService.create('TwoPhaseCommit' as never, home, {
+    const program = [join(projectDir, CLI), 'serve', join(projectDir, 'twoPhase.ts')];
+    const service = await TestService.create('TwoPhaseCommit' as never, projectDir, {
       count: 2,
       program,
     });

@@ -19,7 +19,7 @@ test.each([
   utf16('\ufeffsécret\r\n').swap16(),
   utf16('sécret'),
   utf16('sécret\n').swap16(),
-])('reads the password in %j, whole or byte by byte', async (file) => {
+])('reads the password in %j, in one chunk or byte by byte', async (file) => {
   const bytes = [...Buffer.from(file)].map((byte) => Buffer.of(byte));
   for (const chunks of [[file], bytes]) expect(await read(...chunks)).toEqual(['sécret', '']);
 });
@@ -37,4 +37,4 @@ test.each([
   ['\ufeff\r\n', 'is empty; --none'],
   ['\nsecret\n', 'first line'],
   ['x'.repeat(2 ** 21), 'too long'],
-])('refuses input %#', (file, message) => expect(read(file)).rejects.toThrow(message));
+])('rejects input %#', (file, message) => expect(read(file)).rejects.toThrow(message));

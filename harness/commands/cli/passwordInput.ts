@@ -1,4 +1,4 @@
-/** # A password from the standard input */
+/** # Reading a password from standard input */
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { passwordWarning, stripBomAndNewline } from '../../../impl/commandLine/typedPassword.ts';
@@ -7,7 +7,7 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 
 const MAX_BYTES = 1024 * 1024;
 
-/** The first line of the input. A terminal does not show it. */
+/** Reads the first line of the input, without echo on a terminal. */
 export async function readPassword(
   input: AsyncIterable<Buffer> & { readonly isTTY?: boolean } = process.stdin,
   warn: Warn = printWarning,
@@ -19,7 +19,7 @@ export async function readPassword(
     throw new UsageError(
       hasMore
         ? 'The first line of the input is empty; the password must be on that line'
-        : 'The password is empty; --none takes one away',
+        : 'The password is empty; --none removes a password',
     );
   }
   if (hasMore) warn('The input has several lines. Only the first is the password');
@@ -39,7 +39,7 @@ async function readFromTerminal(): Promise<string> {
   return value;
 }
 
-/** Also returns what has arrived with it. It does not wait for the end, because a pipe may stay open. */
+/** Reads up to the first line break, plus the rest of that chunk. Does not wait for EOF: a pipe may stay open. */
 async function readFirstLine(input: AsyncIterable<Buffer>): Promise<string> {
   let bytes = Buffer.alloc(0);
   for await (const chunk of input) {
@@ -50,7 +50,7 @@ async function readFirstLine(input: AsyncIterable<Buffer>): Promise<string> {
   return decode(bytes);
 }
 
-/** UTF-16 is known by its byte-order mark, or by the zero byte of a first character in Latin-1. */
+/** Detects UTF-16 by its byte-order mark, or by the zero byte of a leading Latin-1 character. */
 function decode(bytes: Buffer): string {
   const [first, second] = bytes;
   const isLittleEndian = (first === 0xff && second === 0xfe) || (second === 0 && bytes.length > 3);

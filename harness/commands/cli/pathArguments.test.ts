@@ -19,7 +19,7 @@ test.each([
   'explore lock --report=~/file/report',
   'data verify ~/file/data',
   'data verify ~/loop',
-])('`%s` names the path in the home folder, in one line', async (command) => {
+])('`%s` prints a one-line error with the expanded path', async (command) => {
   vi.stubEnv('HOME', home);
   const { code, stderr } = await ironfleet(...command.split(' '));
   expect([code, stderr]).toEqual([2, expect.stringMatching(/^ERROR - .*\n$/)]);

@@ -1,4 +1,4 @@
-/** # Expands `~` in the arguments and flags of a command that are paths, according to their placeholders */
+/** # Expands `~` in path arguments and flags, which are recognised by their placeholder names */
 import type { Command } from 'commander';
 import { expandPath } from '../../../impl/commandLine/typedPath.ts';
 
@@ -24,11 +24,11 @@ export function expandPaths(command: Command): void {
     names.includes('key=value')
       ? !arg.includes('=')
       : PATH_ARGUMENTS.includes(names[Math.min(index, names.length - 1)] ?? '');
-  const given = command.args;
-  const args = given.map((arg, index) => (isPath(arg, index) ? expandPath(arg) : arg));
+  const rawArgs = command.args;
+  const args = rawArgs.map((arg, index) => (isPath(arg, index) ? expandPath(arg) : arg));
   command.args = args;
   for (const [index, { variadic }] of declared.entries()) {
     if (variadic && index < args.length) command.processedArgs[index] = args.slice(index);
-    else if (args[index] !== given[index]) command.processedArgs[index] = args[index];
+    else if (args[index] !== rawArgs[index]) command.processedArgs[index] = args[index];
   }
 }

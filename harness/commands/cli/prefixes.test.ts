@@ -26,11 +26,11 @@ test.each([
   ['secret/**/*', 'secret/'],
   ['secret/.*', 'secret/'],
   ['secret/\\*', 'secret/'],
-])('%s is refused, and %j is suggested', (typed, prefix) => {
+])('%s is rejected, and %j is suggested', (typed, prefix) => {
   expect(() => grant(typed)).toThrow(`write '${prefix}'`);
 });
 
-test('granting a stored literal right again may close more keys, but opens none', () => {
+test('granting a stored literal right again may narrow access, but never widens it', () => {
   expect(grant('a*', 'write', ['a*'])).toEqual([['a*'], 1]);
   expect(grant('a*b', 'write', ['a*b'])).toEqual([['a*b'], 1]);
   expect(grant('a*', 'none', ['a*'])).toEqual([['a', 'a*'], 1]);

@@ -1,30 +1,30 @@
 /**
- * # Progress on long work
+ * # Progress display
  *
- * A bar that moves on a terminal; elsewhere a plain line every few seconds. On standard error, so
- * that results can be piped.
+ * Shows a bar on a terminal, and otherwise a plain line every few seconds. Writes to standard error, so that results
+ * can be piped.
  */
 import { SingleBar } from 'cli-progress';
 import { noteProgress } from './thread.ts';
 
-export interface Progress {
+export interface ProgressDisplay {
   /**
-   * `done` of the total, and what else there is to say. Without `done`, the work that could be
-   * counted is over, and the note says what is being done now.
+   * Reports that `done` of the total is finished, with a status note. If `done` is undefined, the current work cannot
+   * be counted, and only the note is updated.
    */
   update(done: number | undefined, note: string): void;
   stop(): void;
 }
 
-const PLAIN_EVERY_MS = 5_000;
+const LINE_INTERVAL_MS = 5_000;
 
-/** A progress display towards `total`; the unit is whatever `done` counts. */
-export function showProgress(label: string, total: number, enabled = true): Progress {
+/** Starts a progress display. `total` has the same unit as `done`. */
+export function showProgress(label: string, total: number, enabled = true): ProgressDisplay {
   const { update, stop } = !enabled
     ? { update: () => {}, stop: () => {} }
     : process.stderr.isTTY
-      ? bar(label, total)
-      : lines(label, total);
+      ? barDisplay(label, total)
+      : lineDisplay(label, total);
   return {
     update: (done, note) => {
       noteProgress(note);
@@ -34,57 +34,59 @@ export function showProgress(label: string, total: number, enabled = true): Prog
   };
 }
 
-function bar(label: string, total: number): Progress {
-  const shown = new SingleBar({
+function barDisplay(label: string, total: number): ProgressDisplay {
+  const bar = new SingleBar({
     format: `${label} {bar} {state}{note}`,
     stream: process.stderr,
     hideCursor: true,
     clearOnComplete: true,
     barsize: 10,
   });
-  const stateAt = stateOver(total);
-  shown.start(total, 0, { state: '', note: 'starting' });
+  const formatState = stateFormatter(total);
+  bar.start(total, 0, { state: '', note: 'starting' });
   return {
     update: (done, note) => {
       if (done === undefined) {
-        shown.update({ state: '', note });
+        bar.update({ state: '', note });
         return;
       }
-      shown.update(Math.min(done, total), { state: `${stateAt(done)} | `, note });
+      bar.update(Math.min(done, total), { state: `${formatState(done)} | `, note });
     },
-    stop: () => shown.stop(),
+    stop: () => bar.stop(),
   };
 }
 
-/** How far work is that begins now, such as `40% | 12s left`. */
-function stateOver(total: number): (done: number) => string {
-  const began = performance.now();
+/** Starts the clock, and returns a function that formats progress, such as `40% | 12s left`. */
+function stateFormatter(total: number): (done: number) => string {
+  const startedAt = performance.now();
   return (done) => {
-    const part = Math.min(done, total) / total;
-    const percent = `${Math.floor(100 * part)}%`;
-    const seconds = (performance.now() - began) / 1_000;
-    return part === 0 ? percent : `${percent} | ${durationOf((seconds * (1 - part)) / part)} left`;
+    const fraction = Math.min(done, total) / total;
+    const percent = `${Math.floor(100 * fraction)}%`;
+    const seconds = (performance.now() - startedAt) / 1_000;
+    return fraction === 0
+      ? percent
+      : `${percent} | ${formatSeconds((seconds * (1 - fraction)) / fraction)} left`;
   };
 }
 
 /** Seconds as `45s`, `3m20s` or `2h5m`. */
-export function durationOf(seconds: number): string {
-  const whole = Math.ceil(seconds);
-  if (whole < 60) return `${whole}s`;
-  const minutes = Math.floor(whole / 60);
-  if (minutes < 60) return `${minutes}m${whole % 60}s`;
+export function formatSeconds(seconds: number): string {
+  const rounded = Math.ceil(seconds);
+  if (rounded < 60) return `${rounded}s`;
+  const minutes = Math.floor(rounded / 60);
+  if (minutes < 60) return `${minutes}m${rounded % 60}s`;
   return `${Math.floor(minutes / 60)}h${minutes % 60}m`;
 }
 
-function lines(label: string, total: number): Progress {
-  const stateAt = stateOver(total);
-  let latest = performance.now();
+function lineDisplay(label: string, total: number): ProgressDisplay {
+  const formatState = stateFormatter(total);
+  let lastPrintedAt = performance.now();
   return {
     update(done, note) {
       const now = performance.now();
-      if (now - latest < PLAIN_EVERY_MS) return;
-      latest = now;
-      const state = done === undefined ? '' : ` ${stateAt(done)}`;
+      if (now - lastPrintedAt < LINE_INTERVAL_MS) return;
+      lastPrintedAt = now;
+      const state = done === undefined ? '' : ` ${formatState(done)}`;
       process.stderr.write(`${label}${state} | ${note}\n`);
     },
     stop: () => {},

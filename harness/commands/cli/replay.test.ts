@@ -15,7 +15,7 @@ afterAll(() => {
 });
 
 describe('ironfleet replay', () => {
-  /** Two steps at once, which every boundary allows. */
+  /** A behaviour of two steps, which every boundary allows. */
   const allowed: CampaignFailure = {
     version: 1,
     service: 'lock',
@@ -28,7 +28,7 @@ describe('ironfleet replay', () => {
         { step: 'b', clock: 6, receives: { src: 'a', back: 0 } },
       ],
     },
-    refusal: { boundary: 'B1', clause: 'a law', message: 'refused' },
+    refusal: { boundary: 'B1', clause: 'an invariant', message: 'refused' },
     length: 2,
   };
   const write = (name: string, content: unknown): string => {
@@ -37,7 +37,7 @@ describe('ironfleet replay', () => {
     return path;
   };
 
-  test('tells a behaviour step by step, and says that it is allowed now', async () => {
+  test('prints a behaviour step by step, and reports that it is allowed now', async () => {
     const { code, stdout } = await ironfleet('replay', write('allowed.json', allowed));
     expect(code).toBe(0);
     expect(stdout).toContain('b accept');
@@ -45,7 +45,7 @@ describe('ironfleet replay', () => {
     expect(stdout).toContain('Every step is allowed now.');
   });
 
-  test('exits with 1 where the behaviour is still refused', async () => {
+  test('exits with 1 if the violation still occurs', async () => {
     const schedule = { events: [{ from: 'a', to: 'b', says: '00' }] };
     const { code, stdout } = await ironfleet(
       'replay',
@@ -56,7 +56,7 @@ describe('ironfleet replay', () => {
     expect(stdout).toContain('only hosts send under the names of hosts');
   });
 
-  test("goes through a behaviour of a protocol as well, and tells everybody's part", async () => {
+  test('replays a protocol behaviour, with the steps of hosts and clients', async () => {
     const parameters = {
       maxLogLength: 7,
       maxBatchSize: 1,
@@ -71,9 +71,9 @@ describe('ironfleet replay', () => {
       compatible: false,
     };
     const config = { replicas: 3, application: 'counter', clients: 1, parameters };
-    const says = { type: 'request', seqno: 1, request: '\0'.repeat(8) };
+    const payload = { type: 'request', seqno: 1, request: '\0'.repeat(8) };
     const events = [
-      { from: 'client1', to: 'a', says },
+      { from: 'client1', to: 'a', says: payload },
       { step: 'a', action: 'receiveRequest', clock: 3, receives: { src: 'client1', back: 0 } },
       { step: 'a', action: 'startPhase1', clock: 4 },
       { step: 'b', action: 'promise', clock: 5, receives: { src: 'a', back: 0 } },
@@ -83,16 +83,16 @@ describe('ironfleet replay', () => {
     const file = { ...allowed, service: 'rsl', level: 'protocol', config, schedule: { events } };
     const { code, stdout } = await ironfleet('replay', write('rsl.json', file));
     expect(code).toBe(0);
-    const told = stdout.split('\n').map((line) => line.trim().split(/ {2,}/));
-    expect(told).toContainEqual(['client1', 'sends request(#1) to a', '0 executed']);
-    expect(told).toContainEqual(['1', 'a startPhase1', 'sends 1a(1.0) to a b c', '0 executed']);
-    expect(told).toContainEqual([
+    const rows = stdout.split('\n').map((line) => line.trim().split(/ {2,}/));
+    expect(rows).toContainEqual(['client1', 'sends request(#1) to a', '0 executed']);
+    expect(rows).toContainEqual(['1', 'a startPhase1', 'sends 1a(1.0) to a b c', '0 executed']);
+    expect(rows).toContainEqual([
       '2',
       'b promise',
       'receives 1a(1.0) from a, sends 1b(1.0 from 0 {}) to a',
       '0 executed',
     ]);
-    expect(told).toContainEqual(['3', 'b restart', '0 executed']);
+    expect(rows).toContainEqual(['3', 'b restart', '0 executed']);
     expect(stdout).not.toContain('decide');
     expect(stdout).toContain('Every step is allowed now.');
   });
@@ -114,7 +114,7 @@ describe('ironfleet replay', () => {
       '7 is not a message of lock',
     ],
     ['other-service-config', { ...allowed, service: 'rsl' }, 'no configuration of rsl'],
-  ])('refuses a file with %s with exit code 2', async (name, content, message) => {
+  ])('rejects the file %s with exit code 2', async (name, content, message) => {
     const path = content === undefined ? join(folder, name) : write(name, content);
     const { code, stderr } = await ironfleet('replay', path);
     expect(code).toBe(2);

@@ -1,4 +1,4 @@
-/** # `ironfleet replay`: a refused behaviour, told step by step. */
+/** # The command `ironfleet replay`: prints a counterexample step by step */
 import { existsSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
@@ -30,33 +30,49 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
   const content = withoutTlc(path, readFailureJson(path));
   const isTrace = isItf(content);
   const reproduction = isTrace ? reproductionIn(content) : content;
-  const written = reproduction === undefined ? undefined : parseFailure(path, reproduction);
-  checkInspect(path, written, options);
-  if (written === undefined) return replayModel(path, content, options);
-  const system = options.system ?? systemOf(path, written);
-  const service = campaignOf(await loadSystem(system), written);
+  const saved = reproduction === undefined ? undefined : parseFailure(path, reproduction);
+  checkInspect(path, saved, options);
+  if (saved === undefined) return replayModel(path, content, options);
+  const system = options.system ?? systemOf(path, saved);
+  const service = campaignOf(await loadSystem(system), saved);
   const {
     failure,
     isReproduced: isRepeated,
     note,
-  } = reproduceInCurrentWorld(service, written, options.full);
-  const why = options.report !== undefined || options.export !== undefined;
-  const { text, refusal, story, record } = explainFailure(service, failure, options.full, why);
+  } = reproduceInCurrentWorld(service, saved, options.full);
+  const explain = options.report !== undefined || options.export !== undefined;
+  const {
+    text,
+    refusal,
+    story: steps,
+    record,
+  } = explainFailure(service, failure, options.full, explain);
   if (!isRepeated && refusal === undefined) {
     printReport(options.json ? JSON.stringify({ verdict: 'unrepeatable', note }) : `${note}`);
     return 1;
   }
-  const parting = isTrace ? partingFrom(path, content, record) : undefined;
+  const divergence = isTrace ? partingFrom(path, content, record) : undefined;
   if (options.json) {
     const { boundary, clause, message } = refusal ?? {};
     const verdict = refusal === undefined ? 'allowed' : 'refused';
-    printReport(JSON.stringify({ verdict, boundary, clause, message, story, parting, note }));
+    printReport(
+      JSON.stringify({
+        verdict,
+        boundary,
+        clause,
+        message,
+        story: steps,
+        parting: divergence,
+        note,
+      }),
+    );
   } else {
     printReport(note === undefined ? text : `${text}\n\n${note}`);
-    if (isTrace) printReport(`\n${parting ? tellParting(parting) : 'The trace says the same.'}`);
+    if (isTrace)
+      printReport(`\n${divergence ? tellParting(divergence) : 'This matches the trace.'}`);
   }
   const history = historyOf(service.name, refusal);
-  const code = refusal === undefined && parting === undefined ? 0 : 1;
+  const code = refusal === undefined && divergence === undefined ? 0 : 1;
   const exitCode = writeResults(code, () =>
     writeViews(record, options, reproductionOf(failure, system, options), history),
   );
@@ -69,7 +85,7 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
   return exitCode;
 }
 
-/** Where debuggers look for Node. */
+/** The default port of Node's inspector. */
 const INSPECT_PORT = 9_229;
 
 function checkInspect(
@@ -89,7 +105,7 @@ function checkInspect(
   }
 }
 
-/** What an exported trace needs to make the behaviour again, from the folder where it will be. */
+/** Returns the failure to embed in an exported trace for replay. Its module path is relative to the export folder. */
 function reproductionOf(
   { foundIn, schedule, ...failure }: CampaignFailure,
   system: string,
@@ -103,19 +119,19 @@ function reproductionOf(
 }
 
 /**
- * What the failure is of. A module is looked for from the folder of the file, and from the working
- * directory. Throws a UsageError if it is not found.
+ * Returns the name or module path of the failure's system. A module is resolved against the failure file's folder, then
+ * against the working directory. Throws a UsageError if it is not found.
  */
 function systemOf(path: string, { service, module }: CampaignFailure): string {
   if (module === undefined && Object.hasOwn(NAMED_SYSTEMS, service)) return service;
-  const found =
+  const modulePath =
     module === undefined
       ? undefined
       : [resolve(dirname(path), module), resolve(module)].find((file) => existsSync(file));
-  if (found !== undefined) return found;
-  const where = module === undefined ? 'is not built in' : `is not in ${module} any more`;
+  if (modulePath !== undefined) return modulePath;
+  const problem = module === undefined ? 'is not built in' : `is not in ${module} any more`;
   throw new UsageError(
-    `${path} is of the system "${service}", which ${where}; give its module: --system ./ring.ts`,
+    `${path} belongs to the system "${service}", which ${problem}; give its module: --system ./ring.ts`,
   );
 }
 
@@ -127,8 +143,8 @@ function campaignOf(system: System, { level }: CampaignFailure): AnyCampaignServ
   }
 }
 
-/** How many of the last steps are told. */
-const TOLD = 60;
+/** Only this many steps at the end of a trace are printed. */
+const MAX_PRINTED_STEPS = 60;
 
 /** `ironfleet replay` of a model's trace: the system takes the same steps. */
 export async function replayModel(
@@ -138,34 +154,45 @@ export async function replayModel(
 ): Promise<number> {
   const { system, level, json } = options;
   if (system === undefined) {
-    throw new UsageError(
-      `${path} is the trace of a model; say of which system: --system ./mine.ts`,
-    );
+    throw new UsageError(`${path} is the trace of a model; specify its system: --system ./mine.ts`);
   }
-  const { record, refusal, parting, compared, others } = followTrace(
-    serviceAt(await loadSystem(system), level),
-    path,
-    content,
-  );
-  const story = storyOf(record);
-  const isSame = refusal === undefined && parting === undefined;
+  const {
+    record,
+    refusal,
+    parting: divergence,
+    compared,
+    others: unmatched,
+  } = followTrace(serviceAt(await loadSystem(system), level), path, content);
+  const steps = storyOf(record);
+  const matchesTrace = refusal === undefined && divergence === undefined;
   if (json) {
-    const verdict = isSame ? 'allowed' : 'refused';
+    const verdict = matchesTrace ? 'allowed' : 'refused';
     const { boundary, clause, message } = refusal ?? {};
-    printReport(JSON.stringify({ verdict, boundary, clause, message, story, parting, compared }));
+    printReport(
+      JSON.stringify({
+        verdict,
+        boundary,
+        clause,
+        message,
+        story: steps,
+        parting: divergence,
+        compared,
+      }),
+    );
   } else {
-    const skipped = Math.max(0, story.length - TOLD);
+    const skipped = Math.max(0, steps.length - MAX_PRINTED_STEPS);
     printReport(
       [
-        formatStepTable([...(skipped > 0 ? [{ leftOut: skipped }] : []), ...story.slice(skipped)]),
+        formatStepTable([...(skipped > 0 ? [{ leftOut: skipped }] : []), ...steps.slice(skipped)]),
         '',
-        refusal?.message ?? (parting ? tellParting(parting) : 'The system does as the trace says.'),
+        refusal?.message
+          ?? (divergence ? tellParting(divergence) : 'The system matches the trace.'),
         `Compared: ${compared.join(', ')}.`
-          + (others.length === 0 ? '' : ` The system does not have: ${others.join(', ')}.`),
+          + (unmatched.length === 0 ? '' : ` The system does not have: ${unmatched.join(', ')}.`),
       ].join('\n'),
     );
   }
-  return writeResults(isSame ? 0 : 1, () => writeViews(record, options));
+  return writeResults(matchesTrace ? 0 : 1, () => writeViews(record, options));
 }
 
 function serviceAt(system: System, level: Level | undefined): AnyCampaignService {

@@ -25,10 +25,10 @@ test.each([
   [{}, remove, ['1'], 'may change its members (Kv.IronRSLKV.admin1): give the private key'],
   [{}, replace, ['port=1'], 'The server is missing'],
   [{}, add, ['port=1'], 'with addr=HOST and port=N'],
-])('what cannot be done is refused with a way out: %j', (other, command, args, why) => {
+])('an impossible change is rejected with a hint: %j', (overrides, command, args, message) => {
   const path = join(outputdir, 'service.txt');
-  writeFileSync(path, JSON.stringify({ ...service, ...other }));
+  writeFileSync(path, JSON.stringify({ ...service, ...overrides }));
   const run = () => command([path, ...args]);
   expect(run).toThrow(UsageError);
-  expect(run).toThrow(why);
+  expect(run).toThrow(message);
 });

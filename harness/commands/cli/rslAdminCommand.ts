@@ -1,6 +1,4 @@
-/**
- * # What administrators of replicated services have done
- */
+/** # The command `ironfleet rsl-admin` */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { StuckError } from '../../../impl/client/errors.ts';
@@ -33,7 +31,7 @@ import {
   stallTimeoutMs,
 } from './administrate.ts';
 import { printReport } from './printReport.ts';
-import { type Progress, showProgress } from './progress.ts';
+import { type ProgressDisplay, showProgress } from './progress.ts';
 import { describeMembers, membersJson } from './rslAdminReport.ts';
 import type { ExitCode } from './useService.ts';
 
@@ -41,29 +39,31 @@ const SERVICE_FILE = 'service file';
 const SERVER = 'server';
 const ADD_OPTIONS = { ...CHANGE_OPTIONS, addr: hostAddress, port };
 
-/** Between looking and looking again, in milliseconds. */
-const PAUSE_MS = 100;
+/** The interval between two status polls. */
+const POLL_MS = 100;
 
-/** Prints who the members are. Throws a {@link UsageError}, as the others do. */
+/** Prints the members. Like the other subcommands, throws a {@link UsageError} for invalid arguments. */
 export function show(args: readonly string[], json: boolean): Promise<ExitCode> {
   const [path = '', ...rest] = positionalsFirst(args, [SERVICE_FILE], Object.keys(SHOW_OPTIONS));
   const options = parseKeyValues(rest, SHOW_OPTIONS);
   const service = readServiceIdentity(path);
   return administrate(service, options, async (administrator) => {
-    // How far a server is behind shows only after a moment.
+    // Poll twice, because a server's lag shows only after a short time.
     await administrator.survey();
-    await administrator.pause(PAUSE_MS);
-    const survey = await administrator.survey();
-    printReport(json ? membersJson(survey) : describeMembers(survey));
-    const isMember = (place: number) => serversByIndex(survey.service).has(place);
-    return [...survey.servers].some(([place, { trouble }]) => isMember(place) && trouble) ? 1 : 0;
+    await administrator.pause(POLL_MS);
+    const cluster = await administrator.survey();
+    printReport(json ? membersJson(cluster) : describeMembers(cluster));
+    const isMember = (index: number) => serversByIndex(cluster.service).has(index);
+    return [...cluster.servers].some(([index, { trouble: error }]) => isMember(index) && error)
+      ? 1
+      : 0;
   });
 }
 
 export function add(args: readonly string[]): Promise<ExitCode> {
   const [path = '', ...rest] = positionalsFirst(args, [SERVICE_FILE], Object.keys(ADD_OPTIONS));
   const options = parseKeyValues(rest, ADD_OPTIONS);
-  return change(path, options, { address: addressIn(options) });
+  return change(path, options, { address: requireAddress(options) });
 }
 
 export function remove(args: readonly string[]): Promise<ExitCode> {
@@ -76,40 +76,50 @@ export function replace(args: readonly string[]): Promise<ExitCode> {
   const keys = Object.keys(ADD_OPTIONS);
   const [path = '', old, ...rest] = positionalsFirst(args, [SERVICE_FILE, SERVER], keys);
   const options = parseKeyValues(rest, ADD_OPTIONS);
-  return change(path, options, { old, address: addressIn(options) });
+  return change(path, options, { old, address: requireAddress(options) });
 }
 
-function addressIn({ addr, port }: { readonly addr?: string; readonly port?: number }): Address {
+function requireAddress({
+  addr,
+  port,
+}: {
+  readonly addr?: string;
+  readonly port?: number;
+}): Address {
   if (addr !== undefined && port !== undefined) return { host: addr, port };
-  throw new UsageError('Say where the new server will listen, with addr=HOST and port=N');
+  throw new UsageError('Specify where the new server will listen, with addr=HOST and port=N');
 }
 
-interface Wanted {
-  /** The server that is to be removed, as the user calls it. */
+interface ChangeRequest {
+  /** The name or number of the server to remove. */
   readonly old?: string | undefined;
-  /** Where a new server will listen. */
+  /** The address of the server to add. */
   readonly address?: Address;
 }
 
-function change(path: string, options: AdminCommandOptions, wanted: Wanted): Promise<ExitCode> {
+function change(
+  path: string,
+  options: AdminCommandOptions,
+  request: ChangeRequest,
+): Promise<ExitCode> {
   const service = readServiceIdentity(path);
   requireReplicated(service);
   requireChangeable(service);
   requireKey(service, options, 'change its members');
   return administrate(service, options, async (administrator, signal) => {
-    const survey = await whenServing(administrator, signal);
-    const leaving = wanted.old === undefined ? undefined : placeCalled(wanted.old, survey);
+    const cluster = await waitUntilServing(administrator, signal);
+    const leaving = request.old === undefined ? undefined : resolveMember(request.old, cluster);
     const joining =
-      wanted.address
-      && (await newcomer(administrator, survey, {
-        address: wanted.address,
+      request.address
+      && (await newcomer(administrator, cluster, {
+        address: request.address,
         leaving,
         outputDir: dirname(path),
         now: new Date(),
       }));
-    if (joining !== undefined) tellHowToStart(path, survey, joining);
-    const done = await watch(administrator, { joining, leaving }, options, signal);
-    printReport(describeChange(survey, done, { joining, leaving }));
+    if (joining !== undefined) printStartCommand(path, cluster, joining);
+    const after = await changeWithProgress(administrator, { joining, leaving }, options, signal);
+    printReport(describeChange(cluster, after, { joining, leaving }));
     if (await administrator.saveService(path)) {
       printReport(`${path} is up to date; older copies of it still lead to the service`);
     }
@@ -117,19 +127,19 @@ function change(path: string, options: AdminCommandOptions, wanted: Wanted): Pro
   });
 }
 
-/** A survey that a server has answered which serves. Throws a StuckError if there is none in time. */
-async function whenServing(
+/** Polls until at least one server is serving. Throws a `StuckError` on timeout. */
+async function waitUntilServing(
   administrator: RslAdministrator,
   signal: AbortSignal,
 ): Promise<MemberSurvey> {
-  for (const began = administrator.now(); ; await administrator.pause(PAUSE_MS)) {
+  for (const startedAt = administrator.now(); ; await administrator.pause(POLL_MS)) {
     signal.throwIfAborted();
-    const survey = await administrator.survey();
-    const servers = [...survey.servers.values()];
-    if (servers.some(({ serves }) => serves)) return survey;
-    if (administrator.now() - began < administrator.timeout) continue;
-    const troubles = servers.map(({ server, trouble }) => `${server.friendlyName} ${trouble}`);
-    throw new StuckError(administrator.timeout, troubles.join('; '));
+    const cluster = await administrator.survey();
+    const servers = [...cluster.servers.values()];
+    if (servers.some(({ serves }) => serves)) return cluster;
+    if (administrator.now() - startedAt < administrator.timeout) continue;
+    const errors = servers.map(({ server, trouble: error }) => `${server.friendlyName} ${error}`);
+    throw new StuckError(administrator.timeout, errors.join('; '));
   }
 }
 
@@ -139,30 +149,34 @@ const administrate = (
   work: (administrator: RslAdministrator, signal: AbortSignal) => Promise<ExitCode>,
 ): Promise<ExitCode> =>
   administrateAny(options, {
-    connect: (given) => RslAdministrator.connect(service, given),
+    connect: (connectOptions) => RslAdministrator.connect(service, connectOptions),
     work,
-    whenInterrupted: 'Give the same command again: it goes on where it was',
+    whenInterrupted: 'Run the same command again to resume',
     expected: [ImpossibleMembersError],
   });
 
-/** The place of a server as a user calls it, be it a member or a former one. */
-function placeCalled(word: string, survey: MemberSurvey): number {
-  const servers = Array.from({ length: membersIn(survey).next }, (_, number) => ({
+/** Returns the index of a current or former member, given its name or number. */
+function resolveMember(nameOrNumber: string, cluster: MemberSurvey): number {
+  const servers = Array.from({ length: membersIn(cluster).next }, (_, number) => ({
     number,
-    friendlyName: nameOf(survey, number),
+    friendlyName: nameOf(cluster, number),
   }));
-  return resolveServer(word, { friendlyName: survey.service.friendlyName, servers }, 'server');
+  return resolveServer(
+    nameOrNumber,
+    { friendlyName: cluster.service.friendlyName, servers },
+    'server',
+  );
 }
 
-/** How servers are started whose programs come with this package. */
-const PROGRAMS: Readonly<Record<string, string>> = {
+/** The command that starts a server of each built-in service type. */
+const SERVER_COMMANDS: Readonly<Record<string, string>> = {
   IronRSLStore: 'ironfleet rsl-kv-server',
   IronRSLKV: 'ironfleet rsl-kv-server',
   IronRSLCounter: 'ironfleet rsl-counter-server',
 };
 
-/** Says how to start a new server, unless it is a member that votes already or its files are elsewhere. */
-function tellHowToStart(
+/** Prints the command that starts a new server, unless it is already a voter or its files are elsewhere. */
+function printStartCommand(
   path: string,
   { members, parameters = {}, service: { serviceType } }: MemberSurvey,
   server: ServerIdentity,
@@ -172,36 +186,38 @@ function tellHowToStart(
   const files = ['service', 'private'].map((kind) => `${friendlyName}.${kind}.txt`);
   const folder = dirname(path);
   if (!files.every((file) => existsSync(join(folder, file)))) return;
-  const program = PROGRAMS[serviceType] ?? 'node YOUR-SERVER.js';
+  const program = SERVER_COMMANDS[serviceType] ?? 'node YOUR-SERVER.js';
   printReport(
     `Start the new server at ${hostAndPort(server)}; its files are in ${folder}:\n`
       + `  ${[program, ...files, 'data=DIR', ...optionsFor(parameters)].join(' ')}`,
   );
 }
 
-/** Progress is shown of what takes longer. */
-const LONG_MS = 1000;
+/** The progress bar appears only after this delay. */
+const PROGRESS_DELAY_MS = 1000;
 
-/** Shows how members change, and gives what is true in the end. */
-async function watch(
+/** Applies a membership change and shows its progress. Returns the final status of the members. */
+async function changeWithProgress(
   administrator: RslAdministrator,
-  wanted: MemberChange,
+  request: MemberChange,
   options: AdminCommandOptions,
   signal: AbortSignal,
 ): Promise<MemberSurvey> {
-  const began = Date.now();
-  let bar: Progress | undefined;
+  const startedAt = Date.now();
+  let bar: ProgressDisplay | undefined;
   try {
-    return await administrator.change(wanted, {
+    return await administrator.change(request, {
       patience: stallTimeoutMs(options),
       signal,
-      progress: ({ waiting, words, survey }) => {
-        if (Date.now() - began < LONG_MS) return;
-        // In permille, because the service goes on meanwhile. A server without a state has no operation.
+      progress: ({ waiting, words, survey: cluster }) => {
+        if (Date.now() - startedAt < PROGRESS_DELAY_MS) return;
+        // In permille, because the target moves while the service runs. A server with no state yet reports no
+        // operation.
         bar ??= showProgress('changing members', 1000);
-        const { operation = 0 } = survey.servers.get(wanted.joining?.number ?? -1)?.status ?? {};
-        const part = waiting === 'state' ? operation / Math.max(survey.operation, 1) : undefined;
-        bar.update(part ? Math.floor(1000 * part) : undefined, words);
+        const { operation = 0 } = cluster.servers.get(request.joining?.number ?? -1)?.status ?? {};
+        const fraction =
+          waiting === 'state' ? operation / Math.max(cluster.operation, 1) : undefined;
+        bar.update(fraction ? Math.floor(1000 * fraction) : undefined, words);
       },
     });
   } finally {
@@ -209,7 +225,6 @@ async function watch(
   }
 }
 
-/** What came of it. */
 function describeChange(
   before: MemberSurvey,
   after: MemberSurvey,
@@ -217,7 +232,7 @@ function describeChange(
 ): string {
   const members = after.members;
   if (members === undefined) return '';
-  const names = members.voters.map((place) => nameOf(after, place)).join(', ');
+  const names = members.voters.map((index) => nameOf(after, index)).join(', ');
   const lines = [
     members.number === before.members?.number
       ? `Nothing to do: the members are ${names}`
@@ -225,7 +240,7 @@ function describeChange(
   ];
   if (leaving !== undefined) {
     const name = nameOf(before, leaving);
-    lines.push(`${name} is a member no more, and may be switched off for ever`);
+    lines.push(`${name} is no longer a member, and may be switched off permanently`);
   }
   return lines.join('\n');
 }

@@ -1,6 +1,4 @@
-/**
- * # The members of a replicated service, for people and for programs
- */
+/** # Formats the members of a replicated service, as text or JSON */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { hostAndPort } from '../../../impl/identity/hostAddress.ts';
@@ -15,46 +13,46 @@ import {
 
 type Role = 'leads' | 'votes' | 'learns' | 'removed';
 
-/** What a server is to the service, as far as it is known. */
+/** Returns a server's role, or `undefined` if the membership is unknown. */
 function roleOf(
   { members, service }: MemberSurvey,
-  place: number,
+  index: number,
   report: ServerReport,
 ): Role | undefined {
-  if (!serversByIndex(service).has(place)) return 'removed';
+  if (!serversByIndex(service).has(index)) return 'removed';
   if (members === undefined) return undefined;
-  if (members.learners.includes(place)) return 'learns';
+  if (members.learners.includes(index)) return 'learns';
   return report.status?.leads ? 'leads' : 'votes';
 }
 
-/** For people. */
-export function describeMembers(survey: MemberSurvey): string {
-  const { service, members, servers } = survey;
-  const rows = [...servers].map(([place, report]) => {
+/** Formats the members as a table. */
+export function describeMembers(cluster: MemberSurvey): string {
+  const { service, members, servers } = cluster;
+  const rows = [...servers].map(([index, report]) => {
     const { friendlyName } = report.server;
-    const { status, trouble } = report;
-    const role = roleOf(survey, place, report) ?? '';
-    let state = trouble ?? 'is connected';
+    const { status, trouble: error } = report;
+    const role = roleOf(cluster, index, report) ?? '';
+    let state = error ?? 'is connected';
     if (status !== undefined) {
-      state = isUpToDate(survey, place) ? 'is up to date' : describeLag(survey, place);
+      state = isUpToDate(cluster, index) ? 'is up to date' : describeLag(cluster, index);
       if (role === 'removed') state = 'still runs';
     }
-    return [`${place + 1}`, friendlyName, hostAndPort(report.server), role, state];
+    return [`${index + 1}`, friendlyName, hostAndPort(report.server), role, state];
   });
-  const wide = [0, 1, 2, 3].map((column) =>
+  const widths = [0, 1, 2, 3].map((column) =>
     Math.max(...rows.map((row) => row[column]?.length ?? 0)),
   );
   const lines = [
-    `${service.friendlyName}: ${describeConfiguration(survey)}`,
+    `${service.friendlyName}: ${describeConfiguration(cluster)}`,
     ...rows.map((row) =>
-      `  ${row.map((cell, column) => cell.padEnd(wide[column] ?? 0)).join('  ')}`.trimEnd(),
+      `  ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ')}`.trimEnd(),
     ),
   ];
   if (members !== undefined && rows.some(([, , , role]) => role === 'removed')) {
     lines.push(
-      maySwitchOff(survey)
+      maySwitchOff(cluster)
         ? 'Removed servers may be switched off'
-        : 'Removed servers must go on running until the others have saved all that they know',
+        : 'Removed servers must keep running until the others have saved all of their state',
     );
   }
   return lines.map(terminalLine).join('\n');
@@ -62,35 +60,35 @@ export function describeMembers(survey: MemberSurvey): string {
 
 function describeConfiguration({ members, operation, service }: MemberSurvey): string {
   if (members === undefined) {
-    return `${plural(service.servers.length, 'server')}; only administrators are told more (key=FILE)`;
+    return `${plural(service.servers.length, 'server')}; only administrators see details (key=FILE)`;
   }
   const { number, from, voters, learners } = members;
-  const rest = learners.length === 0 ? '' : ` and ${plural(learners.length, 'learner')}`;
+  const learnerCount = learners.length === 0 ? '' : ` and ${plural(learners.length, 'learner')}`;
   const changes =
     number === 0
-      ? 'as at the beginning'
+      ? 'initial configuration'
       : operation < from
-        ? `change ${number} counts soon`
+        ? `change ${number} takes effect soon`
         : `after ${plural(number, 'change')}`;
-  return `${plural(voters.length, 'voter')}${rest}, ${changes}; operation ${showCount(operation)}`;
+  return `${plural(voters.length, 'voter')}${learnerCount}, ${changes}; operation ${showCount(operation)}`;
 }
 
-/** For programs: one line of JSON. */
-export function membersJson(survey: MemberSurvey): string {
-  const { service, members, operation, servers } = survey;
+/** Formats the members as one line of JSON. */
+export function membersJson(cluster: MemberSurvey): string {
+  const { service, members, operation, servers } = cluster;
   return JSON.stringify({
     service: service.friendlyName,
     operation,
     ...(members && {
       change: members.number,
       countsFrom: members.from,
-      removedMayStop: maySwitchOff(survey),
+      removedMayStop: maySwitchOff(cluster),
     }),
-    servers: [...servers].map(([place, report]) => ({
-      number: place + 1,
+    servers: [...servers].map(([index, report]) => ({
+      number: index + 1,
       name: report.server.friendlyName,
       address: hostAndPort(report.server),
-      role: roleOf(survey, place, report),
+      role: roleOf(cluster, index, report),
       operation: report.status?.operation,
       error: report.trouble,
     })),

@@ -19,9 +19,10 @@ beforeAll(async () => {
 
 afterEach(killServers);
 
-const client = (...args: readonly string[]): ServerProcess => new ServerProcess([CLI, ...args], {});
+const startClient = (...args: readonly string[]): ServerProcess =>
+  new ServerProcess([CLI, ...args], {});
 
-/** The lines of a history but its first and its last. */
+/** Parses a history file, without its first and last lines. */
 const callsOf = (path: string): readonly Record<string, string>[] =>
   readFileSync(path, 'utf8')
     .trimEnd()
@@ -33,9 +34,9 @@ describe('a client of a counter', () => {
   test('prints what the original prints, and a summary', async () => {
     await counter.startAll();
     const options = ['nthreads=2', 'duration=0', 'print=true', 'sleep=0', 'seed=1'];
-    const running = client('rsl-counter-client', counter.serviceFile, ...options);
-    for (const thread of [0, 1]) await running.printed(`#req ${thread} 11 `);
-    const { code, stdout, stderr } = await running.stop('SIGINT');
+    const client = startClient('rsl-counter-client', counter.serviceFile, ...options);
+    for (const thread of [0, 1]) await client.printed(`#req ${thread} 11 `);
+    const { code, stdout, stderr } = await client.stop('SIGINT');
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     const lines = stdout.trimEnd().split('\n');
     expect([lines[0], lines.at(-1)]).toEqual(['[[READY]]', '[[DONE]]']);
@@ -59,7 +60,7 @@ describe('a client of a counter', () => {
     expect(stdout).toMatch(/^ +latency +p50 .* p90 .* p99 .* p99.9 .* max /m);
   });
 
-  test('waits before its first request, and fails where there was none', async () => {
+  test('waits before its first request, and fails if it sent none', async () => {
     await counter.startAll();
     const { code, stdout } = await ironfleet(
       'rsl-counter-client',
@@ -73,16 +74,16 @@ describe('a client of a counter', () => {
 });
 
 describe('a client of a key-value store over TLS', () => {
-  test('goes on when the leader is killed, and ends at once when it is told to', async () => {
+  test('continues when the leader is killed, and exits immediately on SIGINT', async () => {
     const [leader] = await keyValue.startAll();
     const path = join(directory, 'kv.history');
     const options = ['duration=0', 'sleep=0', 'nthreads=10', 'setfraction=0.5', `history=${path}`];
-    const running = client('rsl-kv-client', keyValue.serviceFile, ...options);
-    await running.printed(/^#req \d 50 /m);
+    const client = startClient('rsl-kv-client', keyValue.serviceFile, ...options);
+    await client.printed(/^#req \d 50 /m);
     await leader?.stop('SIGKILL');
-    const before = Math.max(...numbersOf(running.stdout));
-    await running.printed(new RegExp(`^#req \\d ${before + 50} `, 'm'));
-    const { code, stdout, stderr } = await running.stop('SIGINT');
+    const before = Math.max(...requestNumbers(client.stdout));
+    await client.printed(new RegExp(`^#req \\d ${before + 50} `, 'm'));
+    const { code, stdout, stderr } = await client.stop('SIGINT');
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(stdout).toMatch(/^ +leaders +changed \d+ times?, as \d+ clients? saw$/m);
     expect(stdout).toMatch(/^ +longest silence +[\d.]+ m?s without/m);
@@ -96,23 +97,23 @@ describe('a client of a key-value store over TLS', () => {
     );
   });
 
-  test('can be quiet, keep a rate, and let time count from when all clients are connected', async () => {
+  test('supports quiet=, rate= and together=', async () => {
     await keyValue.startAll();
     const load = ['nthreads=20', 'rate=200', 'valuesize=1000'];
     const options = ['quiet=true', 'duration=1', 'sleep=0', 'together=true', ...load];
     const { code, stdout } = await ironfleet('rsl-kv-client', keyValue.serviceFile, ...options);
     expect(code).toBe(0);
     expect(stdout).not.toContain('#req');
-    // However long it took to connect, the time of the requests is the second asked for, or hardly more.
+    // However long connecting took, requests run for only slightly more than the requested second.
     expect(stdout).toMatch(/^Summary: 1\.\d s of requests by 20 clients, 200 a second;/m);
   });
 });
 
-const numbersOf = (stdout: string): number[] =>
+const requestNumbers = (stdout: string): number[] =>
   [...stdout.matchAll(/^#req \d (\d+) /gm)].map(([, number]) => Number(number));
 
-test('a service that is not there is said to be so, server by server', async () => {
-  const history = join(directory, 'nobody.history');
+test('reports each server of an unreachable service', async () => {
+  const history = join(directory, 'unreachable.history');
   const options = ['duration=1', `history=${history}`];
   const { code, stdout, stderr } = await ironfleet(
     'rsl-kv-client',
@@ -126,7 +127,7 @@ test('a service that is not there is said to be so, server by server', async () 
   expect(stderr.match(/ECONNREFUSED/g)?.length).toBe(3);
 });
 
-describe('a client that cannot start says why in one line', () => {
+describe('a client that cannot start prints a one-line error', () => {
   const existing = (): string => {
     const path = join(directory, 'existing');
     writeFileSync(path, 'as it was');
@@ -140,7 +141,11 @@ describe('a client that cannot start says why in one line', () => {
       () => [counter.serviceFile],
       /type IronRSLCounter, but this program needs type IronRSLStore or IronRSLKV/,
     ],
-    ['a thing that is no option', () => [keyValue.serviceFile, 'fast'], /"fast" is not an option/],
+    [
+      'an argument that is not an option',
+      () => [keyValue.serviceFile, 'fast'],
+      /"fast" is not an option/,
+    ],
     [
       'an unknown option',
       () => [keyValue.serviceFile, 'nthread=1'],
@@ -148,12 +153,12 @@ describe('a client that cannot start says why in one line', () => {
     ],
     ['no threads', () => [keyValue.serviceFile, 'nthreads=0'], /nthreads must be .* from 1 to/],
     [
-      'a share above one',
+      'a fraction above one',
       () => [keyValue.serviceFile, 'setfraction=1.5'],
       /setfraction must be a number from 0 to 1, such as 0\.25/,
     ],
     [
-      'a share that is none',
+      'a malformed fraction',
       () => [keyValue.serviceFile, 'deletefraction=1e-1'],
       /deletefraction must be a number from 0 to 1/,
     ],
@@ -163,14 +168,14 @@ describe('a client that cannot start says why in one line', () => {
       /existing exists already; give overwrite=true or another history=/,
     ],
     [
-      'an option without what it is for',
+      'an option that depends on a missing option',
       () => [keyValue.serviceFile, 'overwrite=true'],
       /overwrite= cannot be used without history=/,
     ],
-  ])('for %s', async (_, args, complaint) => {
+  ])('for %s', async (_, args, message) => {
     const { code, stdout, stderr } = await ironfleet('rsl-kv-client', ...args());
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
-    expect(stderr).toMatch(complaint);
+    expect(stderr).toMatch(message);
     expect(stderr.trimEnd().split('\n').length).toBeLessThanOrEqual(2);
     const path = join(directory, 'existing');
     if (existsSync(path)) expect(readFileSync(path, 'utf8')).toBe('as it was');
@@ -186,15 +191,12 @@ describe('a client that cannot start says why in one line', () => {
     expect(stderr).toMatch(/no option "setfraction"/);
   });
 
-  test.each(['rsl-counter-client', 'rsl-kv-client'])(
-    'and %s teaches how to use it',
-    async (name) => {
-      const { code, stdout } = await ironfleet(name, '--help');
-      expect(code).toBe(0);
-      for (const word of ['nthreads=', 'duration=', '#req THREAD', `$ ironfleet ${name} My.`]) {
-        expect(stdout).toContain(word);
-      }
-      for (const line of stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(100);
-    },
-  );
+  test.each(['rsl-counter-client', 'rsl-kv-client'])('and %s prints its help', async (name) => {
+    const { code, stdout } = await ironfleet(name, '--help');
+    expect(code).toBe(0);
+    for (const word of ['nthreads=', 'duration=', '#req THREAD', `$ ironfleet ${name} My.`]) {
+      expect(stdout).toContain(word);
+    }
+    for (const line of stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(100);
+  });
 });

@@ -7,21 +7,21 @@ import { addKeyValueArguments } from './keyValueArguments.ts';
 interface ServerProgram {
   readonly command: string;
   readonly description: string;
-  /** What it can serve, by the types that service files have. */
+  /** Loaders of the service classes that it can run, by service type. */
   readonly services: Readonly<Record<string, () => Promise<ServiceClass>>>;
 }
 
 const PROGRAMS: readonly ServerProgram[] = [
   {
     command: 'rsl-counter-server',
-    description: 'be one replica of a counter',
+    description: 'run one replica of a counter',
     services: {
       IronRSLCounter: async () => (await import('../../../impl/apps/counter.ts')).CounterService,
     },
   },
   {
     command: 'rsl-kv-server',
-    description: 'be one replica of a key-value store: IronRSLStore, or the original IronRSLKV',
+    description: 'run one replica of a key-value store: IronRSLStore, or the original IronRSLKV',
     services: {
       IronRSLStore: async () => (await import('../../../impl/apps/store.ts')).StoreService,
       IronRSLKV: async () => (await import('../../../impl/apps/keyValue.ts')).KeyValueService,
@@ -30,9 +30,9 @@ const PROGRAMS: readonly ServerProgram[] = [
 ];
 
 export function register(program: Command): void {
-  const words = {
+  const positionals = {
     service: 'the service file, which lists the replicas',
-    private: 'the private key file of the replica to be',
+    private: 'the private key file of this replica',
   };
   for (const { command, description, services } of PROGRAMS) {
     const types = Object.keys(services);
@@ -40,7 +40,7 @@ export function register(program: Command): void {
       .command(command)
       .description(description)
       .addHelpText('after', () => serverHelp(`ironfleet ${command}`, types[0] as string));
-    addKeyValueArguments(server, words, async (args) => {
+    addKeyValueArguments(server, positionals, async (args) => {
       const { requireServiceType } = await import('../../../impl/identity/identity.ts');
       const { runRslServer } = await import('../../../impl/rsl/server.ts');
       const { parseServerOptions, SERVER_KEYS } = await import(
@@ -48,14 +48,14 @@ export function register(program: Command): void {
       );
       const { whenServiceIsThere } = await import('../../../impl/server/start.ts');
       const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');
-      const given = serverArguments(args, SERVER_KEYS);
-      await serveInProcess(async (surroundings) => {
-        const options = parseServerOptions(given.options);
-        const service = await whenServiceIsThere(given, options, surroundings);
+      const serverArgs = serverArguments(args, SERVER_KEYS);
+      await serveInProcess(async (context) => {
+        const options = parseServerOptions(serverArgs.options);
+        const service = await whenServiceIsThere(serverArgs, options, context);
         requireServiceType(service, ...types);
         const serviceClass = await (services[service.serviceType] as () => Promise<ServiceClass>)();
-        return runRslServer(serviceClass, given, surroundings);
-      }, given.options);
+        return runRslServer(serviceClass, serverArgs, context);
+      }, serverArgs.options);
     });
   }
 }

@@ -1,11 +1,11 @@
 /**
  * # The command line
  *
- * One command with sub-commands. Each sub-command is a module of its own, loaded only when it is
- * asked for, so that a server's process never loads the checkers.
+ * One command with subcommands. Each subcommand is a separate module, loaded on demand, so that a server process never
+ * loads the checkers.
  *
- * Exit codes: 0 all is well; 1 a refusal was found; 2 bad usage or environment; 3 a bug of the
- * program itself, so that it is never taken for a refusal.
+ * Exit codes: 0 success; 1 a violation was found; 2 bad usage or environment; 3 an internal error, which has its own
+ * code so that it is never mistaken for a violation.
  */
 import { Command, CommanderError } from 'commander';
 import { environmentMessage } from '../../../impl/commandLine/environmentError.ts';
@@ -65,15 +65,15 @@ const COMMANDS = {
   ],
 };
 
-/** The errors of a server are lines of its log. */
-function styleOfErrors(): LogStyle {
+/** Servers print errors in the format of their log. */
+function errorLogStyle(): LogStyle {
   const [, , command = '', ...args] = process.argv;
   return /^(?:.+-server|serve)$/.test(command) ? styleOfServer(args) : 'plain';
 }
 
-/** Prints a text that ends with its last line. */
+/** Prints an error. `text` must end with a newline. */
 export const printError = (text: string): void =>
-  void process.stderr.write(errorText(styleOfErrors(), text));
+  void process.stderr.write(errorText(errorLogStyle(), text));
 
 function newProgram(): Command {
   const program = new Command('ironfleet')
@@ -82,7 +82,7 @@ function newProgram(): Command {
     )
     .version(VERSION)
     .configureOutput({ writeErr: printError })
-    .showHelpAfterError('(add --help to see what this command takes)')
+    .showHelpAfterError('(add --help to see how to use this command)')
     .hook('preAction', (_, command) => expandPaths(command))
     .exitOverride();
   for (const [heading, commands] of Object.entries(COMMANDS)) {
@@ -103,17 +103,17 @@ export async function runCommand(): Promise<void> {
     if (error instanceof CommanderError) {
       process.exitCode = error.exitCode === 0 ? 0 : 2;
     } else if (message !== undefined) {
-      process.stderr.write(usageErrorText(styleOfErrors(), message));
+      process.stderr.write(usageErrorText(errorLogStyle(), message));
       process.exitCode = 2;
     } else {
-      const trace = error instanceof Error ? error.stack : undefined;
-      printError(`INTERNAL ERROR - ${trace ?? String(error)}\n`);
+      const stack = error instanceof Error ? error.stack : undefined;
+      printError(`INTERNAL ERROR - ${stack ?? String(error)}\n`);
       process.exitCode = 3;
     }
   }
 }
 
-const TRY = `Distributed systems that are checked while they run.
+const WELCOME_HEADER = `Distributed systems that are checked while they run.
 
 Try one of these:
 
@@ -123,7 +123,7 @@ Try one of these:
   npx ironfleet local store   start a replicated key-value store on this machine
 `;
 
-const MORE = `To look for races in a Node backend, run npx ironfleet init in its folder.
+const WELCOME_FOOTER = `To look for races in a Node backend, run npx ironfleet init in its folder.
 To check a system of your own, describe it in a file such as ring.ts, and run
 npx ironfleet campaign ./ring.ts. Its guide is harness/README.md in the package.
 
@@ -133,7 +133,7 @@ How to use one of them:  npx ironfleet campaign --help
 
 const WIDTH = 80;
 
-/** What `ironfleet` says without arguments: what there is, on one screen of 24 lines. */
+/** The output of `ironfleet` without arguments: an overview that fits on a screen of 24 lines. */
 export function welcome(program: Command): string {
   const groups = new Map<string, string[]>();
   for (const command of program.commands) {
@@ -148,5 +148,5 @@ export function welcome(program: Command): string {
       .replace(/\n/g, `\n${' '.repeat(indent)}`)
       .replace(/^/, heading.padEnd(indent)),
   );
-  return [TRY, ...rows, '', MORE].join('\n');
+  return [WELCOME_HEADER, ...rows, '', WELCOME_FOOTER].join('\n');
 }

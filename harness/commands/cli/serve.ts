@@ -10,19 +10,19 @@ const OPTIONS = {
   data: option(
     text,
     'DIR',
-    'keep in this folder the fields that the system calls `durable`, so that\n'
-      + 'the same command starts the server again; each server has its own',
+    "persist the system's `durable` fields in this folder, so that the\n"
+      + 'same command restarts the server; each server needs its own',
   ),
 };
 
 const HELP = `
 Options (keys in any case):
 ${optionHelp(OPTIONS, NARROW)}
-and the system's own settings, which all servers of a service must be given alike.
+and the system's own settings, which must match on all servers of a service.
 
-The system must describe an \`implementation\`. The type of its service is its name in one word:
-TwoPhaseCommit for "two-phase commit". If it has \`durable\` fields, a server without data= forgets
-them when it stops, and must not be started again while others go on.
+The system must describe an \`implementation\`. Its service type is its name as one word:
+TwoPhaseCommit for "two-phase commit". If it has \`durable\` fields, a server without data= loses
+them when it stops, and must not be restarted while others are running.
 
 Example:
   $ ironfleet create-certs name=My type=TwoPhaseCommit addr1=127.0.0.1 port1=4001 \\
@@ -31,20 +31,20 @@ Example:
       My.TwoPhaseCommit.server1.private.txt trace=1.trace
   $ ironfleet check-trace ./twoPhase.ts 1.trace 2.trace
 
-The exit code is 0 after Control-C, 1 if the server had to stop because its host failed, and 2 for
-wrong usage, such as, after startwait=, a missing file or a port in use.`;
+The exit code is 0 after Ctrl-C, 1 if the server had to stop because its host failed, and 2 for
+wrong usage, such as a file still missing or a port still in use after startwait=.`;
 
 export function register(program: Command): void {
   const command = program
     .command('serve')
-    .description('be one server of a system of your own')
+    .description('run one server of your own system')
     .addHelpText('after', HELP);
-  const words = {
+  const positionals = {
     system: 'the module that exports the system, such as ./twoPhase.ts',
     service: 'the service file, which lists the servers',
-    private: 'the private key file of the server to be',
+    private: 'the private key file of this server',
   };
-  addKeyValueArguments(command, words, async ([path = '', ...args]) => {
+  addKeyValueArguments(command, positionals, async ([path = '', ...args]) => {
     const { loadSystem } = await import('../../system/load.ts');
     const { EndlessWatch } = await import('../../system/endlessWatch.ts');
     const { runServer } = await import('../../system/server.ts');
@@ -53,10 +53,10 @@ export function register(program: Command): void {
     const { name, serving } = await loadSystem(path);
     if (serving === undefined) {
       throw new UsageError(
-        `${name} has no hosts that run; give its description an \`implementation\``,
+        `${name} cannot run as servers; give its description an \`implementation\``,
       );
     }
     const watch = new EndlessWatch();
-    await serveInProcess((surroundings) => runServer(serving, args, surroundings, watch), args);
+    await serveInProcess((context) => runServer(serving, args, context, watch), args);
   });
 }

@@ -1,4 +1,4 @@
-/** What the servers of the lock, of a replicated service and of the hash table have in common. */
+/** Tests the behaviour that the lock, RSL and SHT servers share. */
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -13,36 +13,34 @@ import { type ServiceType, TestService } from '../../testing/testService.ts';
 const directory = testFolder();
 const services = new Map<ServiceType, TestService>();
 /** A service of another type, with other keys. */
-let stranger: TestService;
+let otherService: TestService;
 
 beforeAll(async () => {
   for (const { type } of [LOCK, RSL, SHT]) {
     services.set(type, await TestService.create(type, directory, { useSsl: false }));
   }
-  stranger = await TestService.create('IronRSLCounter', directory, { count: 1 });
+  otherService = await TestService.create('IronRSLCounter', directory, { count: 1 });
 });
 
 afterEach(killServers);
 
-/** Options with which a server does not start, and what it says of them. */
-type Refusal = readonly [options: string, message: RegExp];
+/** Options that a server rejects, and the expected error. */
+type InvalidOptions = readonly [options: string, message: RegExp];
 
 interface Server {
   readonly type: ServiceType;
   readonly command: string;
-  /** The module of its host. */
-  readonly host: string;
-  /** The types of services that it takes. */
-  readonly needs: string;
-  readonly refusals: readonly Refusal[];
+  readonly hostModule: string;
+  readonly acceptedTypes: string;
+  readonly invalidOptions: readonly InvalidOptions[];
 }
 
 const LOCK: Server = {
   type: 'IronLock',
   command: 'lock-server',
-  host: 'dist/impl/lock/host.js',
-  needs: 'IronLock',
-  refusals: [
+  hostModule: 'dist/impl/lock/host.js',
+  acceptedTypes: 'IronLock',
+  invalidOptions: [
     ['retry=0', /retry must be a whole number from 1/],
     ['compatible=true data=never', /compatible=true cannot keep data/],
   ],
@@ -51,9 +49,9 @@ const LOCK: Server = {
 const RSL: Server = {
   type: 'IronRSLKV',
   command: 'rsl-kv-server',
-  host: 'dist/impl/rsl/replica.js',
-  needs: 'IronRSLStore or IronRSLKV',
-  refusals: [
+  hostModule: 'dist/impl/rsl/replica.js',
+  acceptedTypes: 'IronRSLStore or IronRSLKV',
+  invalidOptions: [
     ['safeguard=maybe', /safeguard must be true or/],
     ['batch=101', /batch must be .* to 100/],
     ['compatible=true window=8', /window=8 is not possible with compatible=true/],
@@ -63,15 +61,15 @@ const RSL: Server = {
 const SHT: Server = {
   type: 'IronSHT',
   command: 'sht-server',
-  host: 'dist/impl/sht/host.js',
-  needs: 'IronSHT',
-  refusals: [
+  hostModule: 'dist/impl/sht/host.js',
+  acceptedTypes: 'IronSHT',
+  invalidOptions: [
     ['profile=maybe', /profile must be true or/],
     ['compatible=true valuebytes=1024', /valuebytes=1024 is not possible with compatible=true/],
   ],
 };
 
-const COMMON: readonly Refusal[] = [
+const COMMON_INVALID_OPTIONS: readonly InvalidOptions[] = [
   ['--fast', /unknown option '--fast'/],
   ['prot=4000', /no option "prot"; did you mean port=\?/],
   ['fast', /"fast" is not an option/],
@@ -87,8 +85,8 @@ function filesOf({ type }: Server): readonly [service: string, key: string] {
   return [service.serviceFile, service.privateKeyFile(1)];
 }
 
-/** Runs a server that should not even begin, and must keep its key; gives what it says. */
-async function refused(server: Server, ...args: readonly string[]): Promise<string> {
+/** Runs a server that must fail to start and must keep its key file. Returns its error output. */
+async function startupError(server: Server, ...args: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await ironfleet(server.command, ...args);
   expect(code).toBe(2);
   expect(stdout).not.toMatch(/\[\[READY\]\]|Deleted/);
@@ -97,39 +95,56 @@ async function refused(server: Server, ...args: readonly string[]): Promise<stri
   return stderr;
 }
 
-function written(text: string): string {
+function writeTempFile(text: string): string {
   const path = join(directory, 'written.txt');
   writeFileSync(path, text);
   return path;
 }
 
-describe.each([LOCK, RSL, SHT])('$command says in one line why it cannot start', (server) => {
-  test.each([...COMMON, ...server.refusals])('with %s', async (options, message) => {
-    expect(await refused(server, ...filesOf(server), ...options.split(' '))).toMatch(message);
-  });
+describe.each([LOCK, RSL, SHT])('$command prints a one-line error if it cannot start', (server) => {
+  test.each([...COMMON_INVALID_OPTIONS, ...server.invalidOptions])(
+    'with %s',
+    async (options, message) => {
+      expect(await startupError(server, ...filesOf(server), ...options.split(' '))).toMatch(
+        message,
+      );
+    },
+  );
 
-  const none = JSON.stringify({ FriendlyName: 'T', ServiceType: server.type, Servers: [] });
+  const withoutServers = JSON.stringify({
+    FriendlyName: 'T',
+    ServiceType: server.type,
+    Servers: [],
+  });
 
   test.each<[string, (service: string, key: string) => readonly string[], RegExp]>([
     ['a missing argument', (service) => [service], /private key file is missing; add --help/],
     ['a missing service file', (_, key) => ['no.txt', key], /service file no\.txt: .*no such file/],
     ['a missing key file', (service) => [service, 'no.txt'], /key file no\.txt: .*no such file/],
-    ['a service file without JSON', (_, key) => [written('Hi'), key], /service file .*not JSON/],
-    ['a service file with a list', (_, key) => [written('[]'), key], /service file .*object/],
-    ['a service without a name', (_, key) => [written('{}'), key], /service file .*FriendlyName/],
+    [
+      'a service file without JSON',
+      (_, key) => [writeTempFile('Hi'), key],
+      /service file .*not JSON/,
+    ],
+    ['a service file with a list', (_, key) => [writeTempFile('[]'), key], /service file .*object/],
+    [
+      'a service without a name',
+      (_, key) => [writeTempFile('{}'), key],
+      /service file .*FriendlyName/,
+    ],
     [
       'a service without servers',
-      (_, key) => [written(none), key],
+      (_, key) => [writeTempFile(withoutServers), key],
       /must name at least one server/,
     ],
     [
       'a service of another type',
-      (_, key) => [stranger.serviceFile, key],
-      new RegExp(`is of type IronRSLCounter, but this program needs type ${server.needs}`),
+      (_, key) => [otherService.serviceFile, key],
+      new RegExp(`is of type IronRSLCounter, but this program needs type ${server.acceptedTypes}`),
     ],
     [
       'a key of another service',
-      (service) => [service, stranger.privateKeyFile(1)],
+      (service) => [service, otherService.privateKeyFile(1)],
       /not one of the keys of service Test/,
     ],
     [
@@ -138,27 +153,27 @@ describe.each([LOCK, RSL, SHT])('$command says in one line why it cannot start',
       /exists already; give overwrite=true/,
     ],
   ])('with %s', async (_, args, message) => {
-    expect(await refused(server, ...args(...filesOf(server)))).toMatch(message);
+    expect(await startupError(server, ...args(...filesOf(server)))).toMatch(message);
   });
 
   test('with a port in use, and leaves no trace', async () => {
-    const other = createServer().listen(0, '127.0.0.1');
-    await once(other, 'listening');
-    const { port } = other.address() as { port: number };
+    const blocker = createServer().listen(0, '127.0.0.1');
+    await once(blocker, 'listening');
+    const { port } = blocker.address() as { port: number };
     const trace = join(directory, 'never.trace');
-    const stderr = await refused(server, ...filesOf(server), `port=${port}`, `trace=${trace}`);
-    other.close();
+    const stderr = await startupError(server, ...filesOf(server), `port=${port}`, `trace=${trace}`);
+    blocker.close();
     expect(stderr).toMatch(/Cannot listen on 127\.0\.0\.1:\d+: the port is in use/);
     expect(existsSync(trace)).toBe(false);
   });
 });
 
-// A trace cannot be written where there is no room, which only this device can show.
-describe.skipIf(!existsSync('/dev/full'))('where there is no room for its trace', () => {
+// /dev/full is the only way to simulate a full disk here.
+describe.skipIf(!existsSync('/dev/full'))('if the disk for its trace is full', () => {
   const options = ['trace=/dev/full', 'overwrite=true'];
 
-  test('a replica does not begin', async () => {
-    const stderr = await refused(RSL, ...filesOf(RSL), ...options);
+  test('a replica does not start', async () => {
+    const stderr = await startupError(RSL, ...filesOf(RSL), ...options);
     expect(stderr).toMatch(/Could not write to trace file \/dev\/full/);
   });
 
@@ -170,18 +185,18 @@ describe.skipIf(!existsSync('/dev/full'))('where there is no room for its trace'
   });
 });
 
-// Nobody may delete what stands here, not even the superuser; but only Linux has it.
+// Not even root can delete entries of /proc/self/fd, which exists only on Linux.
 test.skipIf(!existsSync('/proc/self/fd'))('a replica must be able to delete its key', async () => {
   const [service, key] = filesOf(RSL);
   const file = await open(key);
-  const stderr = await refused(RSL, service, `/proc/${process.pid}/fd/${file.fd}`);
+  const stderr = await startupError(RSL, service, `/proc/${process.pid}/fd/${file.fd}`);
   await file.close();
   expect(stderr).toMatch(/Could not delete private key file .*safeguard=false/);
 });
 
 test.each([LOCK, RSL, SHT])(
-  '$command loads neither the protocol nor anything that checks',
-  async ({ type, host }) => {
+  '$command loads neither the protocol nor any checker',
+  async ({ type, hostModule: host }) => {
     const coverage = join(directory, type);
     const env = { NODE_V8_COVERAGE: coverage };
     const server = (services.get(type) as TestService).start(1, [], { env });
@@ -193,10 +208,10 @@ test.each([LOCK, RSL, SHT])(
     });
     expect(modules).toContain(host);
     expect(modules.filter((url) => /^dist\/(protocol|refinement)\//.test(url))).toEqual([]);
-    // The names of systems and of options come along, and load nothing.
-    const others =
+    // The registry and settings modules are allowed: they list names, and load nothing else.
+    const forbidden =
       /^dist\/harness\/(?!cli\.js$|commands\/cli\/|\w+\/\w+\/settings\.js$|system\/registry\.js$)/;
-    expect(modules.filter((url) => others.test(url))).toEqual([]);
+    expect(modules.filter((url) => forbidden.test(url))).toEqual([]);
     expect(modules.filter((url) => url.includes('fast-check'))).toEqual([]);
   },
 );
@@ -222,7 +237,7 @@ test.each([
   ['rsl-counter-server', ['safeguard=BOOL', 'window=N']],
   ['rsl-kv-server', ['safeguard=BOOL', 'window=N']],
   ['sht-server', ['delegationkeys=N', 'sht-admin']],
-])('%s explains itself', async (command, parts) => {
+])('%s prints its help', async (command, parts) => {
   const { code, stdout } = await ironfleet(command, '--help');
   expect(code).toBe(0);
   for (const part of [command, 'compatible=BOOL', 'exit code', ...parts]) {
@@ -235,7 +250,7 @@ test.each<[string, readonly string[], RegExp]>([
   ['no file', [], /missing required argument 'file'/],
   ['a missing file', ['no.trace'], /trace no\.trace: .*no such file/],
   ['an unknown option', ['--fast', 'x'], /unknown option '--fast'/],
-])('check-trace refuses %s', async (_, args, message) => {
+])('check-trace rejects %s', async (_, args, message) => {
   const { code, stdout, stderr } = await ironfleet('check-trace', ...args);
   expect(stderr).toMatch(message);
   expect({ code, stdout }).toEqual({ code: 2, stdout: '' });

@@ -1,6 +1,4 @@
-/**
- * # What administrators have done
- */
+/** # The command `ironfleet sht-admin` */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { parseKeyValues, positionalsFirst } from '../../../impl/commandLine/keyValue.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
@@ -21,14 +19,14 @@ import {
   stallTimeoutMs,
 } from './administrate.ts';
 import { printReport } from './printReport.ts';
-import { type Progress, showProgress } from './progress.ts';
+import { type ProgressDisplay, showProgress } from './progress.ts';
 import { describeArrangement, describeTable, tableJson } from './shtAdminReport.ts';
 import { readKey } from './storeKinds.ts';
 import type { ExitCode } from './useService.ts';
 
 const SERVICE_FILE = 'service file';
 
-/** Prints where keys are. Throws a {@link UsageError}, as the others do. */
+/** Prints the owner of each range. Like the other subcommands, throws a {@link UsageError} for invalid arguments. */
 export function show(args: readonly string[], json: boolean): Promise<ExitCode> {
   const [path = '', ...rest] = positionalsFirst(args, [SERVICE_FILE], Object.keys(SHOW_OPTIONS));
   const options = parseKeyValues(rest, SHOW_OPTIONS);
@@ -41,65 +39,68 @@ export function show(args: readonly string[], json: boolean): Promise<ExitCode> 
   });
 }
 
-/** Has a range moved; it is given by its bounds and its recipient, as a user writes them. */
+/** Moves a range of keys to a host. */
 export function move(args: readonly string[]): Promise<ExitCode> {
   const [path = '', low = '', high = '', recipient = '', ...rest] = positionalsFirst(
     args,
-    [SERVICE_FILE, 'first key', 'bound behind the last key', 'recipient'],
+    [SERVICE_FILE, 'first key', 'bound after the last key', 'recipient'],
     Object.keys(CHANGE_OPTIONS),
   );
   const options = parseKeyValues(rest, CHANGE_OPTIONS);
-  const range = { low: boundOf(low), high: boundOf(high) };
+  const range = { low: parseBound(low), high: parseBound(high) };
   if (range.low >= range.high) {
     throw new UsageError(`There is no key from ${low} up to, but not including, ${high}`);
   }
   const service = readServiceIdentity(path);
   const target = { range, recipient: resolveServer(recipient, service, 'host') };
-  requireKey(service, options, 'have keys moved');
+  requireKey(service, options, 'move keys');
   return administrate(service, options, async (administrator) => {
     if (await administrator.hasOriginals()) return moveAsOriginal(administrator, target, options);
-    return watch(options, (watching) => administrator.arrange([target], watching));
+    return moveWithProgress(options, (arrangeOptions) =>
+      administrator.arrange([target], arrangeOptions),
+    );
   });
 }
 
-/** Hosts that run in the original's way do not tell how many keys are left. */
+/** Moves a range between hosts with compatible=true, which do not report how many keys are left. */
 async function moveAsOriginal(
   administrator: ShtAdministrator,
   target: MoveTarget,
   options: AdminCommandOptions,
 ): Promise<ExitCode> {
-  const pieces = await administrator.moveAsOriginal(target, {
+  const rangesMoved = await administrator.moveAsOriginal(target, {
     patience: stallTimeoutMs(options),
     progress: (done) => {
-      if (done % PIECES_TOLD === 0) process.stderr.write(`${done} ranges have moved\n`);
+      if (done % RANGES_PER_PROGRESS_LINE === 0)
+        process.stderr.write(`${done} ranges have moved\n`);
     },
   });
   const recipient = administrator.nameOf(target.recipient);
   printReport(
-    pieces === 0
-      ? `${recipient} has ${whatIsThere(target.range)}`
-      : `Done: the keys moved in ${plural(pieces, 'range')}, and ${recipient} `
+    rangesMoved === 0
+      ? `${recipient} has ${describeAlreadyOwned(target.range)}`
+      : `Done: the keys moved in ${plural(rangesMoved, 'range')}, and ${recipient} `
           + 'answers for the first key of each',
   );
   return 0;
 }
 
-/** What is known of a range of which nothing had to move. */
-const whatIsThere = ({ low, high }: KeyRange): string =>
+/** Explains why nothing moved. A long range is only sampled, so the result is uncertain. */
+const describeAlreadyOwned = ({ low, high }: KeyRange): string =>
   high - low <= MAX_PROBED_KEYS
     ? 'all these keys already; nothing to do'
-    : `each of the ${showCount(MAX_PROBED_KEYS)} keys that it was asked for, spread evenly over the range, `
-      + "so nothing was moved. Hosts that run in the original's way do not tell whether keys between "
+    : `each of the ${showCount(MAX_PROBED_KEYS)} keys that were probed, spread evenly over the range, `
+      + 'so nothing was moved. Hosts with compatible=true do not report whether keys between '
       + 'these are elsewhere; to be sure, give a smaller range';
 
-/** Shares all keys out evenly. */
+/** Distributes all keys evenly. */
 export function rebalance(args: readonly string[]): Promise<ExitCode> {
   const [path = '', ...rest] = positionalsFirst(args, [SERVICE_FILE], Object.keys(CHANGE_OPTIONS));
   const options = parseKeyValues(rest, CHANGE_OPTIONS);
   const service = readServiceIdentity(path);
-  requireKey(service, options, 'have keys moved');
+  requireKey(service, options, 'move keys');
   return administrate(service, options, (administrator) =>
-    watch(options, (watching) => administrator.rebalance(watching)),
+    moveWithProgress(options, (arrangeOptions) => administrator.rebalance(arrangeOptions)),
   );
 }
 
@@ -109,34 +110,34 @@ const administrate = (
   work: (administrator: ShtAdministrator) => Promise<ExitCode>,
 ): Promise<ExitCode> =>
   administrateAny(options, {
-    connect: (given) => ShtAdministrator.connect(service, given),
+    connect: (connectOptions) => ShtAdministrator.connect(service, connectOptions),
     work,
     whenInterrupted:
-      'What hosts have been told to move goes on moving; look with `sht-admin show`, or give the same '
+      'Moves that hosts have accepted will continue; check with `sht-admin show`, or run the same '
       + 'command again',
     expected: [SilentHostError, OrderRefusedError],
   });
 
 /** Progress is printed each time this number of ranges has moved. */
-const PIECES_TOLD = 1_000;
+const RANGES_PER_PROGRESS_LINE = 1_000;
 
-/** Progress is shown of what takes longer. */
-const LONG_MS = 1_000;
+/** The progress bar appears only after this delay. */
+const PROGRESS_DELAY_MS = 1_000;
 
-/** Shows how keys move, and what came of it. */
-async function watch(
+/** Runs `work` with a progress bar, and prints the result. */
+async function moveWithProgress(
   options: AdminCommandOptions,
   work: (options: ArrangeOptions) => Promise<Arrangement | undefined>,
 ): Promise<ExitCode> {
-  const began = Date.now();
-  let bar: Progress | undefined;
+  const startedAt = Date.now();
+  let bar: ProgressDisplay | undefined;
   let arrangement: Arrangement | undefined;
   try {
     arrangement = await work({
       patience: stallTimeoutMs(options),
       progress: ({ keysLeft, keysToMove }) => {
-        if (Date.now() - began < LONG_MS) return;
-        // In permille, because how many keys there are to move may turn out to be more.
+        if (Date.now() - startedAt < PROGRESS_DELAY_MS) return;
+        // In permille, because the number of keys to move may grow.
         bar ??= showProgress('moving keys', 1000);
         const done = keysToMove === 0 ? 1000 : 1000 * (1 - keysLeft / keysToMove);
         bar.update(Math.floor(done), `${showCount(keysLeft)} keys left`);
@@ -149,14 +150,13 @@ async function watch(
   return 0;
 }
 
-/** A bound as a user writes it. */
-function boundOf(word: string): bigint {
-  if (/^-inf$/i.test(word)) return 0n;
-  if (/^\+?inf$/i.test(word)) return KEY_INF;
-  const key = readKey(word);
+function parseBound(text: string): bigint {
+  if (/^-inf$/i.test(text)) return 0n;
+  if (/^\+?inf$/i.test(text)) return KEY_INF;
+  const key = readKey(text);
   if (key !== undefined) return key;
   throw new UsageError(
-    `${word} is no bound: it must be a key from 0 to ${KEY_INF - 1n}, in decimal or after 0x in `
+    `${text} is not a bound: it must be a key from 0 to ${KEY_INF - 1n}, in decimal or after 0x in `
       + 'hexadecimal, or -inf or inf',
   );
 }

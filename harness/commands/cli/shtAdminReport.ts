@@ -1,6 +1,4 @@
-/**
- * # Where keys are, for people and for programs
- */
+/** # Formats the key ranges of a sharded hash table, as text or JSON */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import type { ServiceIdentity } from '../../../impl/identity/identity.ts';
@@ -9,84 +7,85 @@ import type { SilentHostError } from '../../../impl/sht/client/errors.ts';
 import { type HostReport, mergeReports, type Segment } from '../../../impl/sht/client/keyLayout.ts';
 import { KEY_INF, type KeyRange } from '../../../impl/sht/client/messages.ts';
 
-/** What each host says, or why it says nothing. */
-export interface Table {
+/** Each host's report, or the error that explains why it is missing. */
+export interface ShtReports {
   readonly service: ServiceIdentity;
   readonly reports: readonly (HostReport | SilentHostError)[];
 }
 
-/** So many ranges are shown to people. */
-const SHOWN = 100;
+const MAX_PRINTED_RANGES = 100;
 
-/** For people. */
-export function describeTable(table: Table): string {
+/** Formats the hosts, the owners of ranges, and the moves in progress. */
+export function describeTable(table: ShtReports): string {
   const { service, reports } = table;
   const names = service.servers.map(({ friendlyName }) => friendlyName);
-  const wide = Math.max(...names.map(({ length }) => length));
+  const width = Math.max(...names.map(({ length }) => length));
   const lines = [
     `${service.friendlyName}: ${describeTotal(reports)}`,
     ...reports.map((report, host) =>
       report instanceof Error
-        ? `  ${(names[host] ?? '').padEnd(wide)}  unknown: it ${report.matter}`
-        : `  ${(names[host] ?? '').padEnd(wide)}  ${showCount(report.keys).padStart(13)} keys in `
+        ? `  ${(names[host] ?? '').padEnd(width)}  unknown: it ${report.matter}`
+        : `  ${(names[host] ?? '').padEnd(width)}  ${showCount(report.keys).padStart(13)} keys in `
           + plural(report.own.length, 'range'),
     ),
-    'Who has which keys',
+    'Owners of key ranges',
     ...describeSegments(table, names),
-    ...describeOrders(table, names),
+    ...describeMoves(table, names),
   ];
   return lines.map(terminalLine).join('\n');
 }
 
-/** How many keys there are, as far as hosts tell. */
-function describeTotal(reports: Table['reports']): string {
+/** Formats the total number of keys on the hosts that reported. */
+function describeTotal(reports: ShtReports['reports']): string {
   const known = reports.flatMap((report) => (report instanceof Error ? [] : [report]));
   const unknown = reports.length - known.length;
-  if (known.length === 0) return 'unknown number of keys, because no host tells';
+  if (known.length === 0) return 'unknown number of keys, because no host reported';
   const keys = known.reduce((sum, report) => sum + report.keys, 0);
-  const rest = unknown === 0 ? '' : `; unknown with ${plural(unknown, 'other')}`;
-  return `${plural(keys, 'key')} with ${plural(known.length, 'host')}${rest}`;
+  const rest = unknown === 0 ? '' : `; unknown on ${plural(unknown, 'other')}`;
+  return `${plural(keys, 'key')} on ${plural(known.length, 'host')}${rest}`;
 }
 
-function describeSegments(table: Table, names: readonly string[]): readonly string[] {
+function describeSegments(table: ShtReports, names: readonly string[]): readonly string[] {
   const segments = segmentsOf(table);
-  if (segments === undefined) return ['  Keys move at this moment; ask again'];
-  const isWhole = table.reports.every((report) => !(report instanceof Error));
-  const nobody = isWhole ? 'on the way' : 'unknown';
+  if (segments === undefined) return ['  Keys are moving right now; try again'];
+  const allReported = table.reports.every((report) => !(report instanceof Error));
+  const unownedLabel = allReported ? 'in transit' : 'unknown';
   const rows = segments
-    .slice(0, SHOWN)
-    .map((segment) => `  ${showRange(segment)}  ${names[segment.owner ?? -1] ?? nobody}`);
-  const more = segments.length - rows.length;
-  return more > 0 ? [...rows, `  and ${plural(more, 'range')} more, which --json shows`] : rows;
+    .slice(0, MAX_PRINTED_RANGES)
+    .map((segment) => `  ${showRange(segment)}  ${names[segment.owner ?? -1] ?? unownedLabel}`);
+  const omitted = segments.length - rows.length;
+  return omitted > 0
+    ? [...rows, `  and ${plural(omitted, 'range')} more, which --json shows`]
+    : rows;
 }
 
-function describeOrders({ reports }: Table, names: readonly string[]): readonly string[] {
+function describeMoves({ reports }: ShtReports, names: readonly string[]): readonly string[] {
   const lines = reports.flatMap((report, host) =>
     report instanceof Error
       ? []
       : report.orders.map(
           ({ range, recipient }) =>
-            `  ${showRange(range)}  from ${names[host]} to ${names[recipient ?? -1] ?? 'a stranger'}`,
+            `  ${showRange(range)}  from ${names[host]} to ${names[recipient ?? -1] ?? 'an unknown host'}`,
         ),
   );
-  return lines.length === 0 ? [] : ['On the move', ...lines];
+  return lines.length === 0 ? [] : ['Moves in progress', ...lines];
 }
 
-const segmentsOf = ({ reports }: Table): readonly Segment[] | undefined =>
+const segmentsOf = ({ reports }: ShtReports): readonly Segment[] | undefined =>
   mergeReports(
     reports.map((report) =>
       report instanceof Error ? { keys: 0, own: [], orders: [], samples: [] } : report,
     ),
   )?.segments;
 
-/** Twenty digits, and what stands around them. */
+/** Pads the bounds to 20 digits, the length of the largest key. */
 const showRange = ({ low, high }: KeyRange): string =>
   `[${showBound(low).padStart(20)}, ${showBound(high).padStart(20)})`;
 
 const showBound = (bound: bigint): string => (bound >= KEY_INF ? 'inf' : `${bound}`);
 
-/** For programs: one line of JSON. */
-export function tableJson(table: Table): string {
+/** Formats the reports as one line of JSON. */
+export function tableJson(table: ShtReports): string {
   const { service, reports } = table;
   const nameOf = (host: number | undefined): string | null =>
     service.servers[host ?? -1]?.friendlyName ?? null;
@@ -100,9 +99,9 @@ export function tableJson(table: Table): string {
             name: nameOf(host),
             keys: report.keys,
             ranges: report.own.length,
-            orders: report.orders.map((order) => ({
-              ...range(order.range),
-              recipient: nameOf(order.recipient),
+            orders: report.orders.map((move) => ({
+              ...range(move.range),
+              recipient: nameOf(move.recipient),
             })),
           },
     ),
@@ -113,12 +112,12 @@ export function tableJson(table: Table): string {
   });
 }
 
-/** What came of it, in a line. */
+/** Summarises a move or a rebalance in one line. */
 export function describeArrangement(arrangement: Arrangement | undefined): string {
-  if (arrangement === undefined) return 'Every host has its even share already; nothing to do';
-  const { moved, tookMs, survey, wasNothing } = arrangement;
-  if (wasNothing) return 'Everything is there already; nothing to do';
-  const keys = survey.hosts.map((host) => showCount(host.keys)).join(', ');
+  if (arrangement === undefined) return 'The keys are already balanced; nothing to do';
+  const { moved, tookMs, survey: layout, wasNothing } = arrangement;
+  if (wasNothing) return 'The keys are already there; nothing to do';
+  const keys = layout.hosts.map((host) => showCount(host.keys)).join(', ');
   return (
     `Done: about ${plural(Math.round(moved), 'key')} moved in ${(tookMs / 1000).toFixed(1)} s; `
     + `hosts have ${keys} keys`

@@ -9,11 +9,11 @@ import { TestService } from '../../testing/testService.ts';
 const directory = testFolder();
 let tls: TestService;
 let plain: TestService;
-let alone: TestService;
-let administered: TestService;
+let single: TestService;
+let withAdmins: TestService;
 
 beforeAll(async () => {
-  [tls, plain, alone, administered] = await Promise.all([
+  [tls, plain, single, withAdmins] = await Promise.all([
     TestService.create('IronSHT', join(directory, 'tls')),
     TestService.create('IronSHT', join(directory, 'plain'), { useSsl: false, count: 2 }),
     TestService.create('IronSHT', join(directory, 'alone'), { useSsl: false, count: 1 }),
@@ -29,22 +29,23 @@ afterEach(killServers);
 
 const fileIn = (name: string): string => join(directory, name);
 
-/** The number behind a word in a summary. */
-const figure = (stdout: string, pattern: RegExp): number =>
+/** Extracts a number from the summary. */
+const summaryNumber = (stdout: string, pattern: RegExp): number =>
   Number(pattern.exec(stdout)?.[1]?.replaceAll(',', ''));
 
-const answered = (stdout: string): number => figure(stdout, /^ +answered +([\d,]+),/m);
-const redirected = (stdout: string): number => figure(stdout, /^ +redirects +([\d,]+) request/m);
+const answered = (stdout: string): number => summaryNumber(stdout, /^ +answered +([\d,]+),/m);
+const redirected = (stdout: string): number =>
+  summaryNumber(stdout, /^ +redirects +([\d,]+) request/m);
 
 describe('a client of the hash table', () => {
   test.each(['s', 'g'])(
     'prints what the original prints at workload %s, and a summary',
     async (name) => {
-      await alone.startAll();
+      await single.startAll();
       const options = ['nthreads=2', 'duration=0', `workload=${name}`, 'numkeys=50', 'seed=1'];
-      const running = new ServerProcess([CLI, 'sht-client', alone.serviceFile, ...options]);
-      for (const thread of [0, 1]) await running.printed(`#req ${thread} 51 `);
-      const { code, stdout, stderr } = await running.stop('SIGINT');
+      const client = new ServerProcess([CLI, 'sht-client', single.serviceFile, ...options]);
+      for (const thread of [0, 1]) await client.printed(`#req ${thread} 51 `);
+      const { code, stdout, stderr } = await client.stop('SIGINT');
       expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
       const lines = stdout.trimEnd().split('\n');
       expect(lines.slice(0, 2)).toEqual(['[[READY]]', '[[SETUP COMPLETE]]']);
@@ -67,45 +68,48 @@ describe('a client of the hash table', () => {
 
   test.each([
     ['', []],
-    [' in the way of the original', ['compatible=true']],
-  ])('sees a range handed on by hosts that run%s, as the original should have', async (_, way) => {
-    await plain.startAll(way);
-    const args = [plain.serviceFile, 'workload=f', 'sleep=1'];
-    const { code, stdout, stderr } = await ironfleet('sht-client', ...args);
-    expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    const lines = stdout.trimEnd().split('\n');
-    expect(lines.slice(-3)).toEqual([
-      expect.stringMatching(/^Redirected to Test\.IronSHT\.server2 /),
-      'Successfully received reply',
-      '[[DONE]]',
-    ]);
-    const again = await ironfleet('sht-client', ...args);
-    expect(again.code).toBe(1);
-    expect(again.stderr).toMatch(/^ERROR - The first host does not have key 150 .*sht-admin/);
-  });
+    [' with compatible=true', ['compatible=true']],
+  ])(
+    'follows a range that moves between hosts%s, as the original was meant to',
+    async (_, serverOptions) => {
+      await plain.startAll(serverOptions);
+      const args = [plain.serviceFile, 'workload=f', 'sleep=1'];
+      const { code, stdout, stderr } = await ironfleet('sht-client', ...args);
+      expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+      const lines = stdout.trimEnd().split('\n');
+      expect(lines.slice(-3)).toEqual([
+        expect.stringMatching(/^Redirected to Test\.IronSHT\.server2 /),
+        'Successfully received reply',
+        '[[DONE]]',
+      ]);
+      const again = await ironfleet('sht-client', ...args);
+      expect(again.code).toBe(1);
+      expect(again.stderr).toMatch(/^ERROR - The first host does not have key 150 .*sht-admin/);
+    },
+  );
 
-  test('has a range handed on only as an administrator, where there are any', async () => {
-    await administered.startAll();
-    const args = [administered.serviceFile, 'workload=f', 'sleep=0'];
-    const refused = await ironfleet('sht-client', ...args);
-    expect(refused.code).toBe(1);
-    expect(refused.stderr).toContain(
+  test('needs an administrator key to move a range, if the service has administrators', async () => {
+    await withAdmins.startAll();
+    const args = [withAdmins.serviceFile, 'workload=f', 'sleep=0'];
+    const rejected = await ironfleet('sht-client', ...args);
+    expect(rejected.code).toBe(1);
+    expect(rejected.stderr).toContain(
       'rejected the shard command: only an administrator may move keys',
     );
-    const key = `key=${administered.administratorFile(1)}`;
+    const key = `key=${withAdmins.administratorFile(1)}`;
     const done = await ironfleet('sht-client', ...args.slice(0, 2), 'sleep=1', key);
     expect(done).toMatchObject({ code: 0, stderr: '' });
     expect(done.stdout).toContain('Successfully received reply');
   });
 
-  test('mixes requests while keys move, as if there were one table', async () => {
+  test('records a linearizable history of mixed requests while keys move', async () => {
     await tls.startAll();
     const path = fileIn('mixed.history');
-    const running = new ServerProcess([
+    const client = new ServerProcess([
       ...[CLI, 'sht-client', tls.serviceFile, 'workload=m', 'duration=0', 'nthreads=4'],
       ...['inflight=4', 'numkeys=40', 'valuesize=30', 'setfraction=0.5', `history=${path}`],
     ]);
-    await running.printed(/^#req \d 50 /m);
+    await client.printed(/^#req \d 50 /m);
     const moves = [
       ['0', '30', '2'],
       ['10', '20', '3'],
@@ -114,10 +118,10 @@ describe('a client of the hash table', () => {
     for (const move of moves) {
       const moved = await ironfleet('sht-admin', 'move', tls.serviceFile, ...move);
       expect(moved).toMatchObject({ code: 0, stderr: '' });
-      const before = Math.max(...numbersOf(running.stdout));
-      await running.printed(new RegExp(`^#req \\d ${before + 50} `, 'm'));
+      const before = Math.max(...requestNumbers(client.stdout));
+      await client.printed(new RegExp(`^#req \\d ${before + 50} `, 'm'));
     }
-    const { code, stdout, stderr } = await running.stop('SIGINT');
+    const { code, stdout, stderr } = await client.stop('SIGINT');
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(redirected(stdout)).toBeGreaterThan(0);
     const checked = await ironfleet('check-history', path);
@@ -126,13 +130,13 @@ describe('a client of the hash table', () => {
     expect(checked.code).toBe(0);
   });
 
-  test('a history in which a value is wrong is refused', async () => {
-    await alone.startAll();
+  test('a history with a corrupted value fails the check', async () => {
+    await single.startAll();
     const path = fileIn('wrong.history');
     const options = ['workload=m', 'duration=0', 'numkeys=5', 'valuesize=20', `history=${path}`];
-    const running = new ServerProcess([CLI, 'sht-client', alone.serviceFile, ...options]);
-    await running.printed('#req 0 100 ');
-    expect((await running.stop('SIGINT')).code).toBe(0);
+    const client = new ServerProcess([CLI, 'sht-client', single.serviceFile, ...options]);
+    await client.printed('#req 0 100 ');
+    expect((await client.stop('SIGINT')).code).toBe(0);
     const text = readFileSync(path, 'utf8');
     // The last digit of the reply to a get that found something.
     const changed = text.replace(
@@ -147,11 +151,11 @@ describe('a client of the hash table', () => {
   });
 });
 
-const numbersOf = (stdout: string): number[] =>
+const requestNumbers = (stdout: string): number[] =>
   [...stdout.matchAll(/^#req \d (\d+) /gm)].map(([, number]) => Number(number));
 
-describe('a client that cannot do its work says why in one line', () => {
-  test('where a host has been stopped and another one is asked in vain', async () => {
+describe('a client that fails prints a one-line error', () => {
+  test('if the host that owns the keys is down', async () => {
     const [first] = await plain.startAll();
     await first?.stop('SIGKILL');
     const options = ['timeout=500', 'duration=1'];
@@ -163,9 +167,9 @@ describe('a client that cannot do its work says why in one line', () => {
     );
   });
 
-  test('where a value is longer than hosts take', async () => {
-    await alone.startAll(['valuebytes=100']);
-    const { code, stderr } = await ironfleet('sht-client', alone.serviceFile, 'duration=1');
+  test('if a value is longer than the hosts accept', async () => {
+    await single.startAll(['valuebytes=100']);
+    const { code, stderr } = await ironfleet('sht-client', single.serviceFile, 'duration=1');
     expect(code).toBe(1);
     expect(stderr).toMatch(
       /^ERROR - Not all keys could be set: .*the value is too long, it has 1000 .*\n$/,
@@ -182,18 +186,18 @@ describe('a client that cannot do its work says why in one line', () => {
     ['an unknown option', () => [tls.serviceFile, 'valsize=1'], /did you mean valuesize=\?/],
     ['an unknown workload', () => [tls.serviceFile, 'workload=x'], /must be g, s, f or m/],
     [
-      'an option that means nothing',
+      'an option that does not apply to the workload',
       () => [tls.serviceFile, 'workload=g', 'setfraction=0.5'],
       /setfraction= cannot be used with workload=g/,
     ],
-  ])('for %s', async (_, args, complaint) => {
+  ])('for %s', async (_, args, message) => {
     const { code, stdout, stderr } = await ironfleet('sht-client', ...(await args()));
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
-    expect(stderr).toMatch(complaint);
+    expect(stderr).toMatch(message);
     expect(existsSync('no.txt')).toBe(false);
   });
 
-  test('and teaches how to use it', async () => {
+  test('and prints its help', async () => {
     const { code, stdout } = await ironfleet('sht-client', '--help');
     expect(code).toBe(0);
     for (const word of ['workload=', 'numkeys=', 'valuesize=', '$ ironfleet sht-client My.']) {

@@ -24,7 +24,7 @@ beforeAll(async () => {
 
 afterEach(killServers);
 
-/** What the original expects of a reply. */
+/** Encodes the reply that the original client expects. */
 const replyBytes = (key: bigint, value: Uint8Array | undefined): Buffer =>
   value === undefined
     ? Buffer.concat([word(2), word(key), word(1)])
@@ -32,11 +32,11 @@ const replyBytes = (key: bigint, value: Uint8Array | undefined): Buffer =>
 
 describe("the original's client", () => {
   test.each([
-    ['tls', 'in the way of the original'],
-    ['plain', 'as they are'],
-  ] as const)('over %s sets and gets as ever, of hosts that run %s', async (transport, way) => {
+    ['tls', 'with compatible=true'],
+    ['plain', 'with the defaults'],
+  ] as const)('over %s sets and gets values on hosts that run %s', async (transport, mode) => {
     const service = services[transport];
-    await service.startAll([`compatible=${way !== 'as they are'}`]);
+    await service.startAll([`compatible=${mode !== 'with the defaults'}`]);
     const client = await OriginalShtClient.connect(service.identity);
     try {
       for (let key = 0n; key < 20n; key++) {
@@ -46,14 +46,16 @@ describe("the original's client", () => {
         expect(seqno).toBe(key + 1n);
         expect(inner).toEqual(replyBytes(key, value));
       }
-      // Far more than a host would keep, if what is acknowledged did not count for all before.
-      for (let each = 0; each < 1500; each++) {
-        const key = BigInt(each % 30);
+      // Far more replies than a host would buffer if acknowledgements were not cumulative.
+      for (let index = 0; index < 1500; index++) {
+        const key = BigInt(index % 30);
         const { inner } = await client.ask(0, getBytes(key));
         const value = key < 20n ? Buffer.alloc(1000, Number(key)) : undefined;
         expect(inner.equals(replyBytes(key, value))).toBe(true);
       }
-      expect(client.acked[0]).toEqual(Array.from({ length: 1520 }, (_, at) => BigInt(at + 1)));
+      expect(client.acked[0]).toEqual(
+        Array.from({ length: 1520 }, (_, index) => BigInt(index + 1)),
+      );
     } finally {
       client.close();
     }
@@ -62,29 +64,26 @@ describe("the original's client", () => {
   test.each([
     ['tls', 'its raw public key'],
     ['plain', 'its hash'],
-  ] as const)(
-    'over %s has a range handed on where it names the recipient by %s',
-    async (transport, name) => {
-      const service = services[transport];
-      await service.startAll();
-      const { servers } = service.identity;
-      const [hash, raw] = [servers[1]?.endPoint ?? '', servers[1]?.publicKey ?? Buffer.alloc(0)];
-      const client = await OriginalShtClient.connect(service.identity);
-      try {
-        const value = Buffer.from('150');
-        await client.ask(0, setBytes(150n, value), true);
-        expect((await client.ask(0, getBytes(150n), true)).inner).toEqual(replyBytes(150n, value));
-        const recipient = name === 'its hash' ? Buffer.from(hash, 'hex') : raw;
-        await client.order(0, shardBytes(125n, 175n, recipient));
-        const redirect = Buffer.concat([word(3), word(150n), framed(Buffer.from(hash, 'hex'))]);
-        const ofFirst = async () => (await client.ask(0, getBytes(150n), true)).inner;
-        await expect.poll(ofFirst, { timeout: 60_000 }).toEqual(redirect);
-        // The numbers of each host begin with one.
-        const answer = await client.ask(1, getBytes(150n), true);
-        expect(answer).toEqual({ seqno: 1n, inner: replyBytes(150n, value) });
-      } finally {
-        client.close();
-      }
-    },
-  );
+  ] as const)('over %s moves a range, naming the recipient by %s', async (transport, name) => {
+    const service = services[transport];
+    await service.startAll();
+    const { servers } = service.identity;
+    const [hash, raw] = [servers[1]?.endPoint ?? '', servers[1]?.publicKey ?? Buffer.alloc(0)];
+    const client = await OriginalShtClient.connect(service.identity);
+    try {
+      const value = Buffer.from('150');
+      await client.ask(0, setBytes(150n, value), true);
+      expect((await client.ask(0, getBytes(150n), true)).inner).toEqual(replyBytes(150n, value));
+      const recipient = name === 'its hash' ? Buffer.from(hash, 'hex') : raw;
+      await client.order(0, shardBytes(125n, 175n, recipient));
+      const redirect = Buffer.concat([word(3), word(150n), framed(Buffer.from(hash, 'hex'))]);
+      const getFromFirstHost = async () => (await client.ask(0, getBytes(150n), true)).inner;
+      await expect.poll(getFromFirstHost, { timeout: 60_000 }).toEqual(redirect);
+      // Each host's sequence numbers start at one.
+      const reply = await client.ask(1, getBytes(150n), true);
+      expect(reply).toEqual({ seqno: 1n, inner: replyBytes(150n, value) });
+    } finally {
+      client.close();
+    }
+  });
 });

@@ -8,24 +8,23 @@ import { addKeyValueArguments } from './keyValueArguments.ts';
 export function register(program: Command): void {
   const command = program
     .command('sht-server')
-    .description('be one host of a sharded hash table')
+    .description('run one host of a sharded hash table')
     .addHelpText('after', SERVER_HELP);
-  const words = {
+  const positionals = {
     service: 'the service file, which lists the hosts',
-    private: 'the private key file of the host to be',
+    private: 'the private key file of this host',
   };
-  addKeyValueArguments(command, words, async (args) => {
+  addKeyValueArguments(command, positionals, async (args) => {
     const { runShtServer } = await import('../../../impl/sht/server.ts');
     const { SERVER_KEYS } = await import('../../../impl/sht/serverOptions.ts');
     const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');
-    const given = serverArguments(args, SERVER_KEYS);
-    await serveInProcess((surroundings) => runShtServer(given, surroundings), given.options);
+    const serverArgs = serverArguments(args, SERVER_KEYS);
+    await serveInProcess((context) => runShtServer(serverArgs, context), serverArgs.options);
   });
 }
 
 const LAYOUT = { column: 21 };
 
-/** The options of the server, and how to use it. */
 export const SERVER_HELP = `
 Options of the original (keys in any case):
 ${optionHelp(ORIGINAL, LAYOUT)}
@@ -33,40 +32,40 @@ ${optionHelp(ORIGINAL, LAYOUT)}
 Other options:
 ${optionHelp(OTHERS, LAYOUT)}
 
-Options that all hosts of a service must be given alike, or they refuse each other; in brackets is
-what they are if not given, and what they are then with compatible=true:
+Options that must match on all hosts of a service, or they reject each other. The brackets show
+the default, and then the default with compatible=true:
 ${optionHelp(SHARED, LAYOUT)}
 
 ${UNITS_HELP}
 
-Start it once for each server of the service, in any order, with that server's private key file.
-It prints [[READY]] when it serves, and then how many of the others it is connected with. Control-C
-ends it. The first server of the service file begins with all keys; \`ironfleet sht-admin\` moves
-ranges of them to others.
+Start it once for each server of the service, in any order, with that server's private key file. It
+prints [[READY]] when it is serving, and then the number of connected peers. Ctrl-C stops it. The
+first server in the service file initially owns all keys; \`ironfleet sht-admin\` moves ranges of
+them to others.
 
-With data= a host can be stopped and killed at any time: started again by the same command, it goes
-on where it was, and no set that it has answered is lost. The folder is for this one server. A whole
-new copy of the table is written now and then, so the folder takes several times the table's size.
+With data= a host can be stopped or killed at any time: the same command restarts it from its saved
+state, and no acknowledged set is lost. Each server needs its own folder. A snapshot of the table is
+written periodically, so the folder needs several times the table's size.
 
-Without data= a host keeps everything in memory only. So the keys of one that has stopped are lost,
-and it must never be started again: it would take for new what it has taken before. Make a new
-service then, which begins empty.
+Without data= a host keeps everything in memory only. If it stops, its keys are lost, and it must
+never be restarted: it would accept old messages as new. In that case create a new service, which
+starts empty.
 
-A host whose memory is full ends. So storebytes= must fit into the memory of
-each host. If it is not given and there is too little for 256 MiB, it is 128 MiB, 64 MiB or less. A
-table takes the bytes of all values, and 64 more for each key. A full host refuses what has no room;
-it adopts what other hosts have sent it, and makes them wait with the rest of a range until keys are
-deleted or moved away. With compatible=true it says nothing to a set that does not fit, because the
-original has no refusals.
+A host exits if it runs out of memory, so storebytes= must fit into the memory of each host. The
+default is 256 MiB or, if there is too little memory, 128 MiB, 64 MiB or less. A table uses the
+bytes of all values, plus 64 for each key. A full host rejects writes that do not fit. It accepts
+keys that other hosts have already sent, and delays the rest of a range until keys are deleted or
+moved away. With compatible=true it does not reply to a set that does not fit, because the original
+has no error replies.
 
-Where the service file names administrators, only they may move keys; otherwise anybody may.
+If the service file names administrators, only they may move keys; otherwise any client may.
 
-Example, three servers on one machine, each in a terminal of its own:
+Example, three servers on one machine, each in its own terminal:
   $ ironfleet create-certs name=My type=IronSHT addr1=127.0.0.1 port1=4001 \\
       addr2=127.0.0.1 port2=4002 addr3=127.0.0.1 port3=4003
   $ ironfleet sht-server My.IronSHT.service.txt My.IronSHT.server1.private.txt data=data1
   $ ironfleet sht-server My.IronSHT.service.txt My.IronSHT.server2.private.txt data=data2
   $ ironfleet sht-server My.IronSHT.service.txt My.IronSHT.server3.private.txt data=data3
 
-The exit code is 0 after Control-C, 1 if the server had to stop because of a failure, and 2 for
-wrong usage, such as, after startwait=, a missing file or a port in use.`;
+The exit code is 0 after Ctrl-C, 1 if the server had to stop because of a failure, and 2 for
+wrong usage, such as a file still missing or a port still in use after startwait=.`;

@@ -8,26 +8,26 @@ import { TestService } from '../../testing/testService.ts';
 import { until } from '../../testing/transports.ts';
 
 const directory = testFolder();
-let alone: TestService;
+let single: TestService;
 /** Far more than can be explored while a test waits. */
 const ENDLESS = ['explore', 'lock', '--hosts', '20', '--epochs', '500'];
 
 beforeAll(async () => {
-  alone = await TestService.create('IronLock', directory, { count: 1 });
+  single = await TestService.create('IronLock', directory, { count: 1 });
 });
 afterEach(killServers);
 
-const server = (trace: string, ...options: readonly string[]): readonly string[] => [
+const serverCommand = (trace: string, ...options: readonly string[]): readonly string[] => [
   CLI,
   'lock-server',
-  alone.serviceFile,
-  alone.privateKeyFile(1),
+  single.serviceFile,
+  single.privateKeyFile(1),
   `trace=${trace}`,
   'overwrite=true',
   ...options,
 ];
 
-const grows = async (file: string, bytes: number): Promise<void> => {
+const waitForGrowth = async (file: string, bytes: number): Promise<void> => {
   const before = existsSync(file) ? statSync(file).size : 0;
   await until(() => existsSync(file) && statSync(file).size > before + bytes);
 };
@@ -36,13 +36,13 @@ const lastLine = (file: string): string =>
   readFileSync(file, 'utf8').trimEnd().split('\n').pop() ?? '';
 
 describe.skipIf(!hasTerminals)('a server in a terminal', () => {
-  test('serves on while the terminal is stopped, and says what it left out', async () => {
+  test('keeps serving while the terminal is stopped, and reports dropped lines', async () => {
     const trace = join(directory, 'stopped.trace');
-    const terminal = new Terminal([process.execPath, ...server(trace)]);
+    const terminal = new Terminal([process.execPath, ...serverCommand(trace)]);
     await terminal.shows('I hold the lock!');
     terminal.type(CTRL_S);
-    // More than may wait for the terminal: a line there is short, and its step in the trace is long.
-    await grows(trace, 60_000_000);
+    // Enough to overflow the output buffer: each short output line corresponds to a long trace line.
+    await waitForGrowth(trace, 60_000_000);
     terminal.type(CTRL_Q);
     await terminal.shows('lines are left out here');
     terminal.type(CTRL_C);
@@ -50,22 +50,22 @@ describe.skipIf(!hasTerminals)('a server in a terminal', () => {
     expect(terminal.shown).toContain('[[EXIT]]');
   });
 
-  test('is ended by SIGTERM while the terminal is stopped', async () => {
+  test('exits on SIGTERM while the terminal is stopped', async () => {
     const trace = join(directory, 'ended.trace');
-    const terminal = new Terminal([process.execPath, ...server(trace)]);
+    const terminal = new Terminal([process.execPath, ...serverCommand(trace)]);
     await terminal.shows('I hold the lock!');
     const { pid } = terminal;
     terminal.type(CTRL_S);
-    await grows(trace, 1_000_000);
+    await waitForGrowth(trace, 1_000_000);
     process.kill(pid, 'SIGTERM');
     await until(() => !existsSync(`/proc/${pid}`));
     expect(lastLine(trace)).toContain('"end":true');
     terminal.close();
   });
 
-  test('ends in good order when the terminal is closed', async () => {
+  test('shuts down cleanly when the terminal is closed', async () => {
     const trace = join(directory, 'closed.trace');
-    const terminal = new Terminal([process.execPath, ...server(trace, 'hold=5')]);
+    const terminal = new Terminal([process.execPath, ...serverCommand(trace, 'hold=5')]);
     await terminal.shows('I hold the lock!');
     const { pid } = terminal;
     terminal.close();
@@ -74,36 +74,39 @@ describe.skipIf(!hasTerminals)('a server in a terminal', () => {
   });
 });
 
-test('a server without a terminal, as nohup starts it, goes on after SIGHUP', async () => {
+test('a server without a terminal, as under nohup, keeps running after SIGHUP', async () => {
   const trace = join(directory, 'nohup.trace');
-  const running = new ServerProcess(server(trace, 'hold=5'));
-  await running.printed('I hold the lock!');
-  process.kill(running.pid, 'SIGHUP');
-  await grows(trace, 10_000);
-  expect((await running.stop()).code).toBe(0);
+  const child = new ServerProcess(serverCommand(trace, 'hold=5'));
+  await child.printed('I hold the lock!');
+  process.kill(child.pid, 'SIGHUP');
+  await waitForGrowth(trace, 10_000);
+  expect((await child.stop()).code).toBe(0);
 });
 
-describe('a command that computes', () => {
-  test.each(['SIGINT', 'SIGTERM'] as const)('reports what it explored at %s', async (signal) => {
-    const running = new ServerProcess([CLI, ...ENDLESS]);
-    await until(() => running.stderr.includes('distinct states'));
-    const { code, stdout } = await running.stop(signal);
-    expect(stdout).toContain('The search was incomplete: an interruption left');
-    expect(code).toBe(0);
-  });
+describe('an interrupted long-running command', () => {
+  test.each(['SIGINT', 'SIGTERM'] as const)(
+    'reports what it explored before %s',
+    async (signal) => {
+      const child = new ServerProcess([CLI, ...ENDLESS]);
+      await until(() => child.stderr.includes('distinct states'));
+      const { code, stdout } = await child.stop(signal);
+      expect(stdout).toContain('The search was incomplete: an interruption left');
+      expect(code).toBe(0);
+    },
+  );
 
-  test('says how far it was when it has no report', async () => {
-    const running = new ServerProcess([CLI, 'induction', 'rsl', '--states', '1000000']);
-    await until(() => running.stderr.includes(' steps'));
-    const { code, stderr } = await running.stop();
+  test('prints its progress if it has no report', async () => {
+    const child = new ServerProcess([CLI, 'induction', 'rsl', '--states', '1000000']);
+    await until(() => child.stderr.includes(' steps'));
+    const { code, stderr } = await child.stop();
     expect(stderr).toMatch(/Interrupted by SIGTERM; so far: \d+ states, \d+ steps\n$/);
     expect(code).toBe(143);
   });
 
-  test('a campaign sums up what it saw', async () => {
-    const running = new ServerProcess([CLI, 'campaign', 'lock', '--time', '600']);
-    await until(() => running.stderr.includes(' behaviours'));
-    const { code, stdout, stderr } = await running.stop();
+  test('prints a summary if it is a campaign', async () => {
+    const child = new ServerProcess([CLI, 'campaign', 'lock', '--time', '600']);
+    await until(() => child.stderr.includes(' behaviours'));
+    const { code, stdout, stderr } = await child.stop();
     expect(code).toBe(143);
     expect(stderr).toContain('Interrupted by SIGTERM; seen so far:');
     expect(stdout).toMatch(/NOT GREEN: stopped early, after [\d,]+( of 10,000)? behaviours; every/);

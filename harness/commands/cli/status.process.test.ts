@@ -6,18 +6,18 @@ import { TestService } from '../../testing/testService.ts';
 
 const directory = folderOfEachTest();
 
-test('all servers are asked, and one that has stopped is named', async () => {
+test('status queries all servers, and names one that has stopped', async () => {
   const service = await TestService.create('IronSHT', directory);
   const [, , last] = await service.startAll((number) => [`data=${join(directory, `${number}`)}`]);
   const status = async () => {
     const { code, stdout } = await ironfleet('status', service.serviceFile, '--json');
     return { code, servers: JSON.parse(stdout).servers };
   };
-  const numbers = { keys: 0, diskBytes: expect.any(Number), memoryBytes: expect.any(Number) };
+  const metrics = { keys: 0, diskBytes: expect.any(Number), memoryBytes: expect.any(Number) };
   const release = expect.stringMatching(/^\d+\.\d+\.\d+\+[\da-f]{8}$/);
-  const found = await status();
-  expect(found.code).toBe(0);
-  expect(found.servers).toEqual(Array(3).fill(expect.objectContaining({ ...numbers, release })));
+  const healthy = await status();
+  expect(healthy.code).toBe(0);
+  expect(healthy.servers).toEqual(Array(3).fill(expect.objectContaining({ ...metrics, release })));
   await last?.stop();
   const { code, servers } = await status();
   expect(code).toBe(1);

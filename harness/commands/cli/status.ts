@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { seconds } from '../../../impl/commandLine/quantity.ts';
 import { optionValue } from './keyValueArguments.ts';
-import type { Flags } from './statusCommand.ts';
+import type { StatusFlags } from './statusCommand.ts';
 
 const HELP = `
-It needs nothing but the service file, and asks all servers at once. A server of a release before this one
-tells only its release. A lock's servers refuse clients; start them with http=, and ask for /status.
+Needs only the service file, and queries all servers concurrently. A server of an earlier release reports
+only its version. Lock servers reject clients; start them with http=, and request /status.
 
 Examples:
   $ ironfleet status My.IronRSLKV.service.txt
@@ -17,13 +17,13 @@ export function register(program: Command): void {
   const timeout = optionValue(seconds(1, 3_600));
   program
     .command('status')
-    .description('show how the servers of a service are doing')
+    .description('show the status of each server of a service')
     .argument('<service>', 'the service file')
-    .option('--watch', 'show it again every second, until Ctrl-C')
+    .option('--watch', 'refresh every second, until Ctrl-C')
     .option('--json', 'print it as one line of JSON')
     .option('--timeout <seconds>', 'how long to wait for a server', timeout, 5)
     .addHelpText('after', HELP)
-    .action(async (service: string, flags: Flags) => {
+    .action(async (service: string, flags: StatusFlags) => {
       const { showStatus } = await import('./statusCommand.ts');
       process.exitCode = await showStatus(service, flags);
     });

@@ -23,14 +23,14 @@ const [a, b, c] = servers as [
   (typeof servers)[0],
   (typeof servers)[0],
 ];
-const told: readonly ServerHealth[] = [
+const statuses: readonly ServerHealth[] = [
   { server: a, trouble: undefined, told: { version: '0.2.0', health } },
   { server: b, trouble: undefined, told: undefined },
   { server: c, trouble: 'connect ECONNREFUSED\u001b[31m', told: { version: '0.2.0', health } },
 ];
 
-test('a table shows what each server tells, and which is not reached', () => {
-  expect(describeStatus(service, told, '0.2.0')).toBe(
+test('the table shows the status of each server, and which is unreachable', () => {
+  expect(describeStatus(service, statuses, '0.2.0')).toBe(
     [
       'MyKV (IronRSLKV): 2 of 3 servers answer',
       '  server  release  leads  operation  memory  up for',
@@ -41,32 +41,32 @@ test('a table shows what each server tells, and which is not reached', () => {
   );
 });
 
-test('it shows how full a store is, and how many writes it has refused', () => {
+test('it shows how full a store is, and how many writes it has rejected', () => {
   const full = { storeBytes: 95 * 2 ** 20, storeBudgetBytes: 100 * 2 ** 20, writesRefused: 0 };
-  const shown = (refused: readonly number[]) =>
+  const linesFor = (rejectedCounts: readonly number[]) =>
     describeStatus(
       service,
-      refused.map((writesRefused) => ({
+      rejectedCounts.map((writesRefused) => ({
         server: a,
         trouble: undefined,
         told: { version: '0.2.0', health: { ...full, writesRefused } },
       })),
       '0.2.0',
     ).split('\n');
-  expect(shown([0])).toEqual([
+  expect(linesFor([0])).toEqual([
     expect.any(String),
     '  server  release  store',
     '  a       0.2.0    95 MiB of 100 MiB',
   ]);
-  expect(shown([0, 7])).toEqual([
+  expect(linesFor([0, 7])).toEqual([
     expect.any(String),
-    '  server  release  store              refused writes',
+    '  server  release  store              rejected writes',
     '  a       0.2.0    95 MiB of 100 MiB',
     '  a       0.2.0    95 MiB of 100 MiB  7',
   ]);
 });
 
-test('servers of another build are told apart, and those that do not tell theirs', () => {
+test('it distinguishes other builds, and servers that report no build', () => {
   const versions = [VERSION, `${VERSION}+01234567`, `${VERSION}+89abcdef`, '0.1.0'];
   const servers = versions.map((version) => ({ server: a, trouble: undefined, told: { version } }));
   const [, , ...rows] = describeStatus(service, servers, `${VERSION}+01234567`).split('\n');
@@ -76,8 +76,8 @@ test('servers of another build are told apart, and those that do not tell theirs
   ]);
 });
 
-test('JSON has all numbers', () => {
-  expect(JSON.parse(statusJson(service, told))).toEqual({
+test('the JSON output has all metrics', () => {
+  expect(JSON.parse(statusJson(service, statuses))).toEqual({
     service: 'MyKV',
     type: 'IronRSLKV',
     servers: [

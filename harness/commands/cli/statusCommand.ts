@@ -1,6 +1,4 @@
-/**
- * # How a service is doing, for people and for programs
- */
+/** # The command `ironfleet status` */
 import { setTimeout as pause } from 'node:timers/promises';
 import Table from 'cli-table3';
 import { HealthWatch, type ServerHealth } from '../../../impl/client/health.ts';
@@ -13,22 +11,22 @@ import { readServiceIdentity, type ServiceIdentity } from '../../../impl/identit
 import { printReport } from './printReport.ts';
 import { type ExitCode, useService } from './useService.ts';
 
-export interface Flags {
+export interface StatusFlags {
   readonly watch?: boolean;
   readonly json?: boolean;
   /** In seconds. */
   readonly timeout: number;
 }
 
-const PERIOD_MS = 1_000;
+const REFRESH_MS = 1_000;
 
-/** Clears the terminal, with what could be scrolled back to. */
-const CLEAR = '\u001b[H\u001b[2J\u001b[3J';
+/** Clears the terminal, including its scrollback. */
+const CLEAR_SCREEN = '\u001b[H\u001b[2J\u001b[3J';
 
-export function showStatus(path: string, { watch, json, timeout }: Flags): Promise<ExitCode> {
+export function showStatus(path: string, { watch, json, timeout }: StatusFlags): Promise<ExitCode> {
   const service = readServiceIdentity(path);
   const show = (servers: readonly ServerHealth[]): void => {
-    if (watch && !json && process.stdout.isTTY) process.stdout.write(CLEAR);
+    if (watch && !json && process.stdout.isTTY) process.stdout.write(CLEAR_SCREEN);
     printReport(json ? statusJson(service, servers) : describeStatus(service, servers));
   };
   return useService({
@@ -37,11 +35,11 @@ export function showStatus(path: string, { watch, json, timeout }: Flags): Promi
       let servers = await health.poll(timeout * 1000);
       show(servers);
       while (watch) {
-        await pause(PERIOD_MS, undefined, { signal });
+        await pause(REFRESH_MS, undefined, { signal });
         servers = await health.poll(timeout * 1000);
         show(servers);
       }
-      return servers.every(({ trouble }) => trouble === undefined) ? 0 : 1;
+      return servers.every(({ trouble: error }) => error === undefined) ? 0 : 1;
     },
     expected: [],
   });
@@ -49,13 +47,13 @@ export function showStatus(path: string, { watch, json, timeout }: Flags): Promi
 
 type Health = Readonly<Record<string, number>>;
 
-/** What is shown of a server, by the names under which it tells it. */
+/** The formatter of each column, by the metric name that servers report. */
 const COLUMNS: Readonly<Record<string, (value: number, health: Health) => string>> = {
   leads: (value) => (value === 1 ? 'yes' : ''),
   operation: showCount,
   keys: showCount,
   ranges: showCount,
-  storeBytes: showShare,
+  storeBytes: showStoreUsage,
   writesRefused: (value) => (value === 0 ? '' : showCount(value)),
   memoryBytes: showBytes,
   diskBytes: showBytes,
@@ -65,53 +63,53 @@ const COLUMNS: Readonly<Record<string, (value: number, health: Health) => string
 
 const HEADINGS: Readonly<Record<string, string>> = {
   storeBytes: 'store',
-  writesRefused: 'refused writes',
+  writesRefused: 'rejected writes',
   memoryBytes: 'memory',
   diskBytes: 'disk',
   uptimeSeconds: 'up for',
   othersReached: 'reaches',
 };
 
-/** A server that does not tell its build is of an earlier one, which may have the same version. */
-function describeRelease(release = 'unknown', own: string): string {
-  return release === VERSION && own !== VERSION ? `${release}, an earlier build` : release;
+/** A server that reports no build hash runs an earlier build, even if its version is the same. */
+function describeRelease(release = 'unknown', ownRelease: string): string {
+  return release === VERSION && ownRelease !== VERSION ? `${release}, an earlier build` : release;
 }
 
-/** There is no column of refused writes as long as there are none. */
+/** Hides the column of rejected writes while there are none. */
 const isShown = (name: string, value: number | undefined): boolean =>
   value !== undefined && !(name === 'writesRefused' && value === 0);
 
-/** A store and, if it has one, its budget. */
-function showShare(bytes: number, { storeBudgetBytes: budget }: Health): string {
+/** Formats the size of the store, with its budget if it has one. */
+function showStoreUsage(bytes: number, { storeBudgetBytes: budget }: Health): string {
   return budget === undefined ? showBytes(bytes) : `${showBytes(bytes)} of ${showBytes(budget)}`;
 }
 
 export function describeStatus(
   { friendlyName, serviceType }: ServiceIdentity,
   servers: readonly ServerHealth[],
-  own = RELEASE,
+  ownRelease = RELEASE,
 ): string {
-  const reached = servers.filter(({ trouble }) => trouble === undefined);
+  const reachable = servers.filter(({ trouble: error }) => error === undefined);
   const names = Object.keys(COLUMNS).filter((name) =>
-    reached.some(({ told }) => isShown(name, told?.health?.[name])),
+    reachable.some(({ told: hello }) => isShown(name, hello?.health?.[name])),
   );
   const table = new Table({
     head: ['server', 'release', ...names.map((name) => HEADINGS[name] ?? name), ''],
     style: { head: [], border: [], 'padding-left': 0, 'padding-right': 2 },
-    chars: CHARS,
+    chars: NO_BORDERS,
   });
-  for (const { server, trouble, told } of servers) {
-    const health = (trouble === undefined && told?.health) || {};
+  for (const { server, trouble: error, told: hello } of servers) {
+    const health = (error === undefined && hello?.health) || {};
     const cells = names.map((name) => {
       const value = health[name];
       return value === undefined ? '' : (COLUMNS[name]?.(value, health) ?? '');
     });
-    const release = trouble === undefined ? describeRelease(told?.version, own) : '';
-    const how = told?.refusal === undefined ? 'not reached' : 'refuses clients';
-    const problem = trouble === undefined ? '' : `${how}: ${trouble}`;
+    const release = error === undefined ? describeRelease(hello?.version, ownRelease) : '';
+    const cause = hello?.refusal === undefined ? 'not reached' : 'rejects clients';
+    const problem = error === undefined ? '' : `${cause}: ${error}`;
     table.push([server.friendlyName, release, ...cells, problem].map(terminalLine));
   }
-  const count = `${reached.length} of ${plural(servers.length, 'server')} answer`;
+  const count = `${reachable.length} of ${plural(servers.length, 'server')} answer`;
   const rows = table.toString().split('\n');
   return [
     `${terminalLine(friendlyName)} (${serviceType}): ${count}`,
@@ -126,21 +124,20 @@ export const statusJson = (
   JSON.stringify({
     service: friendlyName,
     type: serviceType,
-    servers: servers.map(({ server, trouble, told }) => ({
+    servers: servers.map(({ server, trouble: error, told: hello }) => ({
       name: server.friendlyName,
       address: hostAndPort(server),
-      ...(trouble === undefined ? { release: told?.version, ...told?.health } : { error: trouble }),
+      ...(error === undefined ? { release: hello?.version, ...hello?.health } : { error }),
     })),
   });
 
-/** A table without lines. */
-const CHARS = Object.fromEntries(
+const NO_BORDERS = Object.fromEntries(
   ['top', 'bottom', 'left', 'right', 'mid', 'middle'].flatMap((side) =>
     ['', '-mid', '-left', '-right'].map((rest) => [`${side}${rest}`, '']),
   ),
 );
 
-/** The two largest units: `3 d 4 h`. */
+/** Formats a duration in its two largest units, such as `3 d 4 h`. */
 function showTime(seconds: number): string {
   const parts = [
     [Math.floor(seconds / 86_400), 'd'],

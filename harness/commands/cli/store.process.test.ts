@@ -22,8 +22,8 @@ beforeAll(async () => {
 });
 
 /**
- * What a shell sees of a command: its exit code, its output and its errors. With an input, which may be empty, the
- * command is a process of its own, and its output may be any bytes.
+ * Runs a command, and returns its exit code, stdout and stderr. With `input`, even an empty one, the command runs as a
+ * separate process, and its output may be binary.
  */
 async function shell(args: readonly string[], input?: string | Uint8Array) {
   if (input === undefined) {
@@ -38,71 +38,71 @@ describe.each([
   ['kv', 'kv'],
   ['kv', 'store'],
   ['sht', 'sht'],
-] as const)('%s of a service of kind %s', (command, store) => {
-  const ask = (request: string, args: readonly string[], input?: string | Uint8Array) =>
+] as const)('ironfleet %s with a %s service', (command, store) => {
+  const run = (request: string, args: readonly string[], input?: string | Uint8Array) =>
     shell([command, request, services[store].serviceFile, ...args], input);
 
   test('sets, gets and deletes a value', async () => {
-    expect(await ask('get', ['7'], '')).toEqual([4, '', '']);
-    expect(await ask('set', ['7', 'seven'])).toEqual([0, '', '']);
-    expect(await ask('get', ['7'])).toEqual([0, 'seven', '']);
-    expect(await ask('get', ['7', '--json'])).toEqual([0, '{"key":"7","value":"seven"}\n', '']);
-    expect(await ask('delete', ['7'])).toEqual([0, '', '']);
-    expect(await ask('get', ['--json', '7'])).toEqual([4, '{"key":"7","value":null}\n', '']);
-    expect(await ask('delete', ['7'])).toEqual([0, '', '']);
+    expect(await run('get', ['7'], '')).toEqual([4, '', '']);
+    expect(await run('set', ['7', 'seven'])).toEqual([0, '', '']);
+    expect(await run('get', ['7'])).toEqual([0, 'seven', '']);
+    expect(await run('get', ['7', '--json'])).toEqual([0, '{"key":"7","value":"seven"}\n', '']);
+    expect(await run('delete', ['7'])).toEqual([0, '', '']);
+    expect(await run('get', ['--json', '7'])).toEqual([4, '{"key":"7","value":null}\n', '']);
+    expect(await run('delete', ['7'])).toEqual([0, '', '']);
   });
 
-  test('takes a value from the standard input, to the byte', async () => {
+  test('reads a value from standard input, byte for byte', async () => {
     const value = `a\0b=c\r\n\n${'x'.repeat(100_000)}\n`;
-    expect(await ask('set', ['8'], value)).toEqual([0, '', '']);
-    expect(await ask('get', ['8'])).toEqual([0, value, '']);
-    expect(await ask('set', ['8'], '')).toEqual([0, '', '']);
-    expect(await ask('get', ['8'])).toEqual([0, '', '']);
+    expect(await run('set', ['8'], value)).toEqual([0, '', '']);
+    expect(await run('get', ['8'])).toEqual([0, value, '']);
+    expect(await run('set', ['8'], '')).toEqual([0, '', '']);
+    expect(await run('get', ['8'])).toEqual([0, '', '']);
   });
 
-  test('takes values that look like options', async () => {
-    expect(await ask('set', ['9', '--', '--json'])).toEqual([0, '', '']);
-    expect(await ask('get', ['9'])).toEqual([0, '--json', '']);
-    expect(await ask('set', ['9', 'timeout=5'])).toEqual([0, '', '']);
-    expect(await ask('get', ['9'])).toEqual([0, 'timeout=5', '']);
+  test('accepts values that look like options', async () => {
+    expect(await run('set', ['9', '--', '--json'])).toEqual([0, '', '']);
+    expect(await run('get', ['9'])).toEqual([0, '--json', '']);
+    expect(await run('set', ['9', 'timeout=5'])).toEqual([0, '', '']);
+    expect(await run('get', ['9'])).toEqual([0, 'timeout=5', '']);
   });
 });
 
-test('a value that no message can hold is refused', async () => {
+test('a value that is too large for a message is rejected', async () => {
   const value = Buffer.alloc(64 * 1024 * 1024 + 1, 'a');
-  const [code, , errors] = await shell(['kv', 'set', services.kv.serviceFile, '1'], value);
-  expect([code, errors]).toEqual([2, 'ERROR - The value is longer than 67108864 bytes\n']);
+  const [code, , stderr] = await shell(['kv', 'set', services.kv.serviceFile, '1'], value);
+  expect([code, stderr]).toEqual([2, 'ERROR - The value is longer than 67108864 bytes\n']);
 });
 
 describe('a store', () => {
-  const ask = (request: string, ...args: readonly string[]) =>
+  const run = (request: string, ...args: readonly string[]) =>
     shell(['kv', request, services.store.serviceFile, ...args]);
 
   test('lists keys in order', async () => {
     const { serviceFile } = services.store;
     for (const key of ['l/b', 'l/a', 'm'])
-      expect(await ask('set', key, `${key}!`)).toEqual([0, '', '']);
+      expect(await run('set', key, `${key}!`)).toEqual([0, '', '']);
     expect(await shell(['kv', 'set', serviceFile, 'l/c'], Buffer.of(0xff))).toEqual([0, '', '']);
     expect(await shell(['kv', 'list', serviceFile, 'l/'], '')).toEqual([
       0,
       'l/a\tl/a!\nl/b\tl/b!\nl/c\t\xff\n',
       '',
     ]);
-    expect(await ask('list', '--from', 'l/b', '--keys', '--to', 'm')).toEqual([
+    expect(await run('list', '--from', 'l/b', '--keys', '--to', 'm')).toEqual([
       0,
       'l/b\nl/c\n',
       '',
     ]);
     const lines = '{"key":"l/b","value":"l/b!"}\n{"key":"l/c","base64":"/w=="}\n';
-    expect(await ask('list', 'l/', '--json', '--from', 'l/b', '--limit', '2')).toEqual([
+    expect(await run('list', 'l/', '--json', '--from', 'l/b', '--limit', '2')).toEqual([
       0,
       lines,
       '',
     ]);
-    expect(await ask('list', 'nothing')).toEqual([0, '', '']);
+    expect(await run('list', 'nothing')).toEqual([0, '', '']);
   });
 
-  test('ends a list in good order when nobody reads on', async () => {
+  test('stops listing cleanly when the reader closes the pipe', async () => {
     const { serviceFile } = services.store;
     expect(await shell(['kv', 'set', serviceFile, 'long'], 'x'.repeat(1_000_000))).toEqual([
       0,
@@ -120,23 +120,23 @@ describe('a store', () => {
     expect([stdout, stderr]).toEqual(['long\t', '']);
   });
 
-  test('sets a value only if it is what was seen', async () => {
-    expect(await ask('set', 'lock', 'a', '--if-missing')).toEqual([0, '', '']);
-    expect(await ask('set', 'lock', 'b', '--if-missing')).toEqual([5, '', '']);
-    expect(await ask('set', 'lock', 'b', '--if-value', 'c')).toEqual([5, '', '']);
-    expect(await ask('set', 'lock', 'b', '--if-value', 'a')).toEqual([0, '', '']);
-    expect(await ask('get', 'lock')).toEqual([0, 'b', '']);
-    expect((await ask('set', 'lock', 'b', '--if-value', 'a', '--if-missing'))[0]).toBe(2);
+  test('sets a value only if the condition holds', async () => {
+    expect(await run('set', 'lock', 'a', '--if-missing')).toEqual([0, '', '']);
+    expect(await run('set', 'lock', 'b', '--if-missing')).toEqual([5, '', '']);
+    expect(await run('set', 'lock', 'b', '--if-value', 'c')).toEqual([5, '', '']);
+    expect(await run('set', 'lock', 'b', '--if-value', 'a')).toEqual([0, '', '']);
+    expect(await run('get', 'lock')).toEqual([0, 'b', '']);
+    expect((await run('set', 'lock', 'b', '--if-value', 'a', '--if-missing'))[0]).toBe(2);
   });
 
-  test('gives a key a time to live, which has a unit', async () => {
-    expect(await ask('set', 'brief', 'a', '--ttl', '1h')).toEqual([0, '', '']);
-    expect(await ask('ttl', 'brief')).toEqual([0, expect.stringMatching(/^3\d{6}\n$/), '']);
-    expect(await ask('set', 'brief', 'b')).toEqual([0, '', '']);
-    expect(await ask('ttl', 'brief')).toEqual([0, 'never\n', '']);
-    expect(await ask('ttl', 'none')).toEqual([4, '', '']);
+  test('sets a time to live, which must have a unit', async () => {
+    expect(await run('set', 'brief', 'a', '--ttl', '1h')).toEqual([0, '', '']);
+    expect(await run('ttl', 'brief')).toEqual([0, expect.stringMatching(/^3\d{6}\n$/), '']);
+    expect(await run('set', 'brief', 'b')).toEqual([0, '', '']);
+    expect(await run('ttl', 'brief')).toEqual([0, 'never\n', '']);
+    expect(await run('ttl', 'none')).toEqual([4, '', '']);
     for (const ttl of ['30', '0s', '-1s', '365000d']) {
-      expect(await ask('set', 'a', 'b', `--ttl=${ttl}`)).toEqual([
+      expect(await run('set', 'a', 'b', `--ttl=${ttl}`)).toEqual([
         2,
         '',
         expect.stringContaining('have a unit'),
@@ -145,46 +145,46 @@ describe('a store', () => {
   });
 
   test('does not watch from a revision that it never had', async () => {
-    expect(await ask('watch', '--since', '99999')).toEqual([
+    expect(await run('watch', '--since', '99999')).toEqual([
       6,
       '',
       expect.stringContaining('Read the keys again'),
     ]);
   });
 
-  test('without users says that it is open', async () => {
-    const [code, , errors] = await shell(['users', 'list', services.store.serviceFile]);
-    expect([code, errors]).toEqual([2, expect.stringContaining('has no users: every client')]);
+  test('without users reports that it is open to every client', async () => {
+    const [code, , stderr] = await shell(['users', 'list', services.store.serviceFile]);
+    expect([code, stderr]).toEqual([2, expect.stringContaining('has no users: every client')]);
   });
 
-  test('of texts says which type has lists and conditions', async () => {
+  test('of type IronRSLKV names the type that has lists and conditions', async () => {
     for (const args of [
       ['list'],
       ['set', 'a', 'b', '--if-missing'],
       ['set', 'a', 'b', '--ttl', '1s'],
     ]) {
-      const [request = '', ...others] = args;
-      const [code, , errors] = await shell(['kv', request, services.kv.serviceFile, ...others]);
-      expect([code, errors]).toEqual([2, expect.stringContaining('type IronRSLStore have')]);
+      const [request = '', ...rest] = args;
+      const [code, , stderr] = await shell(['kv', request, services.kv.serviceFile, ...rest]);
+      expect([code, stderr]).toEqual([2, expect.stringContaining('type IronRSLStore have')]);
     }
   });
 });
 
-test('a hash table takes any bytes, and a key-value store only texts', async () => {
+test('a hash table accepts any bytes, and IronRSLKV only text', async () => {
   const bytes = Uint8Array.of(0xff, 0, 0x80);
   const { kv, sht } = services;
   expect(await shell(['sht', 'set', sht.serviceFile, '1'], bytes)).toEqual([0, '', '']);
   expect(await shell(['sht', 'get', sht.serviceFile, '0x1'], '')).toEqual([0, '\xff\0\x80', '']);
   const json = '{"key":"1","base64":"/wCA"}\n';
   expect(await shell(['sht', 'get', sht.serviceFile, '1', '--json'])).toEqual([0, json, '']);
-  const [code, , errors] = await shell(['kv', 'set', kv.serviceFile, '1'], bytes);
-  expect([code, errors]).toEqual([2, expect.stringContaining('take only texts')]);
+  const [code, , stderr] = await shell(['kv', 'set', kv.serviceFile, '1'], bytes);
+  expect([code, stderr]).toEqual([2, expect.stringContaining('take only texts')]);
 });
 
-test('a key of a hash table is a number of 64 bits', async () => {
+test('a hash table key is a 64-bit number', async () => {
   for (const key of ['blue', '-', '1.5', '18446744073709551616']) {
-    const [code, , errors] = await shell(['sht', 'get', services.sht.serviceFile, key]);
-    expect([code, errors]).toEqual([2, expect.stringContaining(`${key} is no key`)]);
+    const [code, , stderr] = await shell(['sht', 'get', services.sht.serviceFile, key]);
+    expect([code, stderr]).toEqual([2, expect.stringContaining(`${key} is no key`)]);
   }
 });
 
@@ -194,10 +194,10 @@ test('a counter counts', async () => {
   expect(await shell(['counter', serviceFile, '--json'])).toEqual([0, '{"count":"2"}\n', '']);
 });
 
-test('a service that does not run, or is another, is said in a line', async () => {
+test('a stopped service, or one of the wrong type, causes a one-line error', async () => {
   const stopped = await TestService.create('IronRSLKV', join(directory, 'stopped'), { count: 1 });
-  const [code, , errors] = await shell(['kv', 'get', stopped.serviceFile, 'a', '--timeout', '1s']);
-  expect([code, errors]).toEqual([1, expect.stringMatching(/^ERROR - No server of Test .+\n$/)]);
+  const [code, , stderr] = await shell(['kv', 'get', stopped.serviceFile, 'a', '--timeout', '1s']);
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/^ERROR - No server of Test .+\n$/)]);
   const [wrong, , type] = await shell(['kv', 'get', services.sht.serviceFile, 'a']);
   expect([wrong, type]).toEqual([
     2,

@@ -2,15 +2,15 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { milliseconds, seconds } from '../../../impl/commandLine/quantity.ts';
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import { optionValue, wholeNumber } from './keyValueArguments.ts';
-import type { Expected, Request, Target } from './storeCommand.ts';
+import type { KeyRequest, ServiceTarget, SetCondition } from './storeCommand.ts';
 
 const EXIT_CODES = `
-The exit code is 0, or 1 if the service was not reached, refused the request or did not answer: what
-became of the request is then said. It is 2 for wrong usage`;
+The exit code is 0, or 1 if the service was unreachable, rejected the request or did not answer; the
+error then states whether it was executed. It is 2 for wrong usage`;
 
 const helpOf = (store: string, file: string, [key, text]: readonly [string, string]): string => `
-A value comes from the command or, without one there, from the standard input. It is printed as it is:
-without an added line end, unless it is shown on a terminal. Words that begin with - come after --.
+A value is read from the command line or, if omitted, from standard input. It is printed unchanged,
+with no newline added except on a terminal. Put arguments that begin with - after --.
 
 Examples:
   $ ironfleet ${store} set ${file} ${key} ${text}
@@ -27,9 +27,9 @@ const STORES = [
   $ ironfleet kv list My.IronRSLStore.service.txt col
   $ ironfleet kv watch My.IronRSLStore.service.txt session/
 
-Services of type IronRSLKV can only get, set and delete, and keep only texts.
+Services of type IronRSLKV can only get, set and delete, and store only text.
 ${EXIT_CODES}, 4 if the key has no value, 5 if a
-condition does not hold, and 6 if changes that are to be watched are no longer kept.`,
+condition does not hold, and 6 if the changes to watch have been discarded.`,
   },
   {
     store: 'sht',
@@ -54,32 +54,32 @@ const load = () => import('./storeCommand.ts');
 
 export function register(program: Command): void {
   for (const { store, description, help } of STORES) {
-    const requests = program.command(store).description(description).addHelpText('after', help);
-    const requestOf = (service: string, key: string, flags: Flags): Request => ({
+    const group = program.command(store).description(description).addHelpText('after', help);
+    const requestOf = (service: string, key: string, flags: Flags): KeyRequest => ({
       ...targetOf(service, flags),
       store,
       key,
     });
-    asksService(requests.command('get').description('print the value of a key'))
+    addServiceArguments(group.command('get').description('print the value of a key'))
       .argument('<key>')
       .option('--json', 'print it as one line of JSON')
       .action(async (service, key, flags) => {
         const { get } = await load();
         process.exitCode = await get(requestOf(service, key, flags), flags.json === true);
       });
-    const set = asksService(requests.command('set').description('give a key a value'))
+    const set = addServiceArguments(group.command('set').description('set the value of a key'))
       .argument('<key>')
-      .argument('[value]', 'the standard input, if it is not given')
+      .argument('[value]', 'read from standard input if omitted')
       .action(async (service, key, value, flags) => {
         const { set } = await load();
         process.exitCode = await set(
           requestOf(service, key, flags),
           value,
-          expectedBy(flags),
+          conditionFrom(flags),
           flags.ttl,
         );
       });
-    asksService(requests.command('delete').description('take away the value of a key'))
+    addServiceArguments(group.command('delete').description('delete a key'))
       .argument('<key>')
       .action(async (service, key, flags) => {
         const { remove } = await load();
@@ -87,17 +87,19 @@ export function register(program: Command): void {
       });
     if (store === 'kv') {
       set
-        .option('--if-value <value>', 'only if this is its present value')
+        .option('--if-value <value>', 'only if this is its current value')
         .addOption(new Option('--if-missing', 'only if it has no value').conflicts('ifValue'))
-        .option('--ttl <time>', 'the key expires after this time, such as 30s or 1h', timeToLive);
-      registerList(requests);
-      registerTtl(requests);
-      registerWatch(requests);
-      for (const each of requests.commands)
-        each.option('--key <file>', "a user's private key file, if the service has users");
+        .option('--ttl <time>', 'the key expires after this time, such as 30s or 1h', parseTtl);
+      registerList(group);
+      registerTtl(group);
+      registerWatch(group);
+      for (const subcommand of group.commands)
+        subcommand.option('--key <file>', "a user's private key file, if the service has users");
     }
   }
-  asksService(program.command('counter').description('count one further, and print the count'))
+  addServiceArguments(
+    program.command('counter').description('increment a counter, and print the count'),
+  )
     .option('--json', 'print it as one line of JSON')
     .addHelpText('after', `${EXIT_CODES}.`)
     .action(async (service: string, { timeout, json = false }: Flags) => {
@@ -106,14 +108,14 @@ export function register(program: Command): void {
     });
 }
 
-const targetOf = (service: string, { timeout, key }: Flags): Target => ({
+const targetOf = (service: string, { timeout, key }: Flags): ServiceTarget => ({
   service,
   timeout,
   keyFile: key,
 });
 
-/** A number alone would be seconds to some people and milliseconds to others. */
-function timeToLive(text: string): number {
+/** Requires a unit, because a bare number could mean seconds or milliseconds. */
+function parseTtl(text: string): number {
   const ttl = /^\d+$/.test(text) ? undefined : milliseconds(1, MAX_TTL).read(text);
   if (ttl !== undefined) return ttl;
   throw new InvalidArgumentError(
@@ -121,13 +123,13 @@ function timeToLive(text: string): number {
   );
 }
 
-const expectedBy = ({ ifValue, ifMissing }: Conditions): Expected | undefined =>
+const conditionFrom = ({ ifValue, ifMissing }: Conditions): SetCondition | undefined =>
   ifMissing || ifValue !== undefined ? { value: ifValue } : undefined;
 
 const LIST_HELP = `
-Each entry is a line: the key, a tab and the value. Where they may contain line ends or tabs, use --json;
-what is no text is in Base64 there, as keyBase64 and base64. The entries are in the order of the keys'
-bytes. They are read in parts of about a megabyte, and may change in between.`;
+Each entry is a line: the key, a tab and the value. If they may contain newlines or tabs, use --json,
+which encodes binary data in Base64, as keyBase64 and base64. Entries are sorted by the bytes of their
+keys. They are read in pages of about a megabyte, and may change between pages.`;
 
 interface ListFlags extends Flags {
   readonly from?: string;
@@ -136,26 +138,28 @@ interface ListFlags extends Flags {
   readonly keys?: boolean;
 }
 
-function registerList(requests: Command): void {
-  asksService(requests.command('list').description('print the keys and their values, in order'))
-    .argument('[prefix]', 'what the keys begin with')
+function registerList(group: Command): void {
+  addServiceArguments(
+    group.command('list').description('print the keys and their values, in order'),
+  )
+    .argument('[prefix]', 'only keys with this prefix')
     .option('--from <key>', 'begin with this key, or the next one')
     .option('--to <key>', 'end before this key')
-    .option('--limit <count>', 'the most entries to print', wholeNumber(1, 0x7fff_ffff))
-    .option('--keys', 'print the keys alone')
+    .option('--limit <count>', 'maximum number of entries to print', wholeNumber(1, 0x7fff_ffff))
+    .option('--keys', 'print only the keys')
     .option('--json', 'print a line of JSON for each')
     .addHelpText('after', LIST_HELP)
     .action(async (service: string, prefix: string | undefined, flags: ListFlags) => {
       const { list } = await load();
       const { from, to, limit, keys: keysOnly, json = false } = flags;
-      const listed = { prefix, from, to, limit, keysOnly };
-      process.exitCode = await list(targetOf(service, flags), listed, json);
+      const listOptions = { prefix, from, to, limit, keysOnly };
+      process.exitCode = await list(targetOf(service, flags), listOptions, json);
     });
 }
 
-function registerTtl(requests: Command): void {
-  const description = "print what is left of a key's time to live in milliseconds, or never";
-  asksService(requests.command('ttl').description(description))
+function registerTtl(group: Command): void {
+  const description = "print a key's remaining time to live in milliseconds, or never";
+  addServiceArguments(group.command('ttl').description(description))
     .argument('<key>')
     .action(async (service: string, key: string, flags: Flags) => {
       const { timeLeft } = await load();
@@ -164,14 +168,16 @@ function registerTtl(requests: Command): void {
 }
 
 const WATCH_HELP = `
-Each change is a line: its revision, then set, deleted or expired, the key, and the value if one was set,
-with tabs between them. Values of more than 256 KiB are left out. It goes on while servers fail, until it
-is interrupted. To continue later without a gap, give --since the last revision that was printed.`;
+Each change is a tab-separated line: its revision, then set, deleted or expired, the key, and the value
+if one was set. Values over 256 KiB are omitted. The watch survives server failures, and runs until it is
+interrupted. To resume later without a gap, pass the last printed revision to --since.`;
 
-function registerWatch(requests: Command): void {
-  asksService(requests.command('watch').description('print the changes of keys as they happen'))
-    .argument('[prefix]', 'what the keys begin with')
-    .option('--since <revision>', 'begin after this revision, and not now', wholeNumber(0))
+function registerWatch(group: Command): void {
+  addServiceArguments(
+    group.command('watch').description('print the changes of keys as they happen'),
+  )
+    .argument('[prefix]', 'only keys with this prefix')
+    .option('--since <revision>', 'start after this revision instead of now', wholeNumber(0))
     .option('--json', 'print a line of JSON for each')
     .addHelpText('after', WATCH_HELP)
     .action(
@@ -183,7 +189,7 @@ function registerWatch(requests: Command): void {
     );
 }
 
-export const asksService = (command: Command): Command =>
+export const addServiceArguments = (command: Command): Command =>
   command
     .argument('<service>', 'the service file')
     .option(

@@ -1,7 +1,7 @@
 /**
- * # Requests of a shell
+ * # The commands `ironfleet kv`, `ironfleet sht` and `ironfleet counter`
  *
- * A value is printed as it is, so that `get` into a file and `set` from it copy it.
+ * Values are printed unchanged, so `get` into a file followed by `set` from that file copies a value exactly.
  */
 import { isUtf8 } from 'node:buffer';
 import type { SubmitOptions } from '../../../impl/client/caller.ts';
@@ -24,16 +24,16 @@ import { printReport } from './printReport.ts';
 import { orderedStore, STORES, type Store, type StoreKind, serviceOfType } from './storeKinds.ts';
 import { type ExitCode, useService } from './useService.ts';
 
-/** Which service is asked, and how. */
-export interface Target {
+/** The service file and the connection options. */
+export interface ServiceTarget {
   readonly service: string;
   /** How long to wait for a connection, and for the reply, in seconds. */
   readonly timeout: number;
-  /** That of a user. */
+  /** The user's private key file. */
   readonly keyFile?: string | undefined;
 }
 
-export interface Request extends Target {
+export interface KeyRequest extends ServiceTarget {
   readonly store: keyof typeof STORES;
   readonly key: string;
 }
@@ -42,57 +42,59 @@ export interface Request extends Target {
 const NO_VALUE = 4;
 /** The exit code of a `set` whose condition does not hold. */
 const CONDITION_FAILED = 5;
-/** The exit code of a `watch` whose next change is no longer kept. */
-const FORGOTTEN = 6;
+/** The exit code of a `watch` whose next change has been discarded. */
+const CHANGES_DISCARDED = 6;
 
-const EXPECTED = [ServiceUnreachableError, RequestError, RequestRefusedError, UnexpectedReplyError];
-const MAY_CHANGE = 'The request may have been executed, or may be later';
+const EXPECTED_ERRORS = [
+  ServiceUnreachableError,
+  RequestError,
+  RequestRefusedError,
+  UnexpectedReplyError,
+];
+const OUTCOME_UNKNOWN = 'The request may have been executed, or may be executed later';
 
 /** Prints the value of a key. */
-export function get(request: Request, json: boolean): Promise<ExitCode> {
+export function get(request: KeyRequest, json: boolean): Promise<ExitCode> {
   const print = async (store: Store): Promise<ExitCode> => {
     const value = await store.get(request.key);
     if (json) printReport(JSON.stringify({ key: request.key, ...valueJson(value) }));
     else if (value !== undefined) printValue(value);
     return value === undefined ? NO_VALUE : 0;
   };
-  return ask(request, undefined, print, 'Nothing was changed');
+  return runRequest(request, undefined, print, 'Nothing was changed');
 }
 
-/** What the value of a key must be for it to be set: this text, or none. */
-export interface Expected {
+/** The value that a key must have for `set` to succeed. `undefined` means that the key must not exist. */
+export interface SetCondition {
   readonly value: string | undefined;
 }
 
-/**
- * Gives a key a value: this text, or else what stands on the standard input. If something is expected, only if
- * that is the present value.
- */
+/** Sets a key to `text`, or else to standard input. With `expected`, this is a compare-and-set. */
 export async function set(
-  request: Request,
+  request: KeyRequest,
   text: string | undefined,
-  expected?: Expected,
+  expected?: SetCondition,
   ttl?: number,
 ): Promise<ExitCode> {
   const { service, key } = request;
   const ordered = (expected ?? ttl) && orderedStore(service);
   const value = text === undefined ? await readInput() : Buffer.from(text);
   if (ordered) {
-    return useStore(request, MAY_CHANGE, async (store, options) => {
+    return useStore(request, OUTCOME_UNKNOWN, async (store, options) => {
       if (expected === undefined) return store.set(key, value, { ...options, ttl }).then(() => 0);
       const isSet = await store.compareAndSet(key, expected.value, value, { ...options, ttl });
       return isSet ? 0 : CONDITION_FAILED;
     });
   }
-  return ask(request, value, async (store) => {
+  return runRequest(request, value, async (store) => {
     await store.set(request.key, value);
     return 0;
   });
 }
 
-/** Takes away the value of a key. */
-export const remove = (request: Request): Promise<ExitCode> =>
-  ask(request, undefined, async (store) => {
+/** Deletes a key. */
+export const remove = (request: KeyRequest): Promise<ExitCode> =>
+  runRequest(request, undefined, async (store) => {
     const { key } = request;
     if (key.includes('*') && (await store.get(key)) === undefined)
       printWarning(`There is no key '${key}'. A * is not a wildcard here: delete takes one key`);
@@ -101,20 +103,20 @@ export const remove = (request: Request): Promise<ExitCode> =>
   });
 
 /** Prints entries, one a line: the key, a tab and the value, or JSON. */
-export function list(target: Target, listed: Listed, json: boolean): Promise<ExitCode> {
+export function list(target: ServiceTarget, listOptions: Listed, json: boolean): Promise<ExitCode> {
   return useStore(target, undefined, async (store, options) => {
     let isEmpty = true;
-    for await (const [key, value] of store.list(listed, options)) {
+    for await (const [key, value] of store.list(listOptions, options)) {
       isEmpty = false;
-      const { keysOnly } = listed;
+      const { keysOnly } = listOptions;
       if (json) {
         printReport(JSON.stringify({ ...keyJson(key), ...(!keysOnly && valueJson(value)) }));
       } else {
         printLine(keysOnly ? [key] : [key, value]);
       }
-      await outputTaken();
+      await waitForDrain();
     }
-    if (isEmpty) warnOfPattern(listed);
+    if (isEmpty) warnOfPattern(listOptions);
     return 0;
   });
 }
@@ -124,21 +126,26 @@ function warnOfPattern({ prefix = '' }: Pick<Listed, 'prefix'>): void {
   if (warning !== undefined) printWarning(warning);
 }
 
-/** Prints what is left of a key's time to live. */
-export const timeLeft = (target: Target, key: string): Promise<ExitCode> =>
+/** Prints a key's remaining time to live. */
+export const timeLeft = (target: ServiceTarget, key: string): Promise<ExitCode> =>
   useStore(target, 'Nothing was changed', async (store, options) => {
-    const left = await store.ttl(key, options);
-    if (left !== undefined) printReport(Number.isFinite(left) ? `${left}` : 'never');
-    return left === undefined ? NO_VALUE : 0;
+    const remainingMs = await store.ttl(key, options);
+    if (remainingMs !== undefined)
+      printReport(Number.isFinite(remainingMs) ? `${remainingMs}` : 'never');
+    return remainingMs === undefined ? NO_VALUE : 0;
   });
 
 /** Prints changes, one a line, until it is interrupted. */
-export const watch = (target: Target, watched: WatchOptions, json: boolean): Promise<ExitCode> =>
+export const watch = (
+  target: ServiceTarget,
+  watchOptions: WatchOptions,
+  json: boolean,
+): Promise<ExitCode> =>
   useStore(target, undefined, async (store, options) => {
-    warnOfPattern(watched);
+    warnOfPattern(watchOptions);
     await store.ready(options);
     try {
-      for await (const { revision, type, key, value } of store.watch(watched)) {
+      for await (const { revision, type, key, value } of store.watch(watchOptions)) {
         if (json)
           printReport(
             JSON.stringify({ revision, type, ...keyJson(key), ...(value && valueJson(value)) }),
@@ -150,23 +157,23 @@ export const watch = (target: Target, watched: WatchOptions, json: boolean): Pro
             key,
             ...(value ? [value] : []),
           ]);
-        await outputTaken();
+        await waitForDrain();
       }
       return 0;
     } catch (error) {
       if (!(error instanceof ChangesForgottenError)) throw error;
       process.stderr.write(`ERROR - ${error.message}\n`);
-      return FORGOTTEN;
+      return CHANGES_DISCARDED;
     }
   });
 
-/** Waits only for the reader of the output. If it goes away, the process ends as in every command; see harness/cli.ts. */
-async function outputTaken(): Promise<void> {
+/** Waits until stdout has drained. If the reader closes the pipe, the process exits; see harness/cli.ts. */
+async function waitForDrain(): Promise<void> {
   const { stdout } = process;
   if (stdout.writableNeedDrain) await new Promise<void>((done) => stdout.once('drain', done));
 }
 
-/** Parts that are separated by tabs; on a terminal without what would steer it. */
+/** Prints tab-separated fields. On a terminal, control characters are escaped. */
 function printLine(parts: readonly Buffer[]): void {
   const { stdout } = process;
   const text = stdout.isTTY
@@ -176,58 +183,58 @@ function printLine(parts: readonly Buffer[]): void {
 }
 
 export const useStore = (
-  target: Target,
+  target: ServiceTarget,
   whenInterrupted: string | undefined,
   work: (store: StoreClient, options: SubmitOptions) => Promise<ExitCode>,
 ): Promise<ExitCode> =>
   useService({
     connect: (signal) =>
-      StoreClient.connect(orderedStore(target.service), { ...connecting(target), signal }),
-    work: (store, signal) => work(store, { ...waiting(target.timeout), signal }),
+      StoreClient.connect(orderedStore(target.service), { ...connectOptions(target), signal }),
+    work: (store, signal) => work(store, { ...timeouts(target.timeout), signal }),
     ...(whenInterrupted !== undefined && { whenInterrupted }),
-    expected: EXPECTED,
+    expected: EXPECTED_ERRORS,
   });
 
-function ask(
-  request: Request,
+function runRequest(
+  request: KeyRequest,
   value: Uint8Array | undefined,
   work: (store: Store) => Promise<ExitCode>,
-  whenInterrupted = MAY_CHANGE,
+  whenInterrupted = OUTCOME_UNKNOWN,
 ): Promise<ExitCode> {
   const { store, service, key } = request;
   const kind: StoreKind = STORES[store](service);
   kind.check(key, value);
   return useService({
-    connect: (signal) => kind.connect(service, { ...connecting(request), signal }),
+    connect: (signal) => kind.connect(service, { ...connectOptions(request), signal }),
     work,
     whenInterrupted,
-    expected: EXPECTED,
+    expected: EXPECTED_ERRORS,
   });
 }
 
-/** Has a counter count one further, and prints the count. */
+/** Increments a counter, and prints the count. */
 export const count = (service: string, timeout: number, json: boolean): Promise<ExitCode> =>
   useService({
     connect: (signal) =>
       CounterClient.connect(serviceOfType(service, 'IronRSLCounter'), {
-        ...waiting(timeout),
+        ...timeouts(timeout),
         signal,
       }),
     work: async (counter, signal) => {
-      const reached = `${await counter.increment({ signal })}`;
-      printReport(json ? JSON.stringify({ count: reached }) : reached);
+      const value = `${await counter.increment({ signal })}`;
+      printReport(json ? JSON.stringify({ count: value }) : value);
       return 0;
     },
-    whenInterrupted: MAY_CHANGE,
-    expected: EXPECTED,
+    whenInterrupted: OUTCOME_UNKNOWN,
+    expected: EXPECTED_ERRORS,
   });
 
-const waiting = (seconds: number) => ({ timeout: seconds * 1000, connectTimeout: seconds * 1000 });
+const timeouts = (seconds: number) => ({ timeout: seconds * 1000, connectTimeout: seconds * 1000 });
 
 /** Throws a {@link UsageError} if the service needs a key, and none is given. */
-function connecting({ service, timeout, keyFile: key }: Target) {
+function connectOptions({ service, timeout, keyFile: key }: ServiceTarget) {
   const { clients, friendlyName } = readServiceIdentity(service);
-  if (clients === undefined || key !== undefined) return { ...waiting(timeout), key };
+  if (clients === undefined || key !== undefined) return { ...timeouts(timeout), key };
   throw new UsageError(`Service ${friendlyName} has users: give --key the private key file of one`);
 }
 
@@ -245,7 +252,7 @@ async function readInput(): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** On a terminal without what would steer it, and with a line end. */
+/** Prints the raw bytes. On a terminal, escapes control characters and ends with a newline. */
 function printValue(value: Uint8Array): void {
   const text = Buffer.from(value).toString();
   process.stdout.write(
@@ -253,12 +260,12 @@ function printValue(value: Uint8Array): void {
   );
 }
 
-/** A key that is no text is in Base64. */
+/** A key that is not valid UTF-8 is encoded in Base64. */
 function keyJson(key: Buffer): object {
   return isUtf8(key) ? { key: key.toString() } : { keyBase64: key.toString('base64') };
 }
 
-/** A value that is no text is in Base64. */
+/** A value that is not valid UTF-8 is encoded in Base64. */
 function valueJson(value: Uint8Array | undefined): object {
   if (value === undefined) return { value: null };
   const bytes = Buffer.from(value);

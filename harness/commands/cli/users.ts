@@ -1,5 +1,5 @@
 import { Argument, type Command } from 'commander';
-import { asksService } from './store.ts';
+import { addServiceArguments } from './store.ts';
 import type { Order } from './usersCommand.ts';
 
 const HELP = `
@@ -27,7 +27,7 @@ export function register(program: Command): void {
     .description('manage the users of a store and their rights')
     .addHelpText('after', HELP);
   const order = (name: Order, description: string): Command =>
-    asksService(users.command(name).description(description))
+    addServiceArguments(users.command(name).description(description))
       .option('--key <file>', "an administrator's private key file")
       .action(async function (this: Command) {
         const { run } = await import('./usersCommand.ts');

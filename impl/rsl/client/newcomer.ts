@@ -67,7 +67,7 @@ export async function newcomer(
   }
   if (leaving >= 0 && !isMember(leaving)) {
     throw new UsageError(
-      `${nameOf(survey, leaving)} is a member no more, so it cannot be replaced: use \`rsl-admin add\``,
+      `${nameOf(survey, leaving)} is no longer a member, so it cannot be replaced: use \`rsl-admin add\``,
     );
   }
   if (key === undefined) throw new UsageError('Only an administrator can add a server: give a key');

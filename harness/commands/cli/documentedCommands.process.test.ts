@@ -1,4 +1,4 @@
-/** The commands that the documentation shows exist, with their options. */
+/** Checks that every command and option in the documentation exists. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -9,43 +9,43 @@ import { ironfleet as asProcess } from '../../testing/serverProcess.ts';
 
 const GROUPS = ['data', 'kv', 'rsl-admin', 'sht', 'sht-admin'];
 
-/** All that follows `ironfleet` on a line or in a piece of code; a line may go on after a backslash. */
-const shown = [...PAGES].flatMap(([page, text]) =>
+/** The words after `ironfleet` on a line or in inline code. A backslash continues a line. */
+const documented = [...PAGES].flatMap(([page, text]) =>
   [...text.replace(/\\\n\s*/g, '').matchAll(/(?:^ *|`|npx |\/)ironfleet ([a-z][^`\n#]*)/gm)].map(
     ([, command = '']) => ({ page, words: command.trim().split(/\s+/) }),
   ),
 );
 
-/** A system or sub-command, on which the options depend. */
-function subject(command: string, word = ''): readonly string[] {
+/** Returns the system or subcommand that determines which options exist. */
+function helpArguments(command: string, word = ''): readonly string[] {
   if (GROUPS.includes(command) || word in NAMED_SYSTEMS) return [word];
   const path = [word, join('harness', 'examples', word)].find((each) =>
     existsSync(join(ROOT, each)),
   );
   if (/\/(?:jobs|bank)\//.test(path ?? '')) return [];
-  // As it was built, it is loaded sooner.
+  // The compiled module loads faster.
   return path?.endsWith('.ts') ? [join('dist', path.replace(/\.ts$/, '.js'))] : [];
 }
 
-const helps = new Map<string, string>();
+const helpCache = new Map<string, string>();
 
 async function help(words: readonly string[]): Promise<string> {
-  const known = helps.get(words.join(' '));
-  if (known !== undefined) return known;
-  // A module is loaded for the first time in a thread, which runs what was built.
+  const cached = helpCache.get(words.join(' '));
+  if (cached !== undefined) return cached;
+  // A module is first loaded in a worker thread, which needs the compiled code.
   const command = words.some((word) => word.endsWith('.js')) ? asProcess : ironfleet;
   const { stdout } = await command(...words, '--help');
-  helps.set(words.join(' '), stdout);
+  helpCache.set(words.join(' '), stdout);
   return stdout;
 }
 
-test('each command and option that a page shows exists', async () => {
-  expect(shown.length).toBeGreaterThan(50);
+test('every command and option in the documentation exists', async () => {
+  expect(documented.length).toBeGreaterThan(50);
   const unknown: string[] = [];
-  for (const { page, words } of shown) {
-    const [command = '', first, ...others] = words;
-    const text = await help([command, ...subject(command, first)]);
-    const options = [first ?? '', ...others].flatMap((word) => {
+  for (const { page, words } of documented) {
+    const [command = '', first, ...rest] = words;
+    const text = await help([command, ...helpArguments(command, first)]);
+    const options = [first ?? '', ...rest].flatMap((word) => {
       const [, name] = /^(--[a-z-]+|[a-z]+\d*=)/.exec(word) ?? [];
       return name === undefined ? [] : [name.replace(/\d+=$/, '<n>=')];
     });
