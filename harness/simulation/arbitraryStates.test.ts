@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { LockHost } from '../../impl/lock/host.ts';
 import { lockRefinement } from '../../refinement/lock/service.ts';
-import { refusalOf } from '../testing/refusalOf.ts';
+import { catchViolation } from '../testing/catchViolation.ts';
 import { checkArbitraryStates } from './arbitraryStates.ts';
 
 const RING = ['a', 'b'];
@@ -27,7 +27,7 @@ test('a violation from an arbitrary state shows the required change, then the re
   };
   const refinement = lockRefinement(RING, PARAMETERS);
   const setup = { host: 0, impl, state, packet: undefined, clock: 30 };
-  const violation = refusalOf(() => checkArbitraryStates({ refinement, situations: [setup] }));
+  const violation = catchViolation(() => checkArbitraryStates({ refinement, situations: [setup] }));
   expect(violation.place.step).toBe(0);
   expect(violation.message.split('\n').slice(-7)).toEqual([
     '    actual    99',

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Host } from '../../impl/framework/io.ts';
-import { greeterService } from '../testing/greeters.ts';
-import { refusalOf } from '../testing/refusalOf.ts';
+import { catchViolation } from '../testing/catchViolation.ts';
+import { pingService } from '../testing/pingProtocol.ts';
 import { ProtocolWorld } from './protocolWorld.ts';
 import { Random } from './random.ts';
 import { SimulatedIo, takeStep } from './simulatedIo.ts';
@@ -9,7 +9,7 @@ import type { WorldEvent } from './world.ts';
 
 /** The hosts are busy while this action is enabled. */
 const URGENT = ['greet'];
-const busyWorld = () => new ProtocolWorld({ ...greeterService(), urgent: () => URGENT });
+const busyWorld = () => new ProtocolWorld({ ...pingService(), urgent: () => URGENT });
 
 describe('a busy protocol host', () => {
   test('takes one urgent action before it receives a packet', () => {
@@ -89,6 +89,6 @@ describe('an implementation host that is woken by a packet', () => {
   ])('must receive it if %s', (_, before, after) => {
     const runStep = () =>
       takeStep(nonReceivingHost(before, after), new SimulatedIo(), packet, context);
-    expect(refusalOf(runStep).clause).toBe('a host that is woken by a packet receives it');
+    expect(catchViolation(runStep).clause).toBe('a host that is woken by a packet receives it');
   });
 });

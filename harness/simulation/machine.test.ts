@@ -19,7 +19,7 @@ class LoggingHost extends Ledger {
     const text = packet === undefined ? `own ${this.records.length}` : `${packet.bytes}`;
     if (packet === undefined) this.#storage.write([Buffer.from(text)]);
     this.records.push(text);
-    if (this.#storage.isQuiet && this.#storage.isLong) this.#storage.save(this.pieces());
+    if (this.#storage.isQuiet && this.#storage.isLong) this.#storage.save(this.chunks());
     return 'note';
   }
 }

@@ -1,14 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import { SystemViolation } from '../../refinement/framework/violation.ts';
 import { clause } from '../../spec/framework/verdict.ts';
-import { FORGETFUL, greet, greeterService, STEADY } from '../testing/greeters.ts';
+import {
+  PING_PROTOCOL,
+  PING_PROTOCOL_WITHOUT_RESTART,
+  pingService,
+  sendPing,
+} from '../testing/pingProtocol.ts';
 import { ProtocolWorld } from './protocolWorld.ts';
 import { Random } from './random.ts';
 import type { SimPacket, WorldEvent } from './world.ts';
 
 /** Returns a world in which `a` has sent its first packet to `b`, and that packet. */
 function afterFirstSend() {
-  const world = new ProtocolWorld(greeterService());
+  const world = new ProtocolWorld(pingService());
   const [packet] = world.step(0, undefined, 0, undefined) ?? [];
   if (packet === undefined) throw new Error('no packet was sent');
   return { world, packet };
@@ -27,11 +32,11 @@ describe('a protocol host', () => {
     expect(packet).toEqual({ src: 'a', dst: 'b', msg: 1, index: 0 });
     expect(world.step(1, packet, 5, undefined)).toEqual([]);
     expect(world.lastAction).toBe('hear');
-    expect(world.monitor.states[1]).toMatchObject({ heard: 1, heardAt: 5 });
+    expect(world.monitor.states[1]).toMatchObject({ highestReceived: 1, lastReceivedAt: 5 });
   });
 
   test('takes no step and reports no event if no action is enabled', () => {
-    const world = new ProtocolWorld(greeterService());
+    const world = new ProtocolWorld(pingService());
     const events = recordEvents(world);
     world.step(0, undefined, 0, undefined);
     expect(world.step(0, undefined, 5, undefined)).toBeUndefined();
@@ -84,10 +89,10 @@ describe('a protocol host', () => {
       throw new Error('out of order');
     };
     for (const override of [{ guard: throwing }, { step: throwing }]) {
-      const actions = FORGETFUL.actions.map((each) =>
-        each.name === 'greet' ? { ...greet, ...override } : each,
+      const actions = PING_PROTOCOL.actions.map((each) =>
+        each.name === 'greet' ? { ...sendPing, ...override } : each,
       );
-      const world = new ProtocolWorld(greeterService({ ...FORGETFUL, actions }));
+      const world = new ProtocolWorld(pingService({ ...PING_PROTOCOL, actions }));
       const wake = () => world.step(0, undefined, 0, undefined);
       expect(wake).toThrow(SystemViolation);
       expect(wake).toThrow('out of order');
@@ -95,7 +100,7 @@ describe('a protocol host', () => {
   });
 
   test('passes the same step object, with its clock and choice, to all observers', () => {
-    const service = greeterService();
+    const service = pingService();
     const observed = { ghost: [] as unknown[], goals: [] as unknown[], listener: [] as unknown[] };
     const world = new ProtocolWorld({
       ...service,
@@ -132,7 +137,7 @@ describe('a protocol host', () => {
   });
 
   test('causes a violation with a step that the specification does not allow', () => {
-    const service = greeterService();
+    const service = pingService();
     const next = () => clause('no host ever sends', false);
     const world = new ProtocolWorld({ ...service, refinement: { ...service.refinement, next } });
     expect(() => world.step(0, undefined, 0, undefined)).toThrow('no host ever sends');
@@ -197,10 +202,10 @@ test('hosts restart with their durable state, if the protocol supports restarts'
   world.step(1, packet, 5, undefined);
   const events = recordEvents(world);
   world.restart?.(1);
-  expect(world.monitor.states[1]).toMatchObject({ heard: 0, greeted: 0 });
+  expect(world.monitor.states[1]).toMatchObject({ highestReceived: 0, pingsSent: 0 });
   expect(world.seen.actions).toMatchObject({ restart: 1 });
   expect(events).toEqual([{ type: 'restart', host: 1 }]);
-  expect(new ProtocolWorld(greeterService(STEADY)).restart).toBeUndefined();
+  expect(new ProtocolWorld(pingService(PING_PROTOCOL_WITHOUT_RESTART)).restart).toBeUndefined();
 });
 
 test('a stranger can forge and replay messages, but not under the name of a host', () => {

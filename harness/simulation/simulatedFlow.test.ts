@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ObservedIo } from '../../refinement/framework/hostStep.ts';
-import { refusalOf } from '../testing/refusalOf.ts';
+import { catchViolation } from '../testing/catchViolation.ts';
 import type { HealedConditions, LivenessCheck } from './liveness.ts';
 import { SimulatedFlow, withConnectDelay, withReleaseCheck } from './simulatedFlow.ts';
 
@@ -30,7 +30,7 @@ describe('a host that holds clients', () => {
     ['an unrelated client', '02', [{ type: 'send', dst: '01', bytes }]],
     ['another host', 'b0', [{ type: 'receive', src: 'b0', bytes }]],
   ])('may not hold %s', (_, src, operations) => {
-    expect(refusalOf(holding(src, operations)).clause).toContain(
+    expect(catchViolation(holding(src, operations)).clause).toContain(
       `a host holds only clients that it hears or answers in the same step: it holds ${src}`,
     );
   });

@@ -7,7 +7,7 @@ import {
 } from '../search/campaign/behaviour.ts';
 import { faultPlans } from '../search/campaign/plans.ts';
 import { type LockConfig, lockHosts } from '../services/lock/hosts.ts';
-import { greeterService, STEADY } from '../testing/greeters.ts';
+import { PING_PROTOCOL_WITHOUT_RESTART, pingService } from '../testing/pingProtocol.ts';
 import { type FaultPlan, NO_FAULTS } from './faults.ts';
 import { everyHostTakes } from './liveness.ts';
 
@@ -80,7 +80,7 @@ describe('the simulator', () => {
     ['a host stopped right after it had sent', { restartAfterSending: 0.1 }],
     ['a packet met a host that was down', { restart: 0.5, latency: 100, duplication: 0.5 }],
   ])('injects a planned fault at the protocol level: %s', (fault, faults) => {
-    const behaviours = protocolBehavioursOf(greeterService());
+    const behaviours = protocolBehavioursOf(pingService());
     const plan = { seed: 1, steps: 300, faults: { ...NO_FAULTS, ...faults } };
     const outcome = behaviours.run(plan);
     expect(outcome.refusal).toBeUndefined();
@@ -89,7 +89,7 @@ describe('the simulator', () => {
   });
 
   test('injects crashes after sending deterministically', () => {
-    const behaviours = protocolBehavioursOf(greeterService());
+    const behaviours = protocolBehavioursOf(pingService());
     const faults = { ...NO_FAULTS, restartAfterSending: 0.1 };
     const digestOf = (seed: number) =>
       behaviours.run({ seed, steps: 300, faults }, { digest: true }).digest;
@@ -98,7 +98,7 @@ describe('the simulator', () => {
   });
 
   test('never restarts a host whose protocol has no restart', () => {
-    const behaviours = protocolBehavioursOf(greeterService(STEADY));
+    const behaviours = protocolBehavioursOf(pingService(PING_PROTOCOL_WITHOUT_RESTART));
     const plan = { seed: 1, steps: 300, faults: { ...NO_FAULTS, restart: 0.9, stranger: 0.5 } };
     const { faults } = behaviours.run(plan);
     expect(faults['a host was started again']).toBe(0);

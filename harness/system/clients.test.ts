@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { runBatch } from '../search/campaign/batch.ts';
-import { explored } from '../testing/explored.ts';
+import { exploreDescription } from '../testing/exploreDescription.ts';
 import { defineSystem } from './defineSystem.ts';
 import { campaignAt } from './system.ts';
 
@@ -31,8 +31,12 @@ const counter = (again, clients = {}) => ({
 });
 
 test('the reply to a duplicate of a write must be the first reply', async () => {
-  expect((await explored(counter((last) => last.n))).found.counterexample).toBeUndefined();
-  expect((await explored(counter((_, state) => state.n))).report).toContain('gets two replies');
+  expect(
+    (await exploreDescription(counter((last) => last.n))).found.counterexample,
+  ).toBeUndefined();
+  expect((await exploreDescription(counter((_, state) => state.n))).report).toContain(
+    'gets two replies',
+  );
 });
 
 test('a campaign counts the histories that were too many to decide', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { explored } from '../testing/explored.ts';
+import { exploreDescription } from '../testing/exploreDescription.ts';
 
 const door = (more = {}) => ({
   messages: { open: {} },
@@ -17,7 +17,7 @@ const clients = {
 };
 
 test('all is known of a description whose parts the explorer understands', async () => {
-  const { verdict, notChecked } = await explored(door({ strangers: false }));
+  const { verdict, notChecked } = await exploreDescription(door({ strangers: false }));
   expect([verdict, notChecked]).toEqual([
     'Nothing was refused, and nothing was cut: all of it is known.',
     [],
@@ -42,24 +42,26 @@ test.each([
   ],
   [{ actions: { go: { after: 1, do() {}, priority: 1 } } }, '`actions.go.priority`'],
 ])('the verdict names %j', async (more, gap) => {
-  const { verdict, report } = await explored(door(more));
+  const { verdict, report } = await exploreDescription(door(more));
   expect(verdict).toContain('but this is not all of it');
   expect(verdict).toContain(gap);
   expect(report).not.toContain('This is all of it');
 });
 
 test('and that time hides deadlocks', async () => {
-  const { verdict } = await explored(door({ clocks: {} }), { refuseDeadlocks: true });
+  const { verdict } = await exploreDescription(door({ clocks: {} }), { refuseDeadlocks: true });
   expect(verdict).toContain('deadlocks, because with `clocks`');
 });
 
 test('and that a handler compares objects of its state by identity', async () => {
   const pick = ({ state, update }) => update({ isOpen: !state.jobs.includes(state.current) });
   const initial = (_, job = { id: 1 }) => ({ isOpen: false, jobs: [job], current: job });
-  const { verdict } = await explored(door({ initial, actions: { pick } }));
+  const { verdict } = await exploreDescription(door({ initial, actions: { pick } }));
   expect(verdict).toContain('the identity of objects, which the handler `pick` compares');
 });
 
 test('and that invariants were turned off', async () => {
-  expect((await explored(door(), { invariants: false })).verdict).toContain('--no-invariants');
+  expect((await exploreDescription(door(), { invariants: false })).verdict).toContain(
+    '--no-invariants',
+  );
 });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { explored } from '../testing/explored.ts';
+import { exploreDescription } from '../testing/exploreDescription.ts';
 import { defineSystem } from './defineSystem.ts';
 import { campaignAt } from './system.ts';
 
@@ -35,7 +35,8 @@ const clients = (more) => ({
 });
 
 /** The text of what the explorer refuses or throws. */
-const byExplorer = (description) => explored(description).then(({ report }) => report, String);
+const byExplorer = (description) =>
+  exploreDescription(description).then(({ report }) => report, String);
 
 /** The same of random behaviours alone. */
 function byCampaign(description): string {

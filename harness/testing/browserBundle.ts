@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { build, type PluginOption, type Rollup } from 'vite';
 
-/** A module of the project and all that it imports, as a script for a browser: what it exports is in a global variable. */
+/** Bundles a module and its imports into a browser script that puts the exports in the global variable `name`. */
 export async function browserBundle(
   entry: URL,
   name: string,

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { clausesIn, untried } from './clauses.ts';
+import { clausesIn, untestedClauses } from './clauses.ts';
 
 const SOURCE = `
-  const law = (s) =>
+  const invariant = (s) =>
     clause('there is one', s.one)
     ?? clause(
       "there is the host's other",
@@ -10,35 +10,35 @@ const SOURCE = `
     )
     ?? either('one or the other', {});
   const again = () => clause('there is one', true);
-  const law = 'there is no other law';
+  const law = 'there is no other rule';
   if (!s.one) refuse('what is not one', because);
   throw new Refusal({ failed: 'nothing else' });
 `;
 
 describe('the clauses of a module', () => {
-  test('are found wherever they are written, as often as they are written', () => {
+  test('are found in every syntactic form, once for each occurrence', () => {
     expect(clausesIn(SOURCE)).toEqual([
       'there is one',
       "there is the host's other",
       'one or the other',
       'there is one',
-      'there is no other law',
+      'there is no other rule',
       'what is not one',
       'nothing else',
     ]);
   });
 
-  test('must have names that can be looked for', () => {
+  test('must have literal names', () => {
     expect(() => clausesIn('clause(name, true)')).toThrow('1 of 1 clauses');
-    expect(() => clausesIn('clause(`all held`, true)')).toThrow('no literal');
+    expect(() => clausesIn('clause(`all held`, true)')).toThrow('not a literal');
     expect(() => clausesIn('const nothing = 1;')).toThrow('no clauses');
   });
 
-  test('are untried where there are fewer rows than clauses', () => {
+  test('are untested if they have fewer rows than occurrences', () => {
     const clauses = ['a', 'b', 'a'];
-    expect(untried(clauses, ['a', 'b', 'a', 'c'])).toEqual([]);
-    expect(untried(clauses, ['a', 'b'])).toEqual(['a']);
-    expect(untried(clauses, ['a', 'a'])).toEqual(['b']);
-    expect(untried(clauses, [])).toEqual(clauses);
+    expect(untestedClauses(clauses, ['a', 'b', 'a', 'c'])).toEqual([]);
+    expect(untestedClauses(clauses, ['a', 'b'])).toEqual(['a']);
+    expect(untestedClauses(clauses, ['a', 'a'])).toEqual(['b']);
+    expect(untestedClauses(clauses, [])).toEqual(clauses);
   });
 });

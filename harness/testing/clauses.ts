@@ -1,8 +1,8 @@
 /**
- * # Which clauses a module has
+ * # Listing the clauses of a module
  *
- * A clause that no test has ever seen fail may say nothing at all. So the tests of a module of laws
- * take the names of its clauses from its source, and fail on one for which they have no row.
+ * A clause that never fails in any test may be vacuous. Tests therefore read the clause names from a module's source,
+ * and fail if a clause has no test row.
  */
 import { readFileSync } from 'node:fs';
 
@@ -11,15 +11,17 @@ const NAMED_CALL = /(?<!\w)(?:clause|either)\(\s*(?:'([^'\\]+)'|"([^"\\]+)")/g;
 const LITERAL = /(?<!\w)(?:failed: |law = |refuse\()\s*(?:'([^'\\]+)'|"([^"\\]+)")/g;
 
 /**
- * The names of the clauses in a module's source, each as often as it is written there.
+ * Returns the clause names in `source`, one for each occurrence.
  *
- * @throws Error where a clause has a name that is not a literal, for it could not be looked for.
+ * @throws Error if a clause's name is not a string literal, because it could not be matched to a row.
  */
 export function clausesIn(source: string): readonly string[] {
   const named = [...source.matchAll(NAMED_CALL)];
   const calls = [...source.matchAll(CALL)].length;
   if (named.length !== calls) {
-    throw new Error(`${calls - named.length} of ${calls} clauses have a name that is no literal`);
+    throw new Error(
+      `${calls - named.length} of ${calls} clauses have a name that is not a literal`,
+    );
   }
   const names = [...named, ...source.matchAll(LITERAL)].map(
     ([, single, double]) => single ?? double ?? '',
@@ -28,18 +30,19 @@ export function clausesIn(source: string): readonly string[] {
   return names;
 }
 
-/**
- * As {@link clausesIn}, of a module beside a test: `clausesOf(new URL('./x.ts', import.meta.url))`.
- */
+/** Like {@link clausesIn}, but reads a file: `clausesOf(new URL('./x.ts', import.meta.url))`. */
 export const clausesOf = (module: URL): readonly string[] =>
   clausesIn(readFileSync(module, 'utf8'));
 
-/** The clauses for which there are fewer rows than places where they are written. */
-export function untried(clauses: readonly string[], rows: readonly string[]): readonly string[] {
-  const left = [...rows];
+/** Returns the clauses that have fewer test rows than occurrences. */
+export function untestedClauses(
+  clauses: readonly string[],
+  rows: readonly string[],
+): readonly string[] {
+  const unusedRows = [...rows];
   return clauses.filter((name) => {
-    const row = left.indexOf(name);
-    if (row >= 0) left.splice(row, 1);
+    const row = unusedRows.indexOf(name);
+    if (row >= 0) unusedRows.splice(row, 1);
     return row < 0;
   });
 }

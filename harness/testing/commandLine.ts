@@ -1,8 +1,8 @@
 /**
- * # Commands in this process
+ * # Running commands in-process
  *
- * Runs `ironfleet` without a process of its own, which is much faster: for commands that end by themselves,
- * and are not about signals, terminals or several threads.
+ * Runs `ironfleet` in the test's process, which is much faster than spawning it. Only for commands that exit by
+ * themselves and do not involve signals, terminals or worker threads.
  */
 import { setMaxListeners } from 'node:events';
 import { vi } from 'vitest';
@@ -12,25 +12,25 @@ import type { Ended } from './serverProcess.ts';
 const STREAMS = ['stdout', 'stderr'] as const;
 const EVENTS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'exit'] as const;
 
-// Each command leaves listeners to what it takes for its own process, and Node would warn of that.
+// Each command assumes that it owns the process and leaves listeners behind, which Node would warn about.
 setMaxListeners(0);
 
-let last: Promise<unknown> = Promise.resolve();
+let lastRun: Promise<unknown> = Promise.resolve();
 
-/** Runs a command to its end, after those that were called before. */
+/** Runs a command to completion. Calls are serialised. */
 export function ironfleet(...args: readonly string[]): Promise<Ended> {
-  const ended = last.then(() => run(args));
-  last = ended.catch(() => {});
-  return ended;
+  const result = lastRun.then(() => run(args));
+  lastRun = result.catch(() => {});
+  return result;
 }
 
 async function run(args: readonly string[]): Promise<Ended> {
   const { argv, exitCode } = process;
   const listeners = EVENTS.map((event) => [event, new Set(process.rawListeners(event))] as const);
-  const said = { stdout: '', stderr: '' };
+  const output = { stdout: '', stderr: '' };
   const spies = STREAMS.map((name) =>
     vi.spyOn(process[name], 'write').mockImplementation((chunk, ...rest) => {
-      said[name] += typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString();
+      output[name] += typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString();
       const done = rest.at(-1);
       if (typeof done === 'function') done();
       return true;
@@ -40,11 +40,11 @@ async function run(args: readonly string[]): Promise<Ended> {
   process.exitCode = 0;
   try {
     await runCommand();
-    return { code: process.exitCode, ...said };
+    return { code: process.exitCode, ...output };
   } finally {
     for (const spy of spies) spy.mockRestore();
     Object.assign(process, { argv, exitCode });
-    // A command may listen to signals, which are for the test runner again now.
+    // Remove the command's listeners, so that signals go to the test runner again.
     for (const [event, known] of listeners) {
       for (const listener of process.rawListeners(event)) {
         if (!known.has(listener)) process.off(event, listener as () => void);

@@ -16,10 +16,10 @@ export interface PlainServer {
   stop(): Promise<void>;
 }
 
-/** In the data folder. */
+/** Socket file names, relative to the data folder. */
 const SOCKETS = { postgres: '.s.PGSQL.5432', redis: 'redis.sock', mariadb: 'mariadb.sock' };
 
-const listenerOf = (kind: DatabaseKind, data: string): Record<string, string> =>
+const listenSettings = (kind: DatabaseKind, data: string): Record<string, string> =>
   ({
     postgres: { listen_addresses: '', unix_socket_directories: data, fsync: 'off' },
     redis: { port: '0', unixsocket: join(data, SOCKETS.redis) },
@@ -37,9 +37,9 @@ export async function plainServer(
   );
   const data = join(temporaryFolder(), 'data');
   spawnSync('cp', ['-a', snapshot, data]);
-  const args = argumentsOf(kind, settingsOf(database), listenerOf(kind, data));
+  const args = argumentsOf(kind, settingsOf(database), listenSettings(kind, data));
   const server = spawn(file, args, { cwd: data, env, ...owner });
-  const ended = once(server, 'exit');
+  const exited = once(server, 'exit');
   let log = '';
   await new Promise<void>((resolve, reject) => {
     for (const stream of [server.stdout, server.stderr]) {
@@ -48,12 +48,12 @@ export async function plainServer(
         if (/ready (?:to accept|for) connections/i.test(log)) resolve();
       });
     }
-    ended.then(() => reject(new Error(`${file} ended:\n${log}`)), reject);
+    exited.then(() => reject(new Error(`${file} exited:\n${log}`)), reject);
   });
   const stop = async (): Promise<void> => {
-    // At SIGQUIT, PostgreSQL ends its children and removes its shared memory.
+    // On SIGQUIT, PostgreSQL stops its children and removes its shared memory.
     server.kill(kind === 'postgres' ? 'SIGQUIT' : 'SIGKILL');
-    await ended;
+    await exited;
   };
   return { socket: join(data, SOCKETS[kind]), login, stop };
 }

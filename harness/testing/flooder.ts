@@ -1,9 +1,9 @@
 /**
  * # A client that floods a service
  *
- * A process that sends one set after another, as fast as they are taken, until it is ended: to every
- * replica of a key-value store, or to the first host of a hash table. Run by itself, this module is
- * that process. It prints a line now and then that says how far it has come.
+ * A process that sends set requests as fast as the sockets accept them, until it is stopped. It targets every replica
+ * of a key-value store, or the first host of a hash table. This module is also that process's entry point. The process
+ * periodically prints its progress as a line of JSON.
  */
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
@@ -12,11 +12,11 @@ import { FrameReader } from '../../impl/network/frame.ts';
 import { setRequest } from '../../impl/rsl/client/keyValueMessages.ts';
 import { requestBytes } from './originalClient.ts';
 import { ackBytes, setBytes, singleBytes } from './originalShtClient.ts';
-import { framed, openToAll } from './originalSockets.ts';
+import { connectToAll, framed } from './originalSockets.ts';
 import { ServerProcess } from './serverProcess.ts';
 import { until } from './transports.ts';
 
-/** This module as it was built. */
+/** The path of this module's compiled file. */
 const PROGRAM = fileURLToPath(import.meta.url).replace(
   /harness\/testing\/flooder\.ts$/,
   'dist/harness/testing/flooder.js',
@@ -28,19 +28,19 @@ interface FloodOptions {
   /** Only for a hash table. */
   readonly table?: {
     readonly acknowledges: boolean;
-    /** All its keys are set once before they are set again. */
+    /** The number of keys, which are set round-robin. */
     readonly keys: number;
   };
 }
 
 interface FloodProgress {
-  /** Requests that were answered, by the server that answered most. */
+  /** Requests answered: the maximum over all servers. */
   readonly calls: number;
-  /** Requests that left the process, to the server that took most. */
+  /** Requests that left the process: the maximum over all servers. */
   readonly taken: number;
 }
 
-/** Such a process, seen from the test. */
+/** The test's handle on a flooding process. */
 export class Flooder {
   readonly #process: ServerProcess;
 
@@ -48,14 +48,14 @@ export class Flooder {
     this.#process = new ServerProcess([PROGRAM, serviceFile, JSON.stringify(options)]);
   }
 
-  /** What it has said last. */
+  /** The latest progress that the process printed. */
   get progress(): FloodProgress {
-    return JSON.parse(this.#process.stdout.split('\n').at(-2) ?? '{"calls":0,"taken":0}');
+    return JSON.parse(this.#process.stdout.split('\n').at(-2) ?? '{"calls":0,"sent":0}');
   }
 
-  async until(isAsWanted: (said: FloodProgress) => boolean): Promise<FloodProgress> {
-    await until(() => this.#process.hasEnded || isAsWanted(this.progress));
-    if (this.#process.hasEnded) throw new Error(`the flooder has ended: ${this.#process.stderr}`);
+  async until(predicate: (progress: FloodProgress) => boolean): Promise<FloodProgress> {
+    await until(() => this.#process.hasEnded || predicate(this.progress));
+    if (this.#process.hasEnded) throw new Error(`the flooder has exited: ${this.#process.stderr}`);
     return this.progress;
   }
 
@@ -65,14 +65,13 @@ export class Flooder {
   }
 }
 
-/** How many requests are written at once. */
-const CHUNK = 32;
-/** After how many answers it acknowledges them. */
+const REQUESTS_PER_WRITE = 32;
+/** The number of replies between acknowledgements. */
 const ACK_EVERY = 16;
-/** How many requests a client that acknowledges has in flight, which are all accepted; others have no limit. */
+/** The limit on requests in flight, low enough that all are accepted. Applies only to a client that acknowledges. */
 const WINDOW = 768;
 
-/** Floods over one connection; the result tells how far it has come. */
+/** Floods one connection. Returns a function that reports the progress. */
 function flood(socket: Socket, { value, table }: FloodOptions): () => FloodProgress {
   const [content, set] = [Buffer.alloc(value, 'x'), setRequest('f', 'x'.repeat(value))];
   const request = (seqno: number): Buffer =>
@@ -100,26 +99,26 @@ function flood(socket: Socket, { value, table }: FloodOptions): () => FloodProgr
       setImmediate(write);
       return;
     }
-    const chunk = Buffer.concat(Array.from({ length: CHUNK }, () => request(++seqno)));
+    const chunk = Buffer.concat(Array.from({ length: REQUESTS_PER_WRITE }, () => request(++seqno)));
     if (socket.write(chunk)) setImmediate(write);
     else socket.once('drain', write);
   };
   write();
   const { length } = request(1);
   return () => {
-    const taken = Math.floor((socket.bytesWritten - socket.writableLength) / length);
-    return { calls: answered, taken };
+    const sent = Math.floor((socket.bytesWritten - socket.writableLength) / length);
+    return { calls: answered, taken: sent };
   };
 }
 
 async function main(serviceFile: string, json: string): Promise<void> {
   const options = JSON.parse(json) as FloodOptions;
-  const { sockets } = await openToAll(readServiceIdentity(serviceFile));
+  const { sockets } = await connectToAll(readServiceIdentity(serviceFile));
   const floods = sockets.slice(0, options.table && 1).map((socket) => flood(socket, options));
   setInterval(() => {
     const all = floods.map((progress) => progress());
-    const most = (name: keyof FloodProgress) => Math.max(...all.map((each) => each[name]));
-    const progress = { calls: most('calls'), taken: most('taken') };
+    const max = (name: keyof FloodProgress) => Math.max(...all.map((each) => each[name]));
+    const progress = { calls: max('calls'), taken: max('sent') };
     process.stdout.write(`${JSON.stringify(progress)}\n`);
   }, 20);
   process.once('SIGTERM', () => process.exit(0));

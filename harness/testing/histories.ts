@@ -1,8 +1,7 @@
 /**
  * # Small histories
  *
- * Calls to the applications, drawn at random, what clients see of them, and whether there is an
- * order of them, found by trying them all.
+ * Generators of random calls and of the histories that clients observe, and a brute-force linearizability check.
  */
 import fc from 'fast-check';
 import type { Call, CallModel } from '../../refinement/framework/linearizability.ts';
@@ -20,30 +19,29 @@ import { type Bytes, u64 } from '../../spec/framework/bytes.ts';
 import { storeMessages } from '../services/apps/storeArbitraries.ts';
 
 /**
- * Whether there is an order, by trying them all on the application itself: no partitions, nothing
- * remembered, nothing left out.
+ * Checks linearizability by trying every order on the application itself, without partitioning, memoisation or pruning.
  */
-export function hasOrder(application: Application, calls: readonly Call[]): boolean {
-  const place = (state: unknown, left: readonly Call[]): boolean => {
+export function hasLinearization(application: Application, calls: readonly Call[]): boolean {
+  const search = (state: unknown, remaining: readonly Call[]): boolean => {
     const firstReply = Math.min(
-      ...left.map(({ completed }) => completed ?? Number.POSITIVE_INFINITY),
+      ...remaining.map(({ completed }) => completed ?? Number.POSITIVE_INFINITY),
     );
     if (firstReply === Number.POSITIVE_INFINITY) return true;
-    return left.some((call) => {
+    return remaining.some((call) => {
       if (call.invoked > firstReply) return false;
       const { state: after, reply } = application.handle(state, call.request);
       if (call.reply !== undefined && call.reply !== reply) return false;
-      return place(
+      return search(
         after,
-        left.filter((other) => other !== call),
+        remaining.filter((other) => other !== call),
       );
     });
   };
-  return place(application.initial, calls);
+  return search(application.initial, calls);
 }
 
-/** An application, how its calls are modelled, and what it may be asked and might answer. */
-export interface Asked {
+/** An application, its call model, and generators of requests and plausible replies. */
+export interface HistoryWorkload {
   readonly application: Application;
   readonly model: () => CallModel;
   readonly request: fc.Arbitrary<Bytes>;
@@ -51,7 +49,7 @@ export interface Asked {
 }
 
 const VALUE = fc.constantFrom('1', '2', '33');
-const NONSENSE = fc.constantFrom('', '\x00\xff', u64(1));
+const MALFORMED_REQUEST = fc.constantFrom('', '\x00\xff', u64(1));
 
 const keyValueRequest = (key: fc.Arbitrary<string>): fc.Arbitrary<Bytes> =>
   fc.oneof(
@@ -63,7 +61,7 @@ const keyValueRequest = (key: fc.Arbitrary<string>): fc.Arbitrary<Bytes> =>
         .map(([k, value]) => encodeRequest({ type: 'set', key: k, value })),
     },
     { weight: 2, arbitrary: key.map((k) => encodeRequest({ type: 'delete', key: k })) },
-    { weight: 1, arbitrary: NONSENSE },
+    { weight: 1, arbitrary: MALFORMED_REQUEST },
   );
 
 const KEY_VALUE_REPLY: fc.Arbitrary<Bytes> = fc.oneof(
@@ -83,16 +81,19 @@ const KEY_VALUE_REPLY: fc.Arbitrary<Bytes> = fc.oneof(
   { weight: 1, arbitrary: fc.constant('\x00') },
 );
 
-export const askedKeyValue = (...keys: readonly string[]): Asked => ({
+export const keyValueWorkload = (...keys: readonly string[]): HistoryWorkload => ({
   application: keyValue,
   model: () => new KeyValueCalls(),
   request: keyValueRequest(fc.constantFrom(...keys)),
   reply: KEY_VALUE_REPLY,
 });
 
-/** A store with a budget, which may seem full when it is not. */
-export const askedFullStore = (stateBytes: number, ...keys: readonly string[]): Asked => ({
-  ...askedKeyValue(...keys),
+/** A store with a size limit. Generated replies may claim that it is full when it is not. */
+export const fullStoreWorkload = (
+  stateBytes: number,
+  ...keys: readonly string[]
+): HistoryWorkload => ({
+  ...keyValueWorkload(...keys),
   application: storeWithin(stateBytes),
   reply: fc.oneof(KEY_VALUE_REPLY, fc.constant(encodeReply({ type: 'setFailure' }))),
 });
@@ -112,14 +113,14 @@ const STORE_MESSAGES = storeMessages(
   2,
 );
 
-/** A store of version 1 with two keys, and calls that concern both. */
-export const ASKED_STORE: Asked = {
+/** A version 1 store with two keys, including calls that touch both. */
+export const STORE_WORKLOAD: HistoryWorkload = {
   application: specifiedStore,
   model: () => new StoreCalls(),
   request: STORE_MESSAGES.request
     .map(store.encodeRequest)
     .filter((request) => store.decodeRequest(request, 1) !== undefined),
-  // A history does not say how large a store may be or who may use it, so none refuses that it is full or denies.
+  // A history records neither size limits nor permissions, so a 'full' or 'denied' reply is never a violation.
   reply: STORE_MESSAGES.reply
     .filter(
       (reply) =>
@@ -134,8 +135,8 @@ const TICKS = fc
     store.encodeManagement({ type: 'tick', from: 4 * at, to: 4 * at + 4, seen }),
   );
 
-/** Any request of the latest version. Time passes as its ticks say. */
-export const ASKED_LATEST_STORE: Omit<Asked, 'reply'> = {
+/** All requests of the latest version. Time advances only through tick requests. */
+export const LATEST_STORE_WORKLOAD: Omit<HistoryWorkload, 'reply'> = {
   application: {
     ...specifiedStore,
     initial: { ...Object(specifiedStore.initial), version: store.LATEST_VERSION },
@@ -147,12 +148,12 @@ export const ASKED_LATEST_STORE: Omit<Asked, 'reply'> = {
   ),
 };
 
-export const ASKED_COUNTER: Asked = {
+export const COUNTER_WORKLOAD: HistoryWorkload = {
   application: counter,
   model: () => counterCalls,
   request: fc.oneof(
     { weight: 6, arbitrary: fc.constant(INCREMENT) },
-    { weight: 1, arbitrary: NONSENSE },
+    { weight: 1, arbitrary: MALFORMED_REQUEST },
   ),
   reply: fc.oneof(
     { weight: 9, arbitrary: fc.nat(6).map((count) => u64(count)) },
@@ -160,8 +161,8 @@ export const ASKED_COUNTER: Asked = {
   ),
 };
 
-/** When a call is made, and how many moments later it takes effect and is answered, if ever. */
-export interface DrawnCall {
+/** A call's invocation time, and the delays until it takes effect and is answered, if it ever is. */
+export interface GeneratedCall {
   readonly request: Bytes;
   readonly made: number;
   readonly effect: number;
@@ -169,55 +170,64 @@ export interface DrawnCall {
   readonly fate: 'answered' | 'effective' | 'lost';
 }
 
-/** For each call that is not answered, so many are. */
-const ANSWERED = 6;
+/** The ratio of answered to unanswered calls. */
+const ANSWERED_WEIGHT = 6;
 
-export const drawnCall = (
+export const arbitraryCall = (
   request: fc.Arbitrary<Bytes>,
-  answered = ANSWERED,
-): fc.Arbitrary<DrawnCall> =>
+  answeredWeight = ANSWERED_WEIGHT,
+): fc.Arbitrary<GeneratedCall> =>
   fc.record({
     request,
     made: fc.nat(12),
     effect: fc.nat(4),
     reply: fc.nat(4),
     fate: fc.oneof(
-      { weight: answered, arbitrary: fc.constant('answered' as const) },
+      { weight: answeredWeight, arbitrary: fc.constant('answered' as const) },
       { weight: 1, arbitrary: fc.constantFrom('effective' as const, 'lost' as const) },
     ),
   });
 
-/** What clients see of an application that takes these calls when they say, one after the other. */
-export function seenBy(application: Application, calls: readonly DrawnCall[]): readonly Call[] {
-  const history = new Map<DrawnCall, Call>();
+/** Executes the calls in the order in which they take effect. Returns the history that the clients observe. */
+export function observedHistory(
+  application: Application,
+  calls: readonly GeneratedCall[],
+): readonly Call[] {
+  const history = new Map<GeneratedCall, Call>();
   let { initial: state } = application;
   const inOrder = calls.toSorted((a, b) => a.made + a.effect - (b.made + b.effect));
   for (const call of inOrder) {
-    const { made, effect, reply: later, fate, request } = call;
+    const {
+      made: invokedAt,
+      effect: effectDelay,
+      reply: replyDelay,
+      fate: outcome,
+      request,
+    } = call;
     let reply: Bytes | undefined;
-    if (fate !== 'lost') ({ state, reply } = application.handle(state, request));
-    const isAnswered = fate === 'answered';
+    if (outcome !== 'lost') ({ state, reply } = application.handle(state, request));
+    const isAnswered = outcome === 'answered';
     history.set(call, {
       client: `client${calls.indexOf(call)}`,
-      invoked: made,
+      invoked: invokedAt,
       request,
-      completed: isAnswered ? made + effect + later : undefined,
+      completed: isAnswered ? invokedAt + effectDelay + replyDelay : undefined,
       reply: isAnswered ? reply : undefined,
     });
   }
   return calls.map((call) => history.get(call) as Call);
 }
 
-/** Histories of which up to two answers may be wrong. */
-export function doubtfulHistory(
-  { application, request, reply }: Asked,
-  answered = ANSWERED,
+/** Generates histories in which up to two replies may be wrong. */
+export function possiblyWrongHistory(
+  { application, request, reply }: HistoryWorkload,
+  answeredWeight = ANSWERED_WEIGHT,
 ): fc.Arbitrary<Call[]> {
-  const calls = fc.array(drawnCall(request, answered), { minLength: 1, maxLength: 7 });
-  const lies = fc.array(fc.record({ at: fc.nat(), reply }), { maxLength: 2 });
-  return fc.tuple(calls, lies).map(([drawn, told]) => {
-    const history = [...seenBy(application, drawn)];
-    for (const { at, reply: other } of told) {
+  const calls = fc.array(arbitraryCall(request, answeredWeight), { minLength: 1, maxLength: 7 });
+  const wrongReplies = fc.array(fc.record({ at: fc.nat(), reply }), { maxLength: 2 });
+  return fc.tuple(calls, wrongReplies).map(([generated, replacements]) => {
+    const history = [...observedHistory(application, generated)];
+    for (const { at, reply: other } of replacements) {
       const index = at % history.length;
       const call = history[index] as Call;
       if (call.reply !== undefined) history[index] = { ...call, reply: other };
@@ -226,7 +236,7 @@ export function doubtfulHistory(
   });
 }
 
-/** A history as a table, if all its calls are of one partition, and have a reply or are unknown. */
+/** Converts a history to a table. All calls must be in one partition, and have a reply or an unknown outcome. */
 export function tableOf(model: CallModel, calls: readonly Call[]): CallTable {
   const table = {
     client: [] as number[],

@@ -1,12 +1,11 @@
 /**
  * # Hosts that run in memory
  *
- * The hosts of a service and a network between them in one process, with a clock that goes only
- * when it is told to. Every packet travels as bytes, in the order in which it was sent, unless the
- * test loses it. Packets for others than hosts are kept for the test to look at.
+ * The hosts of a service and their network in one process, with a manual clock. Packets are delivered as bytes, in the
+ * order sent, unless the test drops them. Packets addressed to non-hosts are recorded for the test.
  *
- * Nothing checks these hosts, so a test may put them into any state and tell them anything. Hosts that
- * only hear what is true belong into the simulator's world, which checks each of their steps.
+ * No monitor checks these hosts, so a test may put them in any state and send them any message. Tests that need no
+ * forged states or messages should use the simulator, which checks every step.
  */
 import type { DurableHost } from '../../impl/framework/durable.ts';
 import type { Host, Io, ReceivedPacket, WakeReason } from '../../impl/framework/io.ts';
@@ -14,33 +13,32 @@ import { OrderedIo } from '../../impl/framework/orderedIo.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { MemoryStorage } from './memoryStorage.ts';
 
-/** A packet in flight. */
-export interface Travelling extends ReceivedPacket {
+export interface InFlightPacket extends ReceivedPacket {
   readonly dst: EndPoint;
 }
 
-/** More steps than this in one instant never end. */
+/** More steps than this without time passing count as a livelock. */
 const MAX_STEPS = 100_000;
 
-export class HostsInMemory<Running extends Host> {
+export class HostsInMemory<H extends Host> {
   now = 0;
   readonly ids: EndPoint[] = [];
-  readonly hosts: Running[] = [];
-  /** Packets for others than hosts. */
-  readonly outside: Travelling[] = [];
+  readonly hosts: H[] = [];
+  /** Packets addressed to non-hosts. */
+  readonly externalPackets: InFlightPacket[] = [];
   /** All steps that were taken. */
-  readonly taken: { readonly host: EndPoint; readonly action: string }[] = [];
-  /** Which packets are lost. */
-  isLost: (packet: Travelling) => boolean = () => false;
+  readonly steps: { readonly host: EndPoint; readonly action: string }[] = [];
+  /** Return true to drop a packet. */
+  isLost: (packet: InFlightPacket) => boolean = () => false;
   /** The packets that each host has not received. */
   readonly inboxes: ReceivedPacket[][] = [];
-  readonly #create: (id: EndPoint) => Running;
+  readonly #create: (id: EndPoint) => H;
   readonly #storageOf: (id: EndPoint) => MemoryStorage | undefined;
 
-  /** Where hosts are durable, `storageOf` tells what each writes into. */
+  /** For durable hosts, `storageOf` returns each host's storage. */
   constructor(
     ids: readonly EndPoint[],
-    create: (id: EndPoint) => Running,
+    create: (id: EndPoint) => H,
     storageOf: (id: EndPoint) => MemoryStorage | undefined = () => undefined,
   ) {
     this.#create = create;
@@ -49,81 +47,83 @@ export class HostsInMemory<Running extends Host> {
   }
 
   /** Starts one more host. */
-  protected add(id: EndPoint, host: Running): void {
+  protected add(id: EndPoint, host: H): void {
     this.ids.push(id);
     this.hosts.push(host);
     this.inboxes.push([]);
   }
 
-  /** Stops a host and starts it again with what its storage has; its inbox is lost. */
-  restart(place: number): Running {
-    const id = this.ids[place] ?? '';
+  /** Restarts a host from its storage. Its inbox is lost. */
+  restart(index: number): H {
+    const id = this.ids[index] ?? '';
     const restarted = this.#create(id);
-    this.#storageOf(id)?.recover(restarted as Running & DurableHost);
-    this.hosts[place] = restarted;
-    this.inboxes[place] = [];
+    this.#storageOf(id)?.recover(restarted as H & DurableHost);
+    this.hosts[index] = restarted;
+    this.inboxes[index] = [];
     return restarted;
   }
 
-  /** A packet arrives at once. What a durable host must not forget of it is written down before. */
+  /**
+   * Delivers a packet to an inbox immediately. For a durable host, first writes the packet's log record, if it has one.
+   */
   post(src: EndPoint, dst: EndPoint, bytes: Uint8Array): void {
     const packet = { src, dst, bytes };
     if (this.isLost(packet)) return;
-    const place = this.ids.indexOf(dst);
-    if (place < 0) {
-      this.outside.push(packet);
+    const index = this.ids.indexOf(dst);
+    if (index < 0) {
+      this.externalPackets.push(packet);
       return;
     }
     const storage = this.#storageOf(dst);
-    const record = storage && (this.hosts[place] as Running & DurableHost).recordOf(packet);
+    const record = storage && (this.hosts[index] as H & DurableHost).recordOf(packet);
     if (record !== undefined) storage?.write(record);
-    this.inboxes[place]?.push(packet);
+    this.inboxes[index]?.push(packet);
   }
 
-  /** One host takes one step, seen by `watch`; returns the action. */
-  step(place = 0, wake?: WakeReason, watch = (io: Io): Io => io): string {
-    const host = this.hosts[place] as Running;
-    const inbox = this.inboxes[place] ?? [];
+  /** Makes one host take a step, and returns the action's name. `watch` can wrap the host's I/O. */
+  step(index = 0, wake?: WakeReason, watch = (io: Io): Io => io): string {
+    const host = this.hosts[index] as H;
+    const inbox = this.inboxes[index] ?? [];
     const network: Io = {
       receive: () => inbox.shift(),
       readClock: () => this.now,
-      send: (dst, bytes) => this.post(this.ids[place] ?? '', dst, bytes),
+      send: (dst, bytes) => this.post(this.ids[index] ?? '', dst, bytes),
     };
-    const isWoken = inbox.length > 0 ? 'packet' : 'deadline';
-    const action = host.step(new OrderedIo(watch(network)), wake ?? isWoken);
-    this.taken.push({ host: this.ids[place] ?? '', action });
+    const defaultWake = inbox.length > 0 ? 'packet' : 'deadline';
+    const action = host.step(new OrderedIo(watch(network)), wake ?? defaultWake);
+    this.steps.push({ host: this.ids[index] ?? '', action });
     return action;
   }
 
-  /** Whether a host has a reason to take a step now. */
-  isAwake(place: number): boolean {
-    const waiting = this.inboxes[place]?.length ?? 0;
-    return waiting > 0 || (this.hosts[place]?.nextDeadline() ?? 0) <= this.now;
+  /** True if a host has a pending packet or an expired deadline. */
+  isAwake(index: number): boolean {
+    const waiting = this.inboxes[index]?.length ?? 0;
+    return waiting > 0 || (this.hosts[index]?.nextDeadline() ?? 0) <= this.now;
   }
 
-  /** All hosts, or those at some places, do all that there is to do in this instant; gives the actions. */
-  settle(places: readonly number[] = [...this.hosts.keys()]): string[] {
+  /** Steps the given hosts (by default all) until they are idle, without advancing time. Returns the actions taken. */
+  settle(indices: readonly number[] = [...this.hosts.keys()]): string[] {
     const actions: string[] = [];
     while (actions.length < MAX_STEPS) {
-      const place = places.find((each) => this.isAwake(each));
-      if (place === undefined) return actions;
-      actions.push(this.step(place));
+      const index = indices.find((each) => this.isAwake(each));
+      if (index === undefined) return actions;
+      actions.push(this.step(index));
     }
-    throw new RangeError('the hosts never come to rest');
+    throw new RangeError('the hosts never become idle');
   }
 
-  /** Time passes, a millisecond at a time, and hosts do what there is to do in each. */
-  pass(milliseconds: number, places?: readonly number[]): void {
+  /** Advances the clock one millisecond at a time, running the hosts until idle after each. */
+  advance(milliseconds: number, indices?: readonly number[]): void {
     for (let passed = 0; passed < milliseconds; passed++) {
       this.now++;
-      this.settle(places);
+      this.settle(indices);
     }
   }
 
-  /** How often each action was taken, by all or by one. */
-  count(action: string, place?: number): number {
-    const host = place === undefined ? undefined : this.ids[place];
-    return this.taken.filter(
+  /** Returns how often `action` was taken, by all hosts or by the one at `index`. */
+  count(action: string, index?: number): number {
+    const host = index === undefined ? undefined : this.ids[index];
+    return this.steps.filter(
       (step) => step.action === action && (host === undefined || host === step.host),
     ).length;
   }

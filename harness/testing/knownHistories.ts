@@ -1,4 +1,4 @@
-/** # Histories that a test writes down, line by line */
+/** # Hand-written histories, one row for each call */
 import {
   type Call,
   type CallModel,
@@ -7,8 +7,8 @@ import {
 } from '../../refinement/framework/linearizability.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
 
-/** Who, from when to when, what was asked, and the answer; without one its fate is unknown. */
-export type Line = readonly [
+/** One call. Without a reply, its outcome is unknown. */
+export type HistoryRow = readonly [
   client: string,
   from: number,
   to: number,
@@ -16,8 +16,8 @@ export type Line = readonly [
   reply?: Bytes,
 ];
 
-export const historyOf = (lines: readonly Line[]): readonly Call[] =>
-  lines.map(([client, invoked, to, request, reply]) => ({
+export const historyOf = (rows: readonly HistoryRow[]): readonly Call[] =>
+  rows.map(([client, invoked, to, request, reply]) => ({
     client,
     invoked,
     request,
@@ -25,12 +25,12 @@ export const historyOf = (lines: readonly Line[]): readonly Call[] =>
     reply,
   }));
 
-export const check = (model: CallModel, lines: readonly Line[]): HistoryOutcome =>
-  checkHistory(model, historyOf(lines));
+export const check = (model: CallModel, rows: readonly HistoryRow[]): HistoryOutcome =>
+  checkHistory(model, historyOf(rows));
 
-/** What is said of a history that is refused. */
-export function refusalOf(model: CallModel, lines: readonly Line[]): string {
-  const outcome = check(model, lines);
+/** Returns the checker's message for a history that is not linearizable. Throws on any other verdict. */
+export function violationMessage(model: CallModel, rows: readonly HistoryRow[]): string {
+  const outcome = check(model, rows);
   if (outcome.verdict !== 'refused') throw new Error(`the history is ${outcome.verdict}`);
   return outcome.refusal.message;
 }

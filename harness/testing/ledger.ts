@@ -1,22 +1,22 @@
-/** A durable host that remembers every record, to test what stores give back. */
+/** A durable host that keeps every record, for testing what a durable store recovers. */
 import type { DurableHost } from '../../impl/framework/durable.ts';
 
 export class Ledger implements DurableHost {
   records: string[] = [];
-  /** How often it was told that all is restored. */
+  /** The number of completed recoveries. */
   restarts = 0;
 
-  /** Its whole state as it is now, some records in a piece. */
-  pieces(): Iterator<Uint8Array> {
-    const pieces: Uint8Array[] = [];
-    for (let at = 0; at < this.records.length; at += 3) {
-      pieces.push(Buffer.from(JSON.stringify(this.records.slice(at, at + 3))));
+  /** Returns a snapshot of the current state, three records to a chunk. */
+  chunks(): Iterator<Uint8Array> {
+    const chunks: Uint8Array[] = [];
+    for (let start = 0; start < this.records.length; start += 3) {
+      chunks.push(Buffer.from(JSON.stringify(this.records.slice(start, start + 3))));
     }
-    return pieces.values();
+    return chunks.values();
   }
 
-  restore(pieces: Iterable<Uint8Array>): void {
-    this.records = [...pieces].flatMap((piece) => JSON.parse(Buffer.from(piece).toString()));
+  restore(chunks: Iterable<Uint8Array>): void {
+    this.records = [...chunks].flatMap((chunk) => JSON.parse(Buffer.from(chunk).toString()));
   }
 
   redo(record: Uint8Array): void {

@@ -1,4 +1,4 @@
-/** A port for Redis clients over a store in this process, without replicas. Its time moves only when a test says so. */
+/** A Redis-protocol server over an in-process store, without replicas. The test advances its clock manually. */
 import { EventEmitter, once } from 'node:events';
 import { StoreService, type StoreStateMachine } from '../../impl/apps/store.ts';
 import {
@@ -51,8 +51,8 @@ export class LocalStore implements StoreFeatures {
     this.#handle(Buffer.from(encodeManagement(request), 'latin1'));
   }
 
-  /** Starts the timers, and lets this many milliseconds pass. */
-  pass(ms: number): void {
+  /** Starts pending timers, then advances the store's clock by `ms`. */
+  advance(ms: number): void {
     const { time } = this.#store;
     for (const step of [1, ms]) {
       this.manage({ type: 'tick', from: time.now, to: time.now + step, seen: time.timersSet });
@@ -69,7 +69,7 @@ export class LocalStore implements StoreFeatures {
       if (revision === this.#store.changes.revision)
         await once(this.#executed, 'request', { signal });
       const reply = this.#execute({ type: 'changes', prefix: '', since: revision });
-      if (reply.type !== 'changed') throw new Error('The changes are forgotten');
+      if (reply.type !== 'changed') throw new Error('The requested changes are no longer retained');
       for (const change of reply.changes)
         yield { ...change, type: change.type === 'setLong' ? 'set' : change.type };
       revision = reply.revision;

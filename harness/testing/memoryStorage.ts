@@ -1,7 +1,7 @@
 /**
- * # A storage for tests
+ * # In-memory storage for tests
  *
- * Keeps in memory what a durable host writes, and gives it back to the host that starts again.
+ * Keeps a durable host's records and snapshot in memory, and replays them when the host restarts.
  */
 import type {
   DurableHost,
@@ -12,39 +12,38 @@ import type {
 
 export class MemoryStorage implements Storage {
   isQuiet = true;
-  /** The number of records after which a whole state is due. */
-  longFrom = Number.POSITIVE_INFINITY;
-  /** How many whole states were saved. */
-  saved = 0;
-  /** Whether a whole state is written only when it is read, and the host goes on meanwhile. */
+  /** The number of records after which a snapshot is due. */
+  snapshotThreshold = Number.POSITIVE_INFINITY;
+  snapshotCount = 0;
+  /** If true, a snapshot is not written until it is read, and the host keeps running in the meantime. */
   isSlow = false;
-  /** Since the last whole state. */
+  /** The records since the last snapshot. */
   readonly records: Uint8Array[] = [];
   #state: readonly Uint8Array[] | undefined;
   #finish = (): void => {};
 
   get isLong(): boolean {
-    return this.records.length >= this.longFrom;
+    return this.records.length >= this.snapshotThreshold;
   }
 
   write(record: RecordParts): void {
     this.records.push(Buffer.concat(record));
   }
 
-  save(pieces: Iterator<SnapshotChunk>, done?: () => void): void {
+  save(chunks: Iterator<SnapshotChunk>, done?: () => void): void {
     this.records.length = 0;
-    this.saved++;
+    this.snapshotCount++;
     this.#finish = () => {
       this.#finish = () => {};
-      this.#state = [...{ [Symbol.iterator]: () => pieces }].map((piece) =>
-        Buffer.concat([piece].flat()),
+      this.#state = [...{ [Symbol.iterator]: () => chunks }].map((chunk) =>
+        Buffer.concat([chunk].flat()),
       );
       done?.();
     };
     if (!this.isSlow) this.#finish();
   }
 
-  /** The pieces of the latest whole state. */
+  /** The chunks of the latest snapshot. */
   get state(): readonly Uint8Array[] | undefined {
     this.#finish();
     return this.#state;

@@ -1,14 +1,13 @@
 /**
- * # What lock hosts are seen to do
+ * # Observed I/O of lock hosts
  *
- * Operations of lock hosts with their bytes, written by hand rather than by the implementation, to
- * show to a monitor.
+ * I/O operations to feed to a monitor. Their bytes are encoded by hand, independently of the implementation.
  */
 import type { Message } from '../../protocol/lock/host.ts';
 import type { ObservedIo } from '../../refinement/framework/hostStep.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 
-/** Bytes that mean the message; one byte for the message that means nothing. */
+/** Encodes a message. An invalid message is a single byte. */
 export function bytesOf(msg: Message): Uint8Array {
   if (msg.type === 'invalid') return new Uint8Array(1);
   const bytes = new DataView(new ArrayBuffer(16));

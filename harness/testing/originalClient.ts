@@ -1,71 +1,71 @@
 /**
- * # The original's client
+ * # The original IronFleet's RSL client
  *
- * A client of a replicated service as the original has it, in bytes written by hand: nothing of the
- * implementation is used but the making of keys. It connects to all replicas, asks one, and if there
- * is no reply within a second, the next. Whoever replies, it takes the first reply with the number
- * of its request.
+ * Reproduces the original client with hand-encoded bytes. It shares only key generation with the implementation. It
+ * connects to all replicas and sends a request to one, trying the next after a second without a reply. It accepts the
+ * first reply with the request's sequence number, from any replica.
  *
  * Follows IronRSLClient/RSLClient.cs and Common/Native/IoFramework.cs of IronFleet.
  */
 import type { ServiceIdentity } from '../../impl/identity/identity.ts';
-import { framed, OriginalConnections, openToAll, word } from './originalSockets.ts';
+import { connectToAll, framed, OriginalConnections, word } from './originalSockets.ts';
 
 const REPLY = 6;
-const PATIENCE_MS = 1_000;
+const RETRY_TIMEOUT_MS = 1_000;
 
-/** A request as the original writes it. */
+/** Encodes a request in the original's wire format. */
 export const requestBytes = (seqno: number, request: Uint8Array): Buffer =>
   Buffer.concat([word(0), word(seqno), framed(request)]);
 
-/** A message, and the place of the replica that sent it. */
-interface Heard {
+/** A message, and the index of the replica that sent it. */
+interface ReceivedMessage {
   readonly from: number;
   readonly bytes: Buffer;
 }
 
 export class OriginalClient extends OriginalConnections {
-  /** Everything that came, in order. */
-  readonly heard: Heard[] = [];
+  /** All messages received, in order. */
+  readonly received: ReceivedMessage[] = [];
   #seqno = 0;
   #primary = 0;
 
   static async connect(service: ServiceIdentity): Promise<OriginalClient> {
-    return new OriginalClient(await openToAll(service));
+    return new OriginalClient(await connectToAll(service));
   }
 
-  /** Sends bytes as one message to the replica at this place. */
+  /** Sends `bytes` as one message to the replica with this index. */
   send(replica: number, bytes: Uint8Array): void {
     this.sockets[replica]?.write(framed(bytes));
   }
 
-  /** Asks until there is a reply. */
+  /** Submits a request, retrying until a reply arrives. */
   async submit(request: Uint8Array): Promise<Buffer> {
     const seqno = this.#seqno++;
-    const asked = requestBytes(seqno, request);
-    for (let at = this.heard.length; ; this.#primary++) {
+    const message = requestBytes(seqno, request);
+    for (let index = this.received.length; ; this.#primary++) {
       this.#primary %= this.sockets.length;
-      this.send(this.#primary, asked);
-      const end = performance.now() + PATIENCE_MS;
-      while (performance.now() < end) {
-        for (; at < this.heard.length; at++) {
-          const reply = this.#replyTo(seqno, this.heard[at] as Heard);
+      this.send(this.#primary, message);
+      const deadline = performance.now() + RETRY_TIMEOUT_MS;
+      while (performance.now() < deadline) {
+        for (; index < this.received.length; index++) {
+          const reply = this.#replyTo(seqno, this.received[index] as ReceivedMessage);
           if (reply !== undefined) return reply;
         }
-        await this.more(end - performance.now());
+        await this.waitForData(deadline - performance.now());
       }
     }
   }
 
-  protected hear(from: number, bytes: Buffer): void {
-    this.heard.push({ from, bytes });
+  protected onMessage(from: number, bytes: Buffer): void {
+    this.received.push({ from, bytes });
   }
 
-  #replyTo(seqno: number, { bytes }: Heard): Buffer | undefined {
-    if (bytes.length < 24) throw new Error(`a packet of ${bytes.length} bytes`);
-    if (Number(bytes.readBigUInt64BE(0)) !== REPLY) throw new Error('a packet that is no reply');
+  #replyTo(seqno: number, { bytes }: ReceivedMessage): Buffer | undefined {
+    if (bytes.length < 24) throw new Error(`the packet is too short: ${bytes.length} bytes`);
+    if (Number(bytes.readBigUInt64BE(0)) !== REPLY) throw new Error('the packet is not a reply');
     if (Number(bytes.readBigUInt64BE(8)) !== seqno) return undefined;
-    if (Number(bytes.readBigUInt64BE(16)) + 24 !== bytes.length) throw new Error('a wrong length');
+    if (Number(bytes.readBigUInt64BE(16)) + 24 !== bytes.length)
+      throw new Error('the reply has the wrong length');
     return bytes.subarray(24);
   }
 }

@@ -1,26 +1,25 @@
 /**
- * # The original's client of the hash table
+ * # The original IronFleet's SHT client
  *
- * A client as the original has it, in bytes written by hand: nothing of the implementation is used
- * but the making of keys. It connects to all hosts, has one request under way at a time, and writes
- * its own raw public key where a message says whom it is for. It acknowledges a reply only when the
- * number of its request is a multiple of 100.
+ * Reproduces the original client with hand-encoded bytes. It shares only key generation with the implementation. It
+ * connects to all hosts, has one request in flight at a time, and writes its own raw public key into a message's
+ * destination field. It acknowledges a reply only if the request's sequence number is a multiple of 100.
  *
  * Follows IronSHTClient/Program.cs and Common/Native/IoFramework.cs of IronFleet.
  */
 import type { ServiceIdentity } from '../../impl/identity/identity.ts';
-import { framed, OriginalConnections, openToAll, word } from './originalSockets.ts';
+import { connectToAll, framed, OriginalConnections, word } from './originalSockets.ts';
 
-const PATIENCE_MS = 1_000;
+const TIMEOUT_MS = 1_000;
 
-/** The inner messages of the original. */
+/** Encoders of the original's inner messages. */
 export const getBytes = (key: bigint): Buffer => Buffer.concat([word(0), word(key)]);
 export const setBytes = (key: bigint, value: Uint8Array): Buffer =>
   Buffer.concat([word(1), word(key), word(0), framed(value)]);
 export const shardBytes = (low: bigint, high: bigint, recipient: Uint8Array): Buffer =>
   Buffer.concat([word(4), word(0), word(low), word(0), word(high), framed(recipient)]);
 
-/** A content with its number. Hosts do not look at the key that it is said to be for. */
+/** Wraps `content` with a sequence number. Hosts ignore the destination `key`. */
 export const singleBytes = (
   seqno: number | bigint,
   content: Uint8Array,
@@ -29,45 +28,48 @@ export const singleBytes = (
 
 export const ackBytes = (seqno: number | bigint): Buffer => Buffer.concat([word(1), word(seqno)]);
 
-/** What came from a host that is no acknowledgement: a number, and the inner message. */
-interface OriginalAnswer {
+/** Any message from a host other than an acknowledgement. */
+interface OriginalReply {
   readonly seqno: bigint;
   readonly inner: Buffer;
 }
 
 export class OriginalShtClient extends OriginalConnections {
-  /** The numbers that each host has acknowledged, in order. */
+  /** The sequence numbers that each host has acknowledged, in order. */
   readonly acked: readonly bigint[][] = this.sockets.map(() => []);
-  readonly #answers: readonly OriginalAnswer[][] = this.sockets.map(() => []);
+  readonly #replies: readonly OriginalReply[][] = this.sockets.map(() => []);
   readonly #seqnos = this.sockets.map(() => 0);
 
   static async connect(service: ServiceIdentity): Promise<OriginalShtClient> {
-    return new OriginalShtClient(await openToAll(service));
+    return new OriginalShtClient(await connectToAll(service));
   }
 
-  /** Asks a host until it answers, and acknowledges the answer if the original would. */
-  async ask(host: number, inner: Uint8Array, acknowledge = false): Promise<OriginalAnswer> {
+  /**
+   * Resends a request until the host replies. Acknowledges the reply if the original would, or if `acknowledge` is set.
+   */
+  async request(host: number, inner: Uint8Array, acknowledge = false): Promise<OriginalReply> {
     const seqno = this.send(host, inner);
-    const answers = this.#answers[host] as OriginalAnswer[];
+    const replies = this.#replies[host] as OriginalReply[];
     for (;;) {
-      const answer = answers.shift();
-      if (answer !== undefined) {
-        if (acknowledge || seqno % 100 === 0) this.#acknowledge(host, answer.seqno);
-        return answer;
+      const reply = replies.shift();
+      if (reply !== undefined) {
+        if (acknowledge || seqno % 100 === 0) this.#acknowledge(host, reply.seqno);
+        return reply;
       }
-      if (!(await this.more(PATIENCE_MS))) this.#write(host, seqno, inner);
+      if (!(await this.waitForData(TIMEOUT_MS))) this.#write(host, seqno, inner);
     }
   }
 
-  /** Sends an order, and waits until it is acknowledged. */
-  async order(host: number, inner: Uint8Array): Promise<void> {
+  /** Sends an administrator's command and waits for its acknowledgement. */
+  async command(host: number, inner: Uint8Array): Promise<void> {
     const seqno = this.send(host, inner);
     while (!this.acked[host]?.includes(BigInt(seqno))) {
-      if (!(await this.more(PATIENCE_MS))) throw new Error('the order was not acknowledged');
+      if (!(await this.waitForData(TIMEOUT_MS)))
+        throw new Error('the command was not acknowledged');
     }
   }
 
-  /** Sends a message with the next number, which it returns. */
+  /** Sends a message with the next sequence number, and returns that number. */
   send(host: number, inner: Uint8Array): number {
     const seqno = (this.#seqnos[host] ?? 0) + 1;
     this.#seqnos[host] = seqno;
@@ -83,13 +85,13 @@ export class OriginalShtClient extends OriginalConnections {
     this.sockets[host]?.write(framed(ackBytes(seqno)));
   }
 
-  protected hear(host: number, bytes: Buffer): void {
+  protected onMessage(host: number, bytes: Buffer): void {
     if (bytes.length === 16) {
       this.acked[host]?.push(bytes.readBigUInt64BE(8));
       return;
     }
-    // As the original reads it: the inner message is behind a name of whatever length.
+    // As in the original, the inner message follows a destination of any length.
     const inner = bytes.subarray(24 + Number(bytes.readBigUInt64BE(16)));
-    this.#answers[host]?.push({ seqno: bytes.readBigUInt64BE(8), inner });
+    this.#replies[host]?.push({ seqno: bytes.readBigUInt64BE(8), inner });
   }
 }

@@ -1,8 +1,8 @@
 /**
- * # The original's transport, by hand
+ * # The original IronFleet's transport
  *
- * What all clients of the original have in common: connections to all servers under a fresh key, and
- * frames on them. Nothing of the implementation is used but the making of keys.
+ * Shared by the reproductions of the original clients: connections to all servers under a fresh key, and framing. It
+ * shares only key generation with the implementation.
  *
  * Follows Common/Native/IoFramework.cs of IronFleet.
  */
@@ -12,22 +12,23 @@ import { connect as connectTls, createSecureContext } from 'node:tls';
 import type { ServerIdentity, ServiceIdentity } from '../../impl/identity/identity.ts';
 import { testCredentials } from './testKeys.ts';
 
-/** A number as eight bytes, and bytes after their length. */
+/** Encodes a big-endian 64-bit integer. */
 export const word = (n: number | bigint): Buffer => {
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64BE(BigInt(n));
   return bytes;
 };
+/** Prefixes `payload` with its length. */
 export const framed = (payload: Uint8Array): Buffer =>
   Buffer.concat([word(payload.length), payload]);
 
 /** Connections to all servers, in their order, and the public key they were made with. */
-interface Opened {
+interface OpenConnections {
   readonly publicKey: Uint8Array;
   readonly sockets: readonly Socket[];
 }
 
-export async function openToAll(service: ServiceIdentity): Promise<Opened> {
+export async function connectToAll(service: ServiceIdentity): Promise<OpenConnections> {
   const me = await testCredentials();
   const context = createSecureContext({ pfx: Buffer.from(me.pkcs12), passphrase: '' });
   const open = async ({ host, port, friendlyName }: ServerIdentity): Promise<Socket> => {
@@ -51,34 +52,34 @@ export async function openToAll(service: ServiceIdentity): Promise<Opened> {
   return { publicKey: me.publicKey, sockets };
 }
 
-/** Hands over the frames that each chunk completes. That a connection ends is no error here. */
-export function onFrames(socket: Socket, take: (frames: readonly Buffer[]) => void): void {
-  let rest = Buffer.alloc(0);
+/** Calls back with the frames that each received chunk completes. Connection errors are ignored. */
+export function onFrames(socket: Socket, callback: (frames: readonly Buffer[]) => void): void {
+  let buffered = Buffer.alloc(0);
   socket.on('error', () => {});
   socket.on('data', (chunk: Buffer) => {
     const frames: Buffer[] = [];
-    rest = Buffer.concat([rest, chunk]);
-    while (rest.length >= 8 && rest.length >= 8 + Number(rest.readBigUInt64BE())) {
-      const end = 8 + Number(rest.readBigUInt64BE());
-      frames.push(rest.subarray(8, end));
-      rest = rest.subarray(end);
+    buffered = Buffer.concat([buffered, chunk]);
+    while (buffered.length >= 8 && buffered.length >= 8 + Number(buffered.readBigUInt64BE())) {
+      const end = 8 + Number(buffered.readBigUInt64BE());
+      frames.push(buffered.subarray(8, end));
+      buffered = buffered.subarray(end);
     }
-    take(frames);
+    callback(frames);
   });
 }
 
 export abstract class OriginalConnections {
   readonly sockets: readonly Socket[];
   protected readonly publicKey: Uint8Array;
-  #onHeard = (): void => {};
+  #onData = (): void => {};
 
-  protected constructor({ publicKey, sockets }: Opened) {
+  protected constructor({ publicKey, sockets }: OpenConnections) {
     this.sockets = sockets;
     this.publicKey = publicKey;
     for (const [from, socket] of sockets.entries()) {
       onFrames(socket, (frames) => {
-        for (const bytes of frames) this.hear(from, bytes);
-        this.#onHeard();
+        for (const bytes of frames) this.onMessage(from, bytes);
+        this.#onData();
       });
     }
   }
@@ -87,13 +88,13 @@ export abstract class OriginalConnections {
     for (const socket of this.sockets) socket.destroy();
   }
 
-  protected abstract hear(from: number, bytes: Buffer): void;
+  protected abstract onMessage(from: number, bytes: Buffer): void;
 
-  /** Waits for something to come, at most for this time; says whether anything did. */
-  protected more(ms: number): Promise<boolean> {
+  /** Waits up to `ms` for data from any server. Returns false on timeout. */
+  protected waitForData(ms: number): Promise<boolean> {
     return new Promise((resolve) => {
       const timer = setTimeout(() => resolve(false), ms);
-      this.#onHeard = () => {
+      this.#onData = () => {
         clearTimeout(timer);
         resolve(true);
       };

@@ -1,4 +1,4 @@
-/** # Programs that tests write, and run in one behaviour */
+/** # Writing test programs and simulating one behaviour of them */
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -9,7 +9,10 @@ import type { AnyPrograms } from '../programs/description.ts';
 import type { Fault, Scenario } from '../programs/scenario.ts';
 import { ROOT } from './pages.ts';
 
-/** A folder with these files, in which this package and its dependencies are installed. The test's end deletes it. */
+/**
+ * Creates a project folder with these files and with this package and its dependencies installed. Deleted after the
+ * test.
+ */
 export function projectWith(files: Readonly<Record<string, string>>): string {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'ironfleet-programs-')));
   const folder = join(root, 'project');
@@ -24,26 +27,26 @@ export function projectWith(files: Readonly<Record<string, string>>): string {
   return folder;
 }
 
-export interface Simulated extends Run {
-  /** What programs printed, each line after the name of its program. */
+export interface RunWithOutput extends Run {
+  /** The programs' output, each line prefixed with the program's name. */
   readonly lines: readonly string[];
 }
 
-/** One behaviour of five seconds, with only these faults. */
+/** Simulates one five-second behaviour with only the given faults. */
 export function simulate(
   folder: string,
   description: Omit<AnyPrograms, 'name'>,
   faults: readonly Partial<Fault>[] = [],
   seed = 1,
-): Simulated {
+): RunWithOutput {
   const deployment = new Deployment({ name: 'test', ...description }, join(folder, 'system.ts'));
   const scenario: Scenario = {
     ...{ counts: {}, leftOut: [], latency: 1, healsAt: 5_000, endsAt: 5_000, calls: [] },
     faults: faults.map((fault) => ({ kind: 'pause', program: '', at: 0, for: 0, by: 0, ...fault })),
   };
-  const done = run(deployment, scenario, seed, undefined);
-  const lines = done.judge.steps.flatMap(({ program, output }) =>
+  const result = run(deployment, scenario, seed, undefined);
+  const lines = result.judge.steps.flatMap(({ program, output }) =>
     output.flatMap((each) => (each.type === 'line' ? [`${program}: ${each.text}`] : [])),
   );
-  return { ...done, lines };
+  return { ...result, lines };
 }

@@ -1,4 +1,4 @@
-/** # Run for a release: adds what the package exports to the names that must stay. It removes none. */
+/** # Release script: adds the package's current exports to the list of released names, and never removes any */
 import { currentExports, recordedExports, writeRecord } from './packageExports.ts';
 
 const paths = new Map(recordedExports());

@@ -1,8 +1,8 @@
 /**
- * # Hosts that run in memory and record what they do
+ * # In-memory hosts that record traces
  *
- * Three hosts of a service, each with a trace of its own; others may join later. Nothing is left to
- * chance, so the traces are always the same.
+ * Three hosts of a service, each with its own trace. More may join later. There is no randomness, so the traces are the
+ * same in every run.
  */
 import { join } from 'node:path';
 import type { ServiceClass } from '../../impl/apps/service.ts';
@@ -18,106 +18,104 @@ import { TraceWriter } from '../../impl/trace/traceWriter.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { HostsInMemory } from './hostsInMemory.ts';
 
-/** An end point as a key has one: 64 times the same digit. */
+/** Returns an end point in the format derived from a key: `digit` repeated 64 times. */
 export const endPoint = (digit: string): EndPoint => digit.repeat(64);
 
-export const RECORDED: readonly EndPoint[] = ['a', 'b', 'c'].map(endPoint);
+export const RECORDED_HOSTS: readonly EndPoint[] = ['a', 'b', 'c'].map(endPoint);
 
-interface RecordedService<Recorded extends Host> {
+interface RecordedService<H extends Host> {
   readonly serviceType: string;
   readonly parameters: unknown;
   readonly members?: TracedMembers | undefined;
   /** `known` are the hosts of the service when this one starts. */
-  createHost(me: EndPoint, known: readonly EndPoint[]): Recorded;
+  createHost(me: EndPoint, known: readonly EndPoint[]): H;
 }
 
-export class RecordedHosts<Recorded extends Host = Host> extends HostsInMemory<Recorded> {
+export class RecordedHosts<H extends Host = Host> extends HostsInMemory<H> {
   readonly writers: TraceWriter[] = [];
   readonly paths: string[] = [];
   readonly #directory: string;
-  readonly #service: RecordedService<Recorded>;
+  readonly #service: RecordedService<H>;
 
-  /** Durable hosts have written `write` records when they begin. */
-  constructor(directory: string, service: RecordedService<Recorded>, write?: number) {
-    super(RECORDED, (me) => service.createHost(me, RECORDED));
+  /** For durable hosts, `write` is the number of records already written at the start. */
+  constructor(directory: string, service: RecordedService<H>, write?: number) {
+    super(RECORDED_HOSTS, (me) => service.createHost(me, RECORDED_HOSTS));
     this.#directory = directory;
     this.#service = service;
-    for (const place of RECORDED.keys()) this.#record(place, RECORDED, write);
+    for (const index of RECORDED_HOSTS.keys()) this.#startTrace(index, RECORDED_HOSTS, write);
   }
 
-  /** One more host starts. */
+  /** Starts an additional host. */
   join(me: EndPoint): void {
     const known = [...this.ids, me];
     this.add(me, this.#service.createHost(me, known));
-    this.#record(this.hosts.length - 1, known);
+    this.#startTrace(this.hosts.length - 1, known);
   }
 
-  #record(place: number, known: readonly EndPoint[], write?: number): void {
-    const path = join(this.#directory, `${place + 1}.trace`);
+  #startTrace(index: number, known: readonly EndPoint[], write?: number): void {
+    const path = join(this.#directory, `${index + 1}.trace`);
     this.paths.push(path);
     this.writers.push(TraceWriter.create(path, true));
-    this.begin(place, known, write);
+    this.writeHeader(index, known, write);
   }
 
-  /** Writes the header of a trace, or of a part of it that begins with a restart. */
-  protected begin(host: number, known: readonly EndPoint[], write?: number): void {
-    const { createHost: _, ...about } = this.#service;
-    const hosts = known.map((id, place) => ({ name: `server${place + 1}`, endPoint: id }));
+  /** Writes the header of a trace, or of the segment after a restart. */
+  protected writeHeader(host: number, known: readonly EndPoint[], write?: number): void {
+    const { createHost: _, ...metadata } = this.#service;
+    const hosts = known.map((id, index) => ({ name: `server${index + 1}`, endPoint: id }));
     const start = this.hosts[host]?.snapshot();
-    this.writers[host]?.begin({ service: 'Test', ...about, hosts, host, start }, write);
+    this.writers[host]?.begin({ service: 'Test', ...metadata, hosts, host, start }, write);
   }
 
-  override step(place: number): string {
-    const writer = this.writers[place] as TraceWriter;
-    const action = super.step(place, undefined, (io) => writer.watch(io));
-    writer.endStep(action, this.hosts[place]?.snapshot());
+  override step(index: number): string {
+    const writer = this.writers[index] as TraceWriter;
+    const action = super.step(index, undefined, (io) => writer.watch(io));
+    writer.endStep(action, this.hosts[index]?.snapshot());
     return action;
   }
 
-  close(ended = true): void {
-    for (const writer of this.writers) writer.close(ended);
+  close(isCleanStop = true): void {
+    for (const writer of this.writers) writer.close(isCleanStop);
   }
 }
 
 const LOCK = { maxEpoch: Number.MAX_SAFE_INTEGER, retryPeriod: 5, compatible: false };
-const newLockHost = (me: EndPoint): LockHost => new LockHost(me, RECORDED, { ...LOCK, hold: 0 });
+const newLockHost = (me: EndPoint): LockHost =>
+  new LockHost(me, RECORDED_HOSTS, { ...LOCK, hold: 0 });
 
 /** Lock hosts. A millisecond passes with every step. */
 export class RecordedLock extends RecordedHosts<LockHost> {
-  /** `write` is given where the hosts are durable. */
+  /** Pass `write` for durable hosts. */
   constructor(directory: string, write?: number) {
     super(directory, { serviceType: 'IronLock', parameters: LOCK, createHost: newLockHost }, write);
   }
 
-  /**
-   * A host is killed, or has `ended` in good order, and starts again with the state that it has
-   * recovered, up to this write.
-   */
-  startAgain(
-    place: number,
+  /** Kills a host, or stops it cleanly, and restarts it with the given state as recovered up to record `write`. */
+  restartWith(
+    index: number,
     write: number,
     { held, epoch }: Pick<LockHost, 'held' | 'epoch'>,
-    ended = false,
+    isCleanStop = false,
   ): void {
-    this.writers[place]?.close(ended);
-    const host = newLockHost(RECORDED[place] ?? '');
+    this.writers[index]?.close(isCleanStop);
+    const host = newLockHost(RECORDED_HOSTS[index] ?? '');
     Object.assign(host, { held, epoch, offeredAt: held || epoch === 0 ? undefined : 0 });
-    this.hosts[place] = host;
-    this.writers[place] = TraceWriter.resume(this.paths[place] ?? '');
-    this.begin(place, RECORDED, write);
+    this.hosts[index] = host;
+    this.writers[index] = TraceWriter.resume(this.paths[index] ?? '');
+    this.writeHeader(index, RECORDED_HOSTS, write);
   }
 
-  /** All hosts in turn take a step for which there is a reason, for a number of rounds. */
+  /** Steps the hosts round-robin, skipping idle ones. */
   run(rounds: number): void {
     for (let round = 0; round < rounds; round++) {
-      for (const place of this.hosts.keys()) this.runHost(place);
+      for (const index of this.hosts.keys()) this.runHost(index);
     }
   }
 
-  /** One host takes a step, if there is a reason. */
-  runHost(place: number): void {
+  /** Advances the clock, and steps one host unless it is idle. */
+  runHost(index: number): void {
     this.now++;
-    if (this.isAwake(place)) this.step(place);
+    if (this.isAwake(index)) this.step(index);
   }
 }
 
@@ -128,9 +126,9 @@ export class RecordedReplicas extends RecordedHosts<Replica> {
     parameters: Parameters,
     members?: MembershipOptions,
   ) {
-    // A service file lists the servers by one digit of each.
+    // Here a service file is a string with one digit for each server.
     const meet = (file: Uint8Array) =>
-      new Map([...Buffer.from(file).toString()].map((digit, place) => [place, endPoint(digit)]));
+      new Map([...Buffer.from(file).toString()].map((digit, index) => [index, endPoint(digit)]));
     const flow = members && { ...NO_FLOW_CONTROL, meet };
     super(directory, {
       serviceType: serviceTypeOf(service),
@@ -141,8 +139,13 @@ export class RecordedReplicas extends RecordedHosts<Replica> {
     });
   }
 
-  /** A client puts a request to a replica, by default the first. */
-  ask(client: EndPoint, seqno: number, request: Uint8Array, replica = RECORDED[0] ?? ''): void {
+  /** Sends a client's request to a replica, by default the first. */
+  request(
+    client: EndPoint,
+    seqno: number,
+    request: Uint8Array,
+    replica = RECORDED_HOSTS[0] ?? '',
+  ): void {
     this.post(client, replica, marshal({ type: 'request', seqno, request }));
   }
 }

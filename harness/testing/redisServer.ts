@@ -1,4 +1,4 @@
-/** # A Redis of its own for a test, on a port of loopback, which forgets everything when it ends */
+/** # A private Redis server for a test, on a loopback port, without persistence */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
@@ -6,7 +6,7 @@ import { vacantPorts } from './serverProcess.ts';
 
 export class RedisServer {
   readonly url: string;
-  /** For looking at it and changing its configuration. */
+  /** For inspecting and configuring the server. */
   readonly client: Redis;
   readonly #port: number;
   #process: ChildProcess;
@@ -16,7 +16,7 @@ export class RedisServer {
     this.url = `redis://127.0.0.1:${port}`;
     this.#process = this.#start();
     this.client = new Redis(this.url, { maxRetriesPerRequest: null, retryStrategy: () => 50 });
-    // Until it listens.
+    // Connection errors are expected until the server listens.
     this.client.on('error', () => {});
   }
 
@@ -31,7 +31,7 @@ export class RedisServer {
     return this.#process.pid ?? 0;
   }
 
-  /** Kills it and starts it again, without anything that it had. */
+  /** Kills and restarts the server. All data is lost. */
   async restart(): Promise<void> {
     await this.#kill();
     this.#process = this.#start();
@@ -50,8 +50,8 @@ export class RedisServer {
   }
 
   async #kill(): Promise<void> {
-    const ended = once(this.#process, 'exit');
+    const exited = once(this.#process, 'exit');
     this.#process.kill('SIGKILL');
-    await ended;
+    await exited;
   }
 }

@@ -20,7 +20,7 @@ export class RunningReplicas extends HostsInMemory<Replica> {
     service: ServiceClass,
     optionsOf: (id: EndPoint) => RunningOptions = () => ({}),
   ) {
-    const ids = Array.from({ length: count }, (_, place) => `${(10 + place).toString(16)}0`);
+    const ids = Array.from({ length: count }, (_, index) => `${(10 + index).toString(16)}0`);
     const create = (id: EndPoint) => new Replica(id, ids, parameters, service, optionsOf(id));
     super(ids, create, (id) => optionsOf(id).storage);
     this.#parameters = parameters;
@@ -31,11 +31,11 @@ export class RunningReplicas extends HostsInMemory<Replica> {
     this.post(src, dst, msg instanceof Uint8Array ? msg : marshal(msg));
   }
 
-  /** The messages for clients since the last look, by whom. */
+  /** Returns and clears the messages sent to clients. */
   replies(): { readonly client: EndPoint; readonly src: EndPoint; readonly msg: Message }[] {
-    return this.outside.splice(0).map(({ src, dst, bytes }) => {
+    return this.externalPackets.splice(0).map(({ src, dst, bytes }) => {
       const msg = parse(bytes, this.#parameters.compatible);
-      if (msg === undefined) throw new RangeError('a replica sent bytes that are no message');
+      if (msg === undefined) throw new RangeError('a replica sent a malformed message');
       return { client: dst, src, msg };
     });
   }

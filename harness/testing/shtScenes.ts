@@ -13,8 +13,14 @@ import { bytesOf } from '../../refinement/sht/definitions.ts';
 import { Ghost, type ShtSetting } from '../../refinement/sht/ghost.ts';
 import { invariants } from '../../refinement/sht/invariants.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
-import { broken, brokenAfterSteps, brokenAt, expectAllTried, expectBroken } from './brokenLaws.ts';
 import { HOSTS, host, PARAMETERS, type Parts, table } from './shtHosts.ts';
+import {
+  expectAllClausesTested,
+  expectViolated,
+  violatedInvariants,
+  violationsAfterSteps,
+  violationsInScene,
+} from './violatedInvariants.ts';
 
 export interface Scene {
   readonly packets: readonly Packet<Message>[];
@@ -164,14 +170,14 @@ const momentOf = ({ packets, hosts: states }: Scene) => ({ packets, states });
 
 /** Every invariant that a scene breaks, evaluated for everything. */
 export const brokenIn = (scene: Scene, setting = settingOf(scene)): readonly string[] =>
-  brokenAt(invariants, momentOf(scene), ghostOf(scene, setting));
+  violationsInScene(invariants, momentOf(scene), ghostOf(scene, setting));
 
 /**
  * Every invariant that a step breaks. If a packet was received in it, the invariants of the host are among them; then the
  * host also sends everything that its sender has not acknowledged.
  */
 export function brokenBy(before: Host, after: Host, packet?: Packet<Message>): readonly string[] {
-  const found = broken(invariants.stepInvariants, before, after);
+  const found = violatedInvariants(invariants.stepInvariants, before, after);
   if (packet === undefined) return found;
   const { me, parameters } = before.constants;
   const index = HOSTS.indexOf(me);
@@ -180,7 +186,10 @@ export function brokenBy(before: Host, after: Host, packet?: Packet<Message>): r
   const unacked = after.peers.get(packet.src)?.unacked ?? [];
   const sends = unacked.map((msg) => ({ src: me, dst: packet.src, msg }));
   ghost.onStep({ host: index, action: 'receive', before, packet, step: { state: after, sends } });
-  return [...found, ...broken(invariants.hostInvariants, after, { states, ghost }, index)];
+  return [
+    ...found,
+    ...violatedInvariants(invariants.hostInvariants, after, { states, ghost }, index),
+  ];
 }
 
 /**
@@ -194,11 +203,15 @@ type Wrong = readonly [
 ];
 
 function expectWrong(numbers: string, because: string, wrong: Wrong[2]): void {
-  expectBroken('hosts' in wrong ? brokenIn(wrong) : brokenBy(...wrong), numbers, because);
+  expectViolated('hosts' in wrong ? brokenIn(wrong) : brokenBy(...wrong), numbers, because);
   if (!('hosts' in wrong)) return;
   const ghost = ghostOf(MOVING, settingOf(wrong));
-  const after = brokenAfterSteps(invariants, momentOf(MOVING), momentOf(wrong), ghost, (packet) =>
-    ghost.onExternalPacket(packet),
+  const after = violationsAfterSteps(
+    invariants,
+    momentOf(MOVING),
+    momentOf(wrong),
+    ghost,
+    (packet) => ghost.onExternalPacket(packet),
   );
   expect(after).toContain(`${numbers.split(' ')[0]}: ${because}`);
 }
@@ -207,6 +220,6 @@ function expectWrong(numbers: string, because: string, wrong: Wrong[2]): void {
 export function testClauses(module: URL, rows: readonly Wrong[]): void {
   test.each(rows)('%s: ✗ %s', expectWrong);
   test('every clause is seen to fail', () => {
-    expectAllTried(module, ...rows.map(([, because]) => [because] as const));
+    expectAllClausesTested(module, ...rows.map(([, because]) => [because] as const));
   });
 }

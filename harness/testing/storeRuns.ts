@@ -132,7 +132,7 @@ export class StoreRun {
    */
   requireProgress(): void {
     let isSaved = false;
-    this.store.save(this.#ledger.pieces(), () => {
+    this.store.save(this.#ledger.chunks(), () => {
       isSaved = true;
     });
     this.#queue.push({ src: 'client', bytes: Buffer.from(`${++this.#count}`) });
@@ -231,7 +231,7 @@ export class StoreRun {
     if (this.random.happens(0.5)) this.snapshots.push(this.disk.files);
     if (!this.store.isQuiet || !(this.store.isLong || this.random.happens(0.4))) return;
     this.#ledger.records = this.#written.filter((record) => this.#received.has(record));
-    this.store.save(this.#ledger.pieces());
+    this.store.save(this.#ledger.chunks());
   }
 
   #record(): string {

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SealChain } from '../../impl/trace/traceFormat.ts';
 import { Expansion } from '../evidence/trace/expansion.ts';
-import { endPoint, RECORDED, RecordedLock } from './recordedHosts.ts';
+import { endPoint, RECORDED_HOSTS, RecordedLock } from './recordedHosts.ts';
 
 /** Calls `use` with a new directory, which is gone afterwards. */
 export function withDirectory<T>(use: (directory: string) => T): T {
@@ -71,7 +71,7 @@ export function linesOf(path: string): Line[] {
 export const withTraces = <T>(use: (paths: [string, string, string], lock: RecordedLock) => T): T =>
   withDirectory((directory) => {
     const lock = new RecordedLock(directory);
-    lock.post(STRANGER, RECORDED[1] ?? '', Uint8Array.of(0xff));
+    lock.post(STRANGER, RECORDED_HOSTS[1] ?? '', Uint8Array.of(0xff));
     lock.run(30);
     lock.close();
     return use([...lock.paths] as [string, string, string], lock);

@@ -79,10 +79,10 @@ describe('a host with a disk', () => {
 
   test('recovers from snapshots as well as records', () => {
     const storage = new MemoryStorage();
-    storage.longFrom = 3;
+    storage.snapshotThreshold = 3;
     const host = counter(storage);
     for (let count = 0; count < 10; count++) step(host, 'x');
-    expect(storage.saved).toBe(3);
+    expect(storage.snapshotCount).toBe(3);
     const restarted = counter(storage);
     storage.recover(restarted);
     expect(restarted.state).toEqual({ count: 10 });

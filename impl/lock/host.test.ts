@@ -48,7 +48,7 @@ describe('a durable lock host', () => {
   test('recovers the lock or repeats its offer, with or without a snapshot', () => {
     for (const longFrom of [1, 2, 100]) {
       const storage = new MemoryStorage();
-      storage.longFrom = longFrom;
+      storage.snapshotThreshold = longFrom;
       const lines: string[] = [];
       const host = new LockHost('b', RING, DEFAULT_OPTIONS, () => {}, storage);
       const recovered = () => {
@@ -68,7 +68,7 @@ describe('a durable lock host', () => {
       expect(recovered().step(fakeIo(), 'deadline')).toBe('grant');
       expect(lines).toEqual(['I start holding the lock', 'I grant the lock 2']);
       expect(recovered().snapshot()).toEqual({ held: false, epoch: 2, offeredAt: 0 });
-      expect(storage.saved).toBe(longFrom === 100 ? 0 : 2 / longFrom);
+      expect(storage.snapshotCount).toBe(longFrom === 100 ? 0 : 2 / longFrom);
     }
   });
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeAll, expect, test } from 'vitest';
-import { CuttingProxy } from '../../harness/testing/cuttingProxy.ts';
+import { FaultyProxy } from '../../harness/testing/faultyProxy.ts';
 import { testCredentials } from '../../harness/testing/testKeys.ts';
 import {
   Bench,
@@ -36,12 +36,12 @@ const message = (count: number): ChunkedMessage => ({
 });
 
 /** Starts two servers and waits for their hellos. The first connects through a proxy that can cut the link. */
-async function connectPair(): Promise<[Transport, Transport, CuttingProxy]> {
+async function connectPair(): Promise<[Transport, Transport, FaultyProxy]> {
   bench = new Bench(identities, true);
   // The receiver cannot dial: its copy of the service does not have the sender's port.
   const copies = bench.service.servers.map((server) => ({ ...server }));
   const receiver = await bench.start(1, { terms, service: { ...bench.service, servers: copies } });
-  const link = await CuttingProxy.open({ host: '127.0.0.1', port: receiver.port ?? 0 });
+  const link = await FaultyProxy.open({ host: '127.0.0.1', port: receiver.port ?? 0 });
   const servers = bench.service.servers.map((server, index) =>
     index === 1 ? { ...server, port: link.port } : server,
   );
@@ -53,7 +53,7 @@ async function connectPair(): Promise<[Transport, Transport, CuttingProxy]> {
 test('a chunked message does not block others, and resumes after a broken connection', async () => {
   const [sender, receiver, link] = await connectPair();
   link.limit(10_000_000);
-  const before = link.carried;
+  const before = link.bytesForwarded;
   sender.sendInPieces(endPoint(1), () => message(200));
   const texts: string[] = [];
   let reassembled: Uint8Array | undefined;
@@ -61,7 +61,7 @@ test('a chunked message does not block others, and resumes after a broken connec
   while (reassembled === undefined) {
     await new Promise((resolve) => setTimeout(resolve, 10));
     if (receiver.isReceivingLong) sendText(sender, endPoint(1), 'I pass');
-    if (link.carried - before > 3_000_000 * (cuts + 1) && cuts < 2) {
+    if (link.bytesForwarded - before > 3_000_000 * (cuts + 1) && cuts < 2) {
       cuts++;
       link.reset();
     }
@@ -73,7 +73,7 @@ test('a chunked message does not block others, and resumes after a broken connec
   expect(cuts).toBe(2);
   expect(texts.length).toBeGreaterThan(10);
   expect(Buffer.compare(reassembled, joinChunks(message(200)) as Uint8Array)).toBe(0);
-  expect(link.carried - before).toBeLessThan(1.35 * reassembled.length);
+  expect(link.bytesForwarded - before).toBeLessThan(1.35 * reassembled.length);
   link.close();
 });
 
@@ -139,17 +139,17 @@ test('a long client message reaches the other servers before the local host', as
   const [server, other, link] = await connectPair();
   server.receiver = { destinations: () => [endPoint(1)] };
   const client = bench.client({ me: await testCredentials() });
-  const before = link.carried;
+  const before = link.bytesForwarded;
   client.send(endPoint(0), Buffer.alloc(3_000_000, 'long'));
   client.flush();
   const { bytes } = await nextPacket(server);
-  const carried = link.carried;
+  const carried = link.bytesForwarded;
   expect(carried - before).toBeGreaterThan(3_000_000);
   keepOnly(bytes);
   const message = allocateAround(bytes, 100, 0).fill('header', 0, 100);
   server.send(endPoint(1), message);
   server.flush();
   expect(Buffer.compare((await nextPacket(other)).bytes, message)).toBe(0);
-  expect(link.carried - carried).toBeLessThan(10_000);
+  expect(link.bytesForwarded - carried).toBeLessThan(10_000);
   link.close();
 });

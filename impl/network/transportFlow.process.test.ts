@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { CuttingProxy } from '../../harness/testing/cuttingProxy.ts';
+import { FaultyProxy } from '../../harness/testing/faultyProxy.ts';
 import { testCredentials } from '../../harness/testing/testKeys.ts';
 import {
   Bench,
@@ -163,7 +163,7 @@ describe('a long payload', () => {
   test('keeps its connection while the transfer makes progress', async () => {
     bench = new Bench(identities, false);
     const receiver = await bench.start(1);
-    const link = await CuttingProxy.open({ host: '127.0.0.1', port: receiver.port ?? 0 });
+    const link = await FaultyProxy.open({ host: '127.0.0.1', port: receiver.port ?? 0 });
     const servers = bench.service.servers.map((server) => ({ ...server, port: link.port }));
     const service = { ...bench.service, servers };
     const sender = await bench.start(0, { service, limits: { silenceMs: 3000 } });

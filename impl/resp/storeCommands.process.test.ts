@@ -67,7 +67,7 @@ describe('a transaction', () => {
       return redis.multi().incr('n').exec();
     };
     expect(await execAfter(() => other.set('a', 1))).toBe(null);
-    expect(await execAfter(() => store.pass(11))).toBe(null);
+    expect(await execAfter(() => store.advance(11))).toBe(null);
     expect(await execAfter(() => other.set('b', 1))).toEqual([[null, 1]]);
   });
 
@@ -126,7 +126,7 @@ describe('a subscriber', () => {
     await redis.set('a', 1, 'PX', 10);
     const later = await listen(client(), '__keyevent@0__:*');
     await redis.del('old');
-    store.pass(11);
+    store.advance(11);
     await until(() => heard.length === 6 && later.length === 2);
     expect(heard).toEqual([
       ...['__keyspace@0__:a set', '__keyevent@0__:set a'],

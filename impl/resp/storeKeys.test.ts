@@ -167,7 +167,7 @@ test('reads whose replies are lost are asked again, and writes are not', async (
   // All has been executed, and the replies are on their way.
   expect(replicas.log.length).toBe(3);
   replicas.disconnect(0);
-  replicas.lead(1);
+  replicas.setLeader(1);
   replicas.connect(1);
   for (let times = 0; times < 300; times++) await pass(10);
   const lost = new Failure(expect.stringContaining('may have been executed'));

@@ -19,7 +19,7 @@ function actionsFor(
   const cluster = new RunningReplicas(1, parameters, CounterService);
   cluster.settle();
   cluster.send('01', 'a0', request(latest));
-  cluster.pass(20);
+  cluster.advance(20);
   return seqnos.map((seqno) => {
     cluster.send('01', 'a0', request(seqno));
     return cluster.step(0);

@@ -50,7 +50,7 @@ test('a leader that makes progress is never suspected', () => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
   for (let seqno = 1; seqno <= 50; seqno++) {
     cluster.send('01', 'a0', request(seqno));
-    cluster.pass(100);
+    cluster.advance(100);
   }
   expect(views(cluster)).toEqual(['1.0', '1.0', '1.0']);
   expect(cluster.count('suspect')).toBe(0);
@@ -74,14 +74,14 @@ test('the epoch length doubles with each view, and resets after progress', () =>
   const cluster = new RunningReplicas(3, parameters, CounterService);
   cluster.isLost = ({ bytes }) => bytes[7] !== 5 && bytes[7] !== 0; // Heartbeats alone get through.
   for (const id of ['a0', 'b0', 'c0']) cluster.send('01', id, request(1));
-  cluster.pass(2_000);
+  cluster.advance(2_000);
   const lengths = cluster.hosts.map(({ election }) => election.epochLength);
   const view = cluster.hosts[0].election.view;
   const viewChanges = 3 * (view.seqno - 1) + view.proposer;
   expect(viewChanges).toBeGreaterThan(1);
   expect(lengths).toEqual([100 * 2 ** viewChanges, 100 * 2 ** viewChanges, 100 * 2 ** viewChanges]);
   cluster.isLost = () => false;
-  cluster.pass(10_000);
+  cluster.advance(10_000);
   expect(cluster.hosts.map(({ election }) => election.epochLength)).toEqual([100, 100, 100]);
 });
 
@@ -93,7 +93,7 @@ test.each([
   cluster.settle();
   cluster.isLost = ({ src, dst }) => [src, dst].some((id) => id === 'a0' && !live.includes(0));
   cluster.send('01', 'c0', request(1));
-  cluster.pass(epochs * DEFAULT.baselineViewTimeout + 10, live);
+  cluster.advance(epochs * DEFAULT.baselineViewTimeout + 10, live);
   cluster.send('01', 'c0', request(1));
   cluster.settle();
   expect(cluster.replies().some(({ src }) => src === 'c0')).toBe(true);

@@ -55,7 +55,7 @@ const showReply = (reply: ReplyOrLength): string =>
 test('in compatible mode, all replicas reply', () => {
   const { cluster, ask: submit } = clusterWithLeader(COMPATIBLE);
   submit('01', 1, 7);
-  cluster.pass(20);
+  cluster.advance(20);
   expect(new Set(answers(cluster))).toEqual(
     new Set(['a0 to 01: #1 7', 'b0 to 01: #1 7', 'c0 to 01: #1 7']),
   );
@@ -68,9 +68,9 @@ test('a settled request is not executed again', () => {
     for (const id of ['b0', 'a0']) {
       cluster.send('01', id, { type: 'request', seqno: 30, request: Uint8Array.of(1) });
     }
-    cluster.pass(20);
+    cluster.advance(20);
     submit('01', 5, 2);
-    cluster.pass(20);
+    cluster.advance(20);
     return { handled: handled()[0], answers: answers(cluster).filter((each) => each < 'b') };
   };
   expect(submitTwice(DEFAULT)).toEqual({
@@ -119,11 +119,11 @@ test.each([
 ])('an oversized reply is replaced by %s', (_, parameters, expected) => {
   const { cluster, ask: submit } = clusterWithLeader(parameters);
   submit('01', 1, 98);
-  cluster.pass(20);
+  cluster.advance(20);
   expect(answers(cluster)[0]).toBe(`a0 to 01: #1 ${expected}`);
   expect(cluster.hosts.map(({ counters }) => counters.repliesTooLong)).toEqual([1, 1, 1]);
   submit('01', 2, 7);
-  cluster.pass(20);
+  cluster.advance(20);
   expect(answers(cluster)[0]).toBe('a0 to 01: #2 7');
 });
 

@@ -38,7 +38,7 @@ class Cluster extends RunningReplicas {
   /** Sends a request to all replicas, and returns the number in the reply. */
   submit(client: string, seqno: number, payload?: Uint8Array): number {
     for (const id of this.ids) this.send(client, id, request(seqno, payload));
-    this.pass(500);
+    this.advance(500);
     const reply = this.replies().find(({ msg }) => msg.type === 'reply' && msg.seqno === seqno);
     if (reply?.msg.type !== 'reply' || typeof reply.msg.reply === 'number') return Number.NaN;
     return reply.msg.reply[7] ?? Number.NaN;
@@ -113,7 +113,7 @@ test('a change takes effect one window after it is executed', () => {
     return request(seqno, encodeCommand(command));
   });
   for (const command of commands) cluster.send(ADMINISTRATOR, 'a0', command);
-  cluster.pass(100);
+  cluster.advance(100);
   const answers = cluster.replies().map(({ msg }) => msg.type === 'reply' && msg.reply);
   expect(answers).toEqual(
     [COMMAND_RESULTS.accepted, COMMAND_RESULTS.tooSoon].map((answer) => marshal(u64, answer)),
@@ -122,7 +122,7 @@ test('a change takes effect one window after it is executed', () => {
 
 test('a joining replica neither broadcasts nor leads, and listens to earlier replicas', () => {
   const cluster = new Cluster(5);
-  cluster.pass(2 * DEFAULT.baselineViewTimeout);
+  cluster.advance(2 * DEFAULT.baselineViewTimeout);
   const { membership, executor, election } = cluster.hosts[3];
   expect([membership.hasJoined, executor.operationsComplete]).toEqual([false, 0]);
   expect(membership.recipients).toEqual([]);
@@ -131,16 +131,16 @@ test('a joining replica neither broadcasts nor leads, and listens to earlier rep
   expect(cluster.count('startPhase1', 3) + cluster.count('askForState', 3)).toBe(0);
   cluster.submit('01', 1);
   cluster.reconfigure(0, [0, 1, 2], [3]);
-  cluster.pass(DEFAULT.baselineViewTimeout);
+  cluster.advance(DEFAULT.baselineViewTimeout);
   expect([membership.hasJoined, executor.app.serialize()[7]]).toEqual([true, 1]);
 });
 
 test('a follower forwards a request, and answers its retry', () => {
   const cluster = new Cluster(3);
   cluster.send('01', 'c0', request(1));
-  cluster.pass(3 * DEFAULT.baselineViewTimeout);
+  cluster.advance(3 * DEFAULT.baselineViewTimeout);
   cluster.send('01', 'c0', request(1));
-  cluster.pass(1);
+  cluster.advance(1);
   const answers = cluster.replies().map(({ src, msg }) => [src, msg.type]);
   expect(answers).toContainEqual(['c0', 'reply']);
   expect(cluster.count('receivePassed')).toBe(1);

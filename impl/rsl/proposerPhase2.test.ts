@@ -43,12 +43,12 @@ test('a single request is proposed immediately, or after a delay in compatible m
   expect(cluster.replies().length).toBe(1);
 
   const original = clusterWithLeader(COMPATIBLE).cluster;
-  original.pass(200);
+  original.advance(200);
   original.send('01', 'a0', request(1));
   original.settle();
-  original.pass(COMPATIBLE.maxBatchDelay - 1);
+  original.advance(COMPATIBLE.maxBatchDelay - 1);
   expect(original.replies().length).toBe(0);
-  original.pass(1);
+  original.advance(1);
   expect(original.replies().length).toBe(3);
 });
 
@@ -109,7 +109,7 @@ test('nothing is proposed while the log exceeds its size limit', () => {
   expect(leader.acceptor.voteBytes).toBeGreaterThan(MAX_LOG_BYTES);
   expect([cluster.replies().length, leader.proposer.requestQueue.length]).toEqual([0, 1]);
   // With the next heartbeats the log is truncated.
-  cluster.pass(DEFAULT.heartbeatPeriod + 1);
+  cluster.advance(DEFAULT.heartbeatPeriod + 1);
   expect(leader.acceptor.voteBytes).toBeLessThan(MAX_LOG_BYTES);
   expect(cluster.replies().length).toBe(1);
 });

@@ -50,21 +50,21 @@ test('a read is answered without a log entry', () => {
 
 test('a read that no quorum confirms in time becomes an ordinary request', () => {
   const cluster = clusterWithRead();
-  cluster.pass(1, [0]);
+  cluster.advance(1, [0]);
   cluster.isLost = ({ src, dst }) => src !== dst;
   const { round } = cluster.hosts[0].reads;
   expect(cluster.hosts[0].nextDeadline()).toBeLessThanOrEqual(round?.deadline ?? Number.NaN);
-  cluster.pass(DEFAULT.retryPeriod, [0]);
+  cluster.advance(DEFAULT.retryPeriod, [0]);
   expect([cluster.replies(), cluster.hosts[0].proposer.proposed.size]).toEqual([[], 1]);
 });
 
 test('a confirmation must match the ballot, because round numbers repeat after a restart', () => {
   const cluster = clusterWithRead();
-  cluster.pass(1, [0]);
+  cluster.advance(1, [0]);
   const { round, rounds } = cluster.hosts[0].reads;
   const confirmedBy = (ballot) => {
     cluster.send('b0', 'a0', { type: 'confirmed', ballot, round: rounds });
-    cluster.pass(1, [0]);
+    cluster.advance(1, [0]);
     return round.confirmedBy.has(1);
   };
   expect(confirmedBy({ seqno: round.ballot.seqno - 1, proposer: 0 })).toBe(false);

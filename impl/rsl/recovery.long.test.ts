@@ -30,7 +30,7 @@ function durableReplicas(options: ReplicaOptions = {}) {
   const submit = (times: number): void => {
     for (let time = 0; time < times; time++) {
       for (const replica of cluster.ids) cluster.send('01', replica, increment(seqno));
-      cluster.pass(5);
+      cluster.advance(5);
       seqno++;
     }
   };
@@ -65,7 +65,7 @@ test('a durable replica truncates its log rarely, unless requests are large', ()
     cluster.settle();
     for (let seqno = 0; seqno < 5; seqno++) {
       cluster.send('01', 'a0', { type: 'request', seqno, request: new Uint8Array(bytes) });
-      cluster.pass(4 * DEFAULT.heartbeatPeriod);
+      cluster.advance(4 * DEFAULT.heartbeatPeriod);
     }
     return cluster.hosts[0].acceptor.logTruncationPoint;
   };
@@ -83,7 +83,7 @@ test('a replica recovers its promise, votes, ballot and checkpoint', () => {
       expect(durableState(cluster.hosts[index])).toEqual(before);
       expect(executor.operationsComplete).toBe(executor.checkpoint);
       expect(acceptor.lastCheckpointed).toEqual([0, 0, 0]);
-      cluster.pass(300);
+      cluster.advance(300);
     }
   }
   expect(lastCount(cluster)).toBe(42);
@@ -95,7 +95,7 @@ test('acknowledged requests survive a crash of all replicas, and none is execute
     submit(11);
     expect(lastCount(cluster)).toBe(11 * crash);
     restartAll();
-    cluster.pass(2_000);
+    cluster.advance(2_000);
   }
   expect(cluster.hosts.map(({ executor }) => executor.operationsComplete > 0)).toEqual([
     true,
@@ -106,25 +106,25 @@ test('acknowledged requests survive a crash of all replicas, and none is execute
 
 test('a snapshot replaces the records before it', () => {
   const { cluster, ask: submit, storage, restartAll } = durableReplicas();
-  for (const index of [0, 1, 2]) storage(index).longFrom = 20;
+  for (const index of [0, 1, 2]) storage(index).snapshotThreshold = 20;
   submit(50);
-  expect(storage(1).saved).toBeGreaterThan(2);
+  expect(storage(1).snapshotCount).toBeGreaterThan(2);
   const before = cluster.hosts.map(durableState);
   restartAll();
   expect(cluster.hosts.map(durableState)).toEqual(before);
-  cluster.pass(2_000);
+  cluster.advance(2_000);
   submit(1);
   expect(lastCount(cluster)).toBe(51);
 });
 
 test('a snapshot includes votes for large batches', () => {
   const { cluster, storage } = durableReplicas();
-  storage(1).longFrom = 1;
+  storage(1).snapshotThreshold = 1;
   const request = new Uint8Array(2 ** 20).fill(7);
   cluster.send('01', cluster.ids[0] as string, { type: 'request', seqno: 0, request });
-  cluster.pass(20);
+  cluster.advance(20);
   const before = durableState(cluster.hosts[1]);
-  expect(storage(1).saved).toBeGreaterThan(0);
+  expect(storage(1).snapshotCount).toBeGreaterThan(0);
   expect(before.votes.size).toBe(1);
   // Vitest would compare a mebibyte for many seconds.
   deepStrictEqual(durableState(cluster.restart(1)), before);
@@ -135,7 +135,7 @@ test('a replica recovers a snapshot that it adopted', () => {
   cluster.isLost = ({ src, dst }) => src === 'c0' || dst === 'c0';
   submit(40);
   cluster.isLost = () => false;
-  cluster.pass(1_000);
+  cluster.advance(1_000);
   submit(3);
   expect(cluster.count('adoptState', 2)).toBe(1);
   const before = durableState(cluster.hosts[2]);
@@ -157,12 +157,12 @@ test.each([
   for (const _ of order) {
     submit(20);
     cluster.send('c0', 'a0', { type: 'appStateRequest', ballot: FIRST_VIEW, operation: 1 });
-    cluster.pass(1);
+    cluster.advance(1);
   }
   const records = order.map((index) => supplies[index] as Uint8Array);
   cluster.isLost = () => false;
   for (const bytes of records) cluster.send('a0', 'c0', bytes);
-  cluster.pass(1);
+  cluster.advance(1);
   // Both were on disk before the replica received the first.
   const checkpoint = storage(2).records.at(-1) as Uint8Array;
   storage(2).records.splice(0, Infinity, ...records, checkpoint);
@@ -177,7 +177,7 @@ test('a replica that has fallen behind keeps no more than a few windows of its v
   expect([executor.operationsComplete, journal?.voted.size]).toEqual([0, 20]);
   expect(cluster.restart(2).journal?.voted.size).toBe(20);
   cluster.isLost = () => false;
-  cluster.pass(3_000);
+  cluster.advance(3_000);
   submit(1);
   const before = durableState(cluster.hosts[2]);
   expect(before.checkpoint).toBeGreaterThan(100);
@@ -189,7 +189,7 @@ test('a batch that the replica executed without voting for it is also on disk', 
   submit(4);
   cluster.isLost = ({ dst, bytes }) => dst === 'c0' && bytes[7] === 3;
   submit(6);
-  cluster.pass(250);
+  cluster.advance(250);
   const { executor } = cluster.hosts[2];
   expect(executor.checkpoint).toBe(10);
   const state = executor.app.serialize();
@@ -206,7 +206,7 @@ test('a replica requests no other snapshot while one is being written to disk', 
   cluster.isLost = ({ dst, bytes }) => dst === 'c0' && bytes[7] === 11;
   const stateRequestsWithin = (milliseconds: number): number => {
     const before = cluster.count('askForState', 2);
-    cluster.pass(milliseconds);
+    cluster.advance(milliseconds);
     return cluster.count('askForState', 2) - before;
   };
   expect(stateRequestsWithin(20_000)).toBeGreaterThan(0);
@@ -236,12 +236,12 @@ test.each([Infinity, 5])(
   (maxRecords) => {
     const members = { founders: 2, administrators: ['99'] };
     const { cluster, ask: submit, storage, restartAll } = durableReplicas({ members });
-    for (const index of [0, 1, 2]) storage(index).longFrom = maxRecords;
+    for (const index of [0, 1, 2]) storage(index).snapshotThreshold = maxRecords;
     const file = Uint8Array.of(1, 2, 3);
     const reconfigure = (seqno: number, voters: readonly number[], learners: readonly number[]) => {
       const request = encodeCommand({ after: seqno, voters, learners, file });
       cluster.send('99', 'a0', { type: 'request', seqno, request });
-      cluster.pass(500);
+      cluster.advance(500);
     };
     reconfigure(0, [0, 1], [2]);
     reconfigure(1, [1, 2], []);
@@ -252,7 +252,7 @@ test.each([Infinity, 5])(
     restartAll();
     expect(configurations()).toEqual(before);
     expect(cluster.hosts[2].membership.recipients).toEqual(['b0', 'c0']);
-    cluster.pass(2_000);
+    cluster.advance(2_000);
     submit(1);
     expect(lastCount(cluster)).toBe(21);
   },

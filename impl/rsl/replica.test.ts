@@ -16,11 +16,11 @@ const increment = (seqno: number): Message => ({
 test('a replica that has nothing to do sleeps', () => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
   cluster.settle();
-  cluster.pass(1_000);
+  cluster.advance(1_000);
   // One second has two or three rounds of heartbeats, and one epoch.
-  const steps = cluster.taken.length;
-  cluster.pass(1_000);
-  expect(cluster.taken.length - steps).toBeLessThan(3 * 15);
+  const steps = cluster.steps.length;
+  cluster.advance(1_000);
+  expect(cluster.steps.length - steps).toBeLessThan(3 * 15);
   expect(cluster.count('idle')).toBe(0);
   for (const replica of cluster.hosts) {
     expect(replica.nextDeadline()).toBeGreaterThan(cluster.now);
@@ -49,11 +49,11 @@ test('drops and counts malformed packets, and protocol messages from non-members
 test('the window advances without waiting for heartbeats, except in compatible mode', () => {
   const perSecond = (parameters: Parameters): number => {
     const cluster = new RunningReplicas(3, { ...parameters, maxLogLength: 4 }, CounterService);
-    cluster.pass(100);
+    cluster.advance(100);
     for (let seqno = 1; cluster.now < 1_100; seqno++) {
       cluster.send('01', 'a0', increment(seqno));
       const before = cluster.now;
-      do cluster.pass(1);
+      do cluster.advance(1);
       while (cluster.replies().length === 0 && cluster.now < before + 200);
     }
     return cluster.hosts[0].executor.operationsComplete;
@@ -96,7 +96,7 @@ test('the constructor rejects an unknown or duplicate endpoint', () => {
 test('a summary round-trips through JSON', () => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
   cluster.send('01', 'a0', increment(0));
-  cluster.pass(50);
+  cluster.advance(50);
   const summary = cluster.hosts[0].snapshot();
   expect(JSON.parse(JSON.stringify(summary))).toEqual(summary);
   expect(summary).toMatchObject({

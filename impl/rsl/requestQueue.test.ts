@@ -92,7 +92,7 @@ function clusterAfterBatch(clients: readonly string[], parameters = DEFAULT): Ru
   for (const client of clients) cluster.send(client, 'a0', request(1));
   for (const _ of clients) cluster.step(0);
   cluster.settle();
-  cluster.pass(2 * parameters.maxBatchDelay);
+  cluster.advance(2 * parameters.maxBatchDelay);
   return cluster;
 }
 

@@ -21,9 +21,9 @@ test('lost messages are resent without a view change', () => {
       const toLose = new Set(lost.map(([kind, dst]) => `${kind} ${dst}`));
       cluster.isLost = ({ dst, bytes }) => toLose.delete(`${bytes[7]} ${dst}`);
       cluster.settle();
-      cluster.pass(4 * DEFAULT.retryPeriod);
+      cluster.advance(4 * DEFAULT.retryPeriod);
       cluster.send('01', 'a0', request(1));
-      cluster.pass(4 * DEFAULT.retryPeriod);
+      cluster.advance(4 * DEFAULT.retryPeriod);
       expect(cluster.replies().map(({ msg }) => msg)).toMatchObject([{ seqno: 1 }]);
       expect(cluster.count('changeView')).toBe(0);
       expect(cluster.hosts.map(({ executor }) => executor.operationsComplete)).toEqual([1, 1, 1]);
@@ -45,7 +45,7 @@ test('a stuck replica requests votes, and snapshots round-robin with the leader 
     suspicious: false,
     checkpoint: 9,
   });
-  cluster.pass(300 * DEFAULT.retryPeriod, [3]);
+  cluster.advance(300 * DEFAULT.retryPeriod, [3]);
   expect(cluster.count('askForVotes', 3)).toBeGreaterThan(3);
   expect(sources.slice(0, 5)).toEqual(['b0', 'c0', 'a0', 'b0', 'c0']);
 });
@@ -55,11 +55,11 @@ test('a single replica never requests a snapshot', () => {
   cluster.settle();
   cluster.isLost = ({ bytes }) => bytes[7] === 4;
   cluster.send('01', 'a0', request(1));
-  cluster.pass(9 * DEFAULT.retryPeriod);
+  cluster.advance(9 * DEFAULT.retryPeriod);
   expect(cluster.count('askForState')).toBe(0);
   expect(cluster.count('repeat2a')).toBeGreaterThan(2);
   cluster.isLost = () => false;
-  cluster.pass(32 * DEFAULT.retryPeriod);
+  cluster.advance(32 * DEFAULT.retryPeriod);
   expect(cluster.replies().map(({ msg }) => msg)).toContainEqual(
     expect.objectContaining({ type: 'reply', seqno: 1 }),
   );
@@ -68,7 +68,7 @@ test('a single replica never requests a snapshot', () => {
 test('compatible mode never retries', () => {
   const cluster = new RunningReplicas(3, COMPATIBLE, CounterService);
   cluster.isLost = ({ bytes }) => bytes[7] === 1;
-  cluster.pass(500);
+  cluster.advance(500);
   expect(cluster.count('repeat1a') + cluster.count('noteProgress')).toBe(0);
 });
 
@@ -102,9 +102,9 @@ function isolatedReplica() {
   const tries = (until: number, kinds = RETRY_ACTIONS): number[] => {
     const times: number[] = [];
     while (cluster.now < until) {
-      const before = cluster.taken.length;
-      cluster.pass(1, [2]);
-      const taken = cluster.taken.slice(before);
+      const before = cluster.steps.length;
+      cluster.advance(1, [2]);
+      const taken = cluster.steps.slice(before);
       if (taken.some(({ action }) => kinds.includes(action))) times.push(cluster.now);
     }
     return times;
@@ -125,7 +125,7 @@ test('retries back off exponentially, up to a limit', () => {
 test('a heartbeat from a replica that was silent triggers an immediate retry', () => {
   const { cluster, hear: deliver, tries } = isolatedReplica();
   const count = (): number =>
-    cluster.taken.filter(({ action }) => RETRY_ACTIONS.includes(action)).length;
+    cluster.steps.filter(({ action }) => RETRY_ACTIONS.includes(action)).length;
   deliver(heartbeat(9));
   tries(100 * PERIOD);
   const before = count();
@@ -133,7 +133,7 @@ test('a heartbeat from a replica that was silent triggers an immediate retry', (
   expect(count()).toBe(before + 1);
   // Regular heartbeats do not reset the back-off.
   for (let beats = 0; beats < 31; beats++) {
-    cluster.pass(DEFAULT.heartbeatPeriod, [2]);
+    cluster.advance(DEFAULT.heartbeatPeriod, [2]);
     deliver(heartbeat(9));
   }
   expect(count()).toBeLessThanOrEqual(before + 5);
@@ -144,10 +144,10 @@ test('a leader resumes promptly when a quorum returns after a long outage', () =
   cluster.settle();
   cluster.send('01', 'a0', request(1));
   cluster.isLost = ({ src, dst }) => src !== dst;
-  cluster.pass(50 * PERIOD);
+  cluster.advance(50 * PERIOD);
   expect(cluster.replies()).toEqual([]);
   cluster.isLost = () => false;
-  cluster.pass(5 * PERIOD);
+  cluster.advance(5 * PERIOD);
   expect(cluster.replies().map(({ msg }) => msg)).toMatchObject([{ type: 'reply', seqno: 1 }]);
   expect(cluster.count('changeView')).toBe(0);
 });
@@ -159,7 +159,7 @@ test('progress resets the back-off', () => {
   const { retry } = cluster.hosts[2];
   expect(retry.tries).toBeGreaterThan(3);
   deliver(supply(5, 1));
-  cluster.pass(1, [2]);
+  cluster.advance(1, [2]);
   expect(retry.tries).toBe(0);
   const start = cluster.now;
   const [first = 0, second = 0] = tries(start + 20 * PERIOD);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Travelling } from '../../harness/testing/hostsInMemory.ts';
+import type { InFlightPacket } from '../../harness/testing/hostsInMemory.ts';
 import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { KeyValueService } from '../apps/keyValue.ts';
@@ -137,20 +137,20 @@ test('a replica catches up after a slow snapshot, although the others have trunc
   const submit = (times: number) => {
     for (const end = seqno + times; seqno < end; ) {
       cluster.send('01', 'a0', request(++seqno));
-      cluster.pass(5);
+      cluster.advance(5);
     }
   };
   cluster.settle();
   cluster.isLost = ({ src, dst }) => src === 'c0' || dst === 'c0';
   submit(50);
-  const supplied: Travelling[] = [];
+  const supplied: InFlightPacket[] = [];
   cluster.isLost = (packet) => {
     const isSupply = packet.dst === 'c0' && packet.bytes[7] === 11;
     if (isSupply) supplied.push(packet);
     return isSupply;
   };
   submit(500);
-  const [{ src, dst, bytes }] = supplied as [Travelling];
+  const [{ src, dst, bytes }] = supplied as [InFlightPacket];
   cluster.isLost = () => false;
   cluster.send(src, dst, bytes);
   cluster.settle();

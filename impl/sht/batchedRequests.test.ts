@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { HeldShtHost } from '../../harness/testing/heldShtHost.ts';
+import { SteppedShtHost } from '../../harness/testing/steppedShtHost.ts';
 import {
   type Content,
   MAX_BATCH_REQUESTS,
@@ -25,41 +25,41 @@ const answer = (seqno: number, ...contents: readonly Content[]) => ({
 });
 
 test('ignores a batch that follows a gap in the sequence numbers', () => {
-  const held = new HeldShtHost();
-  expect(held.hear('01', batch(2, 0, set(1n, 'a')))).toBe('ignore');
+  const held = new SteppedShtHost();
+  expect(held.deliver('01', batch(2, 0, set(1n, 'a')))).toBe('ignore');
   expect(held.host.counters.tooEarly).toBe(1);
   expect([held.host.table.size, held.host.peers.size, held.sent()]).toEqual([0, 0, []]);
 });
 
 test('answers until the client’s window is full, and serves the rest when it is resent', () => {
-  const held = new HeldShtHost();
+  const held = new SteppedShtHost();
   const requests = [1n, 2n, 3n, 4n, 5n, 6n].map((key) => set(key, 'x'));
-  held.hear('01', batch(1, 0, ...requests));
+  held.deliver('01', batch(1, 0, ...requests));
   expect(held.sent()).toEqual([answer(1, DONE, DONE, DONE, DONE)]);
   expect([held.host.table.size, held.host.counters.notListening]).toEqual([4, 1]);
-  held.hear('01', batch(5, 4, ...requests.slice(4)));
+  held.deliver('01', batch(5, 4, ...requests.slice(4)));
   expect(held.sent()).toEqual([answer(5, DONE, DONE)]);
   held.host.table.set(7n, '12345678');
-  held.hear('01', batch(7, 6, get(7n), get(7n), get(7n)));
+  held.deliver('01', batch(7, 6, get(7n), get(7n), get(7n)));
   expect(held.sent()).toEqual([answer(7, reply(7n, '12345678'), reply(7n, '12345678'))]);
 });
 
 test('does not execute a request if no sequence number is left for its answer', () => {
-  const held = new HeldShtHost({ maxSeqno: 1 });
-  held.hear('01', batch(1, 0, set(1n, 'a'), set(1n, 'b')));
+  const held = new SteppedShtHost({ maxSeqno: 1 });
+  held.deliver('01', batch(1, 0, set(1n, 'a'), set(1n, 'b')));
   expect(held.sent()).toEqual([answer(1, DONE)]);
   expect([...held.host.table]).toEqual([[1n, 'a']]);
 });
 
 test('splits long values over several messages and reports their total size to the observer', () => {
-  const held = new HeldShtHost({ maxValueBytes: 1e6, maxUnacked: 9, maxUnackedBytes: 1e7 });
+  const held = new SteppedShtHost({ maxValueBytes: 1e6, maxUnacked: 9, maxUnackedBytes: 1e7 });
   const reportedBytes: number[] = [];
   held.host.observer = { answeredAtLength: (_, bytes) => reportedBytes.push(bytes) };
   const [short, long, longest] = [100_000, 200_000, 400_000].map((length) => 'x'.repeat(length));
   for (const [index, value] of [short, long, longest].entries()) {
     held.host.table.set(BigInt(index), value as string);
   }
-  held.hear('01', batch(1, 0, get(0n), get(0n), get(1n), get(2n), get(9n)));
+  held.deliver('01', batch(1, 0, get(0n), get(0n), get(1n), get(2n), get(9n)));
   expect(held.sent()).toEqual([
     answer(1, reply(0n, short), reply(0n, short)),
     answer(3, reply(1n, long)),
@@ -70,23 +70,23 @@ test('splits long values over several messages and reports their total size to t
 });
 
 test('ignores a batch that is truncated or has too many requests', () => {
-  const held = new HeldShtHost({ maxUnacked: 1e6 });
+  const held = new SteppedShtHost({ maxUnacked: 1e6 });
   const bytes = marshal(batch(1, 0, set(1n, 'a'), set(2n, 'b')));
-  for (let end = 0; end < bytes.length; end++) held.hear('01', bytes.subarray(0, end));
+  for (let end = 0; end < bytes.length; end++) held.deliver('01', bytes.subarray(0, end));
   expect(held.host.counters.malformed).toBe(bytes.length);
   // A get of key 0 is encoded as 16 zero bytes.
   const oversized = new Uint8Array(32 + 16 * (MAX_BATCH_REQUESTS + 1));
   oversized.set(marshal(batch(1, 0)));
   new DataView(oversized.buffer).setBigUint64(24, BigInt(MAX_BATCH_REQUESTS + 1));
-  expect(held.hear('01', oversized)).toBe('ignore');
+  expect(held.deliver('01', oversized)).toBe('ignore');
   expect(held.host.counters.malformed).toBe(bytes.length + 1);
   expect([held.host.table.size, held.host.peers.size, held.sent()]).toEqual([0, 0, []]);
   new DataView(oversized.buffer).setBigUint64(24, BigInt(MAX_BATCH_REQUESTS));
-  expect(held.hear('01', oversized.subarray(0, -16))).toBe('serve');
+  expect(held.deliver('01', oversized.subarray(0, -16))).toBe('serve');
 });
 
 test('treats a batch as malformed in compatible mode', () => {
-  const held = new HeldShtHost({ compatible: true });
-  expect(held.hear('01', batch(1, 0, get(1n)))).toBe('ignore');
+  const held = new SteppedShtHost({ compatible: true });
+  expect(held.deliver('01', batch(1, 0, get(1n)))).toBe('ignore');
   expect(held.host.counters.malformed).toBe(1);
 });

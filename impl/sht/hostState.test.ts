@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { HeldShtHost } from '../../harness/testing/heldShtHost.ts';
+import { SteppedShtHost } from '../../harness/testing/steppedShtHost.ts';
 import { KEY_INF, KEY_ZERO } from './messages.ts';
 
 test('summarises a host in a few JSON-safe numbers', () => {
-  const held = new HeldShtHost();
+  const held = new SteppedShtHost();
   expect(held.host.snapshot()).toEqual({
     keys: 0,
     ranges: 1,
@@ -17,12 +17,12 @@ test('summarises a host in a few JSON-safe numbers', () => {
   });
   for (let key = 0n; key < 7n; key++) held.host.table.set(key, 'v');
   const range = { low: KEY_ZERO, high: KEY_INF };
-  held.ask('01', { type: 'shard', range, recipient: 'b0' });
+  held.request('01', { type: 'shard', range, recipient: 'b0' });
   held.step(0, 'deadline');
   held.step(0, 'deadline');
   held.step(0, 'deadline');
-  held.ask('01', { type: 'get', key: 6n });
-  held.hear('02', { type: 'single', seqno: 1, dst: '', content: { type: 'get', key: 0n } });
+  held.request('01', { type: 'get', key: 6n });
+  held.deliver('02', { type: 'single', seqno: 1, dst: '', content: { type: 'get', key: 0n } });
   const summary = held.host.snapshot();
   expect(summary).toEqual({
     keys: 1,

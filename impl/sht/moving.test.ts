@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { HeldShtHost } from '../../harness/testing/heldShtHost.ts';
+import { SteppedShtHost } from '../../harness/testing/steppedShtHost.ts';
 import { type Content, KEY_INF, KEY_ZERO, type KeyRange, marshal } from './messages.ts';
 
 const ALL: KeyRange = { low: KEY_ZERO, high: KEY_INF };
@@ -10,28 +10,32 @@ const delegation = (range: KeyRange, ...entries: [bigint, string][]): Content =>
   entries,
 });
 
-function hostWithKeys(count: bigint, parameters = {}, valueAt = (_: bigint) => 'v'): HeldShtHost {
-  const held = new HeldShtHost(parameters);
+function hostWithKeys(
+  count: bigint,
+  parameters = {},
+  valueAt = (_: bigint) => 'v',
+): SteppedShtHost {
+  const held = new SteppedShtHost(parameters);
   for (let key = 0n; key < count; key++) held.host.table.set(key, valueAt(key));
   return held;
 }
 
 /** Runs the host, acknowledging each delegation immediately. Returns the range and key count of each chunk. */
-function drainDelegations(held: HeldShtHost, recipient = 'b0'): (readonly [KeyRange, number])[] {
+function drainDelegations(held: SteppedShtHost, recipient = 'b0'): (readonly [KeyRange, number])[] {
   const chunks: (readonly [KeyRange, number])[] = [];
   while (held.host.nextDeadline() === Number.NEGATIVE_INFINITY) {
     expect(held.step(0, 'deadline')).toBe('delegate');
-    for (const content of held.said()) {
+    for (const content of held.sentContents()) {
       if (content.type === 'delegate') chunks.push([content.range, content.entries.length]);
     }
-    held.hear(recipient, { type: 'ack', seqno: held.host.peers.get(recipient)?.lastSent ?? 0 });
+    held.deliver(recipient, { type: 'ack', seqno: held.host.peers.get(recipient)?.lastSent ?? 0 });
   }
   return chunks;
 }
 
 test('delegates a range in chunks of at most maxDelegationKeys', () => {
   const held = hostWithKeys(8n);
-  expect(held.ask('01', shard(ALL))).toBe('shard');
+  expect(held.request('01', shard(ALL))).toBe('shard');
   expect(held.host.orders).toEqual([{ range: ALL, recipient: 'b0' }]);
   expect(held.host.table.size).toBe(8);
   expect(drainDelegations(held)).toEqual([
@@ -49,7 +53,7 @@ test('delegates a range in chunks of at most maxDelegationKeys', () => {
 
 test('limits a chunk to maxDelegationBytes, but includes at least one key', () => {
   const held = hostWithKeys(5n, { maxValueBytes: 100 }, (key) => 'x'.repeat(key === 1n ? 50 : 5));
-  held.ask('01', shard({ low: 0n, high: 5n }));
+  held.request('01', shard({ low: 0n, high: 5n }));
   expect(drainDelegations(held)).toEqual([
     [{ low: 0n, high: 1n }, 1],
     [{ low: 1n, high: 2n }, 1],
@@ -60,15 +64,15 @@ test('limits a chunk to maxDelegationBytes, but includes at least one key', () =
 
 test('limits the delegations in flight separately for each recipient', () => {
   const held = hostWithKeys(30n);
-  held.ask('01', shard({ low: 0n, high: 15n }, 'b0'));
-  held.ask('01', shard({ low: 15n, high: 30n }, 'c0'));
+  held.request('01', shard({ low: 0n, high: 15n }, 'b0'));
+  held.request('01', shard({ low: 15n, high: 30n }, 'c0'));
   held.sent();
   const actions = [];
   while (held.host.nextDeadline() === Number.NEGATIVE_INFINITY)
     actions.push(held.step(0, 'deadline'));
   expect(actions).toEqual(['delegate', 'delegate', 'delegate', 'delegate']);
   expect(held.sent().map(({ dst }) => dst)).toEqual(['b0', 'b0', 'c0', 'c0']);
-  held.hear('c0', { type: 'ack', seqno: 1 });
+  held.deliver('c0', { type: 'ack', seqno: 1 });
   expect(held.step(0, 'deadline')).toBe('delegate');
   expect(held.sent()).toMatchObject([{ dst: 'c0' }]);
 });
@@ -79,8 +83,8 @@ test.each([8, -1])(
     const held = hostWithKeys(30n, { maxDelegationsUnderWay: 9 });
     const step = () => held.step(0, 'deadline');
     expect(held.host.isPatient).toBe(false);
-    held.ask('01', shard(ALL));
-    held.ask('02', { type: 'get', key: 29n });
+    held.request('01', shard(ALL));
+    held.request('02', { type: 'get', key: 29n });
     expect([held.host.isPatient, step(), step(), step()]).toEqual([
       true,
       'delegate',
@@ -97,9 +101,9 @@ test.each([8, -1])(
 
 test('in compatible mode, delegates a range immediately, and only if it fits into one message', () => {
   const held = hostWithKeys(4n, { compatible: true });
-  expect(held.ask('01', shard(ALL))).toBe('discard');
-  expect(held.said()).toEqual([]);
-  expect(held.ask('01', shard({ low: 1n, high: 9n }))).toBe('shard');
+  expect(held.request('01', shard(ALL))).toBe('discard');
+  expect(held.sentContents()).toEqual([]);
+  expect(held.request('01', shard({ low: 1n, high: 9n }))).toBe('shard');
   expect(held.sent()).toMatchObject([
     { dst: '01', msg: { type: 'ack' } },
     { dst: 'b0', msg: { content: { range: { low: 1n, high: 9n }, entries: { length: 3 } } } },
@@ -110,20 +114,20 @@ test('in compatible mode, delegates a range immediately, and only if it fits int
 
 test('in compatible mode, counts a delegation but keeps the keys if no sequence number is left', () => {
   const held = hostWithKeys(2n, { compatible: true, maxSeqno: 1 });
-  expect(held.ask('01', shard({ low: 0n, high: 1n }))).toBe('shard');
-  expect(held.ask('02', shard({ low: 1n, high: 2n }))).toBe('shard');
+  expect(held.request('01', shard({ low: 0n, high: 1n }))).toBe('shard');
+  expect(held.request('02', shard({ low: 1n, high: 2n }))).toBe('shard');
   expect(held.host.numDelegations).toBe(3);
   expect(held.host.table.size).toBe(1);
   expect(held.host.isMine(1n)).toBe(true);
 });
 
 test('rejects a shard command if there are too many commands or ranges', () => {
-  const held = new HeldShtHost();
-  for (const low of [0n, 10n]) held.ask('01', shard({ low, high: low + 1n }));
-  expect(held.ask('02', shard({ low: 20n, high: 21n }))).toBe('refuse');
-  const other = new HeldShtHost();
+  const held = new SteppedShtHost();
+  for (const low of [0n, 10n]) held.request('01', shard({ low, high: low + 1n }));
+  expect(held.request('02', shard({ low: 20n, high: 21n }))).toBe('refuse');
+  const other = new SteppedShtHost();
   for (const low of [10n, 20n, 30n]) other.host.delegationMap.assign({ low, high: low + 1n }, 'c0');
-  expect(other.ask('02', shard({ low: 1n, high: 2n }))).toBe('refuse');
+  expect(other.request('02', shard({ low: 1n, high: 2n }))).toBe('refuse');
   for (const { host } of [held, other]) {
     const [refusal] = host.peers.get('02')?.unacked ?? [];
     expect(refusal?.content).toMatchObject({ reason: 'there are too many orders' });
@@ -131,18 +135,20 @@ test('rejects a shard command if there are too many commands or ranges', () => {
 });
 
 test('accepts shard commands only from administrators, if any are configured', () => {
-  const held = new HeldShtHost({}, { administrators: ['ad'] });
-  expect(held.ask('01', shard(ALL))).toBe('refuse');
-  expect(held.said()).toMatchObject([{ reason: 'only an administrator may move keys' }]);
-  expect(held.ask('ad', shard(ALL))).toBe('shard');
+  const held = new SteppedShtHost({}, { administrators: ['ad'] });
+  expect(held.request('01', shard(ALL))).toBe('refuse');
+  expect(held.sentContents()).toMatchObject([{ reason: 'only an administrator may move keys' }]);
+  expect(held.request('ad', shard(ALL))).toBe('shard');
 });
 
 test('adopting a delegation replaces the contents of its range', () => {
-  const held = new HeldShtHost({}, { me: 'c0' });
+  const held = new SteppedShtHost({}, { me: 'c0' });
   const { host } = held;
   host.table.set(12n, 'old');
   host.table.set(30n, 'kept');
-  expect(held.ask('b0', delegation({ low: 10n, high: 20n }, [11n, 'a'], [13n, 'b']))).toBe('adopt');
+  expect(held.request('b0', delegation({ low: 10n, high: 20n }, [11n, 'a'], [13n, 'b']))).toBe(
+    'adopt',
+  );
   expect([...host.table]).toEqual([
     [11n, 'a'],
     [13n, 'b'],
@@ -154,9 +160,9 @@ test('adopting a delegation replaces the contents of its range', () => {
 });
 
 test('keeps the first value of a duplicate key', () => {
-  const held = new HeldShtHost();
+  const held = new SteppedShtHost();
   const range = { low: 0n, high: 9n };
-  expect(held.ask('b0', delegation(range, [5n, 'a'], [4n, 'b'], [5n, 'd'], [3n, 'c']))).toBe(
+  expect(held.request('b0', delegation(range, [5n, 'a'], [4n, 'b'], [5n, 'd'], [3n, 'c']))).toBe(
     'adopt',
   );
   expect([...held.host.table].map(([, value]) => value)).toEqual(['c', 'b', 'a']);
@@ -168,34 +174,34 @@ test.each([
   ['with a key whose low half is too low', 2n ** 32n],
   ['with a key whose high half is too low', 500n],
 ])('a long delegation %s is adopted like a short one', (_, last) => {
-  const held = new HeldShtHost();
+  const held = new SteppedShtHost();
   const keys = [...Array.from({ length: 99 }, (_, index) => 2n ** 32n + BigInt(index + 1)), last];
   const entries = keys.map((key, index): [bigint, string] => [key, `${index}`]);
   // Entries stay packed only if the message has a buffer of its own.
   const content = delegation(ALL, ...entries);
-  held.hear('b0', Uint8Array.from(marshal({ type: 'single', seqno: 1, dst: 'a0', content })));
+  held.deliver('b0', Uint8Array.from(marshal({ type: 'single', seqno: 1, dst: 'a0', content })));
   expect(held.step(0, 'deadline')).toBe('adopt');
   const expected = [...new Map(entries.toReversed())].sort(([a], [b]) => Number(a - b));
   expect([...held.host.table]).toEqual(expected);
 });
 
 test('adopts a delegation from a host even if it exceeds the local limits', () => {
-  const held = new HeldShtHost();
+  const held = new SteppedShtHost();
   const { maxDelegationKeys, maxValueBytes } = held.host.constants.parameters;
   const long = 'x'.repeat(maxValueBytes + 1);
   const entries = Array.from({ length: maxDelegationKeys + 1 }, (_, key) => [BigInt(key), long]);
   expect(
-    held.ask('b0', delegation({ low: 0n, high: 9n }, ...(entries as [bigint, string][]))),
+    held.request('b0', delegation({ low: 0n, high: 9n }, ...(entries as [bigint, string][]))),
   ).toBe('adopt');
   expect([...held.host.table]).toEqual(entries);
-  expect(held.ask('02', delegation({ low: 0n, high: 9n }))).toBe('discard');
+  expect(held.request('02', delegation({ low: 0n, high: 9n }))).toBe('discard');
 });
 
 test('declines a shard command if the recipient was started with other options', () => {
   const links = { isRefused: (host: string) => host === 'b0', isConnected: () => true };
   const sendShard = (parameters: object, recipient: string) => {
-    const held = new HeldShtHost(parameters, { links });
-    return [held.ask('01', shard({ low: 0n, high: 5n }, recipient)), held.said()[0]];
+    const held = new SteppedShtHost(parameters, { links });
+    return [held.request('01', shard({ low: 0n, high: 5n }, recipient)), held.sentContents()[0]];
   };
   const refusal = { type: 'refusal', reason: 'the recipient was started with other options' };
   expect(sendShard({}, 'b0')).toEqual(['decline', refusal]);
@@ -205,28 +211,31 @@ test('declines a shard command if the recipient was started with other options',
 });
 
 test('adopts a delegation beyond its budget, then withholds acknowledgements from hosts', () => {
-  const held = new HeldShtHost({ maxStoreBytes: 100 });
+  const held = new SteppedShtHost({ maxStoreBytes: 100 });
   const incoming = delegation({ low: 0n, high: 9n }, [1n, 'a'], [2n, 'b']);
   const acks = () => held.sent().filter(({ msg }) => msg?.type === 'ack').length;
-  expect([held.ask('b0', incoming), acks()]).toEqual(['adopt', 1]);
-  expect([held.ask('b0', incoming), acks()]).toEqual(['adopt', 0]);
+  expect([held.request('b0', incoming), acks()]).toEqual(['adopt', 1]);
+  expect([held.request('b0', incoming), acks()]).toEqual(['adopt', 0]);
   const duplicate = { type: 'single', seqno: 2, dst: '', content: incoming } as const;
-  expect([held.hear('b0', duplicate), acks()]).toEqual(['acceptAgain', 0]);
-  expect([held.ask('01', { type: 'set', key: 1n, value: undefined }), acks()]).toEqual(['set', 1]);
-  expect([held.hear('b0', duplicate), acks()]).toEqual(['acceptAgain', 1]);
+  expect([held.deliver('b0', duplicate), acks()]).toEqual(['acceptAgain', 0]);
+  expect([held.request('01', { type: 'set', key: 1n, value: undefined }), acks()]).toEqual([
+    'set',
+    1,
+  ]);
+  expect([held.deliver('b0', duplicate), acks()]).toEqual(['acceptAgain', 1]);
 });
 
 test('never processes another shard command after reaching maxDelegations', () => {
-  const held = new HeldShtHost({ maxDelegations: 4 });
-  expect(held.ask('01', shard({ low: 0n, high: 1n }))).toBe('shard');
+  const held = new SteppedShtHost({ maxDelegations: 4 });
+  expect(held.request('01', shard({ low: 0n, high: 1n }))).toBe('shard');
   expect(held.step(0, 'deadline')).toBe('delegate');
   expect(held.host.numDelegations).toBe(2);
-  expect(held.ask('01', { type: 'get', key: 5n })).toBe('get');
-  expect(held.ask('01', shard({ low: 5n, high: 6n }))).toBe('resend');
+  expect(held.request('01', { type: 'get', key: 5n })).toBe('get');
+  expect(held.request('01', shard({ low: 5n, high: 6n }))).toBe('resend');
   expect(held.host.nextDeadline()).toBe(held.host.resentAt + 100);
   expect(
-    held.hear('02', { type: 'single', seqno: 1, dst: '', content: { type: 'get', key: 1n } }),
+    held.deliver('02', { type: 'single', seqno: 1, dst: '', content: { type: 'get', key: 1n } }),
   ).toBe('ignore');
-  expect(held.hear('b0', { type: 'ack', seqno: 1 })).toBe('hearAck');
+  expect(held.deliver('b0', { type: 'ack', seqno: 1 })).toBe('hearAck');
   expect(held.host.nextDeadline()).toBe(Number.POSITIVE_INFINITY);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { HeldShtHost } from '../../harness/testing/heldShtHost.ts';
 import { MemoryStorage } from '../../harness/testing/memoryStorage.ts';
+import { SteppedShtHost } from '../../harness/testing/steppedShtHost.ts';
 import type { HostLinks, ShtHost } from './host.ts';
 import { recordOfDelegation } from './journal.ts';
 import { type Content, KEY_INF, KEY_ZERO, marshal, type Request } from './messages.ts';
@@ -8,13 +8,13 @@ import { type Content, KEY_INF, KEY_ZERO, marshal, type Request } from './messag
 function setUp(links?: HostLinks) {
   const storage = new MemoryStorage();
   storage.isSlow = true;
-  const held = new HeldShtHost({}, { storage, ...(links && { links }) });
+  const held = new SteppedShtHost({}, { storage, ...(links && { links }) });
   const step = (): string => held.step(0, 'deadline');
   /** Makes the host start a snapshot during `work`. */
   const withSnapshot = (work: () => void): void => {
-    storage.longFrom = 0;
+    storage.snapshotThreshold = 0;
     work();
-    storage.longFrom = Number.POSITIVE_INFINITY;
+    storage.snapshotThreshold = Number.POSITIVE_INFINITY;
   };
   return { storage, held, step, withSnapshot };
 }
@@ -38,9 +38,9 @@ const shardToB: Content = {
 
 test('a restart restores the state and records each host’s first unacknowledged message', () => {
   const { held, step } = setUp();
-  for (let key = 0n; key < 4n; key++) held.ask('01', set(key, `${key}`));
-  held.hear('01', { type: 'ack', seqno: 3 });
-  held.ask('02', shardToB);
+  for (let key = 0n; key < 4n; key++) held.request('01', set(key, `${key}`));
+  held.deliver('01', { type: 'ack', seqno: 3 });
+  held.request('02', shardToB);
   expect(step()).toBe('delegate');
   const before = stateOf(held.host);
   const after = held.restart();
@@ -54,7 +54,7 @@ test.each([
   ['has only sequence number 0', 0, [set(1n, 'a')]],
 ])('a client whose batch %s is still known after a restart', (_, seqno, requests) => {
   const { held } = setUp();
-  expect(held.hear('01', { type: 'ask', seqno, arrived: 0, requests })).toBe('serve');
+  expect(held.deliver('01', { type: 'ask', seqno, arrived: 0, requests })).toBe('serve');
   const before = stateOf(held.host);
   expect(before.peers).toHaveLength(1);
   expect(stateOf(held.restart())).toEqual(before);
@@ -67,7 +67,7 @@ test('a batch is logged as one record, even if it is only partly executed', () =
     seqno: number,
     arrived: number,
     ...requests: readonly Request[]
-  ) => held.hear(src, { type: 'ask', seqno, arrived, requests });
+  ) => held.deliver(src, { type: 'ask', seqno, arrived, requests });
   const sets = [1n, 2n, 3n, 4n, 5n, 6n].map((key) => set(key, `${key}`));
   // Four answers may be unacknowledged.
   expect(sendBatch('01', 1, 0, ...sets)).toBe('serve');
@@ -87,7 +87,7 @@ test('a batch is logged as one record, even if it is only partly executed', () =
 test('clients that were forgotten because of an empty batch stay forgotten after a restart', () => {
   const { held } = setUp();
   for (const client of ['01', '02', '03', '04', '05', '06']) {
-    held.hear(client, { type: 'ask', seqno: 1, arrived: 0, requests: [] });
+    held.deliver(client, { type: 'ask', seqno: 1, arrived: 0, requests: [] });
   }
   const before = stateOf(held.host);
   expect([before.forgotten > 0, before.peers.length]).toEqual([true, 1]);
@@ -96,18 +96,18 @@ test('clients that were forgotten because of an empty batch stay forgotten after
 
 test('a packet that changes no durable state is not logged', () => {
   const { held, storage } = setUp();
-  held.ask('01', set(0n, 'x'));
+  held.request('01', set(0n, 'x'));
   const { length } = storage.records;
-  held.hear('01', { type: 'single', seqno: 1, dst: 'a0', content: set(0n, 'x') });
-  held.hear('01', { type: 'numbersRequest' });
-  held.hear('01', { type: 'ack', seqno: 0 });
-  held.hear('01', Uint8Array.of(1, 2, 3));
+  held.deliver('01', { type: 'single', seqno: 1, dst: 'a0', content: set(0n, 'x') });
+  held.deliver('01', { type: 'numbersRequest' });
+  held.deliver('01', { type: 'ack', seqno: 0 });
+  held.deliver('01', Uint8Array.of(1, 2, 3));
   expect(storage.records.length).toBe(length);
 });
 
 test('keys are delegated only when every logged packet has been received', () => {
   const { held, storage, step } = setUp();
-  held.ask('02', shardToB);
+  held.request('02', shardToB);
   storage.isQuiet = false;
   expect(step()).toBe('idle');
   expect(held.host.nextDeadline()).toBeGreaterThan(0);
@@ -119,26 +119,26 @@ test('keys are delegated only when every logged packet has been received', () =>
 test('a shard command stays declined or accepted even if the connection changes later', () => {
   let isRefused = true;
   const { held } = setUp({ isRefused: () => isRefused, isConnected: () => false });
-  expect(held.ask('02', shardToB)).toBe('decline');
+  expect(held.request('02', shardToB)).toBe('decline');
   isRefused = false;
   const before = stateOf(held.host);
   expect(stateOf(held.restart())).toEqual(before);
-  expect(held.ask('02', shardToB)).toBe('shard');
+  expect(held.request('02', shardToB)).toBe('shard');
   isRefused = true;
   expect(held.restart().orders).toHaveLength(1);
 });
 
 test('a declined shard command stays declined if a snapshot is due while it is pending', () => {
   const { held, withSnapshot } = setUp({ isRefused: () => true, isConnected: () => false });
-  withSnapshot(() => expect(held.ask('02', shardToB)).toBe('decline'));
+  withSnapshot(() => expect(held.request('02', shardToB)).toBe('decline'));
   expect(held.restart().orders).toEqual([]);
 });
 
 test('a snapshot includes the pending message of a host that has reached maxDelegations', () => {
   const { held, storage, withSnapshot } = setUp();
   held.host.numDelegations = held.host.constants.parameters.maxDelegations;
-  withSnapshot(() => held.ask('02', shardToB));
-  expect(storage.saved).toBeGreaterThan(0);
+  withSnapshot(() => held.request('02', shardToB));
+  expect(storage.snapshotCount).toBeGreaterThan(0);
   expect(held.restart().received?.msg.content).toEqual(shardToB);
 });
 
@@ -146,15 +146,15 @@ test('a snapshot holds the state at its start, in chunks, and the log continues 
   const { held, storage, step, withSnapshot } = setUp();
   const { host } = held;
   for (let key = 0n; key < 2_000n; key++) host.table.set(key, 'x'.repeat(100));
-  held.ask('01', set(0n, 'old'));
-  held.ask('02', { ...shardToB, range: { low: 5n, high: 7n } });
-  held.ask('02', { ...shardToB, range: { low: 9n, high: 10n } });
-  withSnapshot(() => held.ask('01', set(1n, 'last')));
-  expect(storage.saved).toBe(1);
+  held.request('01', set(0n, 'old'));
+  held.request('02', { ...shardToB, range: { low: 5n, high: 7n } });
+  held.request('02', { ...shardToB, range: { low: 9n, high: 10n } });
+  withSnapshot(() => held.request('01', set(1n, 'last')));
+  expect(storage.snapshotCount).toBe(1);
   // The table and the peers change before any chunk is read.
-  held.ask('01', set(0n, 'new'));
-  held.hear('01', { type: 'ack', seqno: 2 });
-  held.ask('03', set(3n, ''));
+  held.request('01', set(0n, 'new'));
+  held.deliver('01', { type: 'ack', seqno: 2 });
+  held.request('03', set(3n, ''));
   for (let turn = 0; turn < 3; turn++) step();
   const chunks = storage.state ?? [];
   expect(chunks.length).toBeGreaterThan(5);
@@ -166,7 +166,7 @@ test('a snapshot holds the state at its start, in chunks, and the log continues 
 test('forgotten clients stay forgotten, even while a snapshot is being saved', () => {
   const { held, step, withSnapshot } = setUp();
   const setFrom = (...clients: readonly string[]): void => {
-    for (const client of clients) held.ask(client, set(1n, client));
+    for (const client of clients) held.request(client, set(1n, client));
   };
   setFrom('01', '02', '03', '04', '05', '06');
   const { forgotten, peers } = held.host;
@@ -175,7 +175,7 @@ test('forgotten clients stay forgotten, even while a snapshot is being saved', (
   expect(stateOf(held.restart())).toEqual(before);
   const startNewSession = (client: string): void => {
     const seqno = held.host.forgotten + 1;
-    held.hear(client, { type: 'single', seqno, dst: 'a0', content: set(2n, '') });
+    held.deliver(client, { type: 'single', seqno, dst: 'a0', content: set(2n, '') });
     step();
   };
   withSnapshot(() => startNewSession('01'));
@@ -187,7 +187,7 @@ test('forgotten clients stay forgotten, even while a snapshot is being saved', (
 });
 
 test('malformed records and snapshots are rejected', () => {
-  const { host } = new HeldShtHost();
+  const { host } = new SteppedShtHost();
   const garbage = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 99);
   expect(() => host.redo(garbage)).toThrow('cannot be parsed as a hash table record');
   expect(() => host.restore([garbage])).toThrow('the data is not a valid hash table snapshot');

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { SimulatedDisk } from '../../harness/simulation/simulatedDisk.ts';
-import { wanderOnLateDisks } from '../../harness/testing/lateDisk.ts';
+import { runOnDelayedFlushDisks } from '../../harness/testing/delayedFlushDisk.ts';
 import { Ledger } from '../../harness/testing/ledger.ts';
 import { DAMAGE_NAMES, damaged, IDENTITY, StoreRun } from '../../harness/testing/storeRuns.ts';
 import { UsageError } from '../commandLine/usageError.ts';
@@ -26,7 +26,7 @@ describe('a store', () => {
   });
 
   test('goes on when a flush of the system ends, and not before', () => {
-    for (const seed of SEEDS) expect(() => wanderOnLateDisks(seed)).not.toThrow();
+    for (const seed of SEEDS) expect(() => runOnDelayedFlushDisks(seed)).not.toThrow();
   });
 
   test.each(DAMAGE_NAMES)('is refused or repaired with a file %s', (damage) => {

@@ -42,7 +42,7 @@ class Diarist extends Ledger {
     }
     if (this.#storage.isQuiet && !this.#isSaving) {
       this.#isSaving = true;
-      this.#storage.save(this.pieces(), () => {
+      this.#storage.save(this.chunks(), () => {
         this.#isSaving = false;
         this.saves++;
       });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { clausesOf, untried } from '../../harness/testing/clauses.ts';
+import { clausesOf, untestedClauses } from '../../harness/testing/clauses.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import {
   accept,
@@ -153,5 +153,5 @@ test('every clause of the lock host has a row in which it fails', () => {
     ...CONFIRM_REFUSES,
     ...IGNORE_REFUSES,
   ].map(([name]) => name);
-  expect(untried(clausesOf(new URL('./host.ts', import.meta.url)), rows)).toEqual([]);
+  expect(untestedClauses(clausesOf(new URL('./host.ts', import.meta.url)), rows)).toEqual([]);
 });

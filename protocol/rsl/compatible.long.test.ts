@@ -6,7 +6,7 @@ import {
   type ReplicaSituation,
   situations,
 } from '../../harness/services/rsl/testing/situations.ts';
-import { ORIGINAL_ACTIONS, received } from '../../harness/testing/originalRsl.ts';
+import { ORIGINAL_ACTIONS, originalReceive } from '../../harness/testing/originalRsl.ts';
 import { simulate } from '../../harness/testing/simulate.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
@@ -114,7 +114,7 @@ describe.each(RUNS)('%s in the compatible preset', (_, config) => {
       for (const { r, packets, now } of situationsOf(config, seed)) {
         for (const packet of packets) {
           if (!OF_THE_ORIGINAL.has(packet.msg.type)) continue;
-          const expected = received(r, packet, now);
+          const expected = originalReceive(r, packet, now);
           same(outcomes(r, now, packet), expected);
           if (!equal(expected[0]?.state, r)) effective++;
         }

@@ -5,9 +5,9 @@ import {
   MEMBERS,
   member,
   PARAMETERS,
-  type Parts,
-  promised,
+  promise1b,
   REPLICAS,
+  type ReplicaOverrides,
   withPart,
 } from '../../harness/testing/rslReplicas.ts';
 import { guardOfTaking, take } from '../../harness/testing/singleSteps.ts';
@@ -40,7 +40,7 @@ const HEARTBEAT = {
 /** The window has 4 operations. d learns from 2 on, and takes the place of a from 8 on. */
 const LEARNING = configuration(1, 2, [0, 1, 2], [3]);
 const REPLACED = configuration(2, 8, [1, 2, 3]);
-const at = (operationsComplete: number, parts: Parts = {}, me = 'b'): Replica =>
+const at = (operationsComplete: number, parts: ReplicaOverrides = {}, me = 'b'): Replica =>
   member([LEARNING, REPLACED], { ...parts, executor: { operationsComplete } }, me);
 
 describe('a service whose members may change', () => {
@@ -135,7 +135,7 @@ describe('who counts', () => {
 describe('a leader', () => {
   const PHASE_1 = { phase: 1, maxBallotSent1a: ballot(2, 1) } as const;
   const having = (...ids: readonly string[]) =>
-    new Map(ids.map((id) => [id, promised(ballot(2, 1), 6)]));
+    new Map(ids.map((id) => [id, promise1b(ballot(2, 1), 6)]));
   const begins = (next: number, ...ids: readonly string[]) =>
     at(next, {
       proposer: { ...PHASE_1, received1bs: having(...ids) },

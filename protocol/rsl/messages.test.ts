@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ballot, promised, request, votesOf } from '../../harness/testing/rslReplicas.ts';
+import { ballot, promise1b, request, votesOf } from '../../harness/testing/rslReplicas.ts';
 import { describe as inWords, type Message } from './messages.ts';
 
 const BATCH = [request('x', 1), request('y', 7)];
@@ -8,10 +8,10 @@ const WORDS: readonly (readonly [string, Message])[] = [
   ['request(#4)', { type: 'request', seqno: 4, request: '' }],
   ['reply(#4)', { type: 'reply', seqno: 4, reply: '' }],
   ['1a(2.1)', { type: '1a', ballot: ballot(2, 1) }],
-  ['1b(2.1 from 3 {})', promised(ballot(2, 1), 3)],
+  ['1b(2.1 from 3 {})', promise1b(ballot(2, 1), 3)],
   [
     '1b(2.1 from 3 {4: 1.0 [x#1], 5: 2.0 [y#1]})',
-    promised(ballot(2, 1), 3, votesOf([4, 1, 'x'], [5, 2, 'y'])),
+    promise1b(ballot(2, 1), 3, votesOf([4, 1, 'x'], [5, 2, 'y'])),
   ],
   ['2a(2.1 3: [])', { type: '2a', ballot: ballot(2, 1), operation: 3, batch: [] }],
   [

@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { clausesIn, untried } from '../../harness/testing/clauses.ts';
+import { clausesIn, untestedClauses } from '../../harness/testing/clauses.ts';
 import {
   ballot,
   COMPATIBLE,
   configuration,
   member,
   PARAMETERS,
-  type Parts,
-  promised,
+  promise1b,
+  type ReplicaOverrides,
   replica,
   request,
   toAll,
@@ -43,13 +43,13 @@ const UNDER_WAY = new Map([[5, [request('o', 1), request('o', 2), request('o', 3
  */
 function leader(
   told: readonly [Votes, Votes],
-  proposer: Parts['proposer'] = {},
+  proposer: ReplicaOverrides['proposer'] = {},
   parameters: Parameters = PARAMETERS,
-  parts: Parts = {},
+  parts: ReplicaOverrides = {},
 ): Replica {
   const received1bs = new Map([
-    ['a', promised(BALLOT, 4, told[0])],
-    ['c', promised(BALLOT, 5, told[1])],
+    ['a', promise1b(BALLOT, 4, told[0])],
+    ['c', promise1b(BALLOT, 5, told[1])],
   ]);
   return replica(
     {
@@ -85,7 +85,7 @@ type Row = readonly [because: string, r: Replica];
 /** Why nothing may be proposed, whatever it is. */
 const mayNot = (
   told: readonly [Votes, Votes],
-  proposer: Parts['proposer'] = {},
+  proposer: ReplicaOverrides['proposer'] = {},
 ): readonly Row[] => [
   ['the proposer is in phase 2', leader(told, { ...proposer, phase: 1 })],
   ['the proposer is in phase 2', leader(told, { ...proposer, phase: 0 })],
@@ -95,7 +95,7 @@ const mayNot = (
   ],
   [
     'a quorum has promised',
-    leader(told, { ...proposer, received1bs: new Map([['a', promised(BALLOT, 4, told[0])]]) }),
+    leader(told, { ...proposer, received1bs: new Map([['a', promise1b(BALLOT, 4, told[0])]]) }),
   ],
   ['every promise covers the operation', leader(told, { ...proposer, nextOperation: 4 })],
   ['the operation is in the window', leader(told, { ...proposer, nextOperation: 9 })],
@@ -272,5 +272,5 @@ test('every clause of phase 2 has a row in which it fails', () => {
     ...TELL_CHOSEN_REFUSES,
   ].map(([because]) => because);
   const [, phase2 = ''] = SOURCE.split('const mayPropose =');
-  expect(untried(clausesIn(phase2), rows)).toEqual([]);
+  expect(untestedClauses(clausesIn(phase2), rows)).toEqual([]);
 });

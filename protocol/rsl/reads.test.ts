@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { clausesOf, untried } from '../../harness/testing/clauses.ts';
+import { clausesOf, untestedClauses } from '../../harness/testing/clauses.ts';
 import {
   ballot,
-  type Parts,
-  promised,
+  promise1b,
   REPLICAS,
+  type ReplicaOverrides,
   replica,
   request,
   votesOf,
@@ -45,10 +45,10 @@ const LEADING = {
     phase: 2,
     maxBallotSent1a: BALLOT,
     nextOperation: 2,
-    received1bs: new Map(REPLICAS.slice(1).map((each) => [each, promised(BALLOT)])),
+    received1bs: new Map(REPLICAS.slice(1).map((each) => [each, promise1b(BALLOT)])),
   },
   executor: { app: 7n, operationsComplete: 2 },
-} satisfies Parts;
+} satisfies ReplicaOverrides;
 
 const ROUND: Round = {
   ballot: BALLOT,
@@ -58,7 +58,7 @@ const ROUND: Round = {
   deadline: NOW,
 };
 
-const leader = (reads: Parts['reads'] = {}, others: Parts = {}): Replica =>
+const leader = (reads: ReplicaOverrides['reads'] = {}, others: ReplicaOverrides = {}): Replica =>
   replica({ ...LEADING, ...others, reads });
 
 const asked = leader({ rounds: 4, round: ROUND });
@@ -135,7 +135,7 @@ describe('rsl: reads', () => {
   });
 
   test('wait for all operations with a vote that a promise reports', () => {
-    const received1bs = new Map([['a', promised(BALLOT, 0, votesOf([4, 1, 'x'], [3, 1, 'y']))]]);
+    const received1bs = new Map([['a', promise1b(BALLOT, 0, votesOf([4, 1, 'x'], [3, 1, 'y']))]]);
     const r = leader(
       { waiting: [read('x', 1)] },
       { proposer: { ...LEADING.proposer, received1bs } },
@@ -175,6 +175,6 @@ describe('rsl: reads', () => {
       GIVE_UP_REFUSES,
       [['its ballot is not below the promise']],
     ].flatMap((table) => table.map(([name]) => name as string));
-    expect(untried(clausesOf(new URL('./reads.ts', import.meta.url)), rows)).toEqual([]);
+    expect(untestedClauses(clausesOf(new URL('./reads.ts', import.meta.url)), rows)).toEqual([]);
   });
 });

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import type { ShtConfig } from '../../harness/services/sht/configuration.ts';
 import { shtProtocol } from '../../harness/services/sht/hosts.ts';
 import { SERVICES } from '../../harness/services/sht/testing/services.ts';
-import { clausesOf, untried } from '../../harness/testing/clauses.ts';
+import { clausesOf, untestedClauses } from '../../harness/testing/clauses.ts';
 import {
   COMPATIBLE,
   HOSTS,
@@ -281,5 +281,5 @@ test('whatever can be done about what waits was done in some behaviour', () => {
 
 test('every clause of the protocol has a row in which it fails', () => {
   const rows = DISCARD_REFUSES.map(([because]) => because);
-  expect(untried(clausesOf(new URL('./sht.ts', import.meta.url)), rows)).toEqual([]);
+  expect(untestedClauses(clausesOf(new URL('./sht.ts', import.meta.url)), rows)).toEqual([]);
 });

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { clausesOf, untried } from '../../harness/testing/clauses.ts';
+import { catchViolation } from '../../harness/testing/catchViolation.ts';
+import { clausesOf, untestedClauses } from '../../harness/testing/clauses.ts';
 import {
   clock,
   locked,
@@ -9,7 +10,6 @@ import {
   TIMEOUT,
   transfer,
 } from '../../harness/testing/observedLock.ts';
-import { refusalOf } from '../../harness/testing/refusalOf.ts';
 import type { LockState } from '../../impl/lock/host.ts';
 import type { Host } from '../../protocol/lock/host.ts';
 import { lockRefinement } from '../lock/service.ts';
@@ -195,7 +195,7 @@ describe('a step of a host', () => {
   test.each(rows)('is refused at $boundary, because ✗ $clause', ({ row }) => {
     const [boundary, clause, action, before, io, after, difference] = row;
     const place = { host: 'b', step: 3, action };
-    const refusal = refusalOf(() => checker.check(place, 'b', before, io, after));
+    const refusal = catchViolation(() => checker.check(place, 'b', before, io, after));
     expect(refusal.boundary).toBe(boundary);
     expect(refusal.place).toEqual(place);
     expect(refusal.clause).toBe(clause);
@@ -213,7 +213,7 @@ describe('a step of a host', () => {
       },
     });
     const place = { host: 'b', step: 0, action: 'accept' };
-    const refusal = refusalOf(() => careless.check(place, 'b', BEFORE, ACCEPTS, ACCEPTED));
+    const refusal = catchViolation(() => careless.check(place, 'b', BEFORE, ACCEPTS, ACCEPTED));
     expect([refusal.boundary, refusal.clause]).toEqual(['B0', law]);
     expect(refusal.place).toEqual(place);
     expect(refusal.difference).toEqual({ path: '.epoch', expected: 2, actual: 3 });
@@ -231,7 +231,7 @@ describe('the beginning of a host', () => {
 
   test('is as the protocol says', () => {
     expect(() => checker.checkStart(place, { ...BEFORE }, BEFORE)).not.toThrow();
-    const refusal = refusalOf(() => checker.checkStart(place, ACCEPTED, BEFORE));
+    const refusal = catchViolation(() => checker.checkStart(place, ACCEPTED, BEFORE));
     expect([refusal.boundary, refusal.clause]).toEqual([
       'B1',
       'the initial state is that of the protocol',
@@ -248,7 +248,7 @@ describe('a frame', () => {
   test('is the length of its payload, then the payload', () => {
     const frame = new Uint8Array([0, 0, 0, 0, 0, 0, 0, 3, 1, 2, 3]);
     expect(() => checker.checkFrame(place, frame, payload)).not.toThrow();
-    const refusal = refusalOf(() => checker.checkFrame(place, frame.with(7, 2), payload));
+    const refusal = catchViolation(() => checker.checkFrame(place, frame.with(7, 2), payload));
     expect([refusal.boundary, refusal.clause, refusal.place]).toEqual([
       'B0',
       'a frame is the length of its payload, then the payload',
@@ -265,7 +265,7 @@ test('every clause about a step of a host has been seen to fail', () => {
     'the initial state is that of the protocol',
     'a frame is the length of its payload, then the payload',
   ];
-  expect(untried(clausesOf(new URL('./hostStep.ts', import.meta.url)), seen)).toEqual([]);
+  expect(untestedClauses(clausesOf(new URL('./hostStep.ts', import.meta.url)), seen)).toEqual([]);
 });
 
 /** Reads bytes as the list of them, a new one each time, and counts. */

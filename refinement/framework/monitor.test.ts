@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { clausesOf, untried } from '../../harness/testing/clauses.ts';
+import { catchViolation } from '../../harness/testing/catchViolation.ts';
+import { clausesOf, untestedClauses } from '../../harness/testing/clauses.ts';
 import {
   bytesOf,
   clock,
@@ -8,7 +9,6 @@ import {
   sent,
   transfer,
 } from '../../harness/testing/observedLock.ts';
-import { refusalOf } from '../../harness/testing/refusalOf.ts';
 import type { LockState } from '../../impl/lock/host.ts';
 import type { Host, Message } from '../../protocol/lock/host.ts';
 import { clause } from '../../spec/framework/verdict.ts';
@@ -89,7 +89,7 @@ describe('the monitor', () => {
       [{ offeredAt: 5 }, '.offeredAt'],
     ] as const) {
       expect(
-        refusalOf(() => monitor.observeRestart(0, { ...recovered, ...changed })),
+        catchViolation(() => monitor.observeRestart(0, { ...recovered, ...changed })),
       ).toMatchObject({
         boundary: 'B5',
         clause: 'the host recovers what the protocol lets it keep',
@@ -107,7 +107,9 @@ describe('the monitor', () => {
     const monitor = monitorOf([A_GRANTS]);
     monitor.observeUnwritten(1, { held: false, epoch: 0, offeredAt: undefined });
     expect(
-      refusalOf(() => monitor.observeUnwritten(1, { held: true, epoch: 0, offeredAt: undefined })),
+      catchViolation(() =>
+        monitor.observeUnwritten(1, { held: true, epoch: 0, offeredAt: undefined }),
+      ),
     ).toMatchObject({
       boundary: 'B5',
       clause: 'a step changes nothing before its record is on disk',
@@ -119,10 +121,12 @@ describe('the monitor', () => {
   test('checks how hosts begin, and their frames', () => {
     const monitor = monitorOf();
     monitor.observeStart(0, { held: true, epoch: 1, offeredAt: undefined });
-    const start = refusalOf(() => monitor.observeStart(1, B_ACCEPTS[1]));
+    const start = catchViolation(() => monitor.observeStart(1, B_ACCEPTS[1]));
     expect(start.boundary).toBe('B1');
     expect(start.place).toEqual({ host: 'b', step: 0, action: 'begins' });
-    const frame = refusalOf(() => monitor.observeFrame(2, new Uint8Array(9), new Uint8Array(3)));
+    const frame = catchViolation(() =>
+      monitor.observeFrame(2, new Uint8Array(9), new Uint8Array(3)),
+    );
     expect(frame.boundary).toBe('B0');
     expect(frame.place).toEqual({ host: 'c', step: 0, action: 'sends' });
   });
@@ -130,7 +134,7 @@ describe('the monitor', () => {
   test('says which host, step and action its checks of one step are about', () => {
     const [step, after] = B_ACCEPTS;
     const monitor = monitorOf([A_GRANTS]);
-    const refusal = refusalOf(() => monitor.observe(step, { ...after, epoch: 1 }));
+    const refusal = catchViolation(() => monitor.observe(step, { ...after, epoch: 1 }));
     expect(refusal.boundary).toBe('B1');
     expect(refusal.place).toEqual({ host: 'b', step: 1, action: 'accept' });
     expect(refusal.difference).toEqual({ path: '.epoch', expected: 2, actual: 1 });
@@ -140,7 +144,7 @@ describe('the monitor', () => {
 describe('the monitor refuses', () => {
   test('a step of one who is no host', () => {
     const [step, after] = A_GRANTS;
-    const refusal = refusalOf(() => monitorOf().observe({ ...step, host: 7 }, after));
+    const refusal = catchViolation(() => monitorOf().observe({ ...step, host: 7 }, after));
     expect([refusal.boundary, refusal.clause, refusal.place.host]).toEqual([
       'B1',
       'the step is taken by a configured host',
@@ -159,14 +163,16 @@ describe('the monitor refuses', () => {
     const io = [receives, sent(src, locked(epoch))];
     const after = { held: true, epoch, offeredAt: undefined };
     const monitor = monitorOf([A_GRANTS]);
-    const refusal = refusalOf(() => monitor.observe({ host, action: 'accept', io }, after));
+    const refusal = catchViolation(() => monitor.observe({ host, action: 'accept', io }, after));
     expect(refusal.boundary).toBe('B4');
     expect(refusal.clause).toBe(`a packet is received only after it was sent: ${key}`);
     expect(refusal.place).toEqual({ host: RING[host], step: 1, action: 'accept' });
   });
 
   test('a stranger under the name of a host', () => {
-    const refusal = refusalOf(() => monitorOf().observeStranger('a', 'b', bytesOf(transfer(2))));
+    const refusal = catchViolation(() =>
+      monitorOf().observeStranger('a', 'b', bytesOf(transfer(2))),
+    );
     expect([refusal.boundary, refusal.clause]).toEqual([
       'B4',
       'only hosts send under the names of hosts',
@@ -178,14 +184,16 @@ describe('the monitor refuses', () => {
     const correspondence: LockRefinement['correspondence'] = ({ msg }) =>
       clause('nobody says locked', msg.type !== 'locked');
     const place = { host: 'b', step: 1, action: 'accept' };
-    const packet = refusalOf(() => monitorOf([A_GRANTS], { correspondence }).observe(...B_ACCEPTS));
+    const packet = catchViolation(() =>
+      monitorOf([A_GRANTS], { correspondence }).observe(...B_ACCEPTS),
+    );
     expect([packet.boundary, packet.clause]).toEqual(['B4', 'nobody says locked']);
     expect(packet.place).toEqual({ ...place, about: 'b>a:locked(2)' });
     const act: LockRefinement['act'] = (s, step) =>
       step.action === 'accept'
         ? { ...s, history: s.history.append('mallory') }
         : REFINEMENT.act(s, step);
-    const system = refusalOf(() => monitorOf([A_GRANTS], { act }).observe(...B_ACCEPTS));
+    const system = catchViolation(() => monitorOf([A_GRANTS], { act }).observe(...B_ACCEPTS));
     const law = 'the specification allows the step: the new holder is a host';
     expect([system.boundary, system.others[0]]).toEqual(['B3', law]);
     expect(system.place).toEqual(place);
@@ -198,5 +206,5 @@ test('every clause of the monitor has been seen to fail', () => {
     'the host recovers what the protocol lets it keep',
     'a step changes nothing before its record is on disk',
   ];
-  expect(untried(clausesOf(new URL('./monitor.ts', import.meta.url)), seen)).toEqual([]);
+  expect(untestedClauses(clausesOf(new URL('./monitor.ts', import.meta.url)), seen)).toEqual([]);
 });

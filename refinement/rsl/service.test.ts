@@ -3,7 +3,14 @@ import { replicasOf } from '../../harness/services/rsl/configuration.ts';
 import { rslProtocol } from '../../harness/services/rsl/hosts.ts';
 import { SERVICES } from '../../harness/services/rsl/testing/services.ts';
 import { ballot, COMPATIBLE, PARAMETERS } from '../../harness/testing/rslReplicas.ts';
-import { asks, but, CHOSEN, SETTING, X, Y } from '../../harness/testing/rslScenes.ts';
+import {
+  CHOSEN,
+  requestPacket,
+  SETTING,
+  withReplica,
+  X,
+  Y,
+} from '../../harness/testing/rslScenes.ts';
 import { simulate } from '../../harness/testing/simulate.ts';
 import type { Message, Request, ToldReply } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
@@ -70,12 +77,12 @@ describe('what the world sees (B4)', () => {
     const [, last] = chosenBy(1, 0, X);
     const judged = (...packets: readonly Packet<Message>[]) =>
       corresponds(last as Packet<Message>, ghostOf([...packets, ...chosenBy(1, 0, X)], SETTING));
-    expect(judged(asks(X))).toBeUndefined();
+    expect(judged(requestPacket(X))).toBeUndefined();
     expect(judged()).toEqual(refused);
-    expect(judged({ ...asks(X), dst: 'mallory' })).toEqual(refused);
-    expect(judged({ ...asks(X), src: 'y' })).toEqual(refused);
-    expect(judged(asks({ ...X, request: '' }))).toEqual(refused);
-    expect(judged(asks({ ...X, seqno: 2 }))).toEqual(refused);
+    expect(judged({ ...requestPacket(X), dst: 'mallory' })).toEqual(refused);
+    expect(judged({ ...requestPacket(X), src: 'y' })).toEqual(refused);
+    expect(judged(requestPacket({ ...X, request: '' }))).toEqual(refused);
+    expect(judged(requestPacket({ ...X, seqno: 2 }))).toEqual(refused);
   });
 
   test('is asked of the vote that completes a majority, and not before', () => {
@@ -102,7 +109,7 @@ test('there are 38 invariants', () => {
 });
 
 test('the invariants that are asked now and then see what was wrong before', () => {
-  const { packets, states } = but(CHOSEN, 'c', { executor: { app: 5n } });
+  const { packets, states } = withReplica(CHOSEN, 'c', { executor: { app: 5n } });
   const ghost = ghostOf(packets, SETTING);
   const [before] = states as [Replica];
   const step = { state: before, sends: [] };

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { clausesOf, untried } from '../../harness/testing/clauses.ts';
+import { clausesOf, untestedClauses } from '../../harness/testing/clauses.ts';
 import type { EndPoint, Packet } from '../framework/environment.ts';
 import { Log } from '../framework/log.ts';
 import { correspondence, init, type Locked, next, type State } from './service.ts';
@@ -134,5 +134,5 @@ describe('lock: correspondence', () => {
 
 test('every clause of the lock service has a row in which it fails', () => {
   const rows = [...INIT_REFUSES, ...NEXT_REFUSES, ...CORRESPONDENCE_REFUSES].map(([name]) => name);
-  expect(untried(clausesOf(new URL('./service.ts', import.meta.url)), rows)).toEqual([]);
+  expect(untestedClauses(clausesOf(new URL('./service.ts', import.meta.url)), rows)).toEqual([]);
 });

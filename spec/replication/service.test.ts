@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { clausesOf, untried } from '../../harness/testing/clauses.ts';
+import { clausesOf, untestedClauses } from '../../harness/testing/clauses.ts';
 import { execute } from '../../refinement/replication/execute.ts';
 import { MAX_REQUEST_BYTES } from '../apps/application.ts';
 import { counter, INCREMENT } from '../apps/counter.ts';
@@ -291,5 +291,5 @@ test('every clause of the replicated service has a row in which it fails', () =>
     REQUEST_REFUSES,
     READ_REFUSES,
   ].flatMap((table) => table.map(([name]) => name));
-  expect(untried(clausesOf(new URL('./service.ts', import.meta.url)), rows)).toEqual([]);
+  expect(untestedClauses(clausesOf(new URL('./service.ts', import.meta.url)), rows)).toEqual([]);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { clausesOf, untried } from '../../harness/testing/clauses.ts';
+import { clausesOf, untestedClauses } from '../../harness/testing/clauses.ts';
 import type { EndPoint, Packet } from '../framework/environment.ts';
 import { Log } from '../framework/log.ts';
 import { OrderedMap } from '../framework/orderedMap.ts';
@@ -272,5 +272,5 @@ test('every clause of the hash table has a row in which it fails', () => {
   const rows = [INIT_REFUSES, NEXT_REFUSES, REPLY_REFUSES, REQUEST_REFUSES].flatMap((table) =>
     table.map(([name]) => name),
   );
-  expect(untried(clausesOf(new URL('./service.ts', import.meta.url)), rows)).toEqual([]);
+  expect(untestedClauses(clausesOf(new URL('./service.ts', import.meta.url)), rows)).toEqual([]);
 });

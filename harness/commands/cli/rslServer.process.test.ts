@@ -105,14 +105,14 @@ describe('replicas of a counter without TLS', () => {
     for (let count = 1; count <= 20; count++) {
       expect((await client.submit(INCREMENT)).readBigUInt64BE()).toBe(BigInt(count));
     }
-    const isReplyFromFirstServer = ({ from, bytes }: (typeof client.heard)[number]): boolean =>
+    const isReplyFromFirstServer = ({ from, bytes }: (typeof client.received)[number]): boolean =>
       from === 0 && bytes.readBigUInt64BE(24) === 20n;
     // In compatible mode every replica replies, and the first replica may reply last.
-    if (options.length > 0) await until(() => client.heard.some(isReplyFromFirstServer));
+    if (options.length > 0) await until(() => client.received.some(isReplyFromFirstServer));
     // Retransmit the request, as a client does that has missed the reply.
-    const receivedBefore = client.heard.length;
+    const receivedBefore = client.received.length;
     client.send(0, requestBytes(19, INCREMENT));
-    await until(() => client.heard.slice(receivedBefore).some(isReplyFromFirstServer));
+    await until(() => client.received.slice(receivedBefore).some(isReplyFromFirstServer));
     expect((await client.submit(INCREMENT)).readBigUInt64BE()).toBe(21n);
     // If a replica is slow the client tries the next, so one replica may not receive every request.
     const lines = (await stopAll(servers)).flatMap(({ stdout }) => stdout.split('\n'));

@@ -42,14 +42,14 @@ describe("the original's client", () => {
       for (let key = 0n; key < 20n; key++) {
         const value = Buffer.alloc(1000, Number(key));
         // In the set-up every reply is acknowledged.
-        const { seqno, inner } = await client.ask(0, setBytes(key, value), true);
+        const { seqno, inner } = await client.request(0, setBytes(key, value), true);
         expect(seqno).toBe(key + 1n);
         expect(inner).toEqual(replyBytes(key, value));
       }
       // Far more replies than a host would buffer if acknowledgements were not cumulative.
       for (let index = 0; index < 1500; index++) {
         const key = BigInt(index % 30);
-        const { inner } = await client.ask(0, getBytes(key));
+        const { inner } = await client.request(0, getBytes(key));
         const value = key < 20n ? Buffer.alloc(1000, Number(key)) : undefined;
         expect(inner.equals(replyBytes(key, value))).toBe(true);
       }
@@ -72,15 +72,17 @@ describe("the original's client", () => {
     const client = await OriginalShtClient.connect(service.identity);
     try {
       const value = Buffer.from('150');
-      await client.ask(0, setBytes(150n, value), true);
-      expect((await client.ask(0, getBytes(150n), true)).inner).toEqual(replyBytes(150n, value));
+      await client.request(0, setBytes(150n, value), true);
+      expect((await client.request(0, getBytes(150n), true)).inner).toEqual(
+        replyBytes(150n, value),
+      );
       const recipient = name === 'its hash' ? Buffer.from(hash, 'hex') : raw;
-      await client.order(0, shardBytes(125n, 175n, recipient));
+      await client.command(0, shardBytes(125n, 175n, recipient));
       const redirect = Buffer.concat([word(3), word(150n), framed(Buffer.from(hash, 'hex'))]);
-      const getFromFirstHost = async () => (await client.ask(0, getBytes(150n), true)).inner;
+      const getFromFirstHost = async () => (await client.request(0, getBytes(150n), true)).inner;
       await expect.poll(getFromFirstHost, { timeout: 60_000 }).toEqual(redirect);
       // Each host's sequence numbers start at one.
-      const reply = await client.ask(1, getBytes(150n), true);
+      const reply = await client.request(1, getBytes(150n), true);
       expect(reply).toEqual({ seqno: 1n, inner: replyBytes(150n, value) });
     } finally {
       client.close();

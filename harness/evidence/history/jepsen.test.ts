@@ -5,8 +5,12 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { Call } from '../../../refinement/framework/linearizability.ts';
 import { application } from '../../../spec/apps/application.ts';
-import { type Asked, doubtfulHistory, hasOrder } from '../../testing/histories.ts';
-import { ASKED_GROWING_LIST, ASKED_REGISTER } from '../../testing/machines.ts';
+import {
+  type HistoryWorkload,
+  hasLinearization,
+  possiblyWrongHistory,
+} from '../../testing/histories.ts';
+import { GROWING_LIST_WORKLOAD, REGISTER_WORKLOAD } from '../../testing/toyStateMachines.ts';
 import { checkHistoriesOf } from './checkHistories.ts';
 import type { JepsenOptions } from './jepsen.ts';
 import { verdictOf } from './report.ts';
@@ -142,7 +146,7 @@ describe('a history of Jepsen is checked', () => {
 });
 
 /** Adds digits to a sum. */
-const ASKED_SUM: Pick<Asked, 'application' | 'request' | 'reply'> = {
+const ASKED_SUM: Pick<HistoryWorkload, 'application' | 'request' | 'reply'> = {
   application: application<number>({
     name: 'sum',
     initial: 0,
@@ -158,7 +162,7 @@ const ASKED_SUM: Pick<Asked, 'application' | 'request' | 'reply'> = {
 };
 
 /** A register that answers with its version, and a read with its value too, such as `3:1`. */
-const ASKED_VERSIONED: Pick<Asked, 'application' | 'request' | 'reply'> = {
+const ASKED_VERSIONED: Pick<HistoryWorkload, 'application' | 'request' | 'reply'> = {
   application: application<readonly [version: number, value: string]>({
     name: 'versioned',
     initial: [0, 'nil'],
@@ -178,17 +182,17 @@ const ASKED_VERSIONED: Pick<Asked, 'application' | 'request' | 'reply'> = {
 type Said = readonly [f: string, value: string, key?: string];
 
 describe.each<
-  [string, Pick<Asked, 'application' | 'request' | 'reply'>, (request: string) => Said]
+  [string, Pick<HistoryWorkload, 'application' | 'request' | 'reply'>, (request: string) => Said]
 >([
   [
     'a register',
-    ASKED_REGISTER,
+    REGISTER_WORKLOAD,
     ([what, a = '', b = '']) =>
       what === 'r' ? ['read', 'nil'] : what === 'w' ? ['write', a] : ['cas', `[${a} ${b}]`],
   ],
   [
     'a key-value store',
-    ASKED_GROWING_LIST,
+    GROWING_LIST_WORKLOAD,
     ([what, value = '']) =>
       what === 'r' ? ['get', 'nil', '"k"'] : [what === 'a' ? 'append' : 'put', `"${value}"`, '"k"'],
   ],
@@ -242,13 +246,15 @@ describe.each<
   test('are linearizable if and only if there is an order', () => {
     const seen = { linearizable: 0, refused: 0 };
     fc.assert(
-      fc.property(doubtfulHistory(asked as Asked, 2), (calls) => {
+      fc.property(possiblyWrongHistory(asked as HistoryWorkload, 2), (calls) => {
         fc.pre(calls.every(isSayable) && calls.some(({ request }) => request !== 'r'));
         const effective = calls.filter(({ reply }) => reply !== 'fail');
         // What the register reads before it is written is a value here.
-        const initial = asked === ASKED_REGISTER ? 'nil' : undefined;
+        const initial = asked === REGISTER_WORKLOAD ? 'nil' : undefined;
         const { verdict } = check(told(calls), { initial }).outcome;
-        const expected = hasOrder(asked.application, effective) ? 'linearizable' : 'refused';
+        const expected = hasLinearization(asked.application, effective)
+          ? 'linearizable'
+          : 'refused';
         expect(verdict).toBe(expected);
         seen[expected]++;
       }),

@@ -132,7 +132,7 @@ describe('servers that run are checked', () => {
       const state = { held: host.held, epoch: host.epoch };
       appendFileSync(all.lock.paths[1] ?? '', '{"action":"acc');
       all.check();
-      all.lock.startAgain(1, 0, state);
+      all.lock.restartWith(1, 0, state);
       all.run(5);
       expect(live.refusal).toBe(undefined);
       expect(all.notes).toEqual(['server2 has started again']);
@@ -149,7 +149,7 @@ test('a server is followed into the file in which it goes on when its trace was 
     renameSync(path, `${path}.1`);
     all.run(5);
     const { held, epoch } = all.lock.hosts[1];
-    all.lock.startAgain(1, 1, { held, epoch });
+    all.lock.restartWith(1, 1, { held, epoch });
     for (let times = 0; times < 3; times++) all.run(5);
     all.lock.close();
     all.check();

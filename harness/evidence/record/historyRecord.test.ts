@@ -3,27 +3,34 @@ import { describe, expect, test } from 'vitest';
 import { type Call, History } from '../../../refinement/framework/linearizability.ts';
 import { encodeReply, encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import {
-  ASKED_COUNTER,
-  type Asked,
-  askedKeyValue,
-  doubtfulHistory,
-  hasOrder,
+  COUNTER_WORKLOAD,
+  type HistoryWorkload,
+  hasLinearization,
+  keyValueWorkload,
+  possiblyWrongHistory,
 } from '../../testing/histories.ts';
-import { ASKED_GROWING_LIST, ASKED_QUEUE, ASKED_REGISTER } from '../../testing/machines.ts';
+import {
+  GROWING_LIST_WORKLOAD,
+  QUEUE_WORKLOAD,
+  REGISTER_WORKLOAD,
+} from '../../testing/toyStateMachines.ts';
 import type { HistoryRecord, ShownPartition } from './history.ts';
 import { recordHistory } from './historyRecord.ts';
 
-const SUBJECTS: readonly (readonly [string, Asked])[] = [
-  ['a counter', ASKED_COUNTER],
-  ['a key-value store', askedKeyValue('a', 'b')],
-  ['a register with compare-and-set', ASKED_REGISTER],
-  ['a list', ASKED_GROWING_LIST],
-  ['a queue', ASKED_QUEUE],
+const SUBJECTS: readonly (readonly [string, HistoryWorkload])[] = [
+  ['a counter', COUNTER_WORKLOAD],
+  ['a key-value store', keyValueWorkload('a', 'b')],
+  ['a register with compare-and-set', REGISTER_WORKLOAD],
+  ['a list', GROWING_LIST_WORKLOAD],
+  ['a queue', QUEUE_WORKLOAD],
 ];
 
 const ABOUT = { service: 'tested', unit: 'events', message: '' } as const;
 
-function recordOf({ model }: Pick<Asked, 'model'>, calls: readonly Call[]): HistoryRecord {
+function recordOf(
+  { model }: Pick<HistoryWorkload, 'model'>,
+  calls: readonly Call[],
+): HistoryRecord {
   const history = new History(model());
   for (const call of calls) history.add(call);
   return recordHistory(history, history.check(), ABOUT);
@@ -73,7 +80,7 @@ describe.each(SUBJECTS)('the record of what clients of %s saw', (_, asked) => {
       });
     };
     fc.assert(
-      fc.property(doubtfulHistory(asked), (calls) => {
+      fc.property(possiblyWrongHistory(asked), (calls) => {
         const record = recordOf(asked, calls);
         for (const [index, partition] of record.partitions.entries()) {
           const { verdict, unexplained, order } = partition;
@@ -86,7 +93,7 @@ describe.each(SUBJECTS)('the record of what clients of %s saw', (_, asked) => {
           } else if (verdict === 'refused' && partition.name !== '') {
             refused++;
             const known = originals(record, calls, unexplained);
-            expect(hasOrder(application, withOnly(calls, known))).toBe(false);
+            expect(hasLinearization(application, withOnly(calls, known))).toBe(false);
           }
         }
       }),
@@ -111,7 +118,7 @@ test('of a long history the refused reply is shown, what contradicts it, and wha
     request: encodeRequest({ type: 'get', key: 'x' }),
     reply: encodeReply({ type: 'getFound', value: '9997' }),
   };
-  const { calls, partitions, omitted } = recordOf(askedKeyValue('x'), [...sets, stale]);
+  const { calls, partitions, omitted } = recordOf(keyValueWorkload('x'), [...sets, stale]);
   expect([calls.length, omitted]).toEqual([10_000, 2_001]);
   const [partition] = partitions;
   const shown = partition?.unexplained.map((call) => calls[call]?.request);

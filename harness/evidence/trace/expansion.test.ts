@@ -108,7 +108,7 @@ describe('a trace that does not repeat itself', () => {
       lock.writers[1]?.writeAll();
       const [, path = ''] = lock.paths;
       forge(path, ([header]) => Object.assign(header ?? {}, { version: 2 }));
-      lock.startAgain(1, 0, lock.hosts[1]);
+      lock.restartWith(1, 0, lock.hosts[1]);
       lock.run(10);
       lock.close();
       expect(readFileSync(path, 'utf8')).not.toContain('"changes"');

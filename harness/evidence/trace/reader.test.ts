@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { RECORDED, RecordedLock } from '../../testing/recordedHosts.ts';
+import { RECORDED_HOSTS, RecordedLock } from '../../testing/recordedHosts.ts';
 import { forge, type Line, STRANGER, withDirectory } from '../../testing/traces.ts';
 import { LineReader } from './lines.ts';
 import { type RecordedStep, TraceReader, TraceRefusal } from './reader.ts';
@@ -14,7 +14,7 @@ import { type RecordedStep, TraceReader, TraceRefusal } from './reader.ts';
 const withTrace = <T>(use: (path: string) => T): T =>
   withDirectory((directory) => {
     const lock = new RecordedLock(directory);
-    lock.post(STRANGER, RECORDED[1] ?? '', Uint8Array.of(0xff));
+    lock.post(STRANGER, RECORDED_HOSTS[1] ?? '', Uint8Array.of(0xff));
     lock.run(4);
     lock.close();
     return use(lock.paths[1] ?? '');
@@ -51,7 +51,7 @@ describe('reading a trace', () => {
         host: 1,
         start: { held: false, epoch: 0 },
       });
-      expect(header.hosts.map((host) => host.endPoint)).toEqual(RECORDED);
+      expect(header.hosts.map((host) => host.endPoint)).toEqual(RECORDED_HOSTS);
       expect(ended).toBe(true);
       expect(steps.slice(0, 3)).toEqual([
         {
@@ -148,7 +148,7 @@ describe('reading a trace', () => {
     ],
     [
       'one end point twice',
-      ([header]) => Object.assign(header?.hosts[0] ?? {}, { endPoint: RECORDED[1] }),
+      ([header]) => Object.assign(header?.hosts[0] ?? {}, { endPoint: RECORDED_HOSTS[1] }),
       /one end point/,
     ],
     ['a step without an action', ([, step]) => Object.assign(step ?? {}, { action: 7 }), /action/],

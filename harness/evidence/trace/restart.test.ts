@@ -14,7 +14,7 @@ import type { LockHost } from '../../../impl/lock/host.ts';
 import { marshal } from '../../../impl/lock/messages.ts';
 import type { Host } from '../../../protocol/lock/host.ts';
 import { lockRefinement } from '../../../refinement/lock/service.ts';
-import { RECORDED, RecordedLock } from '../../testing/recordedHosts.ts';
+import { RECORDED_HOSTS, RecordedLock } from '../../testing/recordedHosts.ts';
 import { forge, type Line, withDirectory } from '../../testing/traces.ts';
 import { checkTracesOf, type TraceReport } from './checkTraces.ts';
 import { type TracedService, tracedService } from './service.ts';
@@ -44,7 +44,7 @@ const DURABLE = tracedService(SHAPES, (hosts, parameters) => {
 
 const MEMORY_ONLY = tracedService(SHAPES, lockRefinement);
 
-const [A = ''] = RECORDED;
+const [A = ''] = RECORDED_HOSTS;
 const TRANSFER = { src: A, bytes: marshal({ type: 'transfer', epoch: 2 }) };
 
 /** What comes of the traces of hosts that have done this. */
@@ -69,10 +69,10 @@ const hostOf = ({ hosts }: RecordedLock, index: number): LockHost => hosts[index
 const killedInBetween =
   (write: number, recovered: { readonly held: boolean; readonly epoch: number }) =>
   (lock: RecordedLock): void => {
-    lock.post(A, RECORDED[1] ?? '', TRANSFER.bytes);
+    lock.post(A, RECORDED_HOSTS[1] ?? '', TRANSFER.bytes);
     while (hostOf(lock, 0).held) lock.runHost(0);
     lock.writers[1]?.noteWrite(1, [TRANSFER]);
-    lock.startAgain(1, write, recovered);
+    lock.restartWith(1, write, recovered);
     lock.run(30);
   };
 
@@ -80,11 +80,11 @@ describe('a server that starts again', () => {
   test('goes on in its trace, also after a torn line and after an end in good order', () => {
     const report = checked((lock) => {
       lock.run(40);
-      lock.startAgain(0, 0, hostOf(lock, 0), true);
+      lock.restartWith(0, 0, hostOf(lock, 0), true);
       lock.run(40);
       lock.writers[2]?.writeAll();
       appendFileSync(lock.paths[2] ?? '', '{"action":"acc');
-      lock.startAgain(2, 0, hostOf(lock, 2));
+      lock.restartWith(2, 0, hostOf(lock, 2));
       lock.run(40);
     });
     expect(report.refusal).toBeUndefined();
@@ -100,7 +100,7 @@ describe('a server that starts again', () => {
       const [a = '', b = '', c = ''] = lock.paths;
       const check = (path: string) => checkTracesOf({ IronLock: DURABLE }, [a, path, c]);
       const restart = (): void => {
-        lock.startAgain(1, 1, hostOf(lock, 1), true);
+        lock.restartWith(1, 1, hostOf(lock, 1), true);
         lock.run(20);
       };
       lock.writers[1]?.noteWrite(1);
@@ -145,13 +145,13 @@ describe('a server that starts again', () => {
     const granted = { held: false, epoch: 1 };
     const report = checked((lock) => {
       lock.writers[0]?.noteWrite(1);
-      lock.startAgain(0, 1, granted);
+      lock.restartWith(0, 1, granted);
     });
     expect(report.refusal).toBeUndefined();
   });
 
   test('is not checked if it ran without recording in between', () => {
-    const gap = (): unknown => checked((lock) => lock.startAgain(0, 1, hostOf(lock, 0)));
+    const gap = (): unknown => checked((lock) => lock.restartWith(0, 1, hostOf(lock, 0)));
     expect(gap).toThrow(UsageError);
     expect(gap).toThrow(/1\.trace, line \d+: the server has run without trace=/);
   });
@@ -181,7 +181,7 @@ describe('a server that starts again', () => {
   });
 
   test('is refused if its protocol has no restart', () => {
-    const { refusal } = checked((lock) => lock.startAgain(1, 0, hostOf(lock, 1)), {
+    const { refusal } = checked((lock) => lock.restartWith(1, 0, hostOf(lock, 1)), {
       service: MEMORY_ONLY,
     });
     expect(refusal?.cause.message).toBe('servers with these parameters do not start again');

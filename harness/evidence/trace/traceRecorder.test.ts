@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { marshal } from '../../../impl/lock/messages.ts';
 import { system } from '../../services/lock/system.ts';
-import { RECORDED, RecordedLock } from '../../testing/recordedHosts.ts';
+import { RECORDED_HOSTS, RecordedLock } from '../../testing/recordedHosts.ts';
 import { forge, type Line, STRANGER, withDirectory } from '../../testing/traces.ts';
 import type { BehaviourRecord } from '../record/record.ts';
 import { checkTracesOf, type TraceReport } from './checkTraces.ts';
@@ -32,7 +32,7 @@ const nameOf = ({ participants }: BehaviourRecord, place = -1) => participants[p
 describe('the record of a trace', () => {
   test('has all steps, with each packet from who sent it to who received it', () => {
     const { record, steps, received } = recorded((lock) => {
-      lock.post(STRANGER, RECORDED[1] ?? '', marshal({ type: 'transfer', epoch: 2 }));
+      lock.post(STRANGER, RECORDED_HOSTS[1] ?? '', marshal({ type: 'transfer', epoch: 2 }));
       lock.run(30);
     });
     expect(record.participants.map(({ name, kind }) => [name, kind])).toEqual([

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { explored } from '../../testing/explored.ts';
+import { exploreDescription } from '../../testing/exploreDescription.ts';
 
 /** The first host sends three numbers to the others, which keep them in the order of their arrival. */
 const delivery = (add, empty, holds, overrides = {}) => ({
@@ -24,42 +24,48 @@ test.each([
   ['a Set in a list', ([items], n) => [addToSet(items, n)], [new Set()], ([items]) => [...items]],
 ])('every order of %s is seen by an invariant', async (_, add, empty, list) => {
   for (const order of ['1,3,2', '2,1,3', '2,3,1', '3,1,2', '3,2,1']) {
-    const { found } = await explored(delivery(add, empty, (items) => `${list(items)}` !== order));
+    const { found } = await exploreDescription(
+      delivery(add, empty, (items) => `${list(items)}` !== order),
+    );
     expect(found.counterexample?.behaviour.steps, order).toHaveLength(4);
   }
 });
 
 test('an invariant can compare the orders of two hosts', async () => {
   const agree = (a, b) => a.size < 3 || b.size < 3 || `${[...a]}` === `${[...b]}`;
-  expect((await explored(delivery(addToSet, new Set(), agree, { hosts: 3 }))).verdict).toContain(
-    'REFUSED',
-  );
+  expect(
+    (await exploreDescription(delivery(addToSet, new Set(), agree, { hosts: 3 }))).verdict,
+  ).toContain('REFUSED');
 });
 
 test('an update that only moves an element is kept', async () => {
   const moveToEnd = (items, n) => new Set([...[...items].filter((each) => each !== n), n]);
   const description = delivery(moveToEnd, new Set([1, 2, 3]), (items) => [...items][0] === 1);
-  expect((await explored(description)).verdict).toContain('REFUSED');
+  expect((await exploreDescription(description)).verdict).toContain('REFUSED');
 });
 
 test('states are counted without their orders, unless --check-order is given', async () => {
   const description = delivery(addToSet, new Set(), () => true);
-  const { found, verdict } = await explored(description);
+  const { found, verdict } = await exploreDescription(description);
   expect([found.distinctStates, verdict]).toEqual([
     9,
     expect.stringContaining('all of it is known'),
   ]);
-  expect((await explored(description, { keepOrder: true })).found.distinctStates).toBe(17);
+  expect((await exploreDescription(description, { keepOrder: true })).found.distinctStates).toBe(
+    17,
+  );
 });
 
 test('a step may read the order', async () => {
   const dropsOldest = (items, n) => new Set([...addToSet(items, n)].slice(-2));
-  const { verdict } = await explored(delivery(dropsOldest, new Set(), (items) => items.size < 3));
+  const { verdict } = await exploreDescription(
+    delivery(dropsOldest, new Set(), (items) => items.size < 3),
+  );
   expect(verdict).toContain('all of it is known');
 });
 
 test('the verdict reports orders that were not checked', async () => {
-  const { verdict } = await explored(
+  const { verdict } = await exploreDescription(
     delivery(addToSet, new Set(), () => true),
     { maxStates: 12 },
   );

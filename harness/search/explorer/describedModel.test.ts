@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { explored } from '../../testing/explored.ts';
+import { exploreDescription } from '../../testing/exploreDescription.ts';
 
 const invariants = { any: () => true };
 
@@ -30,22 +30,22 @@ describe('a timeout that is restarted for ever', () => {
   });
 
   test('need not expire', async () => {
-    const { liveness, report } = await explored(takeover(50, resets));
+    const { liveness, report } = await exploreDescription(takeover(50, resets));
     expect(liveness.holds).toBe(false);
     expect(report).toContain('`election` of b is never due');
   });
 
   test('need not expire if it is cancelled and set in one step', async () => {
     const ping = ({ cancel, set }) => cancel('election') ?? set('election', 500);
-    expect((await explored(takeover(50, { on: { ping } }))).liveness.holds).toBe(false);
+    expect((await exploreDescription(takeover(50, { on: { ping } }))).liveness.holds).toBe(false);
   });
 
   test('starves an action with `after` while the state keeps changing', async () => {
     const flips = ({ state, update }) => update({ parity: !state.parity });
-    expect((await explored(takeover(50, delayed(flips)))).liveness.holds).toBe(false);
+    expect((await exploreDescription(takeover(50, delayed(flips)))).liveness.holds).toBe(false);
     expect(
       (
-        await explored(
+        await exploreDescription(
           takeover(
             50,
             delayed(() => {}),
@@ -61,18 +61,20 @@ describe('a timeout that is restarted for ever', () => {
       const retry = { after, do: ({ next, send }) => send(next, { type: 'ping' }) };
       return takeover(50, { ...others, actions: { ...actions, retry } });
     };
-    expect((await explored(retries(100))).liveness.holds).toBe(false);
-    expect((await explored(retries(900))).liveness.holds).toBe(true);
+    expect((await exploreDescription(retries(100))).liveness.holds).toBe(false);
+    expect((await exploreDescription(retries(900))).liveness.holds).toBe(true);
   });
 
   test('leaves liveness undecided if it may expire between restarts', async () => {
-    const { liveness, verdict } = await explored(takeover(5_000, resets));
+    const { liveness, verdict } = await exploreDescription(takeover(5_000, resets));
     expect([liveness.holds, liveness.starved]).toEqual([undefined, ['`election` of b']]);
     expect(verdict).toContain('liveness was not decided');
   });
 
   test('expires without the restarts', async () => {
-    expect((await explored(takeover(50, { on: { ping() {} } }))).liveness.holds).toBe(true);
+    expect((await exploreDescription(takeover(50, { on: { ping() {} } }))).liveness.holds).toBe(
+      true,
+    );
   });
 });
 
@@ -84,12 +86,12 @@ test('with clocks, an action waits for its `after`, and no longer', async () => 
     actions: { take: { after: 300, do: ({ state, update }) => update({ n: state.n + 1 }) } },
     invariants: { late: (now) => now.hosts[0].state.n < 2 || now.time > time },
   });
-  expect((await explored(delayedCounter(500))).found.counterexample).toBeUndefined();
-  expect((await explored(delayedCounter(600))).found.counterexample).toBeDefined();
+  expect((await exploreDescription(delayedCounter(500))).found.counterexample).toBeUndefined();
+  expect((await exploreDescription(delayedCounter(600))).found.counterexample).toBeDefined();
 });
 
 test('`spec.packets` is checked for a resent packet', async () => {
-  const { verdict } = await explored({
+  const { verdict } = await exploreDescription({
     messages: { write: {} },
     initial: () => ({ hasSent: false, isOver: false }),
     actions: {
@@ -129,7 +131,7 @@ describe('a deadlock', () => {
   test.each([{}, { durable: ['waits'] }, { network: 'in order' }])(
     'with pending messages is shown, even if faults are enabled: %j',
     async (overrides) => {
-      const { report, found } = await explored(mutualWait(overrides));
+      const { report, found } = await exploreDescription(mutualWait(overrides));
       expect(report).toMatch(/This is a deadlock.*a go → b.*b go → a/s);
       expect(found.counterexample).toBeUndefined();
     },
@@ -137,14 +139,14 @@ describe('a deadlock', () => {
 
   test('without pending messages is a violation only with --check-deadlock', async () => {
     const description = mutualWait({ on: { request() {} } });
-    expect((await explored(description)).report).toContain('--check-deadlock');
-    const { found } = await explored(description, { refuseDeadlocks: true });
+    expect((await exploreDescription(description)).report).toContain('--check-deadlock');
+    const { found } = await exploreDescription(description, { refuseDeadlocks: true });
     expect(found.counterexample?.behaviour.steps).toHaveLength(4);
   });
 });
 
 test('a counterexample of one host shows its state, and what each step chose', async () => {
-  const { report } = await explored({
+  const { report } = await exploreDescription({
     hosts: 1,
     initial: () => ({ at: 0, other: 'same' }),
     actions: { turn: ({ state, choose, update }) => update({ at: state.at + choose([1, 5]) }) },
@@ -155,7 +157,7 @@ test('a counterexample of one host shows its state, and what each step chose', a
 
 test('a message to a role without a handler causes a warning', async () => {
   const initial = () => ({});
-  const { report } = await explored({
+  const { report } = await exploreDescription({
     hosts: { server: 1, worker: 1 },
     messages: { grant: {} },
     roles: (role) => ({
@@ -179,7 +181,7 @@ test('`initial` runs for each choice of a host, not for each initial state', asy
     calls++;
     return { yes: choose([true, false]) };
   };
-  const { found } = await explored({ hosts: 12, initial, invariants });
+  const { found } = await exploreDescription({ hosts: 12, initial, invariants });
   expect(found.distinctStates).toBe(4_096);
   expect(calls).toBeLessThan(500);
 });

@@ -9,7 +9,7 @@ import {
   type LockInstanceRefinement,
   lockModel,
 } from '../../services/lock/explorer/model.ts';
-import { GREETING } from '../../testing/greeters.ts';
+import { PING_REFINEMENT } from '../../testing/pingProtocol.ts';
 import { explore } from './breadthFirst.ts';
 import { SystemModel } from './systemModel.ts';
 import { textbookModel } from './textbookModel.ts';
@@ -78,10 +78,10 @@ describe('a law that looks at other hosts', () => {
 });
 
 describe('a ghost', () => {
-  const { act } = GREETING;
+  const { act } = PING_REFINEMENT;
   /** Counts greetings, and does not keep what was said, so that there are finitely many. */
-  const laws: typeof GREETING = {
-    ...GREETING,
+  const laws: typeof PING_REFINEMENT = {
+    ...PING_REFINEMENT,
     act: (said, step) => {
       act(said, step);
       said.packets.length = 0;

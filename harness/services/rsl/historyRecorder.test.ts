@@ -6,7 +6,7 @@ import { keyValue } from '../../../spec/apps/keyValue.ts';
 import { encodeReply, encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import { type Bytes, u64 } from '../../../spec/framework/bytes.ts';
 import { historyOf } from '../../evidence/record/historyRecord.ts';
-import { refusalOf } from '../../testing/refusalOf.ts';
+import { catchViolation } from '../../testing/catchViolation.ts';
 import { RslHistoryRecorder } from './historyRecorder.ts';
 
 const wire = wireOf(counter, false);
@@ -143,7 +143,7 @@ describe('RslHistoryRecorder', () => {
       expect(recorder.stats.undecided).toBe(0);
       expect(recorder.stats.calls > 0).toBe(events.length > 0);
     } else {
-      const violation = refusalOf(() => recorder.check());
+      const violation = catchViolation(() => recorder.check());
       expect(violation.boundary).toBe(boundary);
       const { unit, partitions } = historyOf('rsl', violation) ?? {};
       expect(unit).toBe('events');
@@ -169,7 +169,7 @@ describe('RslHistoryRecorder', () => {
       ],
     ],
   ])('immediately reports a violation of "%s"', (clause, events) => {
-    const violation = refusalOf(() => recorderOf('counter', events));
+    const violation = catchViolation(() => recorderOf('counter', events));
     expect([violation.boundary, violation.clause]).toEqual(['B7', clause]);
   });
 

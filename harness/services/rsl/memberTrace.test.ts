@@ -18,8 +18,8 @@ test('the traces of all servers pass the check after a member is replaced', () =
     let seqno = 0;
     const sendRequests = (server: string): void => {
       for (let count = 0; count < 10; count++) {
-        replicas.ask(CLIENT, ++seqno, ofBytes(INCREMENT), endPoint(server));
-        replicas.pass(40);
+        replicas.request(CLIENT, ++seqno, ofBytes(INCREMENT), endPoint(server));
+        replicas.advance(40);
       }
     };
     const changeMembers = (
@@ -28,8 +28,8 @@ test('the traces of all servers pass the check after a member is replaced', () =
       learners: readonly number[],
     ): void => {
       const request = encodeCommand({ after, voters, learners, file: Buffer.from('abcd') });
-      replicas.ask(ADMINISTRATOR, after + 1, request);
-      replicas.pass(1_500);
+      replicas.request(ADMINISTRATOR, after + 1, request);
+      replicas.advance(1_500);
     };
     sendRequests('a');
     replicas.join(endPoint('d'));

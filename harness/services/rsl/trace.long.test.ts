@@ -25,13 +25,13 @@ function recordAndCheck(
     for (let seqno = 1; seqno <= 12; seqno++) {
       for (const [index, client] of CLIENTS.entries()) {
         // Some clients send less often than others, and some requests are repeated.
-        if (seqno % (index + 1) === 0) replicas.ask(client, seqno, ofBytes(request));
-        if (seqno % 5 === 0) replicas.ask(client, Math.max(seqno - 2, 1), ofBytes(request));
+        if (seqno % (index + 1) === 0) replicas.request(client, seqno, ofBytes(request));
+        if (seqno % 5 === 0) replicas.request(client, Math.max(seqno - 2, 1), ofBytes(request));
       }
-      replicas.pass(40);
+      replicas.advance(40);
     }
     replicas.post(endPoint('e'), endPoint('b'), Uint8Array.of(0xff));
-    replicas.pass(1);
+    replicas.advance(1);
     replicas.close();
     edit(replicas.paths);
     return checkTraces(replicas.paths);

@@ -46,8 +46,8 @@ test('traces are checked against the given application, or else the class itself
   withDirectory((directory) => {
     const replicas = new RecordedReplicas(directory, Diary, DEFAULT);
     for (let seqno = 1; seqno <= 5; seqno++) {
-      replicas.ask(endPoint('1'), seqno, ofBytes(`${seqno}`));
-      replicas.pass(40);
+      replicas.request(endPoint('1'), seqno, ofBytes(`${seqno}`));
+      replicas.advance(40);
     }
     replicas.close();
     const check = (system = userService(Diary)) =>

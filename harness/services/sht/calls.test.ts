@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Content, Message } from '../../../protocol/sht/messages.ts';
 import { writeMessage } from '../../../refinement/sht/wire.ts';
-import { refusalOf } from '../../testing/refusalOf.ts';
+import { catchViolation } from '../../testing/catchViolation.ts';
 import { ShtHistoryRecorder } from './calls.ts';
 
 const single = (seqno: number, content: Content): Uint8Array =>
@@ -175,7 +175,7 @@ describe('a history recorder', () => {
   test.each<Row>(ROWS)('checks %s', (_, events, law) => {
     const check = () => recorderOf(events).check();
     if (law === undefined) expect(check).not.toThrow();
-    else expect(refusalOf(check)).toMatchObject({ boundary: 'B7', clause: law });
+    else expect(catchViolation(check)).toMatchObject({ boundary: 'B7', clause: law });
   });
 
   test('knows that the original leaves some requests without an answer', () => {
@@ -185,7 +185,7 @@ describe('a history recorder', () => {
       ['01', 'hears', 1, reply(5n)],
     ];
     expect(() => recorderOf(events, true).check()).not.toThrow();
-    expect(refusalOf(() => recorderOf(events).check()).clause).toContain('is answered');
+    expect(catchViolation(() => recorderOf(events).check()).clause).toContain('is answered');
   });
 
   test('counts the calls, and takes no malformed bytes for one', () => {

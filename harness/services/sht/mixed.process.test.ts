@@ -34,7 +34,7 @@ class Follower {
   /** Asks for a key, of the first host at first; gives what comes after the key in the reply. */
   async ask(inner: Buffer): Promise<Buffer> {
     for (let host = 0; ; ) {
-      const { inner: answer } = await this.#client.ask(host, inner, true);
+      const { inner: answer } = await this.#client.request(host, inner, true);
       expect(answer.subarray(8, 16)).toEqual(inner.subarray(8, 16));
       const kind = answer.readBigUInt64BE();
       if (kind === REPLY) return answer.subarray(16);
@@ -64,7 +64,7 @@ describe('hosts over TLS that do only what the original does', () => {
       const values = new Map(KEYS.map((key) => [key, `${key}`]));
       await Promise.all(KEYS.map((key) => client.set(key, Buffer.from(`${key}`))));
       // One more key than a message of the original can hold: nothing happens, and nothing is said.
-      await original.order(0, shardBytes(0n, 62n, servers[1]?.publicKey ?? word(0)));
+      await original.command(0, shardBytes(0n, 62n, servers[1]?.publicKey ?? word(0)));
       // Each range goes from the first host to one of the others, the last of them to a paused one.
       for (const [low, high, recipient] of [
         [0n, 50n, 1],
@@ -74,7 +74,7 @@ describe('hosts over TLS that do only what the original does', () => {
         const paused = hosts[recipient];
         if (low === 100n) paused?.pause();
         // The original's client calls hosts by their keys.
-        await original.order(0, shardBytes(low, high, servers[recipient]?.publicKey ?? word(0)));
+        await original.command(0, shardBytes(low, high, servers[recipient]?.publicKey ?? word(0)));
         const asked = KEYS.map((key) => client.get(key));
         if (low === 100n) setTimeout(() => paused?.resume(), 700);
         const found = (await Promise.all(asked)).map((value) =>
@@ -91,7 +91,7 @@ describe('hosts over TLS that do only what the original does', () => {
       await client.set(105n, undefined);
       expect(await follower.ask(getBytes(105n))).toEqual(word(1));
       // Not all of these are its own.
-      await original.order(1, shardBytes(0n, 1n << 63n, servers[0]?.publicKey ?? word(0)));
+      await original.command(1, shardBytes(0n, 1n << 63n, servers[0]?.publicKey ?? word(0)));
       expect(follower.redirects).toBeGreaterThan(5);
     } finally {
       original.close();

@@ -123,7 +123,9 @@ describe.each([
       }
       // It has been listened to, and is answered.
       stranger.send(host, singleBytes(FORGERIES.length + 1, getBytes(7n)));
-      await until(() => stranger.heard.some(({ from, bytes }) => from === host && bytes[7] === 0));
+      await until(() =>
+        stranger.received.some(({ from, bytes }) => from === host && bytes[7] === 0),
+      );
     }
     await expectAll();
 

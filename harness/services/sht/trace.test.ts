@@ -5,11 +5,11 @@ import { COMPATIBLE, DEFAULT, type Parameters } from '../../../impl/sht/paramete
 import { SERVICE_TYPE } from '../../../impl/sht/server.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { checkTraces, type TraceReport } from '../../released/builtIn.ts';
-import { endPoint, RECORDED, RecordedHosts } from '../../testing/recordedHosts.ts';
+import { endPoint, RECORDED_HOSTS, RecordedHosts } from '../../testing/recordedHosts.ts';
 import { forge, type Line, withDirectory } from '../../testing/traces.ts';
 import { shtTrace } from './trace.ts';
 
-const [A = '', B = '', C = ''] = RECORDED;
+const [A = '', B = '', C = ''] = RECORDED_HOSTS;
 const CLIENT = endPoint('1');
 const ADMINISTRATOR = endPoint('d');
 const ALIAS = '99';
@@ -23,9 +23,9 @@ function conversation(hosts: RecordedHosts, client: string, host: string) {
   return (content: Content): void => {
     seqno++;
     hosts.post(client, host, marshal({ type: 'single', seqno, dst: host, content }));
-    hosts.pass(1);
+    hosts.advance(1);
     hosts.post(client, host, marshal({ type: 'ack', seqno }));
-    hosts.pass(1);
+    hosts.advance(1);
   };
 }
 
@@ -36,7 +36,7 @@ function checked(
 ): TraceReport {
   return withDirectory((directory) => {
     const aliases = new Map([[ALIAS, B]]);
-    const configuration = { hosts: RECORDED, administrators: [ADMINISTRATOR], aliases };
+    const configuration = { hosts: RECORDED_HOSTS, administrators: [ADMINISTRATOR], aliases };
     const hosts = new RecordedHosts(directory, {
       serviceType: SERVICE_TYPE,
       parameters: { ...parameters, administrators: [ADMINISTRATOR], aliases: [...aliases] },
@@ -45,15 +45,15 @@ function checked(
     const [ask, order] = [conversation(hosts, CLIENT, A), conversation(hosts, ADMINISTRATOR, A)];
     for (let key = 0n; key < 20n; key++) ask({ type: 'set', key, value: `value ${key}` });
     order({ type: 'shard', range: { low: 5n, high: KEY_INF }, recipient: ALIAS });
-    hosts.pass(MOVING_MS);
+    hosts.advance(MOVING_MS);
     ask({ type: 'get', key: 7n });
     ask({ type: 'get', key: 3n });
     const onward = conversation(hosts, ADMINISTRATOR, B);
     onward({ type: 'shard', range: { low: 8n, high: KEY_INF }, recipient: C });
     order({ type: 'shard', range: { low: KEY_ZERO, high: KEY_INF }, recipient: B });
-    hosts.pass(MOVING_MS);
+    hosts.advance(MOVING_MS);
     hosts.post(endPoint('e'), B, Uint8Array.of(0xff));
-    hosts.pass(1);
+    hosts.advance(1);
     hosts.close();
     change(hosts.paths);
     return checkTraces(hosts.paths);
@@ -71,8 +71,8 @@ const why = ({ refusal }: TraceReport): string => {
 function killedAfter(contents: readonly Content[], isRefused: boolean): void {
   const links = { isRefused: () => isRefused, isConnected: () => false };
   const storage = { isQuiet: false, isLong: false, write() {}, save() {} };
-  const host = new ShtHost(A, { hosts: RECORDED }, DEFAULT, {}, links, storage);
-  const checker = shtTrace.checker(RECORDED, { ...DEFAULT, aliases: [], durable: true });
+  const host = new ShtHost(A, { hosts: RECORDED_HOSTS }, DEFAULT, {}, links, storage);
+  const checker = shtTrace.checker(RECORDED_HOSTS, { ...DEFAULT, aliases: [], durable: true });
   checker.start(0, host.snapshot());
   const packets = contents.map((content, index) => ({
     src: CLIENT,

@@ -6,27 +6,27 @@ import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild
 import { checkHistory } from '../../../refinement/framework/linearizability.ts';
 import { counterCalls } from '../../../refinement/rsl/histories/counter.ts';
 import {
-  ASKED_COUNTER,
-  type Asked,
-  askedKeyValue,
-  doubtfulHistory,
-  hasOrder,
+  COUNTER_WORKLOAD,
+  type HistoryWorkload,
+  hasLinearization,
+  keyValueWorkload,
+  possiblyWrongHistory,
 } from '../histories.ts';
-import { ASKED_GROWING_LIST, ASKED_SILENT_REGISTER } from '../machines.ts';
+import { GROWING_LIST_WORKLOAD, SILENT_REGISTER_WORKLOAD } from '../toyStateMachines.ts';
 
 const FOLDER = 'refinement/framework/linearizing';
-const KEY = askedKeyValue('a');
+const KEY = keyValueWorkload('a');
 
 const { judge: _, ...searched } = counterCalls;
-const COUNTER: Asked = {
-  ...ASKED_COUNTER,
+const COUNTER: HistoryWorkload = {
+  ...COUNTER_WORKLOAD,
   model: () => ({ ...searched, mayBecome: (count, other) => count <= other }),
 };
 
 /** Rules by which the search for an order leaves something out, each made to leave out too much. */
 const WRONG_RULES: readonly (readonly [
   rule: string,
-  Asked,
+  HistoryWorkload,
   file: string,
   find: string,
   replace: string,
@@ -47,7 +47,7 @@ const WRONG_RULES: readonly (readonly [
   ],
   [
     'an unanswered call is of use only to calls that are pending',
-    ASKED_SILENT_REGISTER,
+    SILENT_REGISTER_WORKLOAD,
     'undecided',
     'if (!areComplete) {',
     'if (!areComplete && pending.length > 1) {',
@@ -68,7 +68,7 @@ const WRONG_RULES: readonly (readonly [
   ],
   [
     'no other call gives a state that may become what is wanted',
-    ASKED_GROWING_LIST,
+    GROWING_LIST_WORKLOAD,
     'goals',
     '&& !this.#mayBeGiven(goal, next)',
     '',
@@ -78,11 +78,11 @@ const WRONG_RULES: readonly (readonly [
 const build = new PatchedBuild('refinement/framework/linearizability.js');
 
 /** Whether small histories are judged as by trying all orders. */
-const isRight = (asked: Asked, check: typeof checkHistory, numRuns: number): boolean =>
+const isRight = (asked: HistoryWorkload, check: typeof checkHistory, numRuns: number): boolean =>
   !fc.check(
-    fc.property(doubtfulHistory(asked, 2), (history) => {
+    fc.property(possiblyWrongHistory(asked, 2), (history) => {
       const { verdict } = check(asked.model(), history);
-      return (verdict === 'linearizable') === hasOrder(asked.application, history);
+      return (verdict === 'linearizable') === hasLinearization(asked.application, history);
     }),
     { numRuns, endOnFailure: true },
   ).failed;

@@ -4,7 +4,7 @@
  * Hunted in stores alone: random runs of one, in which the power goes and files are damaged. B5
  * refuses a host that has forgotten what it was based on.
  */
-import { wanderOnLateDisks } from '../lateDisk.ts';
+import { runOnDelayedFlushDisks } from '../delayedFlushDisk.ts';
 import { CLAUSES, DAMAGE_NAMES, damaged, StoreRun } from '../storeRuns.ts';
 import { bugsIn, by, type Mutant, type ServiceMutant } from './mutant.ts';
 import { once } from './testDrivers.ts';
@@ -13,7 +13,7 @@ import { once } from './testDrivers.ts';
 const RUNS = 20;
 
 export const stores = once((seed) => {
-  let steps = wanderOnLateDisks(seed);
+  let steps = runOnDelayedFlushDisks(seed);
   for (let count = 0; count < RUNS; count++) {
     const run = new StoreRun(seed * RUNS + count);
     run.failures = count % 3 === 0 ? 0.02 : 0;

@@ -1,12 +1,12 @@
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { AnsweringServers } from '../../../harness/testing/answeringServers.ts';
+import { StubServers } from '../../../harness/testing/stubServers.ts';
 import { makeIdentities, until } from '../../../harness/testing/transports.ts';
 import { ServiceUnreachableError } from '../../client/errors.ts';
 import type { PrivateIdentity } from '../../identity/identity.ts';
 import { RslClient } from './client.ts';
 
 let identities: readonly PrivateIdentity[];
-let servers: AnsweringServers;
+let servers: StubServers;
 const clients: RslClient[] = [];
 
 beforeAll(async () => {
@@ -31,18 +31,18 @@ describe.each([
   ['without TLS', false],
 ])('a client %s', (_, useSsl) => {
   test('gets the reply to each of its requests, which arrive in order', async () => {
-    servers = await AnsweringServers.start(identities, useSsl);
+    servers = await StubServers.start(identities, useSsl);
     const client = await connect({ inFlight: 7 });
     const numbers = Array.from({ length: 100 }, (_each, index) => `${index}`);
     const replies = await Promise.all(numbers.map((each) => client.submit(Buffer.from(each))));
     expect(replies.map(text)).toEqual(numbers.map((each) => `server 0 was asked ${each}`));
-    expect(servers.asked(0)).toEqual(numbers);
-    expect([servers.asked(1), servers.asked(2)]).toEqual([[], []]);
+    expect(servers.requestsTo(0)).toEqual(numbers);
+    expect([servers.requestsTo(1), servers.requestsTo(2)]).toEqual([[], []]);
     expect(client.leader).toBe(0);
   });
 
   test('turns to another server at once when the leader is gone', async () => {
-    servers = await AnsweringServers.start(identities, useSsl);
+    servers = await StubServers.start(identities, useSsl);
     const client = await connect({ retry: 30_000 });
     await client.submit(Buffer.from('first'));
     servers.leader = 2;
@@ -57,7 +57,7 @@ describe.each([
 });
 
 test('a service of which no server can be reached is said to be so, with reasons', async () => {
-  servers = await AnsweringServers.start(identities, false);
+  servers = await StubServers.start(identities, false);
   for (const server of identities.keys()) await servers.stop(server);
   const failure = await connect({ connectTimeout: 200 }).catch((error: unknown) => error);
   expect(failure).toBeInstanceOf(ServiceUnreachableError);
@@ -68,7 +68,7 @@ test('a service of which no server can be reached is said to be so, with reasons
 });
 
 test('a service that is full says so at once, and takes whoever comes when there is room', async () => {
-  servers = await AnsweringServers.start(identities, true, { clients: 1 });
+  servers = await StubServers.start(identities, true, { clients: 1 });
   const first = await connect();
   const refused = await connect({ connectTimeout: 60_000 }).catch((error: unknown) => error);
   expect(refused).toBeInstanceOf(ServiceUnreachableError);
@@ -80,7 +80,7 @@ test('a service that is full says so at once, and takes whoever comes when there
 });
 
 test('connecting can be given up', async () => {
-  servers = await AnsweringServers.start(identities, false);
+  servers = await StubServers.start(identities, false);
   for (const server of identities.keys()) await servers.stop(server);
   const stop = new AbortController();
   const connecting = connect({ signal: stop.signal }).catch((error: unknown) => error);
@@ -89,7 +89,7 @@ test('connecting can be given up', async () => {
 });
 
 test('long requests and replies come whole, beside short ones', async () => {
-  servers = await AnsweringServers.start(identities, false);
+  servers = await StubServers.start(identities, false);
   const client = await connect({ inFlightBytes: 1 });
   const long = 'x'.repeat(5_000_000);
   const replies = await Promise.all(

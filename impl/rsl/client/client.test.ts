@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { clientScene as scene } from '../../../harness/testing/clientScene.ts';
+import { clientFixture as scene } from '../../../harness/testing/clientFixture.ts';
 import { replyMessage, replyTo } from '../../../harness/testing/fakeReplicas.ts';
 import {
   ClientClosedError,
@@ -55,7 +55,7 @@ describe('a request', () => {
     timers.pass(100);
     expect(typeof (await answered)).toBe('string');
 
-    replicas.lead(undefined);
+    replicas.setLeader(undefined);
     const [interrupted, old] = [...ask(1, isNew), ...ask(1)];
     sentNow();
     replicas.disconnect(1);
@@ -63,7 +63,7 @@ describe('a request', () => {
     replicas.connect(1);
     expect(await interrupted).toMatchObject({ name: 'ServersOutdatedError', fate: 'unknown' });
     replicas.disconnect(0);
-    replicas.lead(1);
+    replicas.setLeader(1);
     timers.pass(5000);
     expect(await old).toBe(replyTo('4'));
     expect(replicas.log.map(({ request }) => request)).not.toContain('3');
@@ -72,7 +72,7 @@ describe('a request', () => {
   test('fails when a later one was answered, after a moment in which its reply may come', async () => {
     const { ask, client, replicas, timers, warmUp } = scene();
     await warmUp();
-    replicas.lead(undefined);
+    replicas.setLeader(undefined);
     const [early, lost, late] = ask(3);
     replicas.babble(0, replyMessage(3, 'third'));
     replicas.babble(1, replyMessage(1, 'first'));
@@ -94,7 +94,7 @@ describe('a request', () => {
     async (length, why) => {
       const { ask, client, replicas, warmUp } = scene();
       await warmUp();
-      replicas.lead(undefined);
+      replicas.setLeader(undefined);
       const [lost, next] = ask(2);
       replicas.babble(0, Buffer.concat([12, 1, length].map(u64)));
       replicas.babble(0, replyMessage(2, 'next'));
@@ -111,7 +111,7 @@ describe('a request', () => {
 
   test('fails when its time is up, and says whom it asked and who is away', async () => {
     const { ask, replicas, timers } = scene({ timeout: 900, retry: 500, inFlight: 1 });
-    replicas.lead(undefined);
+    replicas.setLeader(undefined);
     replicas.disconnect(2);
     const [sent, waiting] = ask(2);
     timers.pass(900);
@@ -159,7 +159,7 @@ describe('a request', () => {
   test('fails at once when no server accepts the client, unless it was sent', async () => {
     const { ask, replicas } = scene({ inFlight: 1, timeout: 1000 });
     const [sent, waiting] = ask(2);
-    replicas.refuse('it is full');
+    replicas.rejectClient('it is full');
     const refused = {
       name: 'ClientRefusedError',
       fate: 'never sent',

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { DELAY, clientScene as scene } from '../../../harness/testing/clientScene.ts';
+import { DELAY, clientFixture as scene } from '../../../harness/testing/clientFixture.ts';
 import { replyMessage, replyTo } from '../../../harness/testing/fakeReplicas.ts';
 
 describe('whom a client asks', () => {
@@ -9,7 +9,7 @@ describe('whom a client asks', () => {
     expect(sentNow()).toEqual(['0: 0']);
     timers.pass(3 * DELAY);
     expect(client.leader).toBe(0);
-    replicas.lead(2);
+    replicas.setLeader(2);
     submit(1);
     timers.pass(1500);
     await warmUp();
@@ -44,7 +44,7 @@ describe('whom a client asks', () => {
   test('is everybody when nobody has answered for as long as it takes to retry', async () => {
     const { client, replicas, sentNow, submit, timers, warmUp } = scene({ retry: 700 });
     await warmUp();
-    replicas.lead(undefined);
+    replicas.setLeader(undefined);
     submit(2);
     expect(sentNow()).toEqual(['0: 1 2']);
     timers.pass(699);
@@ -60,7 +60,7 @@ describe('whom a client asks', () => {
     replicas.pause(0, true);
     const answers = ask(2);
     replicas.babble(1, replyMessage(1, 'by another leader'));
-    replicas.lead(1);
+    replicas.setLeader(1);
     expect(await answers[0]).toBe('by another leader');
     timers.pass(200);
     expect(await answers[1]).toBe(replyTo('2'));
@@ -81,7 +81,7 @@ describe('whom a client asks', () => {
       const { ask, client, replicas, sentNow, submit, timers, warmUp } = scene({}, true);
       await warmUp(20);
       replicas.disconnect(0);
-      replicas.lead(leader);
+      replicas.setLeader(leader);
       const answers = ask(1);
       for (let each = 0; each < 20; each++) {
         timers.pass(100);
@@ -100,13 +100,13 @@ describe('whom a client asks', () => {
   test('is a new member, and no longer one that was removed', async () => {
     const { ask, client, replicas, sentNow, submit, timers, warmUp } = scene();
     await warmUp();
-    replicas.lead(undefined);
+    replicas.setLeader(undefined);
     const [answer] = ask(1);
-    replicas.change([1, 2, 3]);
+    replicas.reconfigure([1, 2, 3]);
     expect(sentNow()).toEqual(['0: 1', '1: 1', '2: 1']);
     replicas.connect(3);
     expect(sentNow()).toEqual(['3: 1']);
-    replicas.lead(3);
+    replicas.setLeader(3);
     timers.pass(3 * DELAY);
     expect(await answer).toBe(replyTo('1'));
     await warmUp();
@@ -120,9 +120,9 @@ describe('whom a client asks', () => {
   test('is the next leader soon when the one before is replaced, however often', async () => {
     const { ask, client, replicas, timers } = scene();
     for (let first = 0; first < 20; first++) {
-      replicas.change([first, first + 1, first + 2]);
+      replicas.reconfigure([first, first + 1, first + 2]);
       replicas.connect(first + 2);
-      replicas.lead(first);
+      replicas.setLeader(first);
       for (let each = 0; each < 3; each++) {
         const [answer] = ask(1);
         timers.pass(200);
@@ -135,7 +135,7 @@ describe('whom a client asks', () => {
 
   test('is not hurried when everybody is asked in vain again and again', () => {
     const { client, replicas, submit, timers } = scene({ retry: 1000 });
-    replicas.lead(undefined);
+    replicas.setLeader(undefined);
     submit(1);
     timers.pass(30_000);
     expect(client.counters.retries).toBeGreaterThanOrEqual(5);
@@ -144,7 +144,7 @@ describe('whom a client asks', () => {
 
   test('is asked over new connections when nobody says a word for long, and ever less often', () => {
     const { replicas, sentNow, submit, timers } = scene({ timeout: Number.POSITIVE_INFINITY });
-    replicas.lead(undefined);
+    replicas.setLeader(undefined);
     submit(2);
     timers.pass(4900);
     expect(replicas.renewals).toBe(0);
@@ -160,7 +160,7 @@ describe('whom a client asks', () => {
     const { ask, replicas, timers } = scene({ inFlight: 1 });
     replicas.pause(0, true);
     replicas.pause(2, true);
-    replicas.lead(1);
+    replicas.setLeader(1);
     for (let each = 0; each < 100; each++) {
       const [answer] = ask(1);
       timers.pass(each === 0 ? 2000 : 300);
@@ -175,7 +175,7 @@ describe('whom a client asks', () => {
       timeout: Number.POSITIVE_INFINITY,
     });
     await warmUp();
-    replicas.lead(undefined);
+    replicas.setLeader(undefined);
     submit(1);
     for (let each = 0; each < 100; each++) {
       replicas.move(0);

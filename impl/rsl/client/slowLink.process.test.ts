@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
-import { AnsweringServers } from '../../../harness/testing/answeringServers.ts';
-import { CuttingProxy } from '../../../harness/testing/cuttingProxy.ts';
+import { FaultyProxy } from '../../../harness/testing/faultyProxy.ts';
+import { StubServers } from '../../../harness/testing/stubServers.ts';
 import { makeIdentities } from '../../../harness/testing/transports.ts';
 import { RslClient } from './client.ts';
 
@@ -12,11 +12,11 @@ afterEach(async () => {
 
 /** A client, and the slow link to its only server. */
 async function connectSlowly(useSsl: boolean) {
-  const servers = await AnsweringServers.start(await makeIdentities(1), useSsl);
+  const servers = await StubServers.start(await makeIdentities(1), useSsl);
   const { service } = servers;
   const [server] = service.servers;
   if (server === undefined) throw new Error('there is no server');
-  const link = await CuttingProxy.open({ host: server.host, port: server.port });
+  const link = await FaultyProxy.open({ host: server.host, port: server.port });
   const behindLink = { ...service, servers: [{ ...server, port: link.port }] };
   const client = await RslClient.connect(behindLink, { retry: 500 });
   closers.push(
@@ -33,11 +33,11 @@ test.each([true, false])(
     const { client, link } = await connectSlowly(useSsl);
     await client.submit(Buffer.from('short'));
     link.limit(5_000_000);
-    const carried = link.carried;
+    const carried = link.bytesForwarded;
     const length = 10_000_000;
     const reply = await client.submit(Buffer.alloc(length, 'x'));
     expect(reply.length).toBeGreaterThan(length);
-    expect(link.carried - carried).toBeLessThan(2.1 * length);
+    expect(link.bytesForwarded - carried).toBeLessThan(2.1 * length);
     expect(client.counters).toMatchObject({ retries: 0, resent: 0, connectionsLost: 0 });
   },
 );

@@ -1,22 +1,22 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  ASKED_COUNTER,
-  type Asked,
-  askedKeyValue,
-  doubtfulHistory,
-  drawnCall,
-  hasOrder,
-  seenBy,
+  arbitraryCall,
+  COUNTER_WORKLOAD,
+  type HistoryWorkload,
+  hasLinearization,
+  keyValueWorkload,
+  observedHistory,
+  possiblyWrongHistory,
   tableOf,
 } from '../../../harness/testing/histories.ts';
 import {
-  ASKED_GROWING_LIST,
-  ASKED_LIST,
-  ASKED_QUEUE,
-  ASKED_REGISTER,
-  ASKED_SILENT_REGISTER,
-} from '../../../harness/testing/machines.ts';
+  GROWING_LIST_WORKLOAD,
+  LIST_WORKLOAD,
+  QUEUE_WORKLOAD,
+  REGISTER_WORKLOAD,
+  SILENT_REGISTER_WORKLOAD,
+} from '../../../harness/testing/toyStateMachines.ts';
 import { type Call, ImpossibleReply } from '../linearizability.ts';
 import { contradiction } from './contradiction.ts';
 import { ILLEGAL, type Machine, NO_STATE } from './machine.ts';
@@ -29,14 +29,14 @@ const ENOUGH = { patience: 1e6, looks: 1e6 };
 const ALL = { configurations: 1e4, looks: 1e6 };
 
 /** Histories of one partition, with what was answered wrongly now and then, as tables. */
-const SUBJECTS: readonly (readonly [string, Asked])[] = [
-  ['a counter', ASKED_COUNTER],
-  ['a key', askedKeyValue('a')],
-  ['a register with compare-and-set', ASKED_REGISTER],
-  ['a register whose compare-and-set says nothing', ASKED_SILENT_REGISTER],
-  ['a list', ASKED_LIST],
-  ['a list that is known to grow', ASKED_GROWING_LIST],
-  ['a queue', ASKED_QUEUE],
+const SUBJECTS: readonly (readonly [string, HistoryWorkload])[] = [
+  ['a counter', COUNTER_WORKLOAD],
+  ['a key', keyValueWorkload('a')],
+  ['a register with compare-and-set', REGISTER_WORKLOAD],
+  ['a register whose compare-and-set says nothing', SILENT_REGISTER_WORKLOAD],
+  ['a list', LIST_WORKLOAD],
+  ['a list that is known to grow', GROWING_LIST_WORKLOAD],
+  ['a queue', QUEUE_WORKLOAD],
 ];
 
 /** The table of a history; nothing if a reply is wrong in every state. */
@@ -55,12 +55,12 @@ describe.each(SUBJECTS)('orders of calls to %s', (_, asked) => {
   test('are found if and only if there are any; else the first reply without one is contradicted', () => {
     let checked = 0;
     fc.assert(
-      fc.property(doubtfulHistory(asked), (history) => {
+      fc.property(possiblyWrongHistory(asked), (history) => {
         const model = newModel();
         const table = tableIfPossible(model, history);
         fc.pre(table !== undefined);
         const timeline = new Timeline(table);
-        const expected = hasOrder(application, history) ? 'order' : 'none';
+        const expected = hasLinearization(application, history) ? 'order' : 'none';
         const found = findOrder(timeline, model, ENOUGH);
         expect([found.verdict, sweep(timeline, model, ALL).verdict]).toEqual([expected, expected]);
         if (found.verdict === 'order') return;
@@ -80,9 +80,9 @@ describe.each(SUBJECTS)('orders of calls to %s', (_, asked) => {
 
   test('are never contradicted where there is one', () => {
     fc.assert(
-      fc.property(fc.array(drawnCall(asked.request, 2), { maxLength: 12 }), (calls) => {
+      fc.property(fc.array(arbitraryCall(asked.request, 2), { maxLength: 12 }), (calls) => {
         const model = newModel();
-        const table = tableOf(model, seenBy(application, calls));
+        const table = tableOf(model, observedHistory(application, calls));
         const timeline = new Timeline(table);
         for (const [place, event] of timeline.events.entries()) {
           if (event < 0) expect(contradiction(table, timeline, model, place)).toBeUndefined();
@@ -94,7 +94,7 @@ describe.each(SUBJECTS)('orders of calls to %s', (_, asked) => {
 });
 
 test('calls are not contradicted where one before them may have led to any state', () => {
-  const model = ASKED_REGISTER.model();
+  const model = REGISTER_WORKLOAD.model();
   const answered = (invoked: number, request: string, reply: string): Call => {
     return { client: 'a', invoked, completed: invoked + 1, request, reply };
   };

@@ -1,16 +1,16 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  ASKED_COUNTER,
-  ASKED_LATEST_STORE,
-  ASKED_STORE,
-  type Asked,
-  askedFullStore,
-  askedKeyValue,
-  doubtfulHistory,
-  drawnCall,
-  hasOrder,
-  seenBy,
+  arbitraryCall,
+  COUNTER_WORKLOAD,
+  fullStoreWorkload,
+  type HistoryWorkload,
+  hasLinearization,
+  keyValueWorkload,
+  LATEST_STORE_WORKLOAD,
+  observedHistory,
+  possiblyWrongHistory,
+  STORE_WORKLOAD,
   storeWithin,
 } from '../../../harness/testing/histories.ts';
 import { type CallModel, checkHistory } from '../../framework/linearizability.ts';
@@ -19,11 +19,11 @@ import { KeyValueCalls } from './keyValue.ts';
 
 const { judge: _, ...searched } = counterCalls;
 
-const SUBJECTS: readonly (readonly [string, Asked])[] = [
-  ['a counter', ASKED_COUNTER],
-  ['a counter, searched for an order', { ...ASKED_COUNTER, model: (): CallModel => searched }],
-  ['a key-value store', askedKeyValue('a', 'b')],
-  ['a store', ASKED_STORE],
+const SUBJECTS: readonly (readonly [string, HistoryWorkload])[] = [
+  ['a counter', COUNTER_WORKLOAD],
+  ['a counter, searched for an order', { ...COUNTER_WORKLOAD, model: (): CallModel => searched }],
+  ['a key-value store', keyValueWorkload('a', 'b')],
+  ['a store', STORE_WORKLOAD],
 ];
 
 describe.each(SUBJECTS)('histories of %s', (__, asked) => {
@@ -31,8 +31,8 @@ describe.each(SUBJECTS)('histories of %s', (__, asked) => {
 
   test('are linearizable where calls took effect one after the other', () => {
     fc.assert(
-      fc.property(fc.array(drawnCall(request), { maxLength: 40 }), (calls) => {
-        const { verdict } = checkHistory(model(), seenBy(application, calls));
+      fc.property(fc.array(arbitraryCall(request), { maxLength: 40 }), (calls) => {
+        const { verdict } = checkHistory(model(), observedHistory(application, calls));
         expect(verdict).toBe('linearizable');
       }),
     );
@@ -41,10 +41,10 @@ describe.each(SUBJECTS)('histories of %s', (__, asked) => {
   test('are linearizable if and only if there is an order, whatever was answered', () => {
     const verdicts = { linearizable: 0, refused: 0, undecided: 0 };
     fc.assert(
-      fc.property(doubtfulHistory(asked), (history) => {
+      fc.property(possiblyWrongHistory(asked), (history) => {
         const { verdict } = checkHistory(model(), history);
         verdicts[verdict]++;
-        expect(verdict).toBe(hasOrder(application, history) ? 'linearizable' : 'refused');
+        expect(verdict).toBe(hasLinearization(application, history) ? 'linearizable' : 'refused');
       }),
       { numRuns: 2_000 },
     );
@@ -54,10 +54,12 @@ describe.each(SUBJECTS)('histories of %s', (__, asked) => {
 });
 
 test('histories with time and revisions are linearizable where calls took effect one after the other', () => {
-  const { application, model, request } = ASKED_LATEST_STORE;
+  const { application, model, request } = LATEST_STORE_WORKLOAD;
   fc.assert(
-    fc.property(fc.array(drawnCall(request), { maxLength: 30, size: 'max' }), (calls) => {
-      expect(checkHistory(model(), seenBy(application, calls)).verdict).toBe('linearizable');
+    fc.property(fc.array(arbitraryCall(request), { maxLength: 30, size: 'max' }), (calls) => {
+      expect(checkHistory(model(), observedHistory(application, calls)).verdict).toBe(
+        'linearizable',
+      );
     }),
     { numRuns: 300 },
   );
@@ -69,16 +71,18 @@ const BUDGETS = [0, 102, 103, 204, 205, 206];
 describe.each([['one key', ['a']] as const, ['two keys', ['a', 'b']] as const])(
   'histories of a store with a budget, and %s',
   (_, keys) => {
-    const asked = BUDGETS.map((budget) => askedFullStore(budget, ...keys));
+    const asked = BUDGETS.map((budget) => fullStoreWorkload(budget, ...keys));
     const drawn = fc.constantFrom(...asked);
 
     test('are linearizable where calls took effect one after the other', () => {
       const calls = drawn.chain((each) =>
-        fc.tuple(fc.constant(each), fc.array(drawnCall(each.request), { maxLength: 40 })),
+        fc.tuple(fc.constant(each), fc.array(arbitraryCall(each.request), { maxLength: 40 })),
       );
       fc.assert(
         fc.property(calls, ([{ application, model }, each]) => {
-          expect(checkHistory(model(), seenBy(application, each)).verdict).toBe('linearizable');
+          expect(checkHistory(model(), observedHistory(application, each)).verdict).toBe(
+            'linearizable',
+          );
         }),
         { numRuns: 200 },
       );
@@ -87,10 +91,12 @@ describe.each([['one key', ['a']] as const, ['two keys', ['a', 'b']] as const])(
     test('are refused if no budget gives them an order, nearly always, and only then', () => {
       const seen = { linearizable: 0, refused: 0, undecided: 0, missed: 0 };
       fc.assert(
-        fc.property(drawn.chain(doubtfulHistory), (history) => {
+        fc.property(drawn.chain(possiblyWrongHistory), (history) => {
           const { verdict } = checkHistory(new KeyValueCalls(), history);
           seen[verdict]++;
-          const isPossible = BUDGETS.some((budget) => hasOrder(storeWithin(budget), history));
+          const isPossible = BUDGETS.some((budget) =>
+            hasLinearization(storeWithin(budget), history),
+          );
           if (isPossible) expect(verdict).toBe('linearizable');
           else if (verdict === 'linearizable') seen.missed++;
         }),

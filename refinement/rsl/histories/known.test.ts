@@ -1,5 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { check, type Line, refusalOf } from '../../../harness/testing/knownHistories.ts';
+import {
+  check,
+  type HistoryRow,
+  violationMessage,
+} from '../../../harness/testing/knownHistories.ts';
 import { INCREMENT } from '../../../spec/apps/counter.ts';
 import {
   encodeReply,
@@ -35,7 +39,7 @@ const call = (): Call => ({
 const NEVER = Number.POSITIVE_INFINITY;
 
 describe('what clients of a key-value store see is linearizable', () => {
-  test.each<[string, ...Line[]]>([
+  test.each<[string, ...HistoryRow[]]>([
     ['if nobody asks anything'],
     [
       'if a read that overlaps with a write sees it, or does not',
@@ -112,7 +116,7 @@ describe('what clients of a key-value store see is linearizable', () => {
 });
 
 describe('what clients of a key-value store see is refused', () => {
-  test.each<[string, string, ...Line[]]>([
+  test.each<[string, string, ...HistoryRow[]]>([
     [
       'if a read is stale',
       `B7 (what clients saw to one order of their calls) refuses step 2, c get
@@ -239,14 +243,14 @@ describe('what clients of a key-value store see is refused', () => {
       ['a', 0, 1, '\x00\xff', done],
     ],
   ])('%s', (_, message, ...lines) => {
-    expect(refusalOf(new KeyValueCalls(), lines)).toContain(message);
+    expect(violationMessage(new KeyValueCalls(), lines)).toContain(message);
   });
 });
 
 describe('what clients of a counter see', () => {
   const inc = INCREMENT;
 
-  test.each<[string, ...Line[]]>([
+  test.each<[string, ...HistoryRow[]]>([
     [
       'if increments at a time come in any order',
       ['a', 0, 9, inc, u64(2)],
@@ -264,7 +268,7 @@ describe('what clients of a counter see', () => {
     expect(check(counterCalls, lines)).toEqual({ verdict: 'linearizable' });
   });
 
-  test.each<[string, string, ...Line[]]>([
+  test.each<[string, string, ...HistoryRow[]]>([
     [
       'if two increments come to the same count',
       `✗ no two increments come to the same count
@@ -303,7 +307,7 @@ describe('what clients of a counter see', () => {
     ['if the answer is no count', '✗ a counter answers with its count', ['a', 0, 1, inc, '']],
     ['if an increment comes to 0', '✗ a counter answers with its count', ['a', 0, 1, inc, u64(0)]],
   ])('is refused %s', (_, message, ...lines) => {
-    expect(refusalOf(counterCalls, lines)).toContain(message);
+    expect(violationMessage(counterCalls, lines)).toContain(message);
   });
 });
 

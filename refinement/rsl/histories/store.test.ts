@@ -1,5 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { check, historyOf, type Line, refusalOf } from '../../../harness/testing/knownHistories.ts';
+import {
+  check,
+  type HistoryRow,
+  historyOf,
+  violationMessage,
+} from '../../../harness/testing/knownHistories.ts';
 import * as store from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { History } from '../../framework/linearizability.ts';
@@ -25,7 +30,7 @@ describe('what clients of a store see', () => {
     });
   const taken = reply({ type: 'committed', holds: true, replies: [{ type: 'stored' }] });
 
-  test.each<[string, ...Line[]]>([
+  test.each<[string, ...HistoryRow[]]>([
     [
       'if a list has a key that is being set',
       ['a', 0, 9, setKey('x', '1'), stored],
@@ -45,7 +50,7 @@ describe('what clients of a store see', () => {
     expect(check(new StoreCalls(), lines)).toEqual({ verdict: 'linearizable' });
   });
 
-  test.each<[string, string, ...Line[]]>([
+  test.each<[string, string, ...HistoryRow[]]>([
     [
       'if two lists have two keys in different orders',
       'the history is linearizable',
@@ -72,17 +77,19 @@ describe('what clients of a store see', () => {
       ['a', 0, 1, list(''), stored],
     ],
   ])('is refused %s', (_, message, ...lines) => {
-    expect(refusalOf(new StoreCalls(), lines)).toContain(message);
+    expect(violationMessage(new StoreCalls(), lines)).toContain(message);
   });
 
   test('is in one partition for each key, unless a call concerns several', () => {
-    const partitionsOf = (...lines: Line[]): number => {
+    const partitionsOf = (...lines: HistoryRow[]): number => {
       const history = new History(new StoreCalls());
       for (const call of historyOf(lines)) history.add(call);
       history.check();
       return history.partitions;
     };
-    const sets = ['w', 'x', 'y'].map((key, at): Line => ['a', at, at, setKey(key, '1'), stored]);
+    const sets = ['w', 'x', 'y'].map(
+      (key, at): HistoryRow => ['a', at, at, setKey(key, '1'), stored],
+    );
     expect(partitionsOf(...sets)).toBe(3);
     expect(partitionsOf(['b', 0, 9, take('z', 'x'), taken], ...sets)).toBe(3);
     expect(partitionsOf(['b', 0, 9, list('x'), listed('x')], ...sets)).toBe(2);
@@ -90,7 +97,7 @@ describe('what clients of a store see', () => {
 });
 
 describe('with time and revisions', () => {
-  const call = (who: string, from: number, to: number, request, reply?): Line =>
+  const call = (who: string, from: number, to: number, request, reply?): HistoryRow =>
     reply === undefined
       ? [who, from, to, store.encodeRequest(request)]
       : [who, from, to, store.encodeRequest(request), store.encodeReply(reply)];
@@ -119,7 +126,7 @@ describe('with time and revisions', () => {
   const statusOf = (revision) => ({ type: 'status', revision, keys: 0, expiring: 0 });
   const status = (at, revision) => call('r', at, at + 1, { type: 'status' }, statusOf(revision));
   /** Each change is a revision and a value, or how the key has lost its value. */
-  const saw = (who, at, since, ...changes): Line =>
+  const saw = (who, at, since, ...changes): HistoryRow =>
     call(
       who,
       0,
@@ -162,7 +169,7 @@ describe('with time and revisions', () => {
   const believes = (who, at, since) =>
     call(who, at, at, batch([{ type: 'unchanged', key, since }]), batched(true));
 
-  test.each<[string, ...Line[]]>([
+  test.each<[string, ...HistoryRow[]]>([
     ['a key is gone after its time, or late', leased, get(500, 'a'), get(600)],
     ['a key without a reply expires', set(0, 'a'), call('w', 10, 0, expiring), get(109)],
     ['time has passed', leased, ttl(20, 95n), ifTime('expiresWithin', committed(true, STORED))],
@@ -200,7 +207,7 @@ describe('with time and revisions', () => {
   });
 
   const ORDER = 'the history is linearizable';
-  test.each<[string, string, ...Line[]]>([
+  test.each<[string, string, ...HistoryRow[]]>([
     ['a key is gone early', ORDER, leased, get(107)],
     ['a key comes back', ORDER, leased, get(200), get(300, 'a')],
     ['a set leaves the timer', ORDER, leased, set(20, 'b'), get(200)],
@@ -288,6 +295,6 @@ describe('with time and revisions', () => {
       believes('a', 102, 1),
     ],
   ])('refused: %s', (_, message, ...lines) => {
-    expect(refusalOf(new StoreCalls(1), lines)).toContain(message);
+    expect(violationMessage(new StoreCalls(1), lines)).toContain(message);
   });
 });

@@ -1,20 +1,20 @@
 import { describe, expect, test } from 'vitest';
-import {
-  broken,
-  brokenAfterSteps,
-  expectAllTried,
-  expectBroken,
-} from '../../../harness/testing/brokenLaws.ts';
 import { ballot, REPLICAS, replica, request } from '../../../harness/testing/rslReplicas.ts';
 import {
-  asks,
-  but,
   CHOSEN,
-  FIRST,
-  plus,
+  FIRST_BALLOT,
+  requestPacket,
   SETTING,
-  wrongWith,
+  violationsIn,
+  withPackets,
+  withReplica,
 } from '../../../harness/testing/rslScenes.ts';
+import {
+  expectAllClausesTested,
+  expectViolated,
+  violatedInvariants,
+  violationsAfterSteps,
+} from '../../../harness/testing/violatedInvariants.ts';
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Round } from '../../../protocol/rsl/reads.ts';
@@ -24,7 +24,7 @@ import { ghostOf } from '../ghost.ts';
 import { invariants } from '../invariants.ts';
 
 const READ = request('z', 1);
-const asked = asks(READ);
+const asked = requestPacket(READ);
 const SENT = { ...asked, msg: { ...asked.msg, isRead: true } as typeof asked.msg };
 
 const confirms = (src: string, of: Ballot): Packet<Message> => ({
@@ -34,15 +34,15 @@ const confirms = (src: string, of: Ballot): Packet<Message> => ({
 });
 
 /** All have confirmed a, after a read was sent. */
-const ASKED = plus(CHOSEN, SENT, ...REPLICAS.map((src) => confirms(src, FIRST)));
+const ASKED = withPackets(CHOSEN, SENT, ...REPLICAS.map((src) => confirms(src, FIRST_BALLOT)));
 
 /** Replica a, which leads, has been confirmed by all, for a read that was sent once operation 0 was chosen. */
 const confirmed = (round: Partial<Round>) =>
-  but(ASKED, 'a', {
+  withReplica(ASKED, 'a', {
     reads: {
       rounds: 1,
       round: {
-        ballot: FIRST,
+        ballot: FIRST_BALLOT,
         reads: [READ],
         operation: 0,
         confirmedBy: new Set([0, 1, 2]),
@@ -84,8 +84,8 @@ describe('reads', () => {
         step: { state, sends },
       });
       return [
-        ...broken(invariants.hostInvariants, state, { states: [], ghost }, 1),
-        ...broken(invariants.stepInvariants, from, state),
+        ...violatedInvariants(invariants.hostInvariants, state, { states: [], ghost }, 1),
+        ...violatedInvariants(invariants.stepInvariants, from, state),
       ].filter((found) => found.startsWith('R37'));
     };
     expect(wrongAfter(packets, [answer])).toEqual([`R37: ${ANSWERED}`]);
@@ -97,23 +97,23 @@ describe('reads', () => {
   test(`✗ ${UNSENT}`, () => {
     const { packets, states } = confirmed({ operation: 1 });
     const sent = packets.filter(({ src, msg }) => src !== 'c' || msg.type !== 'confirmed');
-    expectBroken(wrongWith({ packets: sent, states }), 'R37', UNSENT);
+    expectViolated(violationsIn({ packets: sent, states }), 'R37', UNSENT);
   });
 
   test(`✗ ${LACKING}`, () => {
-    expectBroken(wrongWith(confirmed({})), 'R37', LACKING);
+    expectViolated(violationsIn(confirmed({})), 'R37', LACKING);
     const ghost = ghostOf(ASKED.packets, SETTING);
     const hear = (packet: Packet<Message>) => ghost.record(packet);
-    const found = brokenAfterSteps(invariants, ASKED, confirmed({}), ghost, hear);
+    const found = violationsAfterSteps(invariants, ASKED, confirmed({}), ghost, hear);
     expect(found).toContain(`R37: ${LACKING}`);
   });
 
   test.each<[string, Partial<Round>]>([
     ['waits for what was chosen', { operation: 1 }],
     ['is not confirmed by a quorum', { confirmedBy: new Set([2]) }],
-    ['is of another ballot', { ballot: { ...FIRST, seqno: 0 } }],
+    ['is of another ballot', { ballot: { ...FIRST_BALLOT, seqno: 0 } }],
   ])('may be served by a round that %s', (_, round) => {
-    expect(wrongWith(confirmed(round))).toEqual([]);
+    expect(violationsIn(confirmed(round))).toEqual([]);
   });
 
   test(`✗ ${BELOW}`, () => {
@@ -123,19 +123,19 @@ describe('reads', () => {
       const packet = confirms('b', of);
       const step = { state: b, sends: [packet] };
       ghost.act({ host: 1, action: 'confirm', before: b, packet: undefined, step });
-      return broken(invariants.packetInvariants, packet, { states: [], ghost });
+      return violatedInvariants(invariants.packetInvariants, packet, { states: [], ghost });
     };
-    expect(wrongAfter(FIRST)).toEqual([]);
+    expect(wrongAfter(FIRST_BALLOT)).toEqual([]);
     expect(wrongAfter(ballot(0, 0))).toEqual([`R37: ${BELOW}`]);
   });
 
   test('may be served without what was chosen after they were sent', () => {
     const { packets, states } = confirmed({});
-    expect(wrongWith({ packets: [SENT, ...packets], states })).toEqual([]);
+    expect(violationsIn({ packets: [SENT, ...packets], states })).toEqual([]);
   });
 
   test('have no clause that never fails', () => {
-    expectAllTried(
+    expectAllClausesTested(
       new URL('./reads.ts', import.meta.url),
       [UNSENT],
       [LACKING],

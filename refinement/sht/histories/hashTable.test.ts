@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  type Asked,
-  doubtfulHistory,
-  drawnCall,
-  hasOrder,
-  seenBy,
+  arbitraryCall,
+  type HistoryWorkload,
+  hasLinearization,
+  observedHistory,
+  possiblyWrongHistory,
 } from '../../../harness/testing/histories.ts';
 import type { Content } from '../../../protocol/sht/messages.ts';
 import { application } from '../../../spec/apps/application.ts';
@@ -205,7 +205,7 @@ const table = application<OrderedMap<string>>({
 const KEY = fc.constantFrom(X, 6n);
 const VALUE = fc.constantFrom('', '1', '2', undefined);
 
-const WORKLOAD: Asked = {
+const WORKLOAD: HistoryWorkload = {
   application: table,
   model: () => new HashTableCalls(),
   request: fc.oneof(
@@ -218,8 +218,8 @@ const WORKLOAD: Asked = {
 describe('histories of a hash table', () => {
   test('are linearizable where calls took effect one after the other', () => {
     fc.assert(
-      fc.property(fc.array(drawnCall(WORKLOAD.request), { maxLength: 40 }), (calls) => {
-        const { verdict } = checkHistory(new HashTableCalls(), seenBy(table, calls));
+      fc.property(fc.array(arbitraryCall(WORKLOAD.request), { maxLength: 40 }), (calls) => {
+        const { verdict } = checkHistory(new HashTableCalls(), observedHistory(table, calls));
         expect(verdict).toBe('linearizable');
       }),
     );
@@ -228,10 +228,10 @@ describe('histories of a hash table', () => {
   test('are linearizable exactly when a valid order exists, for arbitrary replies', () => {
     const verdicts = { linearizable: 0, refused: 0, undecided: 0 };
     fc.assert(
-      fc.property(doubtfulHistory(WORKLOAD), (history) => {
+      fc.property(possiblyWrongHistory(WORKLOAD), (history) => {
         const { verdict } = checkHistory(new HashTableCalls(), history);
         verdicts[verdict]++;
-        expect(verdict).toBe(hasOrder(table, history) ? 'linearizable' : 'refused');
+        expect(verdict).toBe(hasLinearization(table, history) ? 'linearizable' : 'refused');
       }),
       { numRuns: 2_000 },
     );

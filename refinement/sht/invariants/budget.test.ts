@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { clausesOf, untried } from '../../../harness/testing/clauses.ts';
+import { clausesOf, untestedClauses } from '../../../harness/testing/clauses.ts';
 import { HOSTS, host, PARAMETERS, type Parts, table } from '../../../harness/testing/shtHosts.ts';
 import { brokenBy, peerWith, says } from '../../../harness/testing/shtScenes.ts';
 import type { Host } from '../../../protocol/sht/host.ts';
@@ -61,6 +61,6 @@ test.each([
 
 test('every clause has a failing case', () => {
   expect(
-    untried(clausesOf(new URL('./budget.ts', import.meta.url)), [EXCEEDS, ACKNOWLEDGES]),
+    untestedClauses(clausesOf(new URL('./budget.ts', import.meta.url)), [EXCEEDS, ACKNOWLEDGES]),
   ).toEqual([]);
 });

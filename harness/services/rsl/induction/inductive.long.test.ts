@@ -10,7 +10,7 @@ import { tellFound } from '../../../search/induction/report.ts';
 import { search } from '../../../search/induction/search.ts';
 import { shrink } from '../../../search/induction/shrink.ts';
 import { supportingInvariants } from '../../../search/induction/supportingInvariants.ts';
-import { breaksInvariant } from '../../../testing/drawnStates.ts';
+import { breaksInvariant } from '../../../testing/breaksInvariant.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { MEMBERSHIP_CONFIG, type RslInductionModel, rslModel, SMALL_CONFIGS } from './model.ts';
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { mutationsNamed } from '../../../search/campaign/mutation.ts';
 import { type Claim, everything, Induction } from '../../../search/induction/induction.ts';
 import { search } from '../../../search/induction/search.ts';
-import { breaksInvariant } from '../../../testing/drawnStates.ts';
+import { breaksInvariant } from '../../../testing/breaksInvariant.ts';
 import { MISTAKES } from '../mistakes.ts';
 import { type ShtModel, SMALL_CONFIGS, shtModel } from './model.ts';
 

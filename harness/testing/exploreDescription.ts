@@ -1,4 +1,4 @@
-/** # A description, explored in a test */
+/** # Model checking a system description in a test */
 import type { ExploredInstance } from '../search/explorer/exploration.ts';
 import {
   type ExploreInstanceOptions,
@@ -8,7 +8,7 @@ import { instanceReport, summary } from '../search/explorer/systemReport.ts';
 import { defineSystem } from '../system/defineSystem.ts';
 
 /** Explores the first instance of a description, which by default has two hosts and no messages. */
-export async function explored(description: object, options?: ExploreInstanceOptions) {
+export async function exploreDescription(description: object, options?: ExploreInstanceOptions) {
   const system = defineSystem({ name: 'tested', hosts: 2, messages: {}, ...description } as never);
   const [instance] = (await system.exploration()).instances({});
   const result = exploreInstance(instance as ExploredInstance, options);

@@ -1,7 +1,7 @@
 /**
- * # A client and three replicas
+ * # A client and three fake replicas
  *
- * What a test of clients needs to say whom a client asked what.
+ * A fixture for testing which requests a client sends to which replica.
  */
 import type { RequestError } from '../../impl/client/errors.ts';
 import {
@@ -12,27 +12,30 @@ import {
 import { VirtualTimers } from '../simulation/virtualTimers.ts';
 import { FakeReplicas } from './fakeReplicas.ts';
 
-/** How long a message takes at most, in milliseconds. */
+/** The maximum message delay, in milliseconds. */
 export const DELAY = 10;
 
-/** A client of three connected replicas, of which the first leads. */
-export function clientScene(options: RslClientOptions = {}, allReply = false) {
+/** Creates a client connected to three replicas. Replica 0 is the leader. */
+export function clientFixture(options: RslClientOptions = {}, allReply = false) {
   const timers = new VirtualTimers();
   const replicas = new FakeReplicas({ servers: 3, allReply, delay: DELAY }, timers, 7);
   const client = RslClient.over(replicas.network, timers, options);
   for (const server of [0, 1, 2]) replicas.connect(server);
   let requests = 0;
-  /** Makes some requests; gives what becomes of each. */
-  const ask = (count: number, more: SubmitOptions = {}): Promise<string | RequestError>[] =>
+  /** Submits `count` requests. Each promise resolves to the reply or the error. */
+  const request = (
+    count: number,
+    submitOptions: SubmitOptions = {},
+  ): Promise<string | RequestError>[] =>
     Array.from({ length: count }, () =>
-      client.submit(Buffer.from(`${requests++}`), more).then(
+      client.submit(Buffer.from(`${requests++}`), submitOptions).then(
         (reply) => Buffer.from(reply).toString(),
         (error: RequestError) => error,
       ),
     );
-  /** Makes some requests, whatever becomes of them. */
-  const submit = (count: number): void => void ask(count);
-  /** What has been sent since this was asked last, such as `0: 3 4`, server and numbers. */
+  /** Submits `count` requests and ignores the results. */
+  const submit = (count: number): void => void request(count);
+  /** Returns the requests sent since the last call. `0: 3 4` means requests 3 and 4 to server 0. */
   const sentNow = (): string[] => {
     const lines: string[] = [];
     for (const { server, number } of replicas.sent.splice(0)) {
@@ -41,13 +44,13 @@ export function clientScene(options: RslClientOptions = {}, allReply = false) {
     }
     return lines;
   };
-  /** Has some requests answered, so that it is known who leads. */
+  /** Completes `count` requests, so that the client learns which replica is the leader. */
   const warmUp = async (count = 1): Promise<void> => {
-    for (const answer of ask(count)) {
+    for (const reply of request(count)) {
       timers.pass(5 * DELAY);
-      await answer;
+      await reply;
     }
     sentNow();
   };
-  return { timers, replicas, client, ask, submit, sentNow, warmUp };
+  return { timers, replicas, client, ask: request, submit, sentNow, warmUp };
 }

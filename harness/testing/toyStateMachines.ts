@@ -1,19 +1,19 @@
 /**
- * # Small machines whose calls depend on each other
+ * # Toy state machines whose calls depend on each other
  *
- * A register with compare-and-set, a list and a queue, and a call model of any such machine. What
- * the model says of an operation is found by trying it in every state that the machine soon comes
- * to, so it says all that is true of it.
+ * A compare-and-set register, a list and a queue, and a call model for any such state machine. The model infers its
+ * hints about an operation by running it in every state reachable within a few requests, so it reports every hint that
+ * holds.
  */
 import fc from 'fast-check';
 import type { CallModel, PartitionedCall } from '../../refinement/framework/linearizability.ts';
 import { ILLEGAL, NO_STATE } from '../../refinement/framework/linearizing/machine.ts';
 import { type Application, application } from '../../spec/apps/application.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
-import type { Asked } from './histories.ts';
+import type { HistoryWorkload } from './histories.ts';
 
-/** A machine whose states are texts. */
-const machine = (
+/** Defines a state machine whose states are strings. */
+const stateMachine = (
   name: string,
   handle: (state: string, request: Bytes) => readonly [state: string, reply: Bytes],
 ): Application =>
@@ -28,28 +28,28 @@ const machine = (
     deserialize: (state) => state,
   });
 
-/** `r` reads; `w1` writes 1; `c12` writes 2 if the value is 1 and says whether; `m12` is silent. */
-const register = machine('register', (value, [what, a = '', b = '']) => {
-  if (what === 'r') return [value, value];
-  if (what === 'w') return [a, 'ok'];
-  return value === a ? [b, 'ok'] : [value, what === 'c' ? 'fail' : 'ok'];
+/** `r` reads; `w1` writes 1; `c12` writes 2 if the value is 1 and reports whether it did; `m12` does so silently. */
+const register = stateMachine('register', (value, [opcode, a = '', b = '']) => {
+  if (opcode === 'r') return [value, value];
+  if (opcode === 'w') return [a, 'ok'];
+  return value === a ? [b, 'ok'] : [value, opcode === 'c' ? 'fail' : 'ok'];
 });
 
 /** `r` reads the list; `a1` appends 1; `d` deletes everything. */
-const list = machine('list', (values, [what, value = '']) => {
-  if (what === 'r') return [values, values];
-  return [what === 'a' ? values + value : '', 'ok'];
+const list = stateMachine('list', (values, [opcode, value = '']) => {
+  if (opcode === 'r') return [values, values];
+  return [opcode === 'a' ? values + value : '', 'ok'];
 });
 
-/** `e1` adds 1 at the end; `d` takes the first value, if there is any. */
-const queue = machine('queue', (values, [what, value = '']) =>
-  what === 'e' ? [values + value, 'ok'] : [values.slice(1), values.slice(0, 1)],
+/** `e1` enqueues 1; `d` dequeues the first value, if any. */
+const queue = stateMachine('queue', (values, [opcode, value = '']) =>
+  opcode === 'e' ? [values + value, 'ok'] : [values.slice(1), values.slice(0, 1)],
 );
 
-/** How many requests lead to the states in which operations are tried. */
+/** Operations are tried in all states reachable within this many requests. */
 const DEPTH = 4;
 
-/** For texts what a machine's `mayBecome` is for states. */
+/** A model's `mayBecome`, on serialised states. */
 type MayBecome = (state: Bytes, other: Bytes) => boolean;
 
 interface Operation {
@@ -57,55 +57,55 @@ interface Operation {
   readonly reply: Bytes | undefined;
 }
 
-/** What is true of an operation in all states that were tried. */
+/** Properties of an operation that hold in all sample states. */
 interface Hints {
   readonly observes: boolean;
-  readonly wants: number;
-  readonly gives: number;
+  readonly requiredState: number;
+  readonly resultState: number;
 }
 
-/** What cannot be found by trying. */
-interface Unwanted {
-  /** A state that no request names; it does for any that no operation wants. */
+/** Hints that cannot be inferred. */
+interface UnreadState {
+  /** A state that no request mentions. It represents all states that no operation requires. */
   readonly state: Bytes;
-  /** A request that leads there, if that does as well as to lead to another that nothing wants. */
+  /** A request that leads to `state`, if that is equivalent to reaching any other such state. */
   readonly request?: Bytes;
 }
 
-class TriedCalls implements CallModel {
+class InferredCallModel implements CallModel {
   readonly service: string;
   readonly initial: number;
   readonly others: readonly number[];
   readonly mayBecome?: (state: number, other: number) => boolean;
   readonly #application: Application;
-  readonly #numbers = new Map<Bytes, number>();
+  readonly #stateIds = new Map<Bytes, number>();
   readonly #states: unknown[] = [];
   readonly #operations: Operation[] = [];
   readonly #hints: Hints[] = [];
-  readonly #known = new Map<string, number>();
-  readonly #tried: readonly number[];
-  readonly #unwanted: Unwanted | undefined;
+  readonly #operationIds = new Map<string, number>();
+  readonly #sampleStates: readonly number[];
+  readonly #unread: UnreadState | undefined;
 
   constructor(
-    tried: Application,
+    app: Application,
     requests: readonly Bytes[],
-    unwanted?: Unwanted,
+    unread?: UnreadState,
     mayBecome?: MayBecome,
   ) {
     if (mayBecome !== undefined) {
       this.mayBecome = (state, other) => mayBecome(this.showState(state), this.showState(other));
     }
-    this.service = tried.name;
-    this.#application = tried;
-    this.initial = this.#numberOf(tried.initial);
+    this.service = app.name;
+    this.#application = app;
+    this.initial = this.#stateId(app.initial);
     for (let depth = 0; depth < DEPTH; depth++) {
       for (const state of this.#states.slice()) {
-        for (const request of requests) this.#numberOf(tried.handle(state, request).state);
+        for (const request of requests) this.#stateId(app.handle(state, request).state);
       }
     }
-    this.#unwanted = unwanted;
-    this.others = unwanted === undefined ? [] : [this.#numberOf(unwanted.state)];
-    this.#tried = [...this.#states.keys()];
+    this.#unread = unread;
+    this.others = unread === undefined ? [] : [this.#stateId(unread.state)];
+    this.#sampleStates = [...this.#states.keys()];
   }
 
   read(request: Bytes, reply: Bytes | undefined): PartitionedCall {
@@ -116,7 +116,7 @@ class TriedCalls implements CallModel {
     const { request, reply } = this.#operations[op] as Operation;
     const handled = this.#application.handle(this.#states[state], request);
     if (reply !== undefined && reply !== handled.reply) return ILLEGAL;
-    return this.#numberOf(handled.state);
+    return this.#stateId(handled.state);
   }
 
   observes(op: number): boolean {
@@ -124,11 +124,11 @@ class TriedCalls implements CallModel {
   }
 
   wants(op: number): number {
-    return this.#hintsOf(op).wants;
+    return this.#hintsOf(op).requiredState;
   }
 
   gives(op: number): number {
-    return this.#hintsOf(op).gives;
+    return this.#hintsOf(op).resultState;
   }
 
   enables(earlier: number): boolean {
@@ -140,7 +140,7 @@ class TriedCalls implements CallModel {
   }
 
   anonymous(op: number): number {
-    const request = this.#unwanted?.request;
+    const request = this.#unread?.request;
     return request === undefined ? op : this.#op({ request, reply: undefined });
   }
 
@@ -159,77 +159,77 @@ class TriedCalls implements CallModel {
   #hintsOf(op: number): Hints {
     let hints = this.#hints[op];
     if (hints === undefined) {
-      const legal = this.#tried.filter((state) => this.step(state, op) !== ILLEGAL);
+      const legal = this.#sampleStates.filter((state) => this.step(state, op) !== ILLEGAL);
       const after = new Set(legal.map((state) => this.step(state, op)));
       const only = (states: Iterable<number>, count: number): number =>
         count === 1 ? ([...states][0] as number) : NO_STATE;
       hints = {
         observes: legal.length > 0 && legal.every((state) => this.step(state, op) === state),
-        wants: only(legal, legal.length),
-        gives: only(after, after.size),
+        requiredState: only(legal, legal.length),
+        resultState: only(after, after.size),
       };
       this.#hints[op] = hints;
     }
     return hints;
   }
 
-  #numberOf(state: unknown): number {
+  #stateId(state: unknown): number {
     const bytes = this.#application.serialize(state);
-    let number = this.#numbers.get(bytes);
-    if (number === undefined) {
-      number = this.#states.push(state) - 1;
-      this.#numbers.set(bytes, number);
+    let id = this.#stateIds.get(bytes);
+    if (id === undefined) {
+      id = this.#states.push(state) - 1;
+      this.#stateIds.set(bytes, id);
     }
-    return number;
+    return id;
   }
 
   #op(operation: Operation): number {
     const { request, reply } = operation;
     const key = `${request}:${reply === undefined ? '' : `:${reply}`}`;
-    let op = this.#known.get(key);
+    let op = this.#operationIds.get(key);
     if (op === undefined) {
       op = this.#operations.push(operation) - 1;
-      this.#known.set(key, op);
+      this.#operationIds.set(key, op);
     }
     return op;
   }
 }
 
-function asked(
-  tried: Application,
+function createWorkload(
+  app: Application,
   requests: readonly Bytes[],
   replies: readonly Bytes[],
-  unwanted?: Unwanted,
+  unread?: UnreadState,
   mayBecome?: MayBecome,
-): Asked {
-  // What was learnt of its operations holds for every history.
-  const model = new TriedCalls(tried, requests, unwanted, mayBecome);
+): HistoryWorkload {
+  // The inferred hints hold for every history, so the model is shared.
+  const model = new InferredCallModel(app, requests, unread, mayBecome);
   return {
-    application: tried,
+    application: app,
     model: () => model,
     request: fc.constantFrom(...requests),
     reply: fc.constantFrom(...replies),
   };
 }
 
-export const ASKED_REGISTER = asked(
+export const REGISTER_WORKLOAD = createWorkload(
   register,
   ['r', 'r', 'r', 'w1', 'w2', 'w3', 'c12', 'c23', 'c31', 'c21'],
   ['', '1', '2', '3', 'ok', 'fail'],
   { state: 'x' },
 );
-export const ASKED_SILENT_REGISTER = asked(
+export const SILENT_REGISTER_WORKLOAD = createWorkload(
   register,
   ['r', 'r', 'w1', 'w2', 'w3', 'm12', 'm23', 'm31'],
   ['', '1', '2', '3'],
   { state: 'x', request: 'wx' },
-  // Nothing but a write leads away from a value that no compare-and-set expects, or to one.
+  // Only a write can reach or leave a value that no compare-and-set expects.
   (value, other) => value === other || ('123'.includes(value) && '123'.includes(other)),
 );
-const ASKED_OF_LIST = [list, ['r', 'r', 'a1', 'a2', 'd'], ['', '1', '12', '21', '122']] as const;
-export const ASKED_LIST = asked(...ASKED_OF_LIST);
-/** A list of which it is known that it only grows, but for what deletes everything. */
-export const ASKED_GROWING_LIST = asked(...ASKED_OF_LIST, undefined, (state, other) =>
+const LIST_ARGUMENTS = [list, ['r', 'r', 'a1', 'a2', 'd'], ['', '1', '12', '21', '122']] as const;
+export const LIST_WORKLOAD = createWorkload(...LIST_ARGUMENTS);
+/** A list whose model knows that it only grows, except when it is cleared. */
+export const GROWING_LIST_WORKLOAD = createWorkload(...LIST_ARGUMENTS, undefined, (state, other) =>
   other.startsWith(state),
 );
-export const ASKED_QUEUE = asked(queue, ['e1', 'e2', 'd', 'd'], ['', '1', '2', 'ok']);
+export const QUEUE_WORKLOAD = createWorkload(queue, ['e1', 'e2', 'd', 'd'], ['', '1', '2', 'ok']);

@@ -1,26 +1,26 @@
 /**
- * # A link that is slow, or breaks
+ * # A TCP proxy that throttles or resets connections
  *
- * Passes the bytes of real connections on to an address. The simulated world has no bandwidth, so what depends on that
- * is tested with this.
+ * Forwards real connections to an address. The simulator does not model bandwidth, so behaviour that depends on it is
+ * tested through this proxy.
  */
 import { once } from 'node:events';
 import { createServer, connect as dial, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SocketAddress } from '../../impl/network/listener.ts';
 
-/** A connection and its continuation. */
-interface Pair {
+/** An incoming connection and the matching connection to the target. */
+interface SocketPair {
   readonly dialled: Socket;
   readonly accepted: Socket;
 }
 
-export class CuttingProxy {
-  /** How many bytes it has carried, both ways. */
-  carried = 0;
+export class FaultyProxy {
+  /** Counts both directions. */
+  bytesForwarded = 0;
   readonly #server: Server;
   readonly #target: SocketAddress;
-  readonly #pairs = new Set<Pair>();
+  readonly #pairs = new Set<SocketPair>();
   #bytesPerSecond = Number.POSITIVE_INFINITY;
 
   private constructor(server: Server, target: SocketAddress) {
@@ -29,13 +29,13 @@ export class CuttingProxy {
     server.on('connection', (accepted) => this.#accept(accepted));
   }
 
-  /** A link from a port of loopback that the system chooses. */
-  static async open(target: SocketAddress): Promise<CuttingProxy> {
-    // A peer may have said its last word and still listen.
+  /** Listens on an ephemeral loopback port. */
+  static async open(target: SocketAddress): Promise<FaultyProxy> {
+    // A peer may have closed its sending side and still be reading.
     const server = createServer({ allowHalfOpen: true });
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
-    return new CuttingProxy(server, target);
+    return new FaultyProxy(server, target);
   }
 
   get port(): number {
@@ -43,7 +43,7 @@ export class CuttingProxy {
     return typeof address === 'object' && address !== null ? address.port : 0;
   }
 
-  /** Breaks all connections, and takes new ones. */
+  /** Resets all open connections. New ones are still accepted. */
   reset(): void {
     for (const { accepted, dialled } of this.#pairs) {
       accepted.resetAndDestroy();
@@ -51,7 +51,7 @@ export class CuttingProxy {
     }
   }
 
-  /** From now on each direction of a connection carries no more. */
+  /** Limits the bandwidth of each connection, in each direction. */
   limit(bytesPerSecond: number): void {
     this.#bytesPerSecond = bytesPerSecond;
   }
@@ -65,11 +65,11 @@ export class CuttingProxy {
     const dialled = dial({ ...this.#target, allowHalfOpen: true });
     const pair = { accepted, dialled };
     this.#pairs.add(pair);
-    this.#carry(accepted, dialled);
-    this.#carry(dialled, accepted);
+    this.#forward(accepted, dialled);
+    this.#forward(dialled, accepted);
     for (const socket of [accepted, dialled]) {
       socket.setNoDelay(true);
-      socket.on('error', () => {}); // It closes, and that is passed on.
+      socket.on('error', () => {}); // A 'close' event follows, which closes both sockets.
       socket.once('close', () => {
         this.#pairs.delete(pair);
         accepted.destroy();
@@ -78,14 +78,14 @@ export class CuttingProxy {
     }
   }
 
-  #carry(from: Socket, to: Socket): void {
+  #forward(from: Socket, to: Socket): void {
     from.on('data', (chunk) => {
-      this.carried += chunk.length;
-      const isTaken = !to.writable || to.write(chunk);
-      if (isTaken && this.#bytesPerSecond === Number.POSITIVE_INFINITY) return;
+      this.bytesForwarded += chunk.length;
+      const canWriteMore = !to.writable || to.write(chunk);
+      if (canWriteMore && this.#bytesPerSecond === Number.POSITIVE_INFINITY) return;
       from.pause();
-      const paced = sleep((chunk.length * 1000) / this.#bytesPerSecond);
-      void Promise.allSettled([paced, isTaken || once(to, 'drain')]).then(() => from.resume());
+      const delay = sleep((chunk.length * 1000) / this.#bytesPerSecond);
+      void Promise.allSettled([delay, canWriteMore || once(to, 'drain')]).then(() => from.resume());
     });
     from.on('end', () => to.end());
   }
