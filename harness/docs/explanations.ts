@@ -4,7 +4,7 @@
  * An action is explained by the invariants that refuse its mistakes, an invariant by the mistakes that it
  * refuses, and both by the pages that ask why.
  */
-import { wordOf } from '../search/explorer/withMistakes.ts';
+import { toSlug } from '../search/explorer/withMutations.ts';
 import { type Invariant, invariantsOf, SERVICES, type ServiceName } from './invariants.ts';
 import { type KnownMistake, mistakesOf } from './mistakes.ts';
 import { filesIn, modulesIn, PAGES, read, type Sources, titleOf } from './sources.ts';
@@ -127,7 +127,7 @@ const isRefusedByOne = ({ refusedBy }: KnownMistake): boolean => refusedBy.lengt
 const commandsFor = (service: ServiceName, mistakes: readonly KnownMistake[]): string =>
   [
     '```sh',
-    ...mistakes.map(({ name }) => `npx ironfleet explore ${service} --wrong ${wordOf(name)}`),
+    ...mistakes.map(({ name }) => `npx ironfleet explore ${service} --wrong ${toSlug(name)}`),
     '```',
   ].join('\n');
 

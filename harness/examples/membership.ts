@@ -12,11 +12,11 @@ import type { ExploredInstance } from '../search/explorer/exploration.ts';
 import type { Visit } from '../search/explorer/model.ts';
 import {
   type Acceptors,
-  type Configuration,
-  type History,
-  type Instance,
   isQuorum,
-  Membership,
+  type LogPrefix,
+  type MemberConfiguration,
+  type MembershipInstance,
+  MembershipModel,
   type Replicas,
 } from '../search/explorer/models/membership.ts';
 import { type Logs, Truncation } from '../search/explorer/models/truncation.ts';
@@ -24,30 +24,35 @@ import type { System } from '../system/system.ts';
 
 const REQUEST = { values: ['request'] } as const;
 
-const HANDOVER: Instance = {
+const HANDOVER: MembershipInstance = {
   members: 'a',
   window: 1,
   leaders: 'ab',
   operations: [{ values: ['b', 'request'], voters: 'a' }, REQUEST],
 };
-const THREE_BALLOTS: Instance = { ...HANDOVER, leaders: 'aba' };
-const PIPELINED: Instance = {
+const THREE_BALLOTS: MembershipInstance = { ...HANDOVER, leaders: 'aba' };
+const PIPELINED: MembershipInstance = {
   ...HANDOVER,
   window: 2,
   operations: [{ values: ['b'] }, REQUEST, REQUEST],
 };
-const TWO_CHANGES: Instance = {
+const TWO_CHANGES: MembershipInstance = {
   ...PIPELINED,
   operations: [{ values: ['b'] }, { values: ['a'] }, REQUEST],
 };
 /** A quorum of the old members and one of the new, such as ab and cd, may have no acceptor in common. */
-const REPLACEMENT: Instance = {
+const REPLACEMENT: MembershipInstance = {
   members: 'abc',
   window: 1,
   leaders: 'ad',
   operations: [{ values: ['bcd', 'request'], voters: 'abc' }, REQUEST],
 };
-const NO_CHANGE: Instance = { members: 'abc', window: 1, leaders: 'ab', operations: [REQUEST] };
+const NO_CHANGE: MembershipInstance = {
+  members: 'abc',
+  window: 1,
+  leaders: 'ab',
+  operations: [REQUEST],
+};
 
 const REPLACED = [
   { from: 0, members: 'abc' },
@@ -59,25 +64,25 @@ const MOVED = [
 ];
 
 /** The right rule, in all instances. */
-export const RIGHT: Readonly<Record<string, Membership | Truncation>> = {
-  'three replicas, no change': new Membership(NO_CHANGE),
-  'one replica hands over to another': new Membership(HANDOVER),
-  'the same, and a third ballot': new Membership(THREE_BALLOTS),
-  'the same, two operations at a time': new Membership(PIPELINED),
-  'two changes in a row': new Membership(TWO_CHANGES),
-  'one of three replicas is replaced': new Membership(REPLACEMENT),
+export const RIGHT: Readonly<Record<string, MembershipModel | Truncation>> = {
+  'three replicas, no change': new MembershipModel(NO_CHANGE),
+  'one replica hands over to another': new MembershipModel(HANDOVER),
+  'the same, and a third ballot': new MembershipModel(THREE_BALLOTS),
+  'the same, two operations at a time': new MembershipModel(PIPELINED),
+  'two changes in a row': new MembershipModel(TWO_CHANGES),
+  'one of three replicas is replaced': new MembershipModel(REPLACEMENT),
   'logs are truncated, one of three replicas is replaced': new Truncation(REPLACED, 2),
   'logs are truncated, all replicas are replaced': new Truncation(MOVED, 2),
 };
 
-class OldQuorum extends Membership {
-  override isPromised(acceptors: Replicas, operation: number, history: History): boolean {
+class OldQuorum extends MembershipModel {
+  override isPromised(acceptors: Replicas, operation: number, history: LogPrefix): boolean {
     return super.isPromised(acceptors, Math.min(operation, history.length), history);
   }
 }
 
-class TooEarly extends Membership {
-  override configurations(history: History): readonly Configuration[] {
+class TooEarly extends MembershipModel {
+  override configurations(history: LogPrefix): readonly MemberConfiguration[] {
     const [first, ...changes] = super.configurations(history);
     const early = changes.map(({ from, members }) => ({
       from: from - this.instance.window + 1,
@@ -87,8 +92,8 @@ class TooEarly extends Membership {
   }
 }
 
-class WhenProposed extends Membership {
-  override knownTo(ballot: number, s: Acceptors): readonly History[] {
+class WhenProposed extends MembershipModel {
+  override knownTo(ballot: number, s: Acceptors): readonly LogPrefix[] {
     const proposals = s.proposals[ballot] ?? [];
     return super.knownTo(ballot, s).map((history) => {
       const end = proposals.indexOf(undefined, history.length);
@@ -98,21 +103,21 @@ class WhenProposed extends Membership {
   }
 }
 
-class OwnFile extends Membership {
-  override isPromised(acceptors: Replicas, operation: number, history: History): boolean {
+class OwnFile extends MembershipModel {
+  override isPromised(acceptors: Replicas, operation: number, history: LogPrefix): boolean {
     const isNew = history.length === 0 && isQuorum(acceptors, 'b');
     return isNew || super.isPromised(acceptors, operation, history);
   }
 }
 
-class NewestQuorum extends Membership {
-  override isPromised(acceptors: Replicas, _operation: number, history: History): boolean {
+class NewestQuorum extends MembershipModel {
+  override isPromised(acceptors: Replicas, _operation: number, history: LogPrefix): boolean {
     return super.isPromised(acceptors, Number.POSITIVE_INFINITY, history);
   }
 }
 
-class FormerVoters extends Membership {
-  override isChosen(voters: Replicas, history: History): boolean {
+class FormerVoters extends MembershipModel {
+  override isChosen(voters: Replicas, history: LogPrefix): boolean {
     const operation = history.length;
     const ever = this.configurations(history).filter(({ from }) => from <= operation);
     const counted = [...voters].filter((name) =>
@@ -122,8 +127,8 @@ class FormerVoters extends Membership {
   }
 }
 
-class TwoAtOnce extends Membership {
-  override configurations(history: History): readonly Configuration[] {
+class TwoAtOnce extends MembershipModel {
+  override configurations(history: LogPrefix): readonly MemberConfiguration[] {
     const last = history.findLastIndex((value) => typeof value === 'string');
     const isReplaced = (operation: number): boolean =>
       operation < last && last < operation + this.instance.window;
@@ -131,13 +136,13 @@ class TwoAtOnce extends Membership {
   }
 }
 
-class PastWindow extends Membership {
+class PastWindow extends MembershipModel {
   override mayPropose(): boolean {
     return true;
   }
 }
 
-class LostDisk extends Membership {
+class LostDisk extends MembershipModel {
   override successors(s: Acceptors, visit: Visit<Acceptors, string>): void {
     super.successors(s, visit);
     for (const name of s.promised.keys()) {
@@ -159,7 +164,9 @@ class LeftTooSoon extends Truncation {
 }
 
 /** Wrong rules: what they say, and the model of each. */
-export const WRONG: Readonly<Record<string, readonly [about: string, Membership | Truncation]>> = {
+export const WRONG: Readonly<
+  Record<string, readonly [about: string, MembershipModel | Truncation]>
+> = {
   'old-quorum': [
     'a leader asks the members at the operation that it executes next for promises',
     new OldQuorum(PIPELINED),
@@ -191,7 +198,7 @@ export const WRONG: Readonly<Record<string, readonly [about: string, Membership 
   ],
 };
 
-const instance = (name: string, about: string[], model: Membership | Truncation) => {
+const instance = (name: string, about: string[], model: MembershipModel | Truncation) => {
   const explored: ExploredInstance<unknown, unknown> = {
     name,
     about,

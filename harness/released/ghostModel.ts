@@ -1,10 +1,10 @@
 /** # Released names of a model whose ghost follows from the packets sent, which is `SystemModel` now. */
 import type { SystemRefinement } from '../../refinement/framework/systemRefinement.ts';
-import { type InstanceOptions, SystemModel } from '../search/explorer/systemModel.ts';
+import { SystemModel, type SystemModelOptions } from '../search/explorer/systemModel.ts';
 
-export type { Beginning } from '../search/explorer/systemModel.ts';
+export type { InitialSystemState } from '../search/explorer/systemModel.ts';
 
-export type GhostModelOptions<State, Message, Ghost> = InstanceOptions<
+export type GhostModelOptions<State, Message, Ghost> = SystemModelOptions<
   State,
   Message,
   Ghost,

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import inductive from '../examples/inductiveRing.ts';
 import ring from '../examples/ring.ts';
-import { everything } from '../search/induction/induction.ts';
+import { fullClaim } from '../search/induction/induction.ts';
 import { search } from '../search/induction/search.ts';
 import { defineSystem } from './defineSystem.ts';
 
 async function look({ induction }) {
   return (await induction()).use((models) =>
-    search(models, everything, { seed: 1, states: 1_000, enough: 1, strange: 3 }),
+    search(models, fullClaim, { seed: 1, states: 1_000, enough: 1, strange: 3 }),
   );
 }
 

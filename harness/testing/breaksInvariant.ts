@@ -5,21 +5,21 @@
  * once, with the correct protocol, and shared by all mutants.
  */
 import { Induction } from '../search/induction/induction.ts';
-import type { Model } from '../search/induction/model.ts';
-import type { SystemState } from '../search/induction/systemState.ts';
+import type { InductionModel } from '../search/induction/model.ts';
+import type { InductionState } from '../search/induction/systemState.ts';
 import { walk } from '../search/induction/walk.ts';
 import type { ProtocolChange } from '../simulation/protocolChanges.ts';
 import { Random } from '../simulation/random.ts';
 
 /** Returns a predicate: does a step of the mutated protocol violate an invariant? Tries at most `maxStates` states. */
 export function breaksInvariant<State, Message extends object, Ghost, Spec>(
-  models: readonly Model<State, Message, Ghost, Spec>[],
+  models: readonly InductionModel<State, Message, Ghost, Spec>[],
   maxStates: number,
 ): (change: ProtocolChange<State, Message>) => boolean {
   const systems = models.map((model, index) => ({
     model,
     states: walk(new Induction(model), new Random(models.length + index)),
-    sampled: [] as SystemState<State, Message>[],
+    sampled: [] as InductionState<State, Message>[],
   }));
   return (change) => {
     const mutants = systems.map(({ model, ...rest }) => {

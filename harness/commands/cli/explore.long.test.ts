@@ -100,7 +100,7 @@ describe('ironfleet explore', () => {
     expect(code).toBe(0);
     const safetyOnly = await explore('rsl', ...singleReplica, '--no-liveness');
     expect(safetyOnly.stdout).not.toContain('fair behaviour');
-    expect(safetyOnly.stdout).toContain('Liveness: not checked, for it was not requested.');
+    expect(safetyOnly.stdout).toContain('Liveness: not checked because it was not requested.');
   });
 
   test('is green for a part of the hash table, where keys eventually arrive', async () => {

@@ -10,8 +10,8 @@ import {
   type InstanceFindings,
 } from '../../search/explorer/findings.ts';
 import { exploreUntilViolation } from '../../search/explorer/firstViolation.ts';
-import { jsonOfAll, summary } from '../../search/explorer/systemReport.ts';
-import { LIST } from '../../search/explorer/withMistakes.ts';
+import { combinedJson, summary } from '../../search/explorer/systemReport.ts';
+import { LIST } from '../../search/explorer/withMutations.ts';
 import { loadExploration } from '../../system/load.ts';
 import type { ExploreCommandOptions } from './explore.ts';
 import { checksOf, exploreInParallel, TimeBudget } from './exploreInParallel.ts';
@@ -114,7 +114,7 @@ const formatJson = (
   { notBegun, leftOut }: Unexplored,
 ): string =>
   JSON.stringify({
-    ...jsonOfAll(
+    ...combinedJson(
       results.map(({ figures }) => figures),
       results.map((result) => result.json),
       notBegun,

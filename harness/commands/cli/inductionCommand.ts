@@ -1,9 +1,13 @@
 /** # The command `ironfleet induction` */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { everything, Induction } from '../../search/induction/induction.ts';
-import { B3 } from '../../search/induction/laws.ts';
-import type { Model } from '../../search/induction/model.ts';
-import { figures, tellFound, tellSupport } from '../../search/induction/report.ts';
+import { fullClaim, Induction } from '../../search/induction/induction.ts';
+import { B3 } from '../../search/induction/invariantTable.ts';
+import type { InductionModel } from '../../search/induction/model.ts';
+import {
+  formatCounterexample,
+  formatStatistics,
+  formatSupport,
+} from '../../search/induction/report.ts';
 import { search } from '../../search/induction/search.ts';
 import { shrink } from '../../search/induction/shrink.ts';
 import { supportingInvariants } from '../../search/induction/supportingInvariants.ts';
@@ -26,7 +30,7 @@ const print = (...lines: readonly string[]): void => {
 
 const printJson = (value: unknown): void => print(JSON.stringify(value));
 
-type Models<State, Message, Ghost, Spec> = readonly Model<State, Message, Ghost, Spec>[];
+type Models<State, Message, Ghost, Spec> = readonly InductionModel<State, Message, Ghost, Spec>[];
 
 /** Searches for a counterexample to induction. Returns the exit code. */
 export async function inductionCommand(
@@ -52,9 +56,9 @@ export async function inductionCommand(
 
 /** Wraps a model to read the stop signal in each state, which serves as a heartbeat. */
 const withHeartbeat = <State, Message, Ghost, Spec>(
-  model: Model<State, Message, Ghost, Spec>,
+  model: InductionModel<State, Message, Ghost, Spec>,
   signal: Stop,
-): Model<State, Message, Ghost, Spec> => ({
+): InductionModel<State, Message, Ghost, Spec> => ({
   ...model,
   ghostOf(sent, hosts) {
     signal.aborted;
@@ -66,7 +70,8 @@ function tryInduction<State, Message extends object, Ghost, Spec>(
   models: Models<State, Message, Ghost, Spec>,
   options: InductionCommandOptions,
 ): number {
-  const invariants = new Induction(models[0] as Model<State, Message, Ghost, Spec>).numbers;
+  const invariants = new Induction(models[0] as InductionModel<State, Message, Ghost, Spec>)
+    .numbers;
   const { only } = options;
   if (only !== undefined && only !== B3 && !invariants.includes(only)) {
     throw new UsageError(`there is no invariant ${only}; there are: ${B3} ${invariants.join(' ')}`);
@@ -85,7 +90,7 @@ function checkAllInvariants<State, Message extends object, Ghost, Spec>(
 ): number {
   const startedAt = performance.now();
   const progress = showProgress('induction', states, !json);
-  const { counterexamples, ...stats } = search(models, everything, {
+  const { counterexamples, ...stats } = search(models, fullClaim, {
     seed,
     states,
     enough: 1,
@@ -96,8 +101,11 @@ function checkAllInvariants<State, Message extends object, Ghost, Spec>(
   progress.stop();
   const seconds = (performance.now() - startedAt) / 1000;
   const lines = counterexamples.flatMap(({ model, counterexample }) => {
-    const induction = new Induction(models[model] as Model<State, Message, Ghost, Spec>);
-    return tellFound(models, { model, counterexample: shrink(induction, counterexample) });
+    const induction = new Induction(models[model] as InductionModel<State, Message, Ghost, Spec>);
+    return formatCounterexample(models, {
+      model,
+      counterexample: shrink(induction, counterexample),
+    });
   });
   const notChecked = [...new Set(models.flatMap((model) => model.notChecked ?? []))];
   if (json) {
@@ -112,7 +120,7 @@ function checkAllInvariants<State, Message extends object, Ghost, Spec>(
   } else {
     print(
       `Hypothesis and conclusion: ${formatInvariants(invariants)}; and ${B3} after each step.`,
-      ...figures(models, stats, seconds),
+      ...formatStatistics(models, stats, seconds),
       ...(lines.length > 0 ? ['', ...lines] : ['No counterexample to induction was found.']),
       ...(lines.length > 0 ? [] : notChecked.map((gap) => `Not checked: ${gap}.`)),
     );
@@ -143,10 +151,10 @@ function printDependencies<State, Message extends object, Ghost, Spec>(
           process.stderr.write(`${invariant} with ${hypothesis.join(' ') || 'nothing'} …\n`);
       },
     });
-    const remaining = support.remaining && tellFound(models, support.remaining);
+    const remaining = support.remaining && formatCounterexample(models, support.remaining);
     if (remaining !== undefined) exitCode = 1;
     const explanations = [...support.because].map(
-      ([other, counterexample]) => [other, tellFound(models, counterexample)] as const,
+      ([other, counterexample]) => [other, formatCounterexample(models, counterexample)] as const,
     );
     if (json) {
       const { needs, states, steps } = support;
@@ -161,7 +169,7 @@ function printDependencies<State, Message extends object, Ghost, Spec>(
       });
       continue;
     }
-    print(tellSupport(support));
+    print(formatSupport(support));
     for (const [other, lines] of targets.length === 1 ? explanations : []) {
       print('', `${invariant} needs ${other}, because without it:`, ...lines);
     }

@@ -12,7 +12,7 @@ import type {
 import { type CampaignSettings, flagOf, type SettingDefinitions } from '../campaign/settings.ts';
 import type { LivenessProperty } from './liveness.ts';
 import type { Model } from './model.ts';
-import type { InstanceOptions } from './systemOptions.ts';
+import type { SystemModelOptions } from './systemOptions.ts';
 import type { Variant } from './variant.ts';
 
 /** How a system is explored. */
@@ -99,7 +99,7 @@ export interface LivenessCheck<State, Label> {
 /** A system of a few hosts that is explored in full rather than in parts. */
 export interface SmallSystem<State, Message, Ghost, Spec>
   extends Pick<
-    InstanceOptions<State, Message, Ghost, Spec>,
+    SystemModelOptions<State, Message, Ghost, Spec>,
     'clients' | 'constraint' | 'showSpec' | 'sometimes'
   > {
   readonly refinement: SystemRefinement<State, Message, Ghost, Spec>;

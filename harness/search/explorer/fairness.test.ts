@@ -105,7 +105,7 @@ test('liveness is not claimed beyond the constraint', async () => {
 test('liveness is not checked if a time limit ends every behaviour', async () => {
   const result = await exploreSystem(polling(() => {}, { clocks: { drift: 0 } }));
   expect(result.liveness).toBeUndefined();
-  expect(instanceReport(result)).toContain('Liveness: not checked, for with `clocks` time ends');
+  expect(instanceReport(result)).toContain('Liveness: not checked because with `clocks` time ends');
   expect(summary([result])).toContain(
     'not all of it: polling, 2 hosts was cut; and liveness was not',
   );

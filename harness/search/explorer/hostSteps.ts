@@ -23,6 +23,7 @@ import {
 } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { Verdict } from '../../../spec/framework/verdict.ts';
+import { atBoundary, B3, checkInvariants } from './boundaryChecks.ts';
 import { findOrderDependence, orderViolation, type ReorderingCopy } from './elementOrder.ts';
 import { type HostPart, HostParts } from './hostParts.ts';
 import {
@@ -33,7 +34,6 @@ import {
   withBit,
 } from './packetSets.ts';
 import type { Symmetry } from './symmetry.ts';
-import { B3, brokenLaw, under } from './systemLaws.ts';
 import { byPacket } from './transition.ts';
 
 /** One step of a host in one state. */
@@ -297,10 +297,10 @@ export class HostSteps<State, Message, Ghost> {
   }
 
   #checkStep(action: string, before: State, next: State): Verdict {
-    if (action === RESTART) return brokenLaw(this.#restartInvariants, before, next);
+    if (action === RESTART) return checkInvariants(this.#restartInvariants, before, next);
     return (
-      brokenLaw(this.#stepInvariants, before, next)
-      ?? under(B3, this.#persistence.check(action, before, next))
+      checkInvariants(this.#stepInvariants, before, next)
+      ?? atBoundary(B3, this.#persistence.check(action, before, next))
     );
   }
 }

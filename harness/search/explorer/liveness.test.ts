@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { checkLiveness, type LivenessProperty } from './liveness.ts';
 import type { Model } from './model.ts';
-import { getsIn, peterson } from './models/peterson.ts';
+import { entersCriticalSection, peterson } from './models/peterson.ts';
 
 interface Step {
   readonly from: number;
@@ -108,8 +108,11 @@ describe('liveness', () => {
 
   test('Peterson’s processes enter the critical section under weak fairness', () => {
     for (const process of [0, 1] as const) {
-      expect(checkLiveness(peterson, getsIn(process))).toMatchObject({ holds: true, states: 42 });
-      const { weakFairness: _, ...unfair } = getsIn(process);
+      expect(checkLiveness(peterson, entersCriticalSection(process))).toMatchObject({
+        holds: true,
+        states: 42,
+      });
+      const { weakFairness: _, ...unfair } = entersCriticalSection(process);
       expect(checkLiveness(peterson, unfair).holds).toBe(false);
     }
   });

@@ -7,7 +7,7 @@ import { clause } from '../../../spec/framework/verdict.ts';
 import { explore } from './breadthFirst.ts';
 import type { Model } from './model.ts';
 import type { Symmetry } from './symmetry.ts';
-import { type InstanceOptions, SystemModel } from './systemModel.ts';
+import { SystemModel, type SystemModelOptions } from './systemModel.ts';
 
 const DEPENDS = /^\w+ does not depend on the order in which a Map, a Set or a record lists/;
 const DIFFER = 'states with the same fingerprint lead to the same states';
@@ -189,7 +189,7 @@ const last = (senders: readonly string[]): string => senders.at(-1) as string;
 
 const ghostModel = (
   friendOf: typeof smallest,
-  options: InstanceOptions<Host, string, undefined, undefined> = {},
+  options: SystemModelOptions<Host, string, undefined, undefined> = {},
 ) =>
   new SystemModel(trivialRefinement(friendship(friendOf)), {
     ghost: 'packets',

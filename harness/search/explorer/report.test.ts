@@ -10,7 +10,7 @@ import { exploreInstance } from './exploreInstance.ts';
 import { checkLiveness } from './liveness.ts';
 import { invariants, type Model } from './model.ts';
 import { dieHard, type Jugs } from './models/dieHard.ts';
-import { getsIn, peterson } from './models/peterson.ts';
+import { entersCriticalSection, peterson } from './models/peterson.ts';
 import { livenessReport, reportJson } from './report.ts';
 import { instanceReport, summary } from './systemReport.ts';
 
@@ -22,7 +22,7 @@ const never4 = {
 };
 const lines = (text: string) => text.split('\n');
 
-/** What a reader is told of a model that is the only instance of a system. */
+/** Returns the text report for a system with this model as its only instance. */
 function report<State, Label>(model: Model<State, Label>, options: ExploreOptions = {}): string {
   const instance = { name: model.name, about: [], without: [], json: {}, model: () => model };
   const explored = exploreInstance(instance, { clock, ...options });
@@ -30,7 +30,7 @@ function report<State, Label>(model: Model<State, Label>, options: ExploreOption
 }
 
 describe('the report', () => {
-  test('of all there is says so', () => {
+  test('states that a search was exhaustive', () => {
     const model = { ...dieHard, actions: ['break a jug'] };
     expect(lines(report(model))).toEqual([
       'Die Hard',
@@ -43,12 +43,12 @@ describe('the report', () => {
       '  pour from small to big            16',
       '  pour from big to small            16',
       'Never taken: break a jug.',
-      expect.stringContaining('a chance of'),
+      expect.stringContaining('fingerprint collision'),
       'Nothing was refused, and nothing was cut: all of it is known.',
     ]);
   });
 
-  test('of a search that was cut names every bound and what it left', () => {
+  test('lists every bound reached and the states that it left unexpanded', () => {
     const model = { ...dieHard, constraint: ({ small }: Jugs) => small < 3 };
     const text = report(model, { maxDepth: 2 });
     expect(text).toMatch(
@@ -56,12 +56,12 @@ describe('the report', () => {
     );
   });
 
-  test('of a model with dead ends counts them', () => {
+  test('counts deadlocks', () => {
     const end: Model<number> = { name: 'end', initial: () => [0], successors: () => {} };
     expect(report(end)).toContain('No step leads from 1 of the states.');
   });
 
-  test('of a refusal is a numbered list of steps', () => {
+  test('shows a counterexample as a numbered list of steps', () => {
     const shown = lines(report(never4));
     expect(shown).toContain('  The search stopped at the first violation.');
     expect(shown.at(-1)).toBe('REFUSED in Die Hard.');
@@ -85,18 +85,21 @@ describe('the report', () => {
     ]);
   });
 
-  test('of the lock names what is checked, and tells of hosts, packets and history', () => {
-    const laws = instanceRefinement(LOCK);
+  test('shows the checks, hosts, packets and history of the lock', () => {
+    const refinement = instanceRefinement(LOCK);
     const model = lockModel(LOCK, {
-      laws: { ...laws, correspondence: ({ msg }) => clause('nobody locks', msg.type !== 'locked') },
+      laws: {
+        ...refinement,
+        correspondence: ({ msg }) => clause('no host locks', msg.type !== 'locked'),
+      },
       strangers: [],
     });
     const text = report(model);
     expect(text).toContain('Checked in every state and step: B3 B4 L1 L2 L3 L4 L5 L6 L7 L8.');
-    const [told = ''] = text.split('\n  grant ');
-    expect(lines(told).slice(-9)).toEqual([
+    const [counterexample = ''] = text.split('\n  grant ');
+    expect(lines(counterexample).slice(-9)).toEqual([
       '  ✗ B4 (packets to specification)',
-      '    ✗ nobody locks',
+      '    ✗ no host locks',
       '',
       '    0  begin',
       '       history ⟨a⟩',
@@ -107,12 +110,12 @@ describe('the report', () => {
     ]);
   });
 
-  test('of liveness tells of the way there and of the cycle', () => {
+  test('shows the stem and the cycle of a lasso', () => {
     const instance = { hosts: 2, epochs: 3, compatible: false };
     const model = lockModel(instance, { separate: true });
     const property = lockCirculates(instance, model);
-    const deaf = { ...property, asksFor: () => [] };
-    expect(lines(livenessReport(model, checkLiveness(model, deaf, { clock })))).toEqual([
+    const unfairNetwork = { ...property, asksFor: () => [] };
+    expect(lines(livenessReport(model, checkLiveness(model, unfairNetwork, { clock })))).toEqual([
       expect.stringMatching(/^REFUSED: .*every host gets the lock again and again/),
       '',
       '    0  begin',
@@ -127,13 +130,16 @@ describe('the report', () => {
       /^Liveness: every host gets the lock again and again, in every fair behaviour/,
     );
     expect(
-      livenessReport(peterson, checkLiveness(peterson, getsIn(0), { maxStates: 3, clock })),
+      livenessReport(
+        peterson,
+        checkLiveness(peterson, entersCriticalSection(0), { maxStates: 3, clock }),
+      ),
     ).toMatch(/^Liveness: not decided; the bound on states cut the search/);
   });
 
-  test('for a program holds the same, and is JSON', () => {
-    const through = (value: unknown) => JSON.parse(JSON.stringify(value));
-    const found = through(reportJson(never4, explore(never4, { clock })));
+  test('has the same content as JSON', () => {
+    const roundTrip = (value: unknown) => JSON.parse(JSON.stringify(value));
+    const found = roundTrip(reportJson(never4, explore(never4, { clock })));
     expect(found).toMatchObject({ distinctStates: expect.any(Number), complete: false });
     expect(found.counterexample.refusal).toEqual(['not 4', 'big ≠ 4']);
     expect(found.counterexample.steps).toHaveLength(6);
@@ -141,8 +147,10 @@ describe('the report', () => {
 
     const instance = { hosts: 2, epochs: 3, compatible: true };
     const model = lockModel(instance, { separate: true });
-    const live = checkLiveness(model, lockCirculates(instance, model), { clock });
-    expect(through(reportJson(model, explore(model, { clock }), live)).liveness).toMatchObject({
+    const liveness = checkLiveness(model, lockCirculates(instance, model), { clock });
+    expect(
+      roundTrip(reportJson(model, explore(model, { clock }), liveness)).liveness,
+    ).toMatchObject({
       holds: false,
       lasso: { initial: 'history ⟨a⟩', stem: [{ action: 'grant' }], cycle: [] },
     });

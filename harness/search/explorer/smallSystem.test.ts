@@ -11,7 +11,7 @@ import { exploreInstance, isRefused } from './exploreInstance.ts';
 import { explorationOf } from './smallSystem.ts';
 import { instanceReport, summary, systemReportJson } from './systemReport.ts';
 
-/** A host that adds up what clients ask it to; with `forgetful`, it may lose all again. */
+/** A host that adds up the numbers that clients send. The action `forget` resets the sum. */
 interface Counter {
   readonly sum: number;
 }
@@ -41,16 +41,16 @@ const adder = (
   describe: (msg) => `add ${msg}`,
 });
 
-/** How often clients have asked. */
+/** The ghost counts the clients' requests. */
 const refinementOf = (
   protocol: Protocol<Counter, number>,
 ): SystemRefinement<Counter, number, number, number> => ({
   protocol,
   begin: () => 0,
-  copy: (asked) => asked,
-  act: (asked) => asked,
-  hear: (asked) => asked + 1,
-  spec: (asked) => asked,
+  copy: (requests) => requests,
+  act: (requests) => requests,
+  hear: (requests) => requests + 1,
+  spec: (requests) => requests,
   init: () => undefined,
   next: (before, after) => clause('one at a time', after === before + 1),
   correspondence: () => undefined,
@@ -71,29 +71,29 @@ const small = (
   constraint: ({ states }) => states.every(({ sum }) => sum < 4),
 });
 
-const explorationWith = (more: Partial<SmallSystem<Counter, number, number, number>> = {}) =>
+const explorationWith = (overrides: Partial<SmallSystem<Counter, number, number, number>> = {}) =>
   explorationOf({
     name: 'adder',
     hosts: [1, 2],
-    small: (hosts) => ({ ...small(hosts), ...more }),
+    small: (hosts) => ({ ...small(hosts), ...overrides }),
   });
 
 const only = <T>([first]: readonly T[]): T => first as T;
 
 describe('a system that only clients drive', () => {
-  test('has the states to which they drive it, as far as the constraint allows', () => {
+  test('reaches every state within the constraint', () => {
     const { found } = exploreInstance(only(explorationWith().instances({})));
-    // Nothing asked; 1 asked: 0 to 4; 1 and 2 asked: 0 to 5, for from 4 and 5 it does not go on.
+    // No request: one state. Request 1: sums 0 to 4. Requests 1 and 2: sums 0 to 5, as 4 and 5 are not expanded.
     expect(found.distinctStates).toBe(1 + 5 + 6);
     expect(found.coverage['client sends']).toBe(5);
     expect(found.bounds.map(({ bound }) => bound)).toEqual(['constraint']);
     expect(found.counterexample).toBeUndefined();
   });
 
-  test('is refused where the specification does not allow what they do', () => {
+  test('has a violation if the specification forbids a request', () => {
     const refinement = {
       ...refinementOf(adder(['a'], add)),
-      next: () => clause('nobody asks', false),
+      next: () => clause('no client sends', false),
     };
     const explored = exploreInstance(only(explorationWith({ refinement }).instances({})));
     expect(isRefused(explored)).toBe(true);
@@ -107,7 +107,7 @@ describe('a system that only clients drive', () => {
   });
 });
 
-describe('what happens again and again', () => {
+describe('a recurrence property', () => {
   const eventually = { 'the sum grows': growing };
   function growing(
     now: { readonly states: readonly Counter[] },
@@ -116,26 +116,26 @@ describe('what happens again and again', () => {
     return (now.states[0] as Counter).sum > (then.states[0] as Counter).sum;
   }
 
-  test('must happen from every state, until the constraint ends the search', () => {
+  test('must be satisfied after every state within the constraint', () => {
     const always: Action<Counter, number> = {
       name: 'grow',
       takes: 'nothing',
       guard: () => undefined,
       step: ({ sum }) => ({ state: { sum: sum + 1 }, sends: [] }),
     };
-    const ask = (...actions: readonly Action<Counter, number>[]) => {
+    const exploreWith = (...actions: readonly Action<Counter, number>[]) => {
       const refinement = refinementOf(adder(['a'], ...actions));
       const system = explorationWith({ refinement, eventually, clients: () => [] });
       return exploreInstance(only(system.instances({})));
     };
-    expect(ask(always).liveness?.holds).toBe(true);
+    expect(exploreWith(always).liveness?.holds).toBe(true);
     const idle: Action<Counter, number> = { ...always, name: 'rest', step: (s) => unchanged(s) };
-    expect(ask(idle).liveness?.holds).toBe(false);
+    expect(exploreWith(idle).liveness?.holds).toBe(false);
     // From 1 it may go to 0 and back for ever.
-    expect(ask(always, forget).liveness?.holds).toBe(false);
+    expect(exploreWith(always, forget).liveness?.holds).toBe(false);
   });
 
-  test('need not happen where it depends on clients, and says so', () => {
+  test('fails if it depends on clients, and the report shows why', () => {
     const explored = exploreInstance(only(explorationWith({ eventually }).instances({})));
     expect(explored.liveness?.holds).toBe(false);
     expect(instanceReport(explored)).toContain('(from now on, never: the sum grows)');
@@ -143,7 +143,7 @@ describe('what happens again and again', () => {
   });
 });
 
-test('coverage goals that no state meets are named, and states without a step are counted', () => {
+test('the report lists unmet coverage goals and counts deadlocks', () => {
   const sometimes = {
     'the sum is 3': ({ states }: GlobalState<Counter, number>) => states[0]?.sum === 3,
     'the sum is 9': ({ states }: GlobalState<Counter, number>) => states[0]?.sum === 9,
@@ -163,7 +163,7 @@ describe('settings with several values', () => {
   const namesOf = (exploration, settings = {}) =>
     exploration.instances(settings).map(({ name }) => name.replace('adder, 1 host, ', ''));
 
-  test('are all explored, those first that differ least from the default', () => {
+  test('are all explored, in order of distance from the defaults', () => {
     const exploration = explorationOver({ mode: ['good', 'bad'], step: [1, 2] });
     const [first, ...others] = ['mode good, step 1', 'mode good, step 2', 'mode bad, step 1'];
     expect(namesOf(exploration)).toEqual([first, ...others, 'mode bad, step 2']);
@@ -173,14 +173,14 @@ describe('settings with several values', () => {
 
   test('are explored up to a number of combinations, and the others are counted', () => {
     const digits = Array.from({ length: 10 }, (_, digit) => digit);
-    const many = Array.from({ length: 12 }, (_, at) => [`digit${at}`, digits] as const);
+    const many = Array.from({ length: 12 }, (_, index) => [`digit${index}`, digits] as const);
     const exploration = explorationOver(Object.fromEntries(many));
     expect(namesOf(exploration)).toHaveLength(100);
     expect(exploration.leftOut?.({})).toBe(10 ** 12 - 100);
   });
 });
 
-test('the settings of a small system are how many hosts it has, and its own', () => {
+test('the number of hosts is a setting of a small system', () => {
   const system = explorationWith();
   expect(Object.keys(system.settings)).toEqual(['hosts']);
   expect(only(system.instances({ hosts: 2 })).name).toBe('adder, 2 hosts');

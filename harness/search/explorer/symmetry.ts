@@ -1,40 +1,38 @@
 /**
  * # Symmetry
  *
- * Two states of a system that differ only in names have the same future, but for the names, if the
- * protocol treats those names alike. Then one of them is enough. A symmetry is a group of such
- * renamings: each maps states to states and steps to steps, and leaves every law as true as it was.
- * Of all images of a state the one with the least fingerprint stands for all.
+ * If a protocol treats some names alike, two states that differ only in those names have the same behaviours up to
+ * renaming, and exploring one is enough. A symmetry is a group of such renamings: each maps states to states and steps
+ * to steps, and preserves every invariant. The image with the smallest fingerprint represents all images of a state.
  *
- * A renaming is told by what it does to the parts of a state: to a field of a host, which may also
- * move to another place, and to a packet. Fields move one by one, because a host may play several
- * roles that know nothing of one another.
+ * A renaming is defined by its effect on packets and on the fields of hosts. A field may also move to another host.
+ * Fields move individually, because a host may play several independent roles.
  */
 import type { Packet } from '../../../spec/framework/environment.ts';
 
 export interface Symmetry<Message> {
-  /** How many renamings there are. The first, whose number is 0, renames nothing. */
+  /** The number of renamings. Renaming 0 is the identity. */
   readonly size: number;
-  /** What becomes of a field of the host at a place. */
-  field(renaming: number, place: number, name: string, value: unknown): Placed;
-  /** What becomes of a packet that was sent. */
+  /** Applies a renaming to a field of a host. */
+  field(renaming: number, hostIndex: number, name: string, value: unknown): RenamedField;
+  /** Applies a renaming to a sent packet. */
   packet(renaming: number, packet: Packet<Message>): Packet<Message>;
 }
 
-/** A value of a field, and the place of the host that has it. */
-export interface Placed {
+/** A renamed value, and the index of the host that it moves to. */
+export interface RenamedField {
   readonly place: number;
   readonly value: unknown;
 }
 
-/** All names differ. */
+/** The trivial symmetry, which has only the identity. */
 export const NO_SYMMETRY: Symmetry<unknown> = {
   size: 1,
   field: (_renaming, place, _name, value) => ({ place, value }),
   packet: (_renaming, packet) => packet as Packet<unknown>,
 };
 
-/** All orders of the items, the given one first. */
+/** Returns all permutations, starting with the given order. */
 export function permutations<T>(items: readonly T[]): (readonly T[])[] {
   if (items.length <= 1) return [items];
   return items.flatMap((first, index) =>

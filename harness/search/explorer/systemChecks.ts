@@ -1,13 +1,12 @@
 /**
- * # The laws of a system, where the explorer asks them
+ * # Incremental invariant checks in the explorer
  *
- * A state is what it is, whichever way it is reached. So it is checked once, when it is found, and
- * as a monitor would check it that came this way: all laws hold in the state before, so only what
- * the step may have changed is looked at. The step itself, and the packets that are new, are checked
- * wherever it leads.
+ * Each state is checked once, when it is first reached. As in a monitor, all invariants are known to hold in its
+ * predecessor, so only what the step may have changed is checked. The step itself and its new packets are checked even
+ * if it leads to a known state.
  *
- * What a law says of a transition beside a ghost is remembered with the transition. If it looks at
- * other hosts it may say something else there another time, and is asked again.
+ * The verdict for a transition and a ghost is cached in the transition, unless an invariant read other hosts and so may
+ * have a different result next time.
  */
 import {
   type InvariantCheck,
@@ -20,11 +19,11 @@ import type {
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { forAll, type Verdict } from '../../../spec/framework/verdict.ts';
+import { atBoundary, B3, B4, checkInvariants, checkSpecStep } from './boundaryChecks.ts';
 import { detachedGhost, type GhostKind, type GhostPart, GhostParts } from './ghostParts.ts';
 import { OUTSIDE } from './hostSteps.ts';
 import type { PacketPart } from './packetSets.ts';
-import { B3, B4, brokenLaw, checkSpecStep, under } from './systemLaws.ts';
-import { type SystemState, wholeOf } from './systemState.ts';
+import { globalStateOf, type SystemState } from './systemState.ts';
 import type { Transition } from './transition.ts';
 
 export class SystemChecks<State, Message, Ghost, Spec> {
@@ -32,18 +31,20 @@ export class SystemChecks<State, Message, Ghost, Spec> {
   readonly #kind: GhostKind;
   readonly #sampleEvery: number;
   readonly #ghosts = new GhostParts<Ghost>();
-  readonly #hostLaws: InvariantCheck<
-    [state: State, whole: GlobalState<State, Ghost>, host: number]
+  readonly #hostInvariants: InvariantCheck<
+    [state: State, globalState: GlobalState<State, Ghost>, host: number]
   >;
-  readonly #packetLaws: InvariantCheck<[packet: Packet<Message>, whole: GlobalState<State, Ghost>]>;
-  readonly #systemLaws: InvariantCheck<[whole: GlobalState<State, Ghost>]>;
-  readonly #sampledLaws: InvariantCheck<[whole: GlobalState<State, Ghost>]>;
-  /** The moves, each after a set of packets, of which laws were asked lately that hold there. */
-  readonly #held = new RecentPairs();
-  /** Whether a law of one host was seen to look at others; then all are asked after every step. */
-  #hostLawsLook = false;
+  readonly #packetInvariants: InvariantCheck<
+    [packet: Packet<Message>, globalState: GlobalState<State, Ghost>]
+  >;
+  readonly #systemInvariants: InvariantCheck<[globalState: GlobalState<State, Ghost>]>;
+  readonly #sampledInvariants: InvariantCheck<[globalState: GlobalState<State, Ghost>]>;
+  /** Recent pairs of a move's id and a packet set's id that passed the checks. */
+  readonly #passed = new RecentPairs();
+  /** True once a host invariant has read other hosts. All hosts are then checked after every step. */
+  #readsOtherHosts = false;
 
-  /** The laws that take long are asked of one state in so many. */
+  /** Expensive invariants are checked in one of every `sampleEvery` states. */
   constructor(
     refinement: SystemRefinement<State, Message, Ghost, Spec>,
     kind: GhostKind,
@@ -52,114 +53,120 @@ export class SystemChecks<State, Message, Ghost, Spec> {
     this.#refinement = refinement;
     this.#kind = kind;
     this.#sampleEvery = sampleEvery;
-    this.#hostLaws = invariantCheck(refinement.hostInvariants);
-    this.#packetLaws = invariantCheck(refinement.packetInvariants);
-    this.#systemLaws = invariantCheck(refinement.systemInvariants);
-    this.#sampledLaws = invariantCheck(refinement.sampledInvariants);
+    this.#hostInvariants = invariantCheck(refinement.hostInvariants);
+    this.#packetInvariants = invariantCheck(refinement.packetInvariants);
+    this.#systemInvariants = invariantCheck(refinement.systemInvariants);
+    this.#sampledInvariants = invariantCheck(refinement.sampledInvariants);
   }
 
-  /** A ghost as a part of a state, or beside it. */
-  part(ghost: Ghost): GhostPart<Ghost> {
+  /** Wraps a ghost, and interns it if it is part of the state. */
+  ghostPart(ghost: Ghost): GhostPart<Ghost> {
     return this.#kind === 'state' ? this.#ghosts.intern(ghost) : detachedGhost(ghost);
   }
 
-  /** Finds out where a transition leads the ghost of a state, and whether it may. */
-  settle(
+  /** Computes the ghost after a transition from `s`, checks the step, and stores both results in the transition. */
+  evaluate(
     transition: Transition<State, Message, Ghost>,
     s: SystemState<State, Message, Ghost>,
   ): void {
     const { move, fresh } = transition;
     const from = s.ghost as GhostPart<Ghost>;
     if (this.#kind === 'packets') {
-      this.#settleByPackets(transition, from);
+      this.#evaluateByPackets(transition, from);
       return;
     }
     const refinement = this.#refinement;
     const before = refinement.spec(from.value);
-    const ghost = this.#told(from.value, transition);
+    const ghost = this.#ghostAfter(from.value, transition);
     const spec = refinement.spec(ghost);
-    const to = ghost === from.value ? from : this.part(ghost);
+    const to = ghost === from.value ? from : this.ghostPart(ghost);
     const moved = this.#kind === 'state' ? to !== from : spec !== before;
-    const refusal = checkSpecStep(refinement, before, spec) ?? move.refusal;
-    if (refusal !== undefined || fresh.length === 0) transition.settle(from, to, refusal, moved);
+    const violation = checkSpecStep(refinement, before, spec) ?? move.refusal;
+    if (violation !== undefined || fresh.length === 0)
+      transition.setResult(from, to, violation, moved);
     else {
-      const { place } = move.before;
-      const whole = new WatchedWhole(ghost, () =>
-        place === OUTSIDE ? s.states() : s.states().with(place, move.after.value),
+      const { place: hostIndex } = move.before;
+      const globalState = new TrackedGlobalState(ghost, () =>
+        hostIndex === OUTSIDE ? s.states() : s.states().with(hostIndex, move.after.value),
       );
-      const contradicted = this.#checkSends(transition, s, whole);
-      transition.settle(whole.looked ? undefined : from, to, contradicted, moved);
+      const packetViolation = this.#checkSends(transition, s, globalState);
+      transition.setResult(
+        globalState.hostsWereRead ? undefined : from,
+        to,
+        packetViolation,
+        moved,
+      );
     }
   }
 
-  /** The same, where the ghost after it is that of the packets, by whichever steps they were sent. */
-  #settleByPackets(transition: Transition<State, Message, Ghost>, from: GhostPart<Ghost>): void {
+  /** Like {@link evaluate}, for a ghost that depends only on the set of packets sent. */
+  #evaluateByPackets(transition: Transition<State, Message, Ghost>, from: GhostPart<Ghost>): void {
     const { move, fresh, sent } = transition;
     if (fresh.length === 0) {
-      transition.settle(from, from, move.refusal, false);
+      transition.setResult(from, from, move.refusal, false);
       return;
     }
     const refinement = this.#refinement;
     if (sent.ghost === undefined) {
-      sent.ghost = detachedGhost(this.#told(from.value, transition));
+      sent.ghost = detachedGhost(this.#ghostAfter(from.value, transition));
       sent.ghost.toldOf = transition;
     }
     const [before, spec] = [refinement.spec(from.value), refinement.spec(sent.ghost.value)];
     const moved = before !== spec && !equal(before, spec);
-    const refusal = move.refusal ?? (moved ? checkSpecStep(refinement, before, spec) : undefined);
-    transition.settle(from, sent.ghost, refusal, moved);
+    const violation = move.refusal ?? (moved ? checkSpecStep(refinement, before, spec) : undefined);
+    transition.setResult(from, sent.ghost, violation, moved);
   }
 
-  /** What the laws say of a state to which a transition leads that is settled. */
-  checkArrival(
+  /** Checks the state `t`, reached from `s` by a transition that has been evaluated. */
+  checkSuccessor(
     transition: Transition<State, Message, Ghost>,
     s: SystemState<State, Message, Ghost>,
     t: SystemState<State, Message, Ghost>,
   ): Verdict {
-    if (!transition.holds || this.#hostLawsLook) {
-      const whole = new WatchedWhole(this.#ghostAt(transition, s, t), () => t.states());
-      const refusal =
-        this.#checkParts(transition, s, t, whole) ?? brokenLaw(this.#systemLaws, whole);
-      if (refusal !== undefined) return refusal;
-      transition.holds = !transition.moved && !whole.looked;
+    if (!transition.holds || this.#readsOtherHosts) {
+      const globalState = new TrackedGlobalState(this.#ghostAt(transition, s, t), () => t.states());
+      const violation =
+        this.#checkParts(transition, s, t, globalState)
+        ?? checkInvariants(this.#systemInvariants, globalState);
+      if (violation !== undefined) return violation;
+      transition.holds = !transition.moved && !globalState.hostsWereRead;
     }
     return (t.lo >>> 0) % this.#sampleEvery === 0
-      ? brokenLaw(this.#sampledLaws, wholeOf(t))
+      ? checkInvariants(this.#sampledInvariants, globalStateOf(t))
       : undefined;
   }
 
-  /** What the laws say of a state in which behaviours begin, of which nothing is known. */
-  checkStart(
+  /** Checks an initial state in full. */
+  checkInitial(
     s: SystemState<State, Message, Ghost>,
     packets: Iterable<PacketPart<Message>>,
   ): Verdict {
     const refinement = this.#refinement;
-    const whole = wholeOf(s);
+    const globalState = globalStateOf(s);
     return (
-      under(B3, refinement.init(refinement.spec(refinement.begin())))
-      ?? forAll(packets, ({ value }) => this.#checkPacket(value, whole))
-      ?? forAll(whole.states.entries(), ([host, state]) =>
-        brokenLaw(this.#hostLaws, state, whole, host),
+      atBoundary(B3, refinement.init(refinement.spec(refinement.begin())))
+      ?? forAll(packets, ({ value }) => this.#checkPacket(value, globalState))
+      ?? forAll(globalState.states.entries(), ([host, state]) =>
+        checkInvariants(this.#hostInvariants, state, globalState, host),
       )
-      ?? brokenLaw(this.#systemLaws, whole)
-      ?? brokenLaw(this.#sampledLaws, whole)
+      ?? checkInvariants(this.#systemInvariants, globalState)
+      ?? checkInvariants(this.#sampledInvariants, globalState)
     );
   }
 
-  /** The ghost after a transition; the one before stays as it is. */
-  #told(ghost: Ghost, transition: Transition<State, Message, Ghost>): Ghost {
+  /** Returns the ghost after a transition, without mutating `ghost`. */
+  #ghostAfter(ghost: Ghost, transition: Transition<State, Message, Ghost>): Ghost {
     const refinement = this.#refinement;
     const { before, step } = transition.move;
-    const told = refinement.copy(ghost);
+    const copy = refinement.copy(ghost);
     return before.place === OUTSIDE
-      ? step.sends.reduce((heard, packet) => refinement.hear(heard, packet), told)
-      : refinement.act(told, transition.act());
+      ? step.sends.reduce((current, packet) => refinement.hear(current, packet), copy)
+      : refinement.act(copy, transition.systemStep());
   }
 
   /**
-   * The ghost of a state, told of the step that leads there. Where it follows from the packets sent,
-   * it remembers besides at most the step that it was told of last; so where no packet is new it is
-   * told without a copy.
+   * Returns the ghost of `t` with the transition applied. A ghost of the kind `packets` records at most the last step
+   * besides the packets, so it needs no copy if no packet is new.
    */
   #ghostAt(
     transition: Transition<State, Message, Ghost>,
@@ -168,123 +175,124 @@ export class SystemChecks<State, Message, Ghost, Spec> {
   ): Ghost {
     const part = t.ghost as GhostPart<Ghost>;
     if (this.#kind !== 'packets' || part.toldOf === transition) return part.value;
-    // What is remembered of the packets for good is not replaced: it would live long for nothing.
+    // Keep the packet set's cached ghost: a replacement would be long-lived for no benefit.
     if (transition.fresh.length > 0) {
-      return this.#told((s.ghost as GhostPart<Ghost>).value, transition);
+      return this.#ghostAfter((s.ghost as GhostPart<Ghost>).value, transition);
     }
-    part.value = this.#refinement.act(part.value, transition.act());
+    part.value = this.#refinement.act(part.value, transition.systemStep());
     part.toldOf = undefined;
     return part.value;
   }
 
   /**
-   * The hosts, and where the ghost follows from the packets, those that are new. Then the same move after the
-   * same packets gives the same answer, whatever the other hosts are, if the laws did not look at them.
+   * Checks the hosts and, for a ghost of the kind `packets`, the new packets. For that kind the result depends only on
+   * the move and the packet set, unless an invariant read other hosts.
    */
   #checkParts(
     transition: Transition<State, Message, Ghost>,
     s: SystemState<State, Message, Ghost>,
     t: SystemState<State, Message, Ghost>,
-    whole: WatchedWhole<State, Ghost>,
+    globalState: TrackedGlobalState<State, Ghost>,
   ): Verdict {
-    if (this.#kind !== 'packets') return this.#checkHosts(transition, t, whole);
+    if (this.#kind !== 'packets') return this.#checkHosts(transition, t, globalState);
     const { move, moved } = transition;
-    const known = !moved && !this.#hostLawsLook && this.#held.has(move.id, s.sent.id);
-    if (known) return undefined;
-    const refusal =
-      this.#checkHosts(transition, t, whole) ?? this.#checkSends(transition, s, whole);
-    if (refusal === undefined && !moved && !whole.looked) this.#held.add(move.id, s.sent.id);
-    return refusal;
+    const isCached = !moved && !this.#readsOtherHosts && this.#passed.has(move.id, s.sent.id);
+    if (isCached) return undefined;
+    const violation =
+      this.#checkHosts(transition, t, globalState) ?? this.#checkSends(transition, s, globalState);
+    if (violation === undefined && !moved && !globalState.hostsWereRead)
+      this.#passed.add(move.id, s.sent.id);
+    return violation;
   }
 
-  /** The host that took the step, or all of them. */
+  /** Checks the host that took the step, or all hosts if others may be affected. */
   #checkHosts(
     { moved, move }: Transition<State, Message, Ghost>,
     t: SystemState<State, Message, Ghost>,
-    whole: WatchedWhole<State, Ghost>,
+    globalState: TrackedGlobalState<State, Ghost>,
   ): Verdict {
-    const { place } = move.before;
-    const laws = this.#hostLaws;
-    if (!moved && !this.#hostLawsLook) {
-      const refusal =
-        place === OUTSIDE ? undefined : brokenLaw(laws, move.after.value, whole, place);
-      if (refusal !== undefined || !whole.looked) return refusal;
+    const { place: hostIndex } = move.before;
+    const invariants = this.#hostInvariants;
+    if (!moved && !this.#readsOtherHosts) {
+      const violation =
+        hostIndex === OUTSIDE
+          ? undefined
+          : checkInvariants(invariants, move.after.value, globalState, hostIndex);
+      if (violation !== undefined || !globalState.hostsWereRead) return violation;
     }
     for (const host of t.hosts) {
-      const refusal = brokenLaw(laws, host.value, whole, host.place);
-      if (refusal !== undefined) return refusal;
+      const violation = checkInvariants(invariants, host.value, globalState, host.place);
+      if (violation !== undefined) return violation;
     }
-    this.#hostLawsLook ||= whole.looked;
+    this.#readsOtherHosts ||= globalState.hostsWereRead;
     return undefined;
   }
 
-  /** The packets of a step that are new, as the step sends them. */
+  /** Checks the step's new packets, in the form in which it sent them. */
   #checkSends(
     { move: { step, parts } }: Transition<State, Message, Ghost>,
     { sent }: SystemState<State, Message, Ghost>,
-    whole: GlobalState<State, Ghost>,
+    globalState: GlobalState<State, Ghost>,
   ): Verdict {
     for (const [index, packet] of step.sends.entries()) {
       if (sent.has(parts[index] as PacketPart<Message>)) continue;
-      const refusal = this.#checkPacket(packet, whole);
-      if (refusal !== undefined) return refusal;
+      const violation = this.#checkPacket(packet, globalState);
+      if (violation !== undefined) return violation;
     }
     return undefined;
   }
 
-  #checkPacket(packet: Packet<Message>, whole: GlobalState<State, Ghost>): Verdict {
+  #checkPacket(packet: Packet<Message>, globalState: GlobalState<State, Ghost>): Verdict {
     return (
-      under(B4, this.#refinement.correspondence(packet, whole.ghost))
-      ?? brokenLaw(this.#packetLaws, packet, whole)
+      atBoundary(B4, this.#refinement.correspondence(packet, globalState.ghost))
+      ?? checkInvariants(this.#packetInvariants, packet, globalState)
     );
   }
 }
 
-const PLACES = 2 ** 18;
+const CACHE_SIZE = 2 ** 18;
 
 /**
- * Pairs of numbers that came up lately. A direct-mapped cache: a pair may take the place of another, which is then
- * forgotten. So it never grows.
+ * A set of recently added pairs of numbers. It is a direct-mapped cache: a pair evicts the one in its slot, so the set
+ * never grows.
  */
 export class RecentPairs {
-  /** Both numbers of each, increased by 1, as 0 says that there is none. */
-  readonly #pairs = new Int32Array(2 * PLACES);
+  /** Stores each number plus one, so that 0 marks an empty slot. */
+  readonly #pairs = new Int32Array(2 * CACHE_SIZE);
 
-  has(one: number, other: number): boolean {
-    const at = placeOf(one, other);
-    return this.#pairs[at] === one + 1 && this.#pairs[at + 1] === other + 1;
+  has(first: number, second: number): boolean {
+    const slot = slotOf(first, second);
+    return this.#pairs[slot] === first + 1 && this.#pairs[slot + 1] === second + 1;
   }
 
-  add(one: number, other: number): void {
-    const at = placeOf(one, other);
-    this.#pairs[at] = one + 1;
-    this.#pairs[at + 1] = other + 1;
+  add(first: number, second: number): void {
+    const slot = slotOf(first, second);
+    this.#pairs[slot] = first + 1;
+    this.#pairs[slot + 1] = second + 1;
   }
 }
 
-const placeOf = (one: number, other: number): number =>
-  2 * ((Math.imul(one, 0x9e3779b1) ^ Math.imul(other, 0x85ebca77)) >>> 14);
+const slotOf = (first: number, second: number): number =>
+  2 * ((Math.imul(first, 0x9e3779b1) ^ Math.imul(second, 0x85ebca77)) >>> 14);
 
 /**
- * What a law of one part of a system sees of the rest. Most laws of a host or a packet look at the ghost beside it
- * and at nothing else, so their verdict on the same part beside the same ghost is always the same. A watched whole
- * tells whether that was so.
+ * A global state that records whether the hosts' states were read. A typical host or packet invariant reads only the
+ * ghost, so its verdict can be cached for the same host or packet and the same ghost.
  */
-export class WatchedWhole<State, Ghost> implements GlobalState<State, Ghost> {
+export class TrackedGlobalState<State, Ghost> implements GlobalState<State, Ghost> {
   readonly ghost: Ghost;
-  /** Whether the hosts were looked at. */
-  looked = false;
-  readonly #find: () => readonly State[];
+  hostsWereRead = false;
+  readonly #getStates: () => readonly State[];
   #states: readonly State[] | undefined;
 
   constructor(ghost: Ghost, states: () => readonly State[]) {
     this.ghost = ghost;
-    this.#find = states;
+    this.#getStates = states;
   }
 
   get states(): readonly State[] {
-    this.looked = true;
-    this.#states ??= this.#find();
+    this.hostsWereRead = true;
+    this.#states ??= this.#getStates();
     return this.#states;
   }
 }

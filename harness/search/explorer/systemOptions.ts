@@ -1,4 +1,4 @@
-/** # What a model of a system may be told */
+/** # Options of a system's model */
 import type { GlobalState } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { GhostKind } from './ghostParts.ts';
@@ -8,55 +8,57 @@ import type { Symmetry } from './symmetry.ts';
 import type { SystemState } from './systemState.ts';
 
 export interface SystemOptions<Message, Spec> {
-  /** What the model is called; by default, as the protocol. */
+  /** Defaults to the protocol's name. */
   readonly name?: string;
   /** Packets from outside that may arrive at any time, any number of times. */
   readonly strangers?: readonly Packet<Message>[];
-  /** What clocks read; an action that reads the clock may read any of these. */
+  /** An action that reads the clock may see any of these values. */
   readonly clockReadings?: readonly number[];
-  /** Whether steps that change nothing are visited one by one, as questions of fairness need it. */
+  /** Whether each stuttering step is visited separately, as fairness requires. */
   readonly separate?: boolean;
-  /** How much is remembered, in units of some hundred bytes, before all of it is forgotten. */
+  /** The size at which the caches are cleared, in units of a few hundred bytes. */
   readonly maxRemembered?: number;
-  /** The state of the specification for a reader. */
+  /** Formats the specification's state. */
   readonly showSpec?: (spec: Spec) => string;
 }
 
-/** What an instance of a system may be besides. */
-export interface InstanceOptions<State, Message, Ghost, Spec>
+/** Adds the options that define a particular instance. */
+export interface SystemModelOptions<State, Message, Ghost, Spec>
   extends SystemOptions<Message, Spec>,
     HostStepsOptions<State, Message> {
-  /** Where behaviours begin; by default, where the protocol says. */
-  readonly beginning?: Beginning<State, Message, Ghost>;
-  /** What clients, who are no hosts, may send in a state. */
-  readonly clients?: ((whole: GlobalState<State, Ghost>) => Iterable<Packet<Message>>) | undefined;
-  /** States for which this is false are checked, but not gone on from. */
-  readonly constraint?: ((whole: GlobalState<State, Ghost>) => boolean) | undefined;
-  /** Coverage goals: what should be so in some states. */
-  readonly sometimes?:
-    | Readonly<Record<string, (whole: GlobalState<State, Ghost>) => boolean>>
+  /** The initial state. Defaults to the protocol's. */
+  readonly beginning?: InitialSystemState<State, Message, Ghost>;
+  /** Returns the packets that clients may send in a state. */
+  readonly clients?:
+    | ((globalState: GlobalState<State, Ghost>) => Iterable<Packet<Message>>)
     | undefined;
-  /** How many times hosts stop and start again in a behaviour, all together; by default, any number. */
+  /** States for which this is false are checked, but not expanded. */
+  readonly constraint?: ((globalState: GlobalState<State, Ghost>) => boolean) | undefined;
+  /** Coverage goals: conditions that some state should satisfy. */
+  readonly sometimes?:
+    | Readonly<Record<string, (globalState: GlobalState<State, Ghost>) => boolean>>
+    | undefined;
+  /** The maximum number of restarts in a behaviour, over all hosts. Unlimited by default. */
   readonly restarts?: number;
-  /** How the ghost belongs to a state; by default, it is a part of it. */
+  /** Defaults to `state`. */
   readonly ghost?: GhostKind;
-  /** Renamings under which nothing changes but names. */
+  /** The renamings for symmetry reduction. */
   readonly symmetry?: Symmetry<Message>;
-  /** Whether steps that change nothing are counted, where the ghost is no part of a state; by default they are. */
+  /** Whether stuttering steps are counted if the ghost is not part of the state. Defaults to true. */
   readonly countsIdle?: boolean;
-  /** The laws that take long are asked of one state in so many; by default of all. */
+  /** Expensive invariants are checked in one of this many states. Defaults to 1. */
   readonly sampleEvery?: number;
-  /** A state for a reader; if it follows a step, the host that moved may be enough. */
+  /** Formats a state. After a step, showing only the host that moved may be enough. */
   readonly showState?: (
     s: SystemState<State, Message, Ghost>,
     moved?: HostPart<State, Message, Ghost>,
   ) => string;
 }
 
-/** A state of a system that has been running. */
-export interface Beginning<State, Message, Ghost> {
+/** A state to start exploring from, in which the system may already have been running. */
+export interface InitialSystemState<State, Message, Ghost> {
   readonly states: readonly State[];
-  /** Of the packets that were sent, those that may still arrive; the others are lost. */
+  /** The sent packets that may still arrive; all others are lost. */
   readonly packets: readonly Packet<Message>[];
   readonly ghost: Ghost;
 }

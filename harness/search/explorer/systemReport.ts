@@ -1,7 +1,7 @@
 /**
- * # What the exploration of a system has to say
+ * # Reports on all instances of a system
  *
- * For a reader, instance by instance and then of all together; and for a program.
+ * Text for each instance, an overall summary, and JSON.
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { Exploration } from './breadthFirst.ts';
@@ -18,30 +18,30 @@ import {
 } from './report.ts';
 import { collisionProbability } from './stateTable.ts';
 
-/** What was found in an instance, as lines of text; if a reader knows what it is about, in fewer. */
-export function instanceReport(explored: InstanceResult, isKnown = false): string {
-  const { instance, model, found, standFor, unmet, notChecked = [] } = explored;
-  const { liveness, livenessModel, whyNotLiveness } = explored;
+/** Formats the result of one instance. `isBrief` omits the instance's description. */
+export function instanceReport(result: InstanceResult, isBrief = false): string {
+  const { instance, model, found, standFor, unmet, notChecked = [] } = result;
+  const { liveness, livenessModel, whyNotLiveness } = result;
   const { distinctStates, transitions, depth, seconds } = found;
-  const saved =
+  const reduction =
     standFor === undefined || standFor === distinctStates
       ? ''
       : ` (for ${showCount(standFor)}: ${(standFor / distinctStates).toFixed(1)} times as many)`;
-  const known = isKnown ? [] : [...instance.about, ...instance.without.map(showOmission)];
+  const description = isBrief ? [] : [...instance.about, ...instance.without.map(showOmission)];
   return [
     instance.name,
-    ...known.map((line) => `  ${line}`),
-    `  ${showCount(distinctStates)} states${saved}, ${showCount(transitions)} steps, ${depth} deep,`
+    ...description.map((line) => `  ${line}`),
+    `  ${showCount(distinctStates)} states${reduction}, ${showCount(transitions)} steps, ${depth} deep,`
       + ` ${seconds.toFixed(1)} s`,
-    `  ${found.complete && notChecked.length > 0 ? 'Nothing was cut.' : formatCompleteness(found)}`,
-    ...(notChecked.length > 0 && !isRefused(explored)
+    `  ${found.complete && notChecked.length > 0 ? 'No bound was reached.' : formatCompleteness(found)}`,
+    ...(notChecked.length > 0 && !isRefused(result)
       ? [`  Not checked: ${notChecked.join('; ')}.`]
       : []),
     ...(model.warnings ?? []).map((warning) => `  Warning: ${warning}`),
-    ...deadlockReport(explored),
+    ...deadlockReport(result),
     ...(unmet.length > 0 ? [`  Coverage goals that no state meets: ${unmet.join('; ')}.`] : []),
     ...(liveness ? [`  ${livenessReport(livenessModel, liveness)}`] : []),
-    ...(whyNotLiveness ? [`  Liveness: not checked, for ${whyNotLiveness}.`] : []),
+    ...(whyNotLiveness ? [`  Liveness: not checked because ${whyNotLiveness}.`] : []),
     ...violationReport(model, found),
   ].join('\n');
 }
@@ -51,20 +51,22 @@ function deadlockReport({ model, found }: InstanceResult): readonly string[] {
   if (deadlocks === 0 || counterexample !== undefined) return [];
   const count = `  No step leads from ${showCount(deadlocks)} of the states.`;
   if (stuck === undefined)
-    return [`${count} --check-deadlock refuses that, and shows the steps to the first.`];
+    return [
+      `${count} --check-deadlock treats that as a violation, and shows the steps to the first.`,
+    ];
   return [
-    `${count} This is a deadlock, in which messages wait for ever; --check-deadlock refuses it:`,
+    `${count} This is a deadlock, in which messages wait for ever; --check-deadlock treats it as a violation:`,
     ...formatBehaviour(model, stuck),
   ];
 }
 
 function showOmission({ actions, because, exceptAt = [] }: OmittedActions): string {
-  const kept = exceptAt.length > 0 ? ` (but at ${exceptAt.join(', ')})` : '';
-  return `without ${actions.join(', ')}${kept}: ${because}`;
+  const exceptions = exceptAt.length > 0 ? ` (but at ${exceptAt.join(', ')})` : '';
+  return `without ${actions.join(', ')}${exceptions}: ${because}`;
 }
 
-/** What counts where instances are summed up: a part of {@link InstanceResult}, and of what a thread tells of it. */
-export interface Figures {
+/** The part of an {@link InstanceResult} that the summary needs, and that threads send back. */
+export interface InstanceStatistics {
   readonly instance: { readonly name: string };
   readonly model: { readonly checks?: readonly string[] };
   readonly found: Pick<
@@ -78,89 +80,97 @@ export interface Figures {
 }
 
 export interface SummaryOptions {
-  /** The names of more instances that were not begun, or how many they are. */
+  /** The names, or the number, of the instances that were not started. */
   readonly notBegun?: number | readonly string[];
-  /** What else is missing, each as a sentence without its end. */
+  /** Further gaps, as sentences without a full stop. */
   readonly missing?: readonly string[];
-  /** What a reader must know of all reports. */
+  /** A caveat that applies to all reports. */
   readonly note?: string | undefined;
-  /** How long all took together, on the clock; by default, the sum of what each took. */
+  /** The total wall-clock time. Defaults to the sum over the instances. */
   readonly seconds?: number | undefined;
 }
 
-/** What was found in all instances together, as lines of text. */
+/** Formats the summary of all instances, ending with the verdict. */
 export function summary(
-  all: readonly Figures[],
-  { notBegun = 0, missing = [], note, seconds: onTheClock }: SummaryOptions = {},
+  results: readonly InstanceStatistics[],
+  { notBegun = 0, missing = [], note, seconds: wallSeconds }: SummaryOptions = {},
 ): string {
-  const states = sum(all, ({ found }) => found.distinctStates);
-  const stand = sum(all, ({ found, standFor = found.distinctStates }) => standFor);
-  const live = sum(all, ({ liveness }) => liveness?.seconds ?? 0);
-  const seconds = onTheClock ?? sum(all, ({ found }) => found.seconds);
-  const chance = sum(all, ({ found }) => collisionProbability(found.distinctStates));
-  const coverage = coverageOf(all);
+  const states = sum(results, ({ found }) => found.distinctStates);
+  const representedStates = sum(results, ({ found, standFor = found.distinctStates }) => standFor);
+  const livenessSeconds = sum(results, ({ liveness }) => liveness?.seconds ?? 0);
+  const seconds = wallSeconds ?? sum(results, ({ found }) => found.seconds);
+  const probability = sum(results, ({ found }) => collisionProbability(found.distinctStates));
+  const coverage = coverageOf(results);
   const taken = coverage.filter(([, times]) => times > 0);
   const width = Math.max(0, ...taken.map(([action]) => action.length));
-  const never = coverage.filter(([, times]) => times === 0).map(([action]) => action);
-  const checks = [...new Set(all.flatMap(({ model }) => model.checks ?? []))];
-  const refused = all.filter(isRefused).map(nameOf);
-  const cut = all.filter(({ found }) => found.bounds.length > 0);
-  const more = stand === states ? '' : ` for ${showCount(stand)}`;
-  const together =
-    `All together: ${showCount(states)} states${more} in ${duration(seconds)},`
+  const neverTaken = coverage.filter(([, times]) => times === 0).map(([action]) => action);
+  const checks = [...new Set(results.flatMap(({ model }) => model.checks ?? []))];
+  const violated = results.filter(isRefused).map(nameOf);
+  const cut = results.filter(({ found }) => found.bounds.length > 0);
+  const represented = representedStates === states ? '' : ` for ${showCount(representedStates)}`;
+  const totals =
+    `All together: ${showCount(states)} states${represented} in ${formatDuration(seconds)},`
     + ` ${showCount(states / Math.max(seconds, 1e-9))} states/s;`
-    + (onTheClock === undefined ? ` liveness took ${duration(live)} more.` : ' liveness included.');
+    + (wallSeconds === undefined
+      ? ` liveness took ${formatDuration(livenessSeconds)} more.`
+      : ' liveness included.');
   return [
-    ...(all.length > 1 ? [together] : []),
+    ...(results.length > 1 ? [totals] : []),
     ...taken.map(
       ([action, times]) => `  ${action.padEnd(width)}  ${showCount(times).padStart(12)}`,
     ),
-    ...(never.length > 0 ? [`Never taken: ${never.join(', ')}.`] : []),
+    ...(neverTaken.length > 0 ? [`Never taken: ${neverTaken.join(', ')}.`] : []),
     ...(checks.length > 0 ? [checksReport(checks)] : []),
     ...(note ? [note] : []),
-    `The probability of a fingerprint collision is ${chance.toExponential(0)}.`,
-    refused.length > 0
-      ? `REFUSED in ${refused.join('; ')}.`
+    `The probability of a fingerprint collision is ${probability.toExponential(0)}.`,
+    violated.length > 0
+      ? `REFUSED in ${violated.join('; ')}.`
       : formatOverallCompleteness(cut.map(nameOf), notBegun, [
-          ...notDecided(all),
-          ...gapsOf(all),
+          ...livenessGaps(results),
+          ...gapsOf(results),
           ...missing,
         ]),
   ].join('\n');
 }
 
-const nameOf = ({ instance }: Figures): string => instance.name;
+const nameOf = ({ instance }: InstanceStatistics): string => instance.name;
 
-/** Where it is not known whether what should happen does happen, though all states are known. */
-function notDecided(all: readonly Figures[]): readonly string[] {
-  const open = all.filter(({ found, liveness, whyNotLiveness }) =>
+/** Reports where liveness is undecided or unchecked although all states were explored. */
+function livenessGaps(results: readonly InstanceStatistics[]): readonly string[] {
+  const undecided = results.filter(({ found, liveness, whyNotLiveness }) =>
     whyNotLiveness === undefined
       ? liveness !== undefined && liveness.holds === undefined
       : whyNotLiveness !== NOT_REQUESTED
         && found.bounds.every(({ bound }) => bound === 'constraint'),
   );
   return [
-    ...(open.length > 0 ? [`liveness was not decided in ${open.map(nameOf).join('; ')}`] : []),
-    ...(all.some((each) => each.whyNotLiveness === NOT_REQUESTED)
+    ...(undecided.length > 0
+      ? [`liveness was not decided in ${undecided.map(nameOf).join('; ')}`]
+      : []),
+    ...(results.some((each) => each.whyNotLiveness === NOT_REQUESTED)
       ? ['liveness was not checked']
       : []),
   ];
 }
 
-function gapsOf(all: readonly Figures[]): readonly string[] {
-  const gaps = [...new Set(all.flatMap(({ notChecked = [] }) => notChecked))];
+function gapsOf(results: readonly InstanceStatistics[]): readonly string[] {
+  const gaps = [...new Set(results.flatMap(({ notChecked = [] }) => notChecked))];
   return gaps.length > 0 ? [`not checked: ${gaps.join('; ')}`] : [];
 }
 
-const duration = (seconds: number): string => `${seconds.toFixed(seconds < 10 ? 1 : 0)} s`;
+const formatDuration = (seconds: number): string => `${seconds.toFixed(seconds < 10 ? 1 : 0)} s`;
 
-const sum = (all: readonly Figures[], of: (explored: Figures) => number): number =>
-  all.reduce((total, explored) => total + of(explored), 0);
+const sum = (
+  results: readonly InstanceStatistics[],
+  select: (result: InstanceStatistics) => number,
+): number => results.reduce((total, result) => total + select(result), 0);
 
 /** How often each action was taken, in all instances together. */
-function coverageOf(all: readonly Figures[]): (readonly [action: string, times: number])[] {
+function coverageOf(
+  results: readonly InstanceStatistics[],
+): (readonly [action: string, times: number])[] {
   const total = new Map<string, number>();
-  for (const { found } of all) {
+  for (const { found } of results) {
     for (const [action, times] of Object.entries(found.coverage)) {
       total.set(action, (total.get(action) ?? 0) + times);
     }
@@ -169,15 +179,15 @@ function coverageOf(all: readonly Figures[]): (readonly [action: string, times: 
 }
 
 /**
- * What was found, for a program: one object that JSON can hold. What is said of the only instance of a
- * system stands beside the list as well.
+ * Returns the results as a JSON-serialisable object. If there is only one instance, its fields also appear at the top
+ * level.
  */
-export const systemReportJson = (all: readonly InstanceResult[], notBegun = 0) =>
-  jsonOfAll(all, all.map(instanceJson), notBegun);
+export const systemReportJson = (results: readonly InstanceResult[], notBegun = 0) =>
+  combinedJson(results, results.map(instanceJson), notBegun);
 
-/** The same, of instances that were put into words already. */
-export function jsonOfAll<Instance extends object>(
-  all: readonly Figures[],
+/** Like {@link systemReportJson}, for instances that have been converted already. */
+export function combinedJson<Instance extends object>(
+  results: readonly InstanceStatistics[],
   instances: readonly Instance[],
   notBegun: number | readonly string[] = 0,
 ) {
@@ -186,8 +196,8 @@ export function jsonOfAll<Instance extends object>(
   return {
     ...(instances.length + count === 1 && instances[0]),
     instances,
-    coverage: Object.fromEntries(coverageOf(all)),
-    refused: all.some(isRefused),
+    coverage: Object.fromEntries(coverageOf(results)),
+    refused: results.some(isRefused),
     ...(count > 0 && { notBegun: count, ...(names && { notExplored: names }) }),
   };
 }

@@ -1,8 +1,8 @@
 /**
  * # Transitions of a system
  *
- * What a move of one host does to the system when a given set of packets was sent: which packets are
- * new, and, once that is settled, where it leads the ghost.
+ * A transition is a host's move in the context of a set of sent packets. It records which packets are new and, once
+ * evaluated, the resulting ghost.
  */
 import type { Step } from '../../../protocol/framework/action.ts';
 import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
@@ -14,21 +14,21 @@ import type { InternedPacketSet, PacketPart, PacketSets } from './packetSets.ts'
 
 export class Transition<State, Message, Ghost> {
   readonly move: HostMove<State, Message, Ghost>;
-  /** The packets after it, and those that are new. */
+  /** All sent packets after the move; `fresh` has the new ones. */
   readonly sent: InternedPacketSet<Message, Ghost>;
   readonly fresh: readonly PacketPart<Message>[];
   /** How many transitions this stands for; more than one only if they change no host and send nothing new. */
   readonly times: number;
-  /** What it adds to the fingerprint of a state, but for the ghost. */
+  /** The change to a state's fingerprint, excluding the ghost. */
   readonly hi: number;
   readonly lo: number;
-  /** The last question about a ghost, and the answer; no question if the answer is not for keeps. */
+  /** The last evaluation: the ghost `from` led to `to`. `from` is undefined if the result must not be reused. */
   from: GhostPart<Ghost> | undefined = undefined;
   to: GhostPart<Ghost> | undefined = undefined;
   refusal: Verdict;
-  /** Whether the specification moved, or whatever else invariants of all hosts may depend on. */
+  /** True if the specification's state changed, or anything else that the invariants of all hosts may read. */
   moved = false;
-  /** Whether all invariants hold after it wherever it is taken, with that ghost. */
+  /** True if, given that ghost, all invariants hold after the transition in any state. */
   holds = false;
 
   constructor(
@@ -43,12 +43,14 @@ export class Transition<State, Message, Ghost> {
     this.fresh = fresh;
     this.times = times;
     this.refusal = move.refusal;
-    this.hi = (change(move.before, move.after, 0) + change(before, sent, 0)) | 0;
-    this.lo = (change(move.before, move.after, 1) + change(before, sent, 1)) | 0;
+    this.hi =
+      (fingerprintDelta(move.before, move.after, 0) + fingerprintDelta(before, sent, 0)) | 0;
+    this.lo =
+      (fingerprintDelta(move.before, move.after, 1) + fingerprintDelta(before, sent, 1)) | 0;
   }
 
-  /** The step as a ghost is told of it. */
-  act(): SystemStep<State, Message> {
+  /** Returns the step as passed to the ghost. */
+  systemStep(): SystemStep<State, Message> {
     const { move } = this;
     move.act ??= {
       host: move.before.place,
@@ -58,33 +60,33 @@ export class Transition<State, Message, Ghost> {
       now: move.now,
       step: move.step,
     };
-    return this.times === 1 ? move.act : new ActOfMany(move.act);
+    return this.times === 1 ? move.act : new GroupedStep(move.act);
   }
 
-  settle(
+  setResult(
     from: GhostPart<Ghost> | undefined,
     to: GhostPart<Ghost>,
-    refusal: Verdict,
+    violation: Verdict,
     moved: boolean,
   ): void {
     this.from = from;
     this.to = to;
-    this.refusal = refusal;
+    this.refusal = violation;
     this.moved = moved;
     this.holds = false;
   }
 }
 
-/** What one half of a fingerprint changes by. */
-const change = (
+/** Returns the change in one word of a fingerprint. */
+const fingerprintDelta = (
   before: { readonly images: Int32Array },
   after: { readonly images: Int32Array },
-  half: number,
+  word: number,
 ): number =>
-  before === after ? 0 : ((after.images[half] as number) - (before.images[half] as number)) | 0;
+  before === after ? 0 : ((after.images[word] as number) - (before.images[word] as number)) | 0;
 
-/** What many transitions are; nobody can say which packet it took, and a ghost must not ask. */
-class ActOfMany<State, Message> implements SystemStep<State, Message> {
+/** Represents several transitions that receive different packets, so reading `packet` throws. */
+class GroupedStep<State, Message> implements SystemStep<State, Message> {
   readonly host: number;
   readonly action: string;
   readonly before: State;
@@ -98,28 +100,29 @@ class ActOfMany<State, Message> implements SystemStep<State, Message> {
   }
 
   get packet(): never {
-    throw new Error(`the ghost asks which packet ${this.action} took: explore steps separately`);
+    throw new Error(
+      `the ghost reads which packet ${this.action} received: explore steps separately`,
+    );
   }
 }
 
 /** The transitions of one host when a given set of packets was sent. */
-export interface Row<State, Message, Ghost> {
-  /** Those that change a host or send something new. */
+export interface TransitionRow<State, Message, Ghost> {
+  /** The transitions that change the host or send a new packet. */
   readonly loud: readonly Transition<State, Message, Ghost>[];
-  /** The others; unless they are separate, those that nothing that is checked can tell apart are one. */
+  /** The other transitions. Without `separate`, those that no check can distinguish are grouped. */
   readonly idle: readonly Transition<State, Message, Ghost>[];
-  /** The ghost that all the idle ones were last found to leave alone. */
+  /** The last ghost that all idle transitions were found to preserve. */
   idleFor: GhostPart<Ghost> | undefined;
 }
 
-const NOTHING: readonly never[] = [];
+const NO_PACKETS: readonly never[] = [];
 
-/** Makes rows, one after the other. */
-export class RowMaker<State, Message, Ghost> {
+export class TransitionRowBuilder<State, Message, Ghost> {
   readonly #sets: PacketSets<Message, Ghost>;
   readonly #separate: boolean;
   #before: InternedPacketSet<Message, Ghost>;
-  #loud: Transition<State, Message, Ghost>[] = [];
+  #effective: Transition<State, Message, Ghost>[] = [];
   #idle: Transition<State, Message, Ghost>[] = [];
 
   constructor(sets: PacketSets<Message, Ghost>, separate: boolean) {
@@ -129,30 +132,29 @@ export class RowMaker<State, Message, Ghost> {
   }
 
   /**
-   * What a host can do when these packets were sent. A set that has grown from another still delivers what
-   * that one did, and only what is new must be looked at. A step that sent something new may have become
-   * idle by now.
+   * Builds the host's row for a set of sent packets. If the set extends one whose row is cached, only the added packets
+   * need new moves. A move that sent a new packet there may be idle here.
    */
-  find(
+  build(
     steps: HostSteps<State, Message, Ghost>,
     host: HostPart<State, Message, Ghost>,
     sent: InternedPacketSet<Message, Ghost>,
-  ): Row<State, Message, Ghost> {
+  ): TransitionRow<State, Message, Ghost> {
     this.#before = sent;
-    const before = sent.grownFrom && host.rows.get(sent.grownFrom.id);
-    if (before === undefined) {
+    const parentRow = sent.grownFrom && host.rows.get(sent.grownFrom.id);
+    if (parentRow === undefined) {
       this.#addAll(steps.local(host));
       for (const packet of steps.packets.to[host.place] ?? []) {
         if (sent.has(packet)) this.#addAll(steps.onPacket(host, packet));
       }
     } else {
-      for (const { move, times } of before.loud) this.#add(move, times);
-      for (const { move, times } of before.idle) this.#add(move, times);
+      for (const { move, times } of parentRow.loud) this.#add(move, times);
+      for (const { move, times } of parentRow.idle) this.#add(move, times);
       for (const packet of sent.added) {
         if (packet.destination === host.place) this.#addAll(steps.onPacket(host, packet));
       }
     }
-    return this.#end();
+    return this.#finish();
   }
 
   #addAll(moves: readonly HostMove<State, Message, Ghost>[]): void {
@@ -161,44 +163,48 @@ export class RowMaker<State, Message, Ghost> {
 
   #add(move: HostMove<State, Message, Ghost>, times: number): void {
     const before = this.#before;
-    const fresh = freshOf(move, before);
+    const fresh = newPacketsOf(move, before);
     if (move.after !== move.before || fresh.length > 0) {
       const sent = this.#sets.extend(before, fresh);
-      this.#loud.push(new Transition(move, before, sent, fresh, times));
+      this.#effective.push(new Transition(move, before, sent, fresh, times));
       return;
     }
     const idle = this.#idle;
-    const alike = this.#separate ? -1 : idle.findIndex((t) => isAlike(t.move, move));
-    const known = idle[alike];
-    if (known === undefined) idle.push(new Transition(move, before, before, NOTHING, times));
+    const index = this.#separate ? -1 : idle.findIndex((t) => areEquivalent(t.move, move));
+    const existing = idle[index];
+    if (existing === undefined) idle.push(new Transition(move, before, before, NO_PACKETS, times));
     else {
-      const first = order(known.move, move) < 0 ? known.move : move;
-      idle[alike] = new Transition(first, before, before, NOTHING, known.times + times);
+      const first = compareMoves(existing.move, move) < 0 ? existing.move : move;
+      idle[index] = new Transition(first, before, before, NO_PACKETS, existing.times + times);
     }
   }
 
-  /** The row, in an order that does not depend on how the set came about, to be the same when asked again. */
-  #end(): Row<State, Message, Ghost> {
-    const row = { loud: inOrder(this.#loud), idle: inOrder(this.#idle), idleFor: undefined };
-    this.#loud = [];
+  /** Sorts the row, so that its order does not depend on how the packet set was built. */
+  #finish(): TransitionRow<State, Message, Ghost> {
+    const row = {
+      loud: sortTransitions(this.#effective),
+      idle: sortTransitions(this.#idle),
+      idleFor: undefined,
+    };
+    this.#effective = [];
     this.#idle = [];
     return row;
   }
 }
 
-const inOrder = <State, Message, Ghost>(
+const sortTransitions = <State, Message, Ghost>(
   transitions: Transition<State, Message, Ghost>[],
 ): readonly Transition<State, Message, Ghost>[] =>
-  transitions.length < 2 ? transitions : transitions.sort((a, b) => order(a.move, b.move));
+  transitions.length < 2 ? transitions : transitions.sort((a, b) => compareMoves(a.move, b.move));
 
 /** The packets of a move that are not in a set. */
-export function freshOf<State, Message, Ghost>(
+export function newPacketsOf<State, Message, Ghost>(
   { sends }: HostMove<State, Message, Ghost>,
   before: InternedPacketSet<Message, Ghost>,
 ): readonly PacketPart<Message>[] {
   let fresh = 0;
   for (const packet of sends) if (!before.has(packet)) fresh++;
-  if (fresh === 0) return NOTHING;
+  if (fresh === 0) return NO_PACKETS;
   return fresh === sends.length ? sends : sends.filter((packet) => !before.has(packet));
 }
 
@@ -208,14 +214,14 @@ export const byPacket = <State, Message, Ghost>(
   b: HostMove<State, Message, Ghost>,
 ): number => (a.packet?.order ?? -1) - (b.packet?.order ?? -1);
 
-/** By packet and then by action, so that the order does not depend on how a row came about. */
-const order = <State, Message, Ghost>(
+/** Compares by packet, then by action. */
+const compareMoves = <State, Message, Ghost>(
   a: HostMove<State, Message, Ghost>,
   b: HostMove<State, Message, Ghost>,
 ): number => (a.packet?.id ?? -1) - (b.packet?.id ?? -1) || a.kind - b.kind;
 
-/** Whether two idle moves differ in nothing but the packet that they take, which no check depends on. */
-const isAlike = <State, Message, Ghost>(
+/** True if two idle moves differ only in the packet that they receive, which no check depends on. */
+const areEquivalent = <State, Message, Ghost>(
   a: HostMove<State, Message, Ghost>,
   b: HostMove<State, Message, Ghost>,
 ): boolean =>

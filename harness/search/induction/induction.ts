@@ -1,144 +1,159 @@
 /**
  * # The induction step
  *
- * An invariant is *inductive* if no step leads from a state that satisfies it to one that does not.
- * Together with its truth at the beginning that proves it of every state that can be reached, and
- * it is the only way anybody proves an invariant of a system with infinitely many states. Whether
- * it holds in the states that are reached says less: a campaign visits only these, and few of them.
+ * An invariant is *inductive* if no step leads from a state that satisfies it to one that does not. If it also holds
+ * initially, it holds in every reachable state; this is how invariants of infinite-state systems are proved. A campaign
+ * shows less, because it visits only reachable states, and few of them.
  *
- * Here a step is tried from a state that satisfies some laws, the *hypothesis*, and it is asked
- * whether others, the *conclusion*, hold afterwards. If not, it is a *counterexample to induction*:
- * either its state cannot be reached, and the laws are too weak to say so; or the protocol is
- * wrong.
+ * This module takes a step from a state that satisfies some invariants, the *hypothesis*, and checks that others, the
+ * *conclusion*, hold afterwards. A failure is a *counterexample to induction*: either the state is unreachable and the
+ * invariants are too weak to exclude it, or the protocol is wrong.
  */
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { forAll } from '../../../spec/framework/verdict.ts';
-import type { AlteredStates } from './alteredStates.ts';
-import { actsIn, type Event, isAct, stateAfter } from './event.ts';
-import { B3, B4, type Broken, NumberedLaws, type View } from './laws.ts';
-import type { Model } from './model.ts';
-import { newPackets, type SystemState } from './systemState.ts';
-import { alteredStatesOf } from './walk.ts';
+import { enabledSteps, type InductionEvent, isHostStep, stateAfter } from './event.ts';
+import {
+  B3,
+  B4,
+  InvariantTable,
+  type StateWithGhost,
+  type ViolatedInvariant,
+} from './invariantTable.ts';
+import type { InductionModel } from './model.ts';
+import type { StateMutator } from './stateMutator.ts';
+import { type InductionState, newPackets } from './systemState.ts';
+import { mutatorFor } from './walk.ts';
 
-/** The invariants that are taken to hold before a step, and those that are asked after it. */
+/** The invariants that are assumed before a step, and those that are checked after it. */
 export interface Claim {
   readonly hypothesis: readonly string[];
   readonly conclusion: readonly string[];
 }
 
 /** A step from a state in which the hypothesis holds to one in which the conclusion does not. */
-export interface Counterexample<State, Message> extends Broken {
-  readonly state: SystemState<State, Message>;
-  readonly event: Event<State, Message>;
+export interface InductionCounterexample<State, Message> extends ViolatedInvariant {
+  readonly state: InductionState<State, Message>;
+  readonly event: InductionEvent<State, Message>;
 }
 
 export class Induction<State, Message extends object, Ghost, Spec> {
-  readonly model: Model<State, Message, Ghost, Spec>;
-  readonly laws: NumberedLaws<State, Message, Ghost, Spec>;
+  readonly model: InductionModel<State, Message, Ghost, Spec>;
+  readonly laws: InvariantTable<State, Message, Ghost, Spec>;
   readonly claim: Claim;
   constructor(
-    model: Model<State, Message, Ghost, Spec>,
-    claim: (all: readonly string[]) => Claim = everything,
+    model: InductionModel<State, Message, Ghost, Spec>,
+    claim: (all: readonly string[]) => Claim = fullClaim,
   ) {
     this.model = model;
-    this.laws = new NumberedLaws(model.refinement);
+    this.laws = new InvariantTable(model.refinement);
     this.claim = claim(this.numbers);
   }
 
-  get altered(): AlteredStates<State, Message> {
-    return alteredStatesOf(this.model);
+  get altered(): StateMutator<State, Message> {
+    return mutatorFor(this.model);
   }
 
   /**
-   * The numbers of all invariants that states can satisfy. Without a history, B4 is not among them: it is
-   * asked with B3, of what a step sends.
+   * The names of all state invariants. If the ghost has no history, B4 is excluded: it is checked with B3, on the
+   * packets that a step sends.
    */
   get numbers(): readonly string[] {
-    const { numbers } = this.laws;
-    return this.model.dependsOnHosts ? numbers.filter((number) => number !== B4) : numbers;
+    const { numbers: names } = this.laws;
+    return this.model.dependsOnHosts ? names.filter((name) => name !== B4) : names;
   }
 
-  view(s: SystemState<State, Message>): View<State, Message, Ghost> {
+  view(s: InductionState<State, Message>): StateWithGhost<State, Message, Ghost> {
     return { ...s, ghost: this.model.ghostOf(s.sent, s.hosts) };
   }
 
-  /** How many invariants of the hypothesis do not hold, counted up to one more than `most`. */
-  readonly distance = (s: SystemState<State, Message>, most = Number.POSITIVE_INFINITY): number =>
-    this.laws.countBroken(this.claim.hypothesis, this.view(s), most);
+  /** Counts the violated invariants of the hypothesis, stopping at `limit + 1`. */
+  readonly distance = (
+    s: InductionState<State, Message>,
+    limit = Number.POSITIVE_INFINITY,
+  ): number => this.laws.countViolated(this.claim.hypothesis, this.view(s), limit);
 
-  /** Which invariant of the conclusion does not hold after an event; nothing if that changes nothing. */
-  broken(before: View<State, Message, Ghost>, event: Event<State, Message>): Broken | undefined {
+  /**
+   * Returns the first invariant of the conclusion that an event violates. An event that changes nothing is not checked.
+   */
+  violationAfter(
+    before: StateWithGhost<State, Message, Ghost>,
+    event: InductionEvent<State, Message>,
+  ): ViolatedInvariant | undefined {
     const s = stateAfter(before, event);
     if (s === before) return undefined;
-    // A ghost of its packets alone knows of no step, so that every law looks at everything.
+    // A ghost built from packets alone has no last step, so every invariant checks the entire state.
     const { ghostOf, dependsOnHosts = false } = this.model;
     const isSame = s.sent === before.sent && !dependsOnHosts;
     const after = { ...s, ghost: isSame ? before.ghost : ghostOf(s.sent, s.hosts) };
     const { conclusion } = this.claim;
     return (
-      (conclusion.includes(B3) ? this.#brokenSpec(before, event, after) : undefined)
-      ?? (isAct(event) && event.action !== RESTART
-        ? this.laws.brokenByStep(conclusion, event.before, event.step.state)
+      (conclusion.includes(B3) ? this.#checkSpec(before, event, after) : undefined)
+      ?? (isHostStep(event) && event.action !== RESTART
+        ? this.laws.firstViolatedByStep(conclusion, event.before, event.step.state)
         : undefined)
-      ?? this.laws.broken(conclusion, after)
+      ?? this.laws.firstViolated(conclusion, after)
     );
   }
 
   /**
-   * Whether the specification allows what the event does to it. Without a history, the ghost is told of the
-   * step, and what the step sends for the first time must agree with it.
+   * Checks that the specification allows the event. If the ghost has no history, the step is applied to it, and the
+   * step's new packets must agree with the result.
    */
-  #brokenSpec(
-    before: View<State, Message, Ghost>,
-    event: Event<State, Message>,
-    after: View<State, Message, Ghost>,
-  ): Broken | undefined {
+  #checkSpec(
+    before: StateWithGhost<State, Message, Ghost>,
+    event: InductionEvent<State, Message>,
+    after: StateWithGhost<State, Message, Ghost>,
+  ): ViolatedInvariant | undefined {
     const { spec, next, act, copy, correspondence } = this.model.refinement;
     const { dependsOnHosts } = this.model;
-    if (dependsOnHosts && !isAct(event)) return undefined;
-    const ghost = dependsOnHosts && isAct(event) ? act(copy(before.ghost), event) : after.ghost;
+    if (dependsOnHosts && !isHostStep(event)) return undefined;
+    const ghost =
+      dependsOnHosts && isHostStep(event) ? act(copy(before.ghost), event) : after.ghost;
     const [from, to] = [spec(before.ghost), spec(ghost)];
-    const refusal = from === to ? undefined : next(from, to);
-    if (refusal !== undefined) return { law: B3, refusal };
-    if (!dependsOnHosts || !isAct(event)) return undefined;
+    const violation = from === to ? undefined : next(from, to);
+    if (violation !== undefined) return { law: B3, refusal: violation };
+    if (!dependsOnHosts || !isHostStep(event)) return undefined;
     const fresh = newPackets(before.sent, event.step.sends);
-    const contradicted = forAll(fresh, (packet) => correspondence(packet, ghost));
-    return contradicted && { law: B4, refusal: contradicted };
+    const packetViolation = forAll(fresh, (packet) => correspondence(packet, ghost));
+    return packetViolation && { law: B4, refusal: packetViolation };
   }
 
   /**
-   * Tries every step that hosts can take from a state in which the hypothesis holds, and that others
-   * send some packets. `seen` is told of each event, and whether it changes anything, before it is judged.
+   * Tries every enabled step from a state that satisfies the hypothesis, and the sending of each of `packets` by a
+   * stranger. `onEvent` is called before each event is checked.
    */
   *counterexamples(
-    state: SystemState<State, Message>,
+    state: InductionState<State, Message>,
     packets: readonly Packet<Message>[] = [],
-    seen: (event: Event<State, Message>, changes: boolean) => void = () => {},
-  ): Iterable<Counterexample<State, Message>> {
+    onEvent: (event: InductionEvent<State, Message>, changes: boolean) => void = () => {},
+  ): Iterable<InductionCounterexample<State, Message>> {
     const view = this.view(state);
     const { refinement, times } = this.model;
-    const sendings = packets.map((packet) => ({ action: 'a stranger sends', packet }) as const);
-    for (const events of [actsIn(refinement.protocol, state, times), sendings]) {
+    const strangerSends = packets.map(
+      (packet) => ({ action: 'a stranger sends', packet }) as const,
+    );
+    for (const events of [enabledSteps(refinement.protocol, state, times), strangerSends]) {
       for (const event of events) {
-        seen(event, stateAfter(view, event) !== view);
-        const broken = this.broken(view, event);
-        if (broken !== undefined) yield { ...broken, state, event };
+        onEvent(event, stateAfter(view, event) !== view);
+        const violation = this.violationAfter(view, event);
+        if (violation !== undefined) yield { ...violation, state, event };
       }
     }
   }
 }
 
-/** That all laws together are inductive, and that both boundaries hold. */
-export const everything = (all: readonly string[]): Claim => ({
+/** Claims that the conjunction of all invariants is inductive, and that B3 and B4 hold. */
+export const fullClaim = (all: readonly string[]): Claim => ({
   hypothesis: all,
   conclusion: [B3, ...all],
 });
 
-/** That one law is preserved where it and some others hold. */
-export const aloneWith =
-  (law: string, others: readonly string[] = []) =>
+/** Claims that one invariant is inductive relative to `others`. */
+export const relativeClaim =
+  (invariant: string, others: readonly string[] = []) =>
   (): Claim => ({
-    hypothesis: law === B3 ? others : [law, ...others.filter((other) => other !== law)],
-    conclusion: [law],
+    hypothesis:
+      invariant === B3 ? others : [invariant, ...others.filter((other) => other !== invariant)],
+    conclusion: [invariant],
   });

@@ -4,40 +4,40 @@
 import type { SystemRefinement } from '../../../refinement/framework/systemRefinement.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { Random } from '../../simulation/random.ts';
-import type { SystemState } from './systemState.ts';
+import type { InductionState } from './systemState.ts';
 
-export interface Model<State, Message, Ghost, Spec> {
+export interface InductionModel<State, Message, Ghost, Spec> {
   readonly name: string;
   readonly refinement: SystemRefinement<State, Message, Ghost, Spec>;
-  /** The ghost of a system in which just these packets were sent, and hosts are in these states. */
+  /** Builds the ghost for exactly these sent packets and host states. */
   ghostOf(sent: readonly Packet<Message>[], hosts: readonly State[]): Ghost;
   /**
-   * Whether it depends on the hosts' states, and knows of no history. Then what a step does to the
-   * specification is what the ghost makes of it that is told of the step; else packets tell it.
+   * True if the ghost depends on the hosts' states and has no history. A step's effect on the specification is then
+   * found by applying the step to the ghost, instead of from the packets.
    */
   readonly dependsOnHosts?: boolean;
-  /** What clocks may read. */
+  /** The possible clock readings. */
   readonly times: readonly number[];
-  /** What the system has and these states and steps lack, as a noun phrase. The verdict names it. */
+  /** A feature of the system that this model lacks, as a noun phrase. The verdict lists it. */
   readonly notChecked?: string;
-  /** Who may send packets besides hosts. */
+  /** The senders other than hosts. */
   readonly others: readonly EndPoint[];
-  /** What a client sends next in a behaviour, to hosts in these states; nothing if it waits. */
+  /** Generates a client's next request in a random behaviour, or `undefined` if it waits. */
   request?(hosts: readonly State[], random: Random): Packet<Message> | undefined;
-  /** A state that matters and to which random behaviours seldom lead. */
-  start?(random: Random): SystemState<State, Message>;
+  /** Generates an important state that random behaviours seldom reach. */
+  start?(random: Random): InductionState<State, Message>;
 }
 
-/** Models whose types are known only to a function that works for all types. */
+/** Models with hidden type parameters (an existential type), accessible through a generic callback. */
 export interface AnyInduction {
   use<Result>(
-    user: <State, Message extends { readonly type: string }, Ghost, Spec>(
-      models: readonly Model<State, Message, Ghost, Spec>[],
+    callback: <State, Message extends { readonly type: string }, Ghost, Spec>(
+      models: readonly InductionModel<State, Message, Ghost, Spec>[],
     ) => Result,
   ): Result;
 }
 
-/** Forgets the types. */
+/** Hides the models' type parameters. */
 export const anyInduction = <State, Message extends { readonly type: string }, Ghost, Spec>(
-  models: readonly Model<State, Message, Ghost, Spec>[],
-): AnyInduction => ({ use: (user) => user(models) });
+  models: readonly InductionModel<State, Message, Ghost, Spec>[],
+): AnyInduction => ({ use: (callback) => callback(models) });

@@ -1,31 +1,28 @@
-/**
- * # What a search for counterexamples has to say
- */
+/** # Reports of the induction check */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { explain } from '../../../spec/framework/verdict.ts';
 import { diffFields } from '../../simulation/stateChange.ts';
-import { type Event, isAct } from './event.ts';
-import type { Model } from './model.ts';
-import type { Findings, Found } from './search.ts';
+import { type InductionEvent, isHostStep } from './event.ts';
+import type { InductionModel } from './model.ts';
+import type { InductionFindings, ModelCounterexample } from './search.ts';
 import type { Support } from './supportingInvariants.ts';
 
-/** How long a value may be, in characters. */
-const WIDTH = 1_000;
+const MAX_VALUE_LENGTH = 1_000;
 
-/** How many states and steps there were. */
-export function figures<State, Message, Ghost, Spec>(
-  models: readonly Model<State, Message, Ghost, Spec>[],
-  found: Omit<Findings<State, Message>, 'counterexamples'>,
+/** Formats the numbers of states and steps that were tried. */
+export function formatStatistics<State, Message, Ghost, Spec>(
+  models: readonly InductionModel<State, Message, Ghost, Spec>[],
+  findings: Omit<InductionFindings<State, Message>, 'counterexamples'>,
   seconds: number,
 ): readonly string[] {
-  const { states, distinct, steps, changing, actions, packets } = found;
+  const { states, distinct, steps, changing, actions, packets } = findings;
   const taken = Object.entries(actions).sort(([, a], [, b]) => b.changing - a.changing);
   const names = models.flatMap(({ refinement }) =>
     refinement.protocol.actions.map(({ name }) => name),
   );
-  const never = [...new Set(names)].filter((name) => actions[name] === undefined);
+  const neverTried = [...new Set(names)].filter((name) => actions[name] === undefined);
   const width = Math.max(0, ...taken.map(([name]) => name.length));
   const digits = showCount(steps).length;
   return [
@@ -39,53 +36,53 @@ export function figures<State, Message, Ghost, Spec>(
         `  ${name.padEnd(width)}  ${showCount(counts.changing).padStart(digits)} of`
         + ` ${showCount(counts.tried).padStart(digits)}`,
     ),
-    ...(never.length === 0 ? [] : [`  never: ${never.join(', ')}`]),
+    ...(neverTried.length === 0 ? [] : [`  never: ${neverTried.join(', ')}`]),
   ];
 }
 
-/** A counterexample: the state, what happens in it, and what no longer holds. */
-export function tellFound<State, Message, Ghost, Spec>(
-  models: readonly Model<State, Message, Ghost, Spec>[],
-  { model, counterexample: { state, event, law, refusal } }: Found<State, Message>,
+/** Formats the state, the event, and the invariant that no longer holds. */
+export function formatCounterexample<State, Message, Ghost, Spec>(
+  models: readonly InductionModel<State, Message, Ghost, Spec>[],
+  { model, counterexample: { state, event, law, refusal } }: ModelCounterexample<State, Message>,
 ): readonly string[] {
-  const { name, refinement } = models[model] as Model<State, Message, Ghost, Spec>;
+  const { name, refinement } = models[model] as InductionModel<State, Message, Ghost, Spec>;
   const { protocol } = refinement;
-  const tellPacket = ({ src, dst, msg }: Packet<Message>): string =>
+  const formatPacket = ({ src, dst, msg }: Packet<Message>): string =>
     `${src} → ${dst}: ${protocol.describe(msg)}`;
-  const tellEvent = (event: Event<State, Message>): string => {
-    if (!isAct(event)) return `${event.action} ${tellPacket(event.packet)}`;
+  const formatEvent = (event: InductionEvent<State, Message>): string => {
+    if (!isHostStep(event)) return `${event.action} ${formatPacket(event.packet)}`;
     const { host, action, packet, now, choice } = event;
     return [
       `${protocol.hosts[host]} takes ${action}`,
-      ...(packet === undefined ? [] : [`on ${tellPacket(packet)}`]),
-      ...(isNothing(choice) ? [] : [`choosing ${show(choice, WIDTH)}`]),
+      ...(packet === undefined ? [] : [`on ${formatPacket(packet)}`]),
+      ...(isEmptyChoice(choice) ? [] : [`choosing ${show(choice, MAX_VALUE_LENGTH)}`]),
       ...(now === undefined ? [] : [`at ${now}`]),
     ].join(' ');
   };
   const hosts = protocol.hosts.flatMap((me, host) => {
-    const told = diffFields(protocol.init(me), state.hosts[host]);
-    return told.length === 0
-      ? [`${me} as at the beginning`]
-      : told.map(({ path, to }) => `${me}${path} = ${show(to, WIDTH)}`);
+    const differences = diffFields(protocol.init(me), state.hosts[host]);
+    return differences.length === 0
+      ? [`${me} is in its initial state`]
+      : differences.map(({ path, to }) => `${me}${path} = ${show(to, MAX_VALUE_LENGTH)}`);
   });
   return [
     `COUNTEREXAMPLE to induction, with ${name}:`,
     'In this state every invariant of the hypothesis holds:',
     ...hosts.map((line) => `  ${line}`),
     state.sent.length === 0 ? '  nothing has been sent' : '  sent:',
-    ...state.sent.map((packet) => `    ${tellPacket(packet)}`),
-    `Then ${tellEvent(event)}, and ${law} no longer holds:`,
+    ...state.sent.map((packet) => `    ${formatPacket(packet)}`),
+    `Then ${formatEvent(event)}, and ${law} no longer holds:`,
     explain(refusal, '  '),
   ];
 }
 
-/** Handlers that leave nothing open choose an empty list. */
-const isNothing = (choice: unknown): boolean =>
+/** The choice of a deterministic handler is an empty list. */
+const isEmptyChoice = (choice: unknown): boolean =>
   choice === undefined || (Array.isArray(choice) && choice.length === 0);
 
-/** What an invariant needs, in a line. */
-export function tellSupport<State, Message>({
-  law,
+/** Formats an invariant's supporting invariants on one line. */
+export function formatSupport<State, Message>({
+  law: invariant,
   needs,
   remaining,
   states,
@@ -94,6 +91,6 @@ export function tellSupport<State, Message>({
   const others = needs.length === 0 ? 'on its own' : `with ${needs.join(' ')}`;
   const tried = `${showCount(states)} states, ${showCount(steps)} steps`;
   return remaining === undefined
-    ? `${law.padEnd(4)} is preserved ${others} (${tried})`
-    : `${law.padEnd(4)} is NOT preserved even with all other invariants`;
+    ? `${invariant.padEnd(4)} is preserved ${others} (${tried})`
+    : `${invariant.padEnd(4)} is NOT preserved even with all other invariants`;
 }

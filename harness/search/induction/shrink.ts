@@ -1,97 +1,96 @@
 /**
- * # The simplest state in which a step goes wrong
+ * # Shrinking a counterexample to induction
  *
- * What chance finds is cluttered. Here packets are left out and states are brought nearer to those
- * at the beginning, one place at a time, as long as the hypothesis holds and the same step still
- * breaks the same invariant.
+ * Random counterexamples are cluttered. Shrinking removes packets and moves hosts towards their initial states, one
+ * field at a time, as long as the hypothesis holds and the same step still violates the same invariant.
  */
-import { nearer } from './alteredStates.ts';
-import { again, type Event, isAct } from './event.ts';
-import type { Counterexample, Induction } from './induction.ts';
-import type { Model } from './model.ts';
-import { type SystemState, withHost, withPackets } from './systemState.ts';
+
+import { type InductionEvent, isHostStep, replayEvent } from './event.ts';
+import type { Induction, InductionCounterexample } from './induction.ts';
+import type { InductionModel } from './model.ts';
+import { shrinkTowards } from './stateMutator.ts';
+import { type InductionState, withHost, withPackets } from './systemState.ts';
 
 interface Candidate<State, Message> {
-  readonly state: SystemState<State, Message>;
-  readonly event: Event<State, Message>;
+  readonly state: InductionState<State, Message>;
+  readonly event: InductionEvent<State, Message>;
 }
 
-/** How many candidates are tried at most. */
-const PATIENCE = 20_000;
+const MAX_CANDIDATES = 20_000;
 
-/** Invariants that are `kept` must go on to hold, beside the hypothesis. */
+/** The invariants in `preserved` must continue to hold, in addition to the hypothesis. */
 export function shrink<State, Message extends object, Ghost, Spec>(
   induction: Induction<State, Message, Ghost, Spec>,
-  found: Counterexample<State, Message>,
-  kept: readonly string[] = [],
-): Counterexample<State, Message> {
+  counterexample: InductionCounterexample<State, Message>,
+  preserved: readonly string[] = [],
+): InductionCounterexample<State, Message> {
   const { model } = induction;
   const { protocol } = model.refinement;
-  let best = found;
-  let left = PATIENCE;
-  const isBetter = ({ state, event: last }: Candidate<State, Message>): boolean => {
-    left--;
-    const event = again(protocol, state, last);
+  let best = counterexample;
+  let budget = MAX_CANDIDATES;
+  const tryCandidate = ({ state, event: last }: Candidate<State, Message>): boolean => {
+    budget--;
+    const event = replayEvent(protocol, state, last);
     if (event === undefined || induction.distance(state, 0) > 0) return false;
     const view = induction.view(state);
-    if (induction.laws.countBroken(kept, view, 0) > 0) return false;
-    const broken = induction.broken(view, event);
-    if (broken?.law !== found.law) return false;
-    best = { ...broken, state, event };
+    if (induction.laws.countViolated(preserved, view, 0) > 0) return false;
+    const violation = induction.violationAfter(view, event);
+    if (violation?.law !== counterexample.law) return false;
+    best = { ...violation, state, event };
     return true;
   };
-  const improve = (simpler: typeof fewerPackets<State, Message, Ghost, Spec>): boolean => {
-    for (const candidate of simpler(best, model)) {
-      if (left <= 0) return false;
-      if (isBetter(candidate)) return true;
+  const improve = (strategy: typeof fewerPackets<State, Message, Ghost, Spec>): boolean => {
+    for (const candidate of strategy(best, model)) {
+      if (budget <= 0) return false;
+      if (tryCandidate(candidate)) return true;
     }
     return false;
   };
   for (let improved = true; improved; ) {
     improved = false;
-    for (const simpler of [fewerPackets, nearerHosts, simplerPackets] as const) {
-      while (improve(simpler)) improved = true;
+    for (const strategy of [fewerPackets, simplerHosts, simplerPackets] as const) {
+      while (improve(strategy)) improved = true;
     }
   }
   return best;
 }
 
-/** Without many packets, without few, without one. */
+/** Removes runs of packets, halving their length down to one. */
 function* fewerPackets<State, Message, Ghost, Spec>(
   { state, event }: Candidate<State, Message>,
-  _: Model<State, Message, Ghost, Spec>,
+  _: InductionModel<State, Message, Ghost, Spec>,
 ): Iterable<Candidate<State, Message>> {
-  const needed = isAct(event) ? event.packet : undefined;
+  const needed = isHostStep(event) ? event.packet : undefined;
   for (let size = state.sent.length; size >= 1; size >>= 1) {
     for (let from = 0; from < state.sent.length; from += size) {
       const sent = state.sent.filter(
-        (packet, place) => place < from || place >= from + size || packet === needed,
+        (packet, index) => index < from || index >= from + size || packet === needed,
       );
       if (sent.length < state.sent.length) yield { state: { ...state, sent }, event };
     }
   }
 }
 
-function* nearerHosts<State, Message, Ghost, Spec>(
+function* simplerHosts<State, Message, Ghost, Spec>(
   { state, event }: Candidate<State, Message>,
-  { refinement: { protocol } }: Model<State, Message, Ghost, Spec>,
+  { refinement: { protocol } }: InductionModel<State, Message, Ghost, Spec>,
 ): Iterable<Candidate<State, Message>> {
   for (const [host, me] of protocol.hosts.entries()) {
-    for (const simpler of nearer(state.hosts[host] as State, protocol.init(me))) {
+    for (const simpler of shrinkTowards(state.hosts[host] as State, protocol.init(me))) {
       yield { state: withHost(state, host, simpler), event };
     }
   }
 }
 
-/** Each packet simpler; the one that is received, too. */
+/** Shrinks each packet, including the one that the step receives. */
 function* simplerPackets<State, Message extends object>({
   state,
   event,
 }: Candidate<State, Message>): Iterable<Candidate<State, Message>> {
   for (const packet of state.sent) {
     const rest = { ...state, sent: state.sent.filter((other) => other !== packet) };
-    for (const simpler of nearer(packet)) {
-      const isReceived = isAct(event) && packet === event.packet;
+    for (const simpler of shrinkTowards(packet)) {
+      const isReceived = isHostStep(event) && packet === event.packet;
       yield {
         state: withPackets(rest, [simpler]),
         event: isReceived ? { ...event, packet: simpler } : event,

@@ -60,7 +60,7 @@ const baseSystem = defineSystem({
 export const system: System = {
   ...baseSystem,
   exploration: async () => {
-    const { withMistakes } = await import('../../search/explorer/withMistakes.ts');
+    const { withMutations: withMistakes } = await import('../../search/explorer/withMutations.ts');
     const { MUTATIONS: MISTAKES } = await import('./mistakes.ts');
     return withMistakes(await baseSystem.exploration(), MISTAKES);
   },

@@ -28,7 +28,7 @@ import type { Application } from '../../../spec/apps/application.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { State as Spec } from '../../../spec/replication/service.ts';
 import { Induction } from '../../search/induction/induction.ts';
-import type { SystemState } from '../../search/induction/systemState.ts';
+import type { InductionState } from '../../search/induction/systemState.ts';
 import { walk } from '../../search/induction/walk.ts';
 import type { ArbitraryStates, StepSetup } from '../../simulation/arbitraryStates.ts';
 import { contentsOf } from '../../simulation/contents.ts';
@@ -112,7 +112,7 @@ export function arbitraryReplicas(
   const start = { system, refinement, service, parameters, names: replicas, wire };
   const syntheticPacket = () => {
     const { altered } = induction;
-    const packet = withByteNames(altered.packet(altered.draw(random), random));
+    const packet = withByteNames(altered.mutatePacket(altered.randomPacket(random), random));
     if (!random.happens(FORGED_RATE)) return packet;
     const context = { replicas, application: service.application, clients: CLIENTS, inBytes: true };
     return { ...packet, src: random.pick(replicas), msg: forgedMessage(context, random) };
@@ -121,7 +121,7 @@ export function arbitraryReplicas(
 }
 
 interface StartState {
-  readonly system: SystemState<State, Message>;
+  readonly system: InductionState<State, Message>;
   readonly refinement: HostRefinement<Replica, State, Message>;
   readonly service: Replicated;
   readonly parameters: Parameters;

@@ -1,7 +1,7 @@
 /**
  * # Die Hard
  *
- * Two jugs without marks, of 3 and of 5 gallons, a tap and a drain; wanted are exactly 4 gallons.
+ * Measure exactly 4 gallons, given two unmarked jugs of 3 and 5 gallons, a tap and a drain.
  *
  * The state machine is that of DieHard.tla in the TLA+ Examples: 16 states, 97 states generated.
  */

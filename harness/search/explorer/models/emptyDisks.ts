@@ -1,38 +1,38 @@
 /**
  * # Servers that come back with an empty disk
  *
- * A server that has lost its disk must not be taken for a new one: with others that know nothing it would be a quorum,
- * and an acknowledged write would be forgotten. The rule is that of `impl/storage/peerStores.ts`: each store has an id,
- * servers write down the ids of the others, and a store is admitted by more than half of the other servers.
+ * A server that has lost its disk must not be mistaken for a new one: it could form a quorum with others that missed a
+ * write, and an acknowledged write would be lost. The rule is that of `impl/storage/peerStores.ts`: each store has an
+ * id, servers record their peers' ids, and a store must be admitted by more than half of the other servers.
  *
- * A stopped server is one that takes no step, so only the loss of disks is an action. What is written is one value, known
- * to a quorum when it is acknowledged.
+ * A stopped server simply takes no step, so the only fault action is the loss of a disk. There is a single write, which
+ * a quorum has stored when it is acknowledged.
  */
 import { clause, type Verdict } from '../../../../spec/framework/verdict.ts';
 import type { Model, Visit } from '../model.ts';
 
-export interface Server {
-  /** The number of its store; 0 while its disk is empty. */
+export interface DiskServerState {
+  /** The id of its store; 0 while its disk is empty. */
   readonly store: number;
   readonly isAdmitted: boolean;
-  /** The stores of all servers that it has written down; 0 for none. */
+  /** The store id that it has recorded for each server; 0 for none. */
   readonly met: readonly number[];
   readonly knowsWrite: boolean;
 }
 
-export interface Servers {
-  readonly servers: readonly Server[];
+export interface EmptyDisksState {
+  readonly servers: readonly DiskServerState[];
   readonly isAcknowledged: boolean;
   /** How many disks have been lost. */
   readonly lost: number;
 }
 
-const LAW = 'every quorum that can serve knows what was acknowledged';
+const INVARIANT = 'every quorum that can serve knows what was acknowledged';
 
-export class EmptyDisks implements Model<Servers> {
+export class EmptyDisks implements Model<EmptyDisksState> {
   readonly name = 'disks';
   readonly actions = ['begin', 'meet', 'admit', 'write', 'lose'];
-  readonly checks = [LAW];
+  readonly checks = [INVARIANT];
   readonly #count: number;
   readonly #losses: number;
 
@@ -41,53 +41,57 @@ export class EmptyDisks implements Model<Servers> {
     this.#losses = losses;
   }
 
-  /** Whether a new store may serve, by what the other servers have written down. */
+  /** Whether a new store may serve, given the ids that the other servers have recorded for its server. */
   isAdmitted(store: number, others: readonly number[]): boolean {
     return 2 * others.filter((known) => known === store).length > others.length;
   }
 
-  initial(): Servers[] {
-    const none = this.#emptied();
-    const servers = Array.from({ length: this.#count }, () => none);
+  initial(): EmptyDisksState[] {
+    const empty = this.#emptyServer();
+    const servers = Array.from({ length: this.#count }, () => empty);
     return [{ servers, isAcknowledged: false, lost: 0 }];
   }
 
-  #emptied(): Server {
+  #emptyServer(): DiskServerState {
     const met = new Array<number>(this.#count).fill(0);
     return { store: 0, isAdmitted: false, met, knowsWrite: false };
   }
 
-  successors(s: Servers, visit: Visit<Servers, string>): void {
+  successors(s: EmptyDisksState, visit: Visit<EmptyDisksState, string>): void {
     const { servers, lost } = s;
     const change = (
       action: string,
-      place: number,
-      to: Partial<Server>,
-      more?: Partial<Servers>,
+      index: number,
+      update: Partial<DiskServerState>,
+      clusterUpdate?: Partial<EmptyDisksState>,
     ) => {
-      const changed = { ...(servers[place] as Server), ...to };
-      visit(`${action} ${place}`, { ...s, ...more, servers: servers.with(place, changed) });
+      const changed = { ...(servers[index] as DiskServerState), ...update };
+      visit(`${action} ${index}`, {
+        ...s,
+        ...clusterUpdate,
+        servers: servers.with(index, changed),
+      });
     };
-    for (const [place, server] of servers.entries()) {
-      // No store has the number of an earlier one.
-      if (server.store === 0) change('begin', place, { store: lost + 1 });
+    for (const [index, server] of servers.entries()) {
+      // A server never reuses a store id.
+      if (server.store === 0) change('begin', index, { store: lost + 1 });
       if (server.store === 0) continue;
       for (const [other, { store }] of servers.entries()) {
-        const isNew = other !== place && store !== 0 && server.met[other] === 0;
-        if (isNew) change('meet', place, { met: server.met.with(other, store) });
+        const isNew = other !== index && store !== 0 && server.met[other] === 0;
+        if (isNew) change('meet', index, { met: server.met.with(other, store) });
       }
-      const others = servers.filter((each) => each !== server).map(({ met }) => met[place] ?? 0);
+      const others = servers.filter((each) => each !== server).map(({ met }) => met[index] ?? 0);
       if (!server.isAdmitted && this.isAdmitted(server.store, others)) {
-        change('admit', place, { isAdmitted: true });
+        change('admit', index, { isAdmitted: true });
       }
-      if (lost < this.#losses) change('lose', place, this.#emptied(), { lost: lost + 1 });
+      if (lost < this.#losses) change('lose', index, this.#emptyServer(), { lost: lost + 1 });
     }
     if (s.isAcknowledged) return;
     for (const quorum of this.#quorums(s)) {
-      const all = servers.map((each) =>
+      const updated = servers.map((each) =>
         quorum.includes(each) ? { ...each, knowsWrite: true } : each,
       );
-      visit('write', { ...s, servers: all, isAcknowledged: true });
+      visit('write', { ...s, servers: updated, isAcknowledged: true });
     }
   }
 
@@ -95,23 +99,23 @@ export class EmptyDisks implements Model<Servers> {
     return label.split(' ', 1)[0] ?? '';
   }
 
-  /** All majorities of servers that may serve and take each other's messages. */
-  #quorums({ servers }: Servers): readonly (readonly Server[])[] {
-    const takes = (a: Server, b: Server): boolean =>
+  /** Returns all majorities of admitted servers that accept each other's messages. */
+  #quorums({ servers }: EmptyDisksState): readonly (readonly DiskServerState[])[] {
+    const accepts = (a: DiskServerState, b: DiskServerState): boolean =>
       a === b || a.met[servers.indexOf(b)] === b.store;
     const sets = Array.from({ length: 2 ** servers.length }, (_, bits) =>
-      servers.filter((_server, place) => (bits >> place) % 2 === 1),
+      servers.filter((_server, index) => (bits >> index) % 2 === 1),
     );
     return sets.filter(
-      (some) =>
-        2 * some.length > servers.length
-        && some.every((a) => a.isAdmitted && some.every((b) => takes(a, b))),
+      (subset) =>
+        2 * subset.length > servers.length
+        && subset.every((a) => a.isAdmitted && subset.every((b) => accepts(a, b))),
     );
   }
 
-  checkState(s: Servers): Verdict {
-    const knows = (quorum: readonly Server[]): boolean =>
+  checkState(s: EmptyDisksState): Verdict {
+    const knows = (quorum: readonly DiskServerState[]): boolean =>
       quorum.some(({ knowsWrite }) => knowsWrite);
-    return clause(LAW, !s.isAcknowledged || this.#quorums(s).every(knows));
+    return clause(INVARIANT, !s.isAcknowledged || this.#quorums(s).every(knows));
   }
 }

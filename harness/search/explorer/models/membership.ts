@@ -1,17 +1,18 @@
 /**
- * # A change of members
+ * # Membership changes
  *
- * Multi-Paxos in which the log says who the acceptors are. An operation may be a change, which names new members; they
- * count from `window` operations later on. This is the rule of Lamport, "Paxos Made Simple" (2001), section 3.
+ * Multi-Paxos in which the log determines the acceptors. An operation may be a membership change, which takes effect
+ * `window` operations later. This is the rule of Lamport, "Paxos Made Simple" (2001), section 3.
  *
- * Why it is safe: each operation is a Paxos of its own, and its acceptors never change. They follow from the operations
- * a window or more before it. Leaders and learners wait until they know those, and so all count by the same members.
- * Only quorums for the same operation must have an acceptor in common; old and new members need none in common.
+ * Why it is safe: each operation is a separate Paxos instance with fixed acceptors, determined by the operations a
+ * window or more before it. Leaders and learners wait until they know those, so all use the same members. Only quorums
+ * for the same operation must intersect; the old and new members may be disjoint.
  *
- * States have no messages and no learners. An acceptor that has promised a ballot votes in no lower one, so the leader
- * may hear at any time how it has voted there. What is chosen stays chosen, so a replica may know of it or not yet.
+ * The model has no messages and no learners. An acceptor that has promised a ballot votes in no lower one, so the
+ * leader may read its earlier votes at any time. A chosen value stays chosen, so a replica may know any prefix of the
+ * log.
  *
- * To see instances of it, and what goes wrong if one method is changed: `harness/examples/membership.ts`.
+ * `harness/examples/membership.ts` has instances, and mutants that each override one method.
  */
 import { clause, type Verdict } from '../../../../spec/framework/verdict.ts';
 import type { Model, ParticipantsView, Visit } from '../model.ts';
@@ -19,53 +20,53 @@ import type { Model, ParticipantsView, Visit } from '../model.ts';
 /** A set of replicas, each with a letter for its name, such as 'abc'. */
 export type Replicas = string;
 
-/** What is chosen for an operation: a change to these members, or a request, known by its leader's ballot. */
-export type Value = Replicas | number;
+/** A change to the given members, or a request, identified by its leader's ballot. */
+export type OperationValue = Replicas | number;
 
 /** The first operations of the log, as they were chosen. */
-export type History = readonly Value[];
+export type LogPrefix = readonly OperationValue[];
 
 /** The members from an operation on. */
-export interface Configuration {
+export interface MemberConfiguration {
   readonly from: number;
   readonly members: Replicas;
 }
 
-export interface Instance {
-  /** The members at first. */
+export interface MembershipInstance {
+  /** The initial members. */
   readonly members: Replicas;
   readonly window: number;
   /** The leader of each ballot, the lowest first. */
   readonly leaders: Replicas;
   readonly operations: readonly {
-    /** What a leader may propose if no vote binds it. */
+    /** The values that a leader may propose if no earlier vote constrains it. */
     readonly values: readonly (Replicas | 'request')[];
-    /** The acceptors that vote, if some are known to be no members at this operation. */
+    /** Restricts voting to these acceptors, if the others are known not to be members at this operation. */
     readonly voters?: Replicas;
   }[];
 }
 
 interface Proposal {
-  readonly value: Value;
+  readonly value: OperationValue;
   readonly voters: Replicas;
 }
 
 export interface Acceptors {
   /** The highest ballot that each acceptor has promised or voted in. The lowest, 0, needs no promise. */
   readonly promised: ReadonlyMap<string, number>;
-  /** For each ballot and operation what was proposed, and who has voted for it. */
+  /** Indexed by ballot, then by operation. */
   readonly proposals: readonly (readonly (Proposal | undefined)[])[];
 }
 
-export const isQuorum = (some: Iterable<string>, members: Replicas): boolean =>
-  2 * [...some].filter((name) => members.includes(name)).length > members.length;
+export const isQuorum = (replicas: Iterable<string>, members: Replicas): boolean =>
+  2 * [...replicas].filter((name) => members.includes(name)).length > members.length;
 
-const LAW = 'at most one value is chosen for each operation';
+const INVARIANT = 'at most one value is chosen for each operation';
 
-export class Membership implements Model<Acceptors> {
+export class MembershipModel implements Model<Acceptors> {
   readonly name = 'log';
   readonly actions = ['promise', 'propose', 'vote'];
-  readonly checks = [LAW];
+  readonly checks = [INVARIANT];
   readonly participants: ParticipantsView<Acceptors, string> = {
     statesOf: ({ promised, proposals }) =>
       Object.fromEntries(
@@ -83,48 +84,48 @@ export class Membership implements Model<Acceptors> {
           return [name, { promised: highest, proposed, votedFor }];
         }),
       ),
-    nameOf: whoTakes,
+    nameOf: replicaOfLabel,
   };
-  readonly instance: Instance;
+  readonly instance: MembershipInstance;
 
-  constructor(instance: Instance) {
+  constructor(instance: MembershipInstance) {
     this.instance = instance;
   }
 
-  /** All configurations that follow from a history. A change has no effect if the last one does not count yet. */
-  configurations(history: History): readonly Configuration[] {
+  /** Returns all configurations that a history defines. A change is ignored while the previous one is still pending. */
+  configurations(history: LogPrefix): readonly MemberConfiguration[] {
     const { members, window } = this.instance;
-    const found = [{ from: 0, members }];
+    const configurations = [{ from: 0, members }];
     for (const [operation, value] of history.entries()) {
-      const isPending = found.some(({ from }) => from > operation);
+      const isPending = configurations.some(({ from }) => from > operation);
       if (typeof value === 'number' || isPending) continue;
-      found.push({ from: operation + window, members: value });
+      configurations.push({ from: operation + window, members: value });
     }
-    return found;
+    return configurations;
   }
 
-  membersAt(operation: number, history: History): Replicas {
+  membersAt(operation: number, history: LogPrefix): Replicas {
     return this.configurations(history).findLast(({ from }) => from <= operation)?.members ?? '';
   }
 
-  /** What the leader of a ballot may have executed, by which it knows the members. */
-  knownTo(_ballot: number, s: Acceptors): readonly History[] {
+  /** Returns the log prefixes that a ballot's leader may have executed, from which it derives the members. */
+  knownTo(_ballot: number, s: Acceptors): readonly LogPrefix[] {
     const history = this.#history(s);
     return [[], ...history.map((_, last) => history.slice(0, last + 1))];
   }
 
   /** Whether a leader that has executed `history` knows the members at an operation. */
-  mayPropose(operation: number, history: History): boolean {
+  mayPropose(operation: number, history: LogPrefix): boolean {
     return operation < history.length + this.instance.window;
   }
 
   /** Whether enough acceptors have promised, for a leader that has executed `history`. */
-  isPromised(acceptors: Replicas, operation: number, history: History): boolean {
+  isPromised(acceptors: Replicas, operation: number, history: LogPrefix): boolean {
     return isQuorum(acceptors, this.membersAt(operation, history));
   }
 
-  /** Whether enough acceptors have voted, for a learner that has executed `history` and comes to the next operation. */
-  isChosen(voters: Replicas, history: History): boolean {
+  /** Whether enough acceptors have voted for the operation that follows `history`. */
+  isChosen(voters: Replicas, history: LogPrefix): boolean {
     return isQuorum(voters, this.membersAt(history.length, history));
   }
 
@@ -146,9 +147,9 @@ export class Membership implements Model<Acceptors> {
     for (const [ballot, proposals] of s.proposals.entries()) {
       if (proposals.includes(undefined)) this.#promise(s, ballot, visit);
       for (const [operation, proposal] of proposals.entries()) {
-        const place = { ballot, operation };
-        if (proposal === undefined) this.#propose(s, place, visit);
-        else this.#vote(s, place, proposal, visit);
+        const slot = { ballot, operation };
+        if (proposal === undefined) this.#propose(s, slot, visit);
+        else this.#vote(s, slot, proposal, visit);
       }
     }
   }
@@ -167,23 +168,27 @@ export class Membership implements Model<Acceptors> {
     }
   }
 
-  /** A leader proposes a value that is safe, by all that it knows. */
-  #propose(s: Acceptors, place: Place, visit: Visit<Acceptors, string>): void {
-    const leader = this.instance.leaders[place.ballot];
-    const proposed = new Set<Value>();
-    for (const history of this.knownTo(place.ballot, s)) {
-      if (!this.mayPropose(place.operation, history)) continue;
-      for (const value of this.#safeValues(s, place, history)) {
+  /** A leader proposes a value that is safe according to the prefix that it knows. */
+  #propose(s: Acceptors, slot: BallotSlot, visit: Visit<Acceptors, string>): void {
+    const leader = this.instance.leaders[slot.ballot];
+    const proposed = new Set<OperationValue>();
+    for (const history of this.knownTo(slot.ballot, s)) {
+      if (!this.mayPropose(slot.operation, history)) continue;
+      for (const value of this.#safeValues(s, slot, history)) {
         if (proposed.has(value)) continue;
         proposed.add(value);
-        const label = `${leader}: propose ${showAt(value, place)}, having executed ${history.length}`;
-        visit(label, put(s, place, { value, voters: '' }));
+        const label = `${leader}: propose ${showAt(value, slot)}, having executed ${history.length}`;
+        visit(label, withProposal(s, slot, { value, voters: '' }));
       }
     }
   }
 
   /** For each quorum that has promised: the value that it voted for in the highest ballot below, or else any. */
-  *#safeValues(s: Acceptors, { ballot, operation }: Place, history: History): Iterable<Value> {
+  *#safeValues(
+    s: Acceptors,
+    { ballot, operation }: BallotSlot,
+    history: LogPrefix,
+  ): Iterable<OperationValue> {
     const promised = [...s.promised.keys()].filter((name) => (s.promised.get(name) ?? 0) >= ballot);
     const below = s.proposals.slice(0, ballot).map((proposals) => proposals[operation]);
     const values = this.instance.operations[operation]?.values ?? [];
@@ -198,29 +203,29 @@ export class Membership implements Model<Acceptors> {
   }
 
   /** An acceptor votes. It need not know who the members are. */
-  #vote(s: Acceptors, place: Place, proposal: Proposal, visit: Visit<Acceptors, string>): void {
+  #vote(s: Acceptors, slot: BallotSlot, proposal: Proposal, visit: Visit<Acceptors, string>): void {
     const { value, voters } = proposal;
-    const { voters: acceptors } = this.instance.operations[place.operation] ?? {};
+    const { voters: acceptors } = this.instance.operations[slot.operation] ?? {};
     for (const [name, highest] of s.promised) {
-      if (highest > place.ballot || voters.includes(name)) continue;
+      if (highest > slot.ballot || voters.includes(name)) continue;
       if (acceptors?.includes(name) === false) continue;
-      const promised = new Map(s.promised).set(name, place.ballot);
-      const all = [...voters, name].sort().join('');
+      const promised = new Map(s.promised).set(name, slot.ballot);
+      const newVoters = [...voters, name].sort().join('');
       visit(
-        `${name}: vote for ${showAt(value, place)}`,
-        put({ ...s, promised }, place, { value, voters: all }),
+        `${name}: vote for ${showAt(value, slot)}`,
+        withProposal({ ...s, promised }, slot, { value, voters: newVoters }),
       );
     }
   }
 
   /** The values that are chosen for the operation after `history`. */
-  #chosen(s: Acceptors, history: History): ReadonlySet<Value> {
+  #chosen(s: Acceptors, history: LogPrefix): ReadonlySet<OperationValue> {
     const proposals = s.proposals.flatMap((each) => each[history.length] ?? []);
     const chosen = proposals.filter(({ voters }) => this.isChosen(voters, history));
     return new Set(chosen.map(({ value }) => value));
   }
 
-  #history(s: Acceptors, start: History = []): History {
+  #history(s: Acceptors, start: LogPrefix = []): LogPrefix {
     const [value] = this.#chosen(s, start);
     return value === undefined ? start : this.#history(s, [...start, value]);
   }
@@ -239,33 +244,37 @@ export class Membership implements Model<Acceptors> {
   checkState(s: Acceptors): Verdict {
     const history = this.#history(s);
     return clause(
-      LAW,
+      INVARIANT,
       history.every((_, operation) => this.#chosen(s, history.slice(0, operation)).size === 1),
     );
   }
 }
 
 /** Labels begin with the replica. */
-export const whoTakes = (label: string): string => label.split(':', 1)[0] ?? '';
+export const replicaOfLabel = (label: string): string => label.split(':', 1)[0] ?? '';
 
-interface Place {
+interface BallotSlot {
   readonly ballot: number;
   readonly operation: number;
 }
 
-const show = (value: Value): string =>
+const show = (value: OperationValue): string =>
   typeof value === 'number' ? `request ${value}` : `members ${value}`;
 
-const showAt = (value: Value, { ballot, operation }: Place): string =>
+const showAt = (value: OperationValue, { ballot, operation }: BallotSlot): string =>
   `${show(value)} as operation ${operation} in ballot ${ballot}`;
 
-/** All sets of these replicas. */
+/** Returns all subsets of the replicas. */
 export const subsets = (names: readonly string[]): readonly Replicas[] =>
   Array.from({ length: 2 ** names.length }, (_, bits) =>
     names.filter((_name, index) => (bits >> index) % 2 === 1).join(''),
   );
 
-const put = (s: Acceptors, { ballot, operation }: Place, proposal: Proposal): Acceptors => ({
+const withProposal = (
+  s: Acceptors,
+  { ballot, operation }: BallotSlot,
+  proposal: Proposal,
+): Acceptors => ({
   ...s,
   proposals: s.proposals.with(ballot, (s.proposals[ballot] ?? []).with(operation, proposal)),
 });

@@ -1,29 +1,29 @@
 /**
  * # Peterson's mutual exclusion
  *
- * Two processes, a flag each, and whose turn it is. A process raises its flag, lets the other go first, and waits
+ * Two processes have a flag each and share a `turn` variable. A process raises its flag, yields the turn, and waits
  * until the other's flag is down or the turn is its own.
  *
- * The grain of the steps is that of Peterson.tla (locks_auxiliary_vars) in the TLA+ Examples: 42 states, 77
- * generated, 11 levels.
+ * The steps have the granularity of Peterson.tla (locks_auxiliary_vars) in the TLA+ Examples: 42 states, 77 generated,
+ * 11 levels.
  */
 import { clause } from '../../../../spec/framework/verdict.ts';
 import type { LivenessProperty } from '../liveness.ts';
 import { invariants, type Model } from '../model.ts';
 
-type Place = 'idle' | 'raise' | 'yield' | 'wait' | 'critical' | 'lower';
+type ProgramCounter = 'idle' | 'raise' | 'yield' | 'wait' | 'critical' | 'lower';
 type Pair<T> = readonly [T, T];
 type Process = 0 | 1;
 
 export interface Peterson {
-  readonly at: Pair<Place>;
+  readonly at: Pair<ProgramCounter>;
   readonly flags: Pair<boolean>;
   readonly turn: Process;
 }
 
 export interface PetersonStep {
   readonly process: Process;
-  readonly from: Place;
+  readonly from: ProgramCounter;
 }
 
 const PROCESSES: readonly Process[] = [0, 1];
@@ -31,24 +31,24 @@ const other = (process: Process): Process => (process === 0 ? 1 : 0);
 const put = <T>(pair: Pair<T>, process: Process, value: T): Pair<T> =>
   process === 0 ? [value, pair[1]] : [pair[0], value];
 
-/** What a process does next; nothing while it must wait. */
-function after({ at, flags, turn }: Peterson, process: Process): Peterson | undefined {
-  const go = (place: Place) => put(at, process, place);
+/** Returns the state after the process's next step, or `undefined` while it is blocked. */
+function nextState({ at, flags, turn }: Peterson, process: Process): Peterson | undefined {
+  const jumpTo = (pc: ProgramCounter) => put(at, process, pc);
   switch (at[process]) {
     case 'idle':
-      return { at: go('raise'), flags, turn };
+      return { at: jumpTo('raise'), flags, turn };
     case 'raise':
-      return { at: go('yield'), flags: put(flags, process, true), turn };
+      return { at: jumpTo('yield'), flags: put(flags, process, true), turn };
     case 'yield':
-      return { at: go('wait'), flags, turn: other(process) };
+      return { at: jumpTo('wait'), flags, turn: other(process) };
     case 'wait':
       return !flags[other(process)] || turn === process
-        ? { at: go('critical'), flags, turn }
+        ? { at: jumpTo('critical'), flags, turn }
         : undefined;
     case 'critical':
-      return { at: go('lower'), flags, turn };
+      return { at: jumpTo('lower'), flags, turn };
     case 'lower':
-      return { at: go('idle'), flags: put(flags, process, false), turn };
+      return { at: jumpTo('idle'), flags: put(flags, process, false), turn };
   }
 }
 
@@ -57,7 +57,7 @@ export const peterson: Model<Peterson, PetersonStep> = {
   initial: () => [{ at: ['idle', 'idle'], flags: [false, false], turn: 0 }],
   successors(s, visit) {
     for (const process of PROCESSES) {
-      const next = after(s, process);
+      const next = nextState(s, process);
       if (next !== undefined) visit({ process, from: s.at[process] }, next);
     }
   },
@@ -66,13 +66,15 @@ export const peterson: Model<Peterson, PetersonStep> = {
     'mutual exclusion': ({ at }) =>
       clause(
         'one process at a time is critical',
-        !at.every((place) => place === 'critical' || place === 'lower'),
+        !at.every((pc) => pc === 'critical' || pc === 'lower'),
       ),
   }),
 };
 
-/** A process that has raised its flag becomes critical, if both are treated fairly. */
-export const getsIn = (process: Process): LivenessProperty<Peterson, PetersonStep> => ({
+/** Under weak fairness, a process that has raised its flag eventually enters the critical section. */
+export const entersCriticalSection = (
+  process: Process,
+): LivenessProperty<Peterson, PetersonStep> => ({
   name: `process ${process} gets in`,
   isProgress: (_s, step) => step.process === process && step.from === 'wait',
   isGoal: ({ at }) => at[process] === 'idle' || at[process] === 'raise',

@@ -1,8 +1,8 @@
 /**
  * # Readers and writers
  *
- * Whoever wants to read or to write stands in a queue; the head of the queue is served when nobody writes, and a
- * writer only when nobody reads.
+ * Read and write requests wait in a queue. The head of the queue is served when there is no writer; a write also
+ * requires that there are no readers.
  *
  * The state machine is that of ReadersWriters.tla in the TLA+ Examples; with three actors it has 21,527 states (59,674
  * generated, 13 levels).
@@ -12,7 +12,7 @@ import { invariants, type Model } from '../model.ts';
 
 type Request = `${'read' | 'write'} ${number}`;
 
-export interface Library {
+export interface ReadersWritersState {
   readonly readers: ReadonlySet<number>;
   readonly writers: ReadonlySet<number>;
   readonly waiting: readonly Request[];
@@ -23,7 +23,7 @@ const plus = (set: ReadonlySet<number>, item: number): ReadonlySet<number> =>
 const minus = (set: ReadonlySet<number>, item: number): ReadonlySet<number> =>
   new Set([...set].filter((other) => other !== item));
 
-export const readersWriters = (actors: number): Model<Library> => ({
+export const readersWriters = (actors: number): Model<ReadersWritersState> => ({
   name: `readers and writers, ${actors} actors`,
   initial: () => [{ readers: new Set(), writers: new Set(), waiting: [] }],
   successors(s, visit) {

@@ -1,40 +1,48 @@
 /**
- * # Truncated logs, while members change
+ * # Log truncation during membership changes
  *
- * A replica may truncate its log at an operation, and forget its votes before that, once a quorum of the members at the
- * operation has executed all before it: others then get the state from one of these. Former members may be switched off
- * once a log is truncated where the new members begin to count. How operations are chosen is told in `membership.ts`.
+ * A replica may truncate its log at an operation, discarding its earlier votes, once a quorum of that operation's
+ * members has executed all earlier operations. Other replicas then fetch a snapshot from one of these. Former members
+ * may be shut down once a log is truncated at the point where the new members take over. `membership.ts` models how
+ * operations are chosen.
  *
- * Why it is safe: as long as the present members have a quorum, one of them has the state, or enough have the votes.
+ * Why it is safe: as long as a quorum of the current members survives, one of them has the state, or enough of them
+ * have the votes.
  */
 import { clause, type Verdict } from '../../../../spec/framework/verdict.ts';
 import type { Model, ParticipantsView, Visit } from '../model.ts';
-import { type Configuration, isQuorum, type Replicas, subsets, whoTakes } from './membership.ts';
+import {
+  isQuorum,
+  type MemberConfiguration,
+  type Replicas,
+  replicaOfLabel,
+  subsets,
+} from './membership.ts';
 
-export interface Replica {
+export interface ReplicaLog {
   /** How many operations it has executed. */
   readonly executed: number;
   /** The first operation that its log still has. */
   readonly start: number;
 }
 
-export type Logs = ReadonlyMap<string, Replica>;
+export type Logs = ReadonlyMap<string, ReplicaLog>;
 
-const LAW =
+const INVARIANT =
   'what was executed can be found out, as long as all members that may not leave have a quorum';
 
 export class Truncation implements Model<Logs> {
   readonly name = 'logs';
   readonly actions = ['execute', 'truncate'];
-  readonly checks = [LAW];
+  readonly checks = [INVARIANT];
   readonly participants: ParticipantsView<Logs, string> = {
     statesOf: (logs) => Object.fromEntries(logs),
-    nameOf: whoTakes,
+    nameOf: replicaOfLabel,
   };
-  readonly configurations: readonly Configuration[];
+  readonly configurations: readonly MemberConfiguration[];
   readonly operations: number;
 
-  constructor(configurations: readonly Configuration[], operations: number) {
+  constructor(configurations: readonly MemberConfiguration[], operations: number) {
     this.configurations = configurations;
     this.operations = operations;
   }
@@ -43,7 +51,7 @@ export class Truncation implements Model<Logs> {
     return this.configurations.findLast(({ from }) => from <= operation)?.members ?? '';
   }
 
-  /** Whether a quorum of these members has executed all before an operation. */
+  /** Whether a quorum of `members` has executed all operations before `operation`. */
   hasExecuted(members: Replicas, operation: number, logs: Logs): boolean {
     const names = [...logs.keys()].filter((name) => (logs.get(name)?.executed ?? 0) >= operation);
     return isQuorum(names, members);
@@ -54,7 +62,7 @@ export class Truncation implements Model<Logs> {
     return this.hasExecuted(this.membersAt(operation), operation, logs);
   }
 
-  /** Whether former members may be switched off, if those after them count from this operation on. */
+  /** Whether former members may be shut down, if their successors take over at operation `from`. */
   mayLeave(from: number, logs: Logs): boolean {
     return [...logs.values()].some(({ start }) => start >= from);
   }
@@ -66,15 +74,15 @@ export class Truncation implements Model<Logs> {
 
   successors(logs: Logs, visit: Visit<Logs, string>): void {
     for (const [name, replica] of logs) {
-      const become = (change: Partial<Replica>) =>
+      const update = (change: Partial<ReplicaLog>) =>
         new Map(logs).set(name, { ...replica, ...change });
       const { executed, start } = replica;
       if (executed < this.operations) {
-        visit(`${name}: execute operation ${executed}`, become({ executed: executed + 1 }));
+        visit(`${name}: execute operation ${executed}`, update({ executed: executed + 1 }));
       }
       for (let operation = start + 1; operation <= this.operations; operation++) {
         if (!this.mayTruncate(operation, logs)) continue;
-        visit(`${name}: truncate before operation ${operation}`, become({ start: operation }));
+        visit(`${name}: truncate before operation ${operation}`, update({ start: operation }));
       }
     }
   }
@@ -88,21 +96,22 @@ export class Truncation implements Model<Logs> {
       const next = this.configurations[index + 1];
       return next === undefined || !this.mayLeave(next.from, logs);
     });
-    const isEnough = (some: Replicas) => needed.every(({ members }) => isQuorum(some, members));
-    const survivors = subsets([...logs.keys()]).filter(isEnough);
+    const hasAllQuorums = (replicas: Replicas) =>
+      needed.every(({ members }) => isQuorum(replicas, members));
+    const survivors = subsets([...logs.keys()]).filter(hasAllQuorums);
     return clause(
-      LAW,
-      survivors.every((some) => this.#canFindOut(some, logs)),
+      INVARIANT,
+      survivors.every((replicas) => this.#canRecover(replicas, logs)),
     );
   }
 
-  /** Whether these replicas have the state after all that was executed, or a state and the votes since. */
-  #canFindOut(some: Replicas, logs: Logs): boolean {
+  /** Whether these replicas hold the latest executed state, or an earlier state and the votes since. */
+  #canRecover(replicas: Replicas, logs: Logs): boolean {
     const executed = Math.max(...[...logs.values()].map((replica) => replica.executed));
-    const left = [...logs].filter(([name]) => some.includes(name));
-    const state = Math.max(...left.map(([, replica]) => replica.executed));
-    for (let operation = state; operation < executed; operation++) {
-      const voters = left.filter(([, { start }]) => start <= operation).map(([name]) => name);
+    const remaining = [...logs].filter(([name]) => replicas.includes(name));
+    const snapshotAt = Math.max(...remaining.map(([, replica]) => replica.executed));
+    for (let operation = snapshotAt; operation < executed; operation++) {
+      const voters = remaining.filter(([, { start }]) => start <= operation).map(([name]) => name);
       if (!isQuorum(voters, this.membersAt(operation))) return false;
     }
     return true;

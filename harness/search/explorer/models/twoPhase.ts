@@ -1,8 +1,8 @@
 /**
  * # Two-phase commit
  *
- * Resource managers prepare or abort by themselves; a transaction manager commits when all have told it that they are
- * prepared, or aborts whenever it likes. Messages, once sent, stay.
+ * Resource managers prepare or abort independently. A transaction manager commits once all have reported that they are
+ * prepared, and may abort at any time before. Sent messages are never removed.
  *
  * The state machine is that of TwoPhase.tla (transaction_commit) in the TLA+ Examples, without the aborts that a
  * resource manager might send: 288 states for 3 resource managers (1,146 generated, 11 levels),
@@ -16,9 +16,9 @@ type Resource = 'working' | 'prepared' | 'committed' | 'aborted';
 export interface TwoPhase {
   readonly resources: readonly Resource[];
   readonly manager: 'init' | 'committed' | 'aborted';
-  /** From whom the transaction manager has heard that it is prepared. */
+  /** The resource managers that the transaction manager knows to be prepared (`tmPrepared`). */
   readonly heard: ReadonlySet<number>;
-  /** The messages: the number of a prepared resource manager, and what the transaction manager said. */
+  /** The messages: the index of a prepared resource manager, or the transaction manager's decision. */
   readonly sent: ReadonlySet<number | 'commit' | 'abort'>;
 }
 

@@ -13,12 +13,12 @@ import type { State as Service } from '../../../../spec/lock/service.ts';
 import type { SettingDefinitions, SettingsOf } from '../../../search/campaign/settings.ts';
 import { requireRanges, type SystemExploration } from '../../../search/explorer/exploration.ts';
 import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
-import { wholeInstance } from '../../../search/explorer/smallSystem.ts';
+import { fullInstance } from '../../../search/explorer/smallSystem.ts';
 import { SystemModel, type SystemOptions } from '../../../search/explorer/systemModel.ts';
 import type { SystemState } from '../../../search/explorer/systemState.ts';
 import type { Transition } from '../../../search/explorer/transition.ts';
 import { type Variant, variantOf } from '../../../search/explorer/variant.ts';
-import { withMistakes } from '../../../search/explorer/withMistakes.ts';
+import { withMutations } from '../../../search/explorer/withMutations.ts';
 import { namesOf } from '../../../simulation/names.ts';
 import { COMPATIBLE_NOT_DURABLE } from '../campaign.ts';
 import { MAX_HOSTS } from '../hosts.ts';
@@ -124,7 +124,7 @@ const unmutated: SystemExploration = {
     const modelOf = (separate: boolean, variant?: Variant) =>
       lockModel(instance, { separate, laws: variantOf(instanceRefinement(instance), variant) });
     return [
-      wholeInstance(nameOf(instance), instance, modelOf, (model) => [
+      fullInstance(nameOf(instance), instance, modelOf, (model) => [
         model,
         lockCirculates(instance, model),
       ]),
@@ -132,4 +132,4 @@ const unmutated: SystemExploration = {
   },
 };
 
-export const exploration = withMistakes(unmutated, MUTATIONS);
+export const exploration = withMutations(unmutated, MUTATIONS);

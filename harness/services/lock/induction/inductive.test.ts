@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { everything } from '../../../search/induction/induction.ts';
+import { fullClaim } from '../../../search/induction/induction.ts';
 import { search } from '../../../search/induction/search.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { lockModel } from './model.ts';
 
 const searchModel = (model: ReturnType<typeof lockModel>, states: number) =>
-  search([model], everything, { seed: 1, states, enough: 1, strange: 3 });
+  search([model], fullClaim, { seed: 1, states, enough: 1, strange: 3 });
 
 describe('the lock', () => {
   test('has inductive invariants, and every action is tried', () => {

@@ -9,7 +9,11 @@ import { lockSystem } from '../../../../refinement/lock/service.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import { Log } from '../../../../spec/framework/log.ts';
 import type { State } from '../../../../spec/lock/service.ts';
-import { type AnyInduction, anyInduction, type Model } from '../../../search/induction/model.ts';
+import {
+  type AnyInduction,
+  anyInduction,
+  type InductionModel,
+} from '../../../search/induction/model.ts';
 
 /** Time zero, and a time at which every retry period has passed. */
 const TIMES = [0, 1_000];
@@ -24,7 +28,7 @@ export function lockModel(
   ring: readonly EndPoint[],
   change: (system: ReturnType<typeof lockSystem>) => ReturnType<typeof lockSystem> = (system) =>
     system,
-): Model<Host, Message, State, State> {
+): InductionModel<Host, Message, State, State> {
   const parameters = { maxEpoch: 6, retryPeriod: 10, compatible: false, durable: true };
   const refinement = change(lockSystem(ring, parameters));
   return {

@@ -18,7 +18,7 @@ import {
 } from '../../../search/explorer/exploration.ts';
 import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
 import { variantOf } from '../../../search/explorer/variant.ts';
-import { withMistakes } from '../../../search/explorer/withMistakes.ts';
+import { withMutations } from '../../../search/explorer/withMutations.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { type InstanceSize, replicasOf, showSize, validateSize } from './instance.ts';
 import {
@@ -193,7 +193,7 @@ const unmutated: SystemExploration = {
   },
 };
 
-export const exploration = withMistakes(unmutated, MUTATIONS, instancesFor);
+export const exploration = withMutations(unmutated, MUTATIONS, instancesFor);
 
 export interface RslInstanceOptions {
   readonly symmetry?: boolean;

@@ -12,13 +12,13 @@ import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { Ghost } from '../../../../refinement/rsl/ghost.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import type { State as Service } from '../../../../spec/replication/service.ts';
-import type { Beginning } from '../../../search/explorer/systemModel.ts';
+import type { InitialSystemState } from '../../../search/explorer/systemModel.ts';
 import { namesOf } from '../../../simulation/names.ts';
 import { ballotsOf, type InstanceSize, replicasOf } from './instance.ts';
 import type { SetupRun } from './setupRun.ts';
 
 export type RslSetupRun = SetupRun<Replica, Message, Ghost, Service>;
-export type RslInitialState = Beginning<Replica, Message, Ghost>;
+export type RslInitialState = InitialSystemState<Replica, Message, Ghost>;
 
 type PacketFilter = (packet: Packet<Message>) => boolean;
 

@@ -10,18 +10,18 @@ import type {
   SystemStep,
 } from '../../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
-import type { Beginning } from '../../../search/explorer/systemModel.ts';
-import { restart, stateAfter, take } from '../../../search/induction/event.ts';
+import type { InitialSystemState } from '../../../search/explorer/systemModel.ts';
+import { restart, stateAfter, tryAction } from '../../../search/induction/event.ts';
 import {
+  type InductionState,
   initialState,
-  type SystemState,
   withPackets,
 } from '../../../search/induction/systemState.ts';
 
 export class SetupRun<State, Message extends object, Ghost, Spec> {
   readonly #refinement: SystemRefinement<State, Message, Ghost, Spec>;
   readonly #now: number;
-  #system: SystemState<State, Message>;
+  #system: InductionState<State, Message>;
 
   /** All clocks read `now`. */
   constructor(refinement: SystemRefinement<State, Message, Ghost, Spec>, now: number) {
@@ -65,7 +65,7 @@ export class SetupRun<State, Message extends object, Ghost, Spec> {
    * Returns the resulting state, with only the selected packets in flight. The ghost state has seen all packets but no
    * steps, so the invariants check everything.
    */
-  end(mayArrive: (packet: Packet<Message>) => boolean): Beginning<State, Message, Ghost> {
+  end(mayArrive: (packet: Packet<Message>) => boolean): InitialSystemState<State, Message, Ghost> {
     let ghost = this.#refinement.begin();
     for (const packet of this.sent) ghost = this.#refinement.hear(ghost, packet);
     return { states: this.#system.hosts, packets: this.sent.filter(mayArrive), ghost };
@@ -75,7 +75,7 @@ export class SetupRun<State, Message extends object, Ghost, Spec> {
     const action = this.#refinement.protocol.actions.find((other) => other.name === name);
     const input = { packet, now: this.#now };
     const [choice] = action ? choicesOf(action, this.state(index), input) : [];
-    this.#apply(action && take(this.#system, index, action, input, choice), name);
+    this.#apply(action && tryAction(this.#system, index, action, input, choice), name);
   }
 
   #apply(step: SystemStep<State, Message> | undefined, name: string): void {

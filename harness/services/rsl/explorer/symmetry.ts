@@ -24,7 +24,11 @@ import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Proposer } from '../../../../protocol/rsl/proposer.ts';
 import type { Reads } from '../../../../protocol/rsl/reads.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
-import { type Placed, permutations, type Symmetry } from '../../../search/explorer/symmetry.ts';
+import {
+  permutations,
+  type RenamedField,
+  type Symmetry,
+} from '../../../search/explorer/symmetry.ts';
 
 /** Maps each replica index to its new index. */
 export type Renaming = readonly number[];
@@ -126,7 +130,7 @@ function renameReplica(
   from: number,
   to: Renaming,
   replicas: readonly EndPoint[],
-): Placed {
+): RenamedField {
   const index = to[from] as number;
   const renamed = (): unknown => {
     switch (name) {

@@ -5,9 +5,9 @@ import { firstBroken, invariantCheck } from '../../../../refinement/framework/in
 import { RESTART, type SystemStep } from '../../../../refinement/framework/systemRefinement.ts';
 import type { Ghost } from '../../../../refinement/rsl/ghost.ts';
 import type { Verdict } from '../../../../spec/framework/verdict.ts';
-import { actsIn, stateAfter } from '../../../search/induction/event.ts';
+import { enabledSteps, stateAfter } from '../../../search/induction/event.ts';
 import { Induction } from '../../../search/induction/induction.ts';
-import type { View } from '../../../search/induction/laws.ts';
+import type { StateWithGhost } from '../../../search/induction/invariantTable.ts';
 import { newPackets } from '../../../search/induction/systemState.ts';
 import { walk } from '../../../search/induction/walk.ts';
 import { Random } from '../../../simulation/random.ts';
@@ -18,7 +18,7 @@ import { rslModel, SMALL_CONFIGS, type SmallConfig } from './model.ts';
 /** Checks a step as a monitor does, evaluating only the invariants that the step can have broken. */
 function checkIncrementally(
   refinement: RslRefinement,
-  before: View<Replica, Message, Ghost>,
+  before: StateWithGhost<Replica, Message, Ghost>,
   systemStep: SystemStep<Replica, Message>,
 ): Verdict {
   const { host, action, step } = systemStep;
@@ -65,8 +65,8 @@ test('the incremental check after a step agrees with the full check', () => {
     const states = walks[index % walks.length] as (typeof walks)[number];
     for (let left = 10; left > 0; left--) {
       const view = induction.view(states.next().value);
-      for (const systemStep of actsIn(model.refinement.protocol, view, model.times)) {
-        const broken = induction.broken(view, systemStep);
+      for (const systemStep of enabledSteps(model.refinement.protocol, view, model.times)) {
+        const broken = induction.violationAfter(view, systemStep);
         const incremental = checkIncrementally(model.refinement, view, systemStep);
         if ((broken === undefined) !== (incremental === undefined)) {
           expect([name, systemStep.action, incremental]).toEqual([name, systemStep.action, broken]);

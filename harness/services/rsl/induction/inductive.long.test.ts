@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { mutationsNamed } from '../../../search/campaign/mutation.ts';
 import {
-  aloneWith,
   type Claim,
-  everything,
+  fullClaim,
   Induction,
+  relativeClaim,
 } from '../../../search/induction/induction.ts';
-import { tellFound } from '../../../search/induction/report.ts';
+import { formatCounterexample } from '../../../search/induction/report.ts';
 import { search } from '../../../search/induction/search.ts';
 import { shrink } from '../../../search/induction/shrink.ts';
 import { supportingInvariants } from '../../../search/induction/supportingInvariants.ts';
@@ -18,14 +18,14 @@ const MODELS = SMALL_CONFIGS.map((config) => rslModel(config));
 
 const searchModels = (
   models: readonly RslInductionModel[],
-  claim: typeof everything,
+  claim: typeof fullClaim,
   states: number,
   seed = 1,
 ) => search(models, claim, { seed, states, enough: 1, strange: 2 });
 
 describe('the invariants of the replicated service', () => {
   test('are inductive in the sampled states', () => {
-    const found = searchModels(MODELS, everything, 120);
+    const found = searchModels(MODELS, fullClaim, 120);
     expect(found.counterexamples).toEqual([]);
     expect(found.states).toBe(120);
     expect(found.distinct).toBeGreaterThan(110);
@@ -45,13 +45,13 @@ describe('the invariants of the replicated service', () => {
         return ghost;
       },
     };
-    expect(searchModels([instrumented], everything, 150).counterexamples).toEqual([]);
+    expect(searchModels([instrumented], fullClaim, 150).counterexamples).toEqual([]);
     expect(Math.max(...configurationNumbers)).toBeGreaterThan(0);
   });
 
   test('are checked in states that the seed determines', () => {
     const statistics = (seed: number) => {
-      const { steps, changing, actions } = searchModels(MODELS, everything, 12, seed);
+      const { steps, changing, actions } = searchModels(MODELS, fullClaim, 12, seed);
       return { steps, changing, actions };
     };
     expect(statistics(3)).toEqual(statistics(3));
@@ -80,7 +80,7 @@ describe('the invariants of the replicated service', () => {
 
 describe('a counterexample', () => {
   test('remains a counterexample after shrinking', () => {
-    const claim = aloneWith('R24');
+    const claim = relativeClaim('R24');
     const [found] = searchModels(MODELS, claim, 500).counterexamples;
     if (found === undefined) throw new Error('expected a counterexample');
     const model = MODELS[found.model] as RslInductionModel;
@@ -88,8 +88,8 @@ describe('a counterexample', () => {
     const shrunk = shrink(induction, found.counterexample);
     expect(shrunk.state.sent.length).toBeLessThan(2);
     expect(induction.distance(shrunk.state)).toBe(0);
-    expect(induction.broken(induction.view(shrunk.state), shrunk.event)?.law).toBe('R24');
-    const report = tellFound(MODELS, { ...found, counterexample: shrunk }).join('\n');
+    expect(induction.violationAfter(induction.view(shrunk.state), shrunk.event)?.law).toBe('R24');
+    const report = formatCounterexample(MODELS, { ...found, counterexample: shrunk }).join('\n');
     expect(report).toMatch(/as at the beginning[\s\S]* takes .*, and R24 no longer holds:/);
   });
 });

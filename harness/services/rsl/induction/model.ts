@@ -19,11 +19,15 @@ import { counter, INCREMENT } from '../../../../spec/apps/counter.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import { equal } from '../../../../spec/framework/equal.ts';
 import type { State } from '../../../../spec/replication/service.ts';
-import { someAct, stateAfter } from '../../../search/induction/event.ts';
-import { type AnyInduction, anyInduction, type Model } from '../../../search/induction/model.ts';
+import { randomStep, stateAfter } from '../../../search/induction/event.ts';
 import {
+  type AnyInduction,
+  anyInduction,
+  type InductionModel,
+} from '../../../search/induction/model.ts';
+import {
+  type InductionState,
   initialState,
-  type SystemState,
   withHost,
   withPackets,
 } from '../../../search/induction/systemState.ts';
@@ -132,8 +136,8 @@ export const REQUESTS = [
   requestOf(CLIENTS[0], 1, ''),
 ] as const;
 
-export type RslInductionModel = Model<Replica, Message, Ghost, State>;
-type RslSystemState = SystemState<Replica, Message>;
+export type RslInductionModel = InductionModel<Replica, Message, Ghost, State>;
+type RslSystemState = InductionState<Replica, Message>;
 export type RslRefinement = SystemRefinement<Replica, Message, Ghost, State>;
 
 /** The probability of a client request before each step. */
@@ -215,7 +219,7 @@ function runSeveralBallots(
       (index) => index === view.proposer || random.happens(0.6),
     );
     for (let left = 10 + random.below(40); left > 0; left--) {
-      const step = someAct(restricted, s, LATE, random, active);
+      const step = randomStep(restricted, s, LATE, random, active);
       if (step !== undefined) s = stateAfter(s, step);
     }
   }

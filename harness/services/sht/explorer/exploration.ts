@@ -10,7 +10,7 @@ import type { SettingDefinitions, SettingsOf } from '../../../search/campaign/se
 import type { ExploredInstance, SystemExploration } from '../../../search/explorer/exploration.ts';
 import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
 import { variantOf } from '../../../search/explorer/variant.ts';
-import { withMistakes } from '../../../search/explorer/withMistakes.ts';
+import { withMutations } from '../../../search/explorer/withMutations.ts';
 import { MISTAKES } from '../mistakes.ts';
 import type { Instance } from './instance.ts';
 import { INSTANCES } from './instances.ts';
@@ -157,7 +157,7 @@ const right: SystemExploration = {
   },
 };
 
-export const exploration = withMistakes(right, MISTAKES, (name) => [{ part: instanceFor(name) }]);
+export const exploration = withMutations(right, MISTAKES, (name) => [{ part: instanceFor(name) }]);
 
 /** By default, of the protocol as it is. */
 export function shtInstance(

@@ -91,7 +91,7 @@ describe('keys arrive in the end', () => {
 
   test('is not asked where nobody asks, or not all is known', () => {
     const quiet = exploreInstance(shtInstance(named('lossy')), { liveness: false });
-    expect(instanceReport(quiet)).toContain('Liveness: not checked, for it was not requested.');
+    expect(instanceReport(quiet)).toContain('Liveness: not checked because it was not requested.');
     const cut = exploreInstance(shtInstance(named('lossy')), { maxStates: 100 });
     expect(cut.whyNotLiveness).toBe('not all states are known');
     expect(summary([cut])).toContain('this is not all of it: lossy: ');

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { mutationsNamed } from '../../../search/campaign/mutation.ts';
-import { type Claim, everything, Induction } from '../../../search/induction/induction.ts';
+import { type Claim, fullClaim, Induction } from '../../../search/induction/induction.ts';
 import { search } from '../../../search/induction/search.ts';
 import { breaksInvariant } from '../../../testing/breaksInvariant.ts';
 import { MISTAKES } from '../mistakes.ts';
@@ -8,12 +8,12 @@ import { type ShtModel, SMALL_CONFIGS, shtModel } from './model.ts';
 
 const MODELS = SMALL_CONFIGS.map((config) => shtModel(config));
 
-const look = (models: readonly ShtModel[], claim: typeof everything, states: number, seed = 1) =>
+const look = (models: readonly ShtModel[], claim: typeof fullClaim, states: number, seed = 1) =>
   search(models, claim, { seed, states, enough: 1, strange: 2 });
 
 describe('the invariants of the hash table', () => {
   test('are inductive, as far as is seen here', () => {
-    const found = look(MODELS, everything, 200);
+    const found = look(MODELS, fullClaim, 200);
     expect(found.counterexamples).toEqual([]);
     expect(found.states).toBe(200);
     expect(found.distinct).toBeGreaterThan(190);

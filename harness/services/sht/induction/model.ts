@@ -23,7 +23,11 @@ import { Ghost } from '../../../../refinement/sht/ghost.ts';
 import { shtSystem } from '../../../../refinement/sht/service.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import type { State } from '../../../../spec/sht/service.ts';
-import { type AnyInduction, anyInduction, type Model } from '../../../search/induction/model.ts';
+import {
+  type AnyInduction,
+  anyInduction,
+  type InductionModel,
+} from '../../../search/induction/model.ts';
 import type { Random } from '../../../simulation/random.ts';
 import { rangeIn } from '../keys.ts';
 
@@ -94,7 +98,7 @@ export const SMALL_CONFIGS: readonly SmallConfig[] = [
 /** What clocks may read: the beginning of time, and so late that everything is due. */
 export const TIMES: readonly number[] = [0, 1_000];
 
-export type ShtModel = Model<Host, Message, Ghost, State>;
+export type ShtModel = InductionModel<Host, Message, Ghost, State>;
 export type ShtRefinement = SystemRefinement<Host, Message, Ghost, State>;
 
 /** How likely a request is before each step of a behaviour. */
