@@ -7,7 +7,7 @@ const TIMES = { silenceMs: 5000, checkMs: 2500 };
 function check(
   detector: FailureDetector,
   times: number,
-  { mayAsk: canProbe = true, isReading = true, movedAt = Number.NEGATIVE_INFINITY } = {},
+  { canProbe = true, isReading = true, movedAt = Number.NEGATIVE_INFINITY } = {},
 ) {
   let probes = 0;
   const connection = { isReading, movedAt, tell: () => void probes++ };
