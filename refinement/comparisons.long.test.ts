@@ -15,31 +15,34 @@ import { difference, show } from '../spec/framework/difference.ts';
 import { kindOf } from '../spec/framework/kind.ts';
 
 const STATES = 500;
-const TIMES = 20;
+const ALTERATIONS_PER_STATE = 20;
 const BEHAVIOURS = 12;
 
 const configsOf = (campaign) =>
   fc.sample(campaign.shapes({}), { seed: 1, numRuns: 100 }).map(({ config }) => config);
-const [REPLICAS, TABLES] = [rslProtocolCampaign, shtHostCampaign].map(configsOf);
+const [RSL_CONFIGS, SHT_CONFIGS] = [rslProtocolCampaign, shtHostCampaign].map(configsOf);
 
-/** Running hosts, each with its state in the protocol; protocols that have all states; and what is not compared. */
+/**
+ * Each row has a name, a generator of running hosts with their protocol states, protocols that cover all states, and
+ * the paths that are not compared.
+ */
 const HOSTS = [
   [
     'replica',
     (random) => arbitraryReplicas({ service: CounterService, application: counter }, random),
-    REPLICAS.map(rslProtocol),
+    RSL_CONFIGS.map(rslProtocol),
     undefined,
   ],
   // A host only receives what was sent to itself.
   [
     'host of the hash table',
-    (random) => anyHosts(random.pick(TABLES), random),
-    TABLES.map(shtProtocol),
+    (random) => anyHosts(random.pick(SHT_CONFIGS), random),
+    SHT_CONFIGS.map(shtProtocol),
     /^received\.(dst|msg\.dst)$/,
   ],
 ];
 
-/** Such as `acceptor.votes`. */
+/** The field that a path lies in, such as `acceptor.votes`. */
 const fieldAt = (path) => /^\w+(\.\w+)?/.exec(path)[0].replace(/\.(get|has|size|length)$/, '');
 
 const fieldsOf = (state) =>
@@ -47,35 +50,41 @@ const fieldsOf = (state) =>
     kindOf(value) === 'record' ? Object.keys(value).map((name) => `${part}.${name}`) : [part],
   );
 
-test.each(HOSTS)('a running %s is told from one in any other state', (_, draw, all, same) => {
-  const random = new Random(1);
-  const alterations = new ValueMutator();
-  for (const [seed, protocol] of all.slice(0, BEHAVIOURS).entries()) {
-    simulate(protocol, seed, 400, { act: ({ step: { state } }) => alterations.learn(state) });
-  }
-  const fields = new Set();
-  const altered = new Set();
-  for (let states = 0; states < STATES; ) {
-    const { refinement, situations } = draw(random);
-    for (const { impl, state } of situations) {
-      states++;
-      alterations.learn(state);
-      const { constants: _, ...known } = state;
-      for (const field of fieldsOf(known)) fields.add(field);
-      for (let left = TIMES; left > 0; left--) {
-        const other = { ...state, ...alteredOf(() => alterations.alter(known, random)) };
-        const path = difference(state, other)?.path.slice(1);
-        if (path === undefined || same?.test(path)) continue;
-        altered.add(fieldAt(path));
-        if (!isNoticed(refinement, impl, other)) expect.fail(`${path}: ${show(other, 300)}`);
+test.each(HOSTS)(
+  'the comparison of a running %s detects any change to its protocol state',
+  (_, generate, protocols, ignoredPaths) => {
+    const random = new Random(1);
+    const alterations = new ValueMutator();
+    for (const [seed, protocol] of protocols.slice(0, BEHAVIOURS).entries()) {
+      simulate(protocol, seed, 400, { act: ({ step: { state } }) => alterations.learn(state) });
+    }
+    const fields = new Set();
+    const altered = new Set();
+    for (let states = 0; states < STATES; ) {
+      const { refinement, situations } = generate(random);
+      for (const { impl, state } of situations) {
+        states++;
+        alterations.learn(state);
+        const { constants: _, ...variables } = state;
+        for (const field of fieldsOf(variables)) fields.add(field);
+        for (let remaining = ALTERATIONS_PER_STATE; remaining > 0; remaining--) {
+          const other = { ...state, ...tryAlter(() => alterations.alter(variables, random)) };
+          const path = difference(state, other)?.path.slice(1);
+          if (path === undefined || ignoredPaths?.test(path)) continue;
+          altered.add(fieldAt(path));
+          if (!detectsDifference(refinement, impl, other))
+            expect.fail(`${path}: ${show(other, 300)}`);
+        }
       }
     }
-  }
-  expect([...fields].filter((field) => !altered.has(field) && !same?.test(field))).toEqual([]);
-});
+    expect(
+      [...fields].filter((field) => !altered.has(field) && !ignoredPaths?.test(field)),
+    ).toEqual([]);
+  },
+);
 
-/** Nothing new where a map refuses an altered key. */
-function alteredOf(alter) {
+/** Returns no changes if a map rejects an altered key. */
+function tryAlter(alter) {
   try {
     return alter();
   } catch {
@@ -83,8 +92,8 @@ function alteredOf(alter) {
   }
 }
 
-/** Whether a comparison finds a difference, or cannot read data of another kind. */
-function isNoticed(refinement, impl, state) {
+/** True if the comparison finds a difference, or throws on data of the wrong type. */
+function detectsDifference(refinement, impl, state) {
   try {
     return refinement.compare(impl, state) !== undefined;
   } catch {

@@ -7,13 +7,13 @@ import { expect, test } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
-/** What each file of a service's refinement imports from that service's protocol. */
-const REFUSED = {
+/** Sample refinement files, each with one import from its service's protocol. */
+const FORBIDDEN = {
   'lock/function.ts': "import { successor } from '../../protocol/lock/host.ts';",
   'rsl/function.ts': "import { isBelow } from '../../protocol/rsl/ballot.ts';",
   'sht/renamed.ts': "import { isEmpty as KEY } from '../../protocol/sht/keys.ts';",
   'sht/everything.ts': "import * as keys from '../../protocol/sht/keys.ts';",
-  'sht/handedOn.ts': "export { overlap } from '../../protocol/sht/keys.ts';",
+  'sht/reExport.ts': "export { overlap } from '../../protocol/sht/keys.ts';",
 } as const;
 const ALLOWED = {
   'rsl/type.ts': "import type { Ballot } from '../../protocol/rsl/ballot.ts';",
@@ -21,11 +21,11 @@ const ALLOWED = {
   'sht/protocol.ts': "import { sht } from '../../protocol/sht/sht.ts';",
 } as const;
 
-test('the linter refuses invariants that call functions of the protocol', () => {
+test('the linter rejects invariants that call functions of the protocol', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ironfleet-imports-'));
   try {
     copyFileSync(join(ROOT, 'biome.json'), join(folder, 'biome.json'));
-    for (const [file, source] of Object.entries({ ...REFUSED, ...ALLOWED })) {
+    for (const [file, source] of Object.entries({ ...FORBIDDEN, ...ALLOWED })) {
       const path = join(folder, 'refinement', file);
       mkdirSync(join(path, '..'), { recursive: true });
       writeFileSync(path, `${source}\n`);
@@ -41,8 +41,10 @@ test('the linter refuses invariants that call functions of the protocol', () => 
       ],
       { cwd: folder, encoding: 'utf8' },
     );
-    const refused = [...stdout.matchAll(/file=[^,]*refinement\/([^,]+),/g)].map(([, file]) => file);
-    expect(refused.sort()).toEqual(Object.keys(REFUSED).sort());
+    const reported = [...stdout.matchAll(/file=[^,]*refinement\/([^,]+),/g)].map(
+      ([, file]) => file,
+    );
+    expect(reported.sort()).toEqual(Object.keys(FORBIDDEN).sort());
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -13,11 +13,11 @@ import { clausesOf } from '../harness/testing/clauses.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 
 const STEPS = 400;
-/** In how many behaviours refusals are counted, and after how many the test gives up. */
-const COUNTED = 25;
-const MOST = 1_000;
+/** The number of behaviours in which violations are counted, and the number after which the test gives up. */
+const COUNTED_BEHAVIOURS = 25;
+const MAX_BEHAVIOURS = 1_000;
 
-/** With the clauses, and modules of them, that wrong steps seldom or never reach. These have tests of their own. */
+/** Each row ends with the clauses and modules that wrong steps rarely or never violate. Those have their own tests. */
 const SERVICES = [
   [
     'lock',
@@ -42,42 +42,42 @@ const SERVICES = [
   ],
 ];
 
-/** The clauses in all modules with invariants of a service, but for some modules. */
-function clausesIn(service, except) {
+/** The clauses in all invariant modules of a service, apart from the excluded modules. */
+function clausesIn(service, excluded) {
   const folder = new URL(`${service}/`, import.meta.url);
   return readdirSync(folder, { recursive: true })
-    .filter((path) => /^invariants\b.*(?<!\.test)\.ts$/.test(path) && !except.includes(path))
+    .filter((path) => /^invariants\b.*(?<!\.test)\.ts$/.test(path) && !excluded.includes(path))
     .map((path) => new URL(path, folder))
     .filter((module) => /\bclause\(/.test(readFileSync(module, 'utf8')))
     .flatMap(clausesOf);
 }
 
-/** Lines such as `R1 72 R2 9`. */
-const tell = (refused) =>
-  [...refused]
+/** Formats the number of violations per invariant, as in `R1 72 R2 9`. */
+const formatCounts = (violations) =>
+  [...violations]
     .sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))
-    .map(([name, count], place) => `${name} ${count}${place % 10 === 9 ? '\n' : ' '}`)
+    .map(([name, count], index) => `${name} ${count}${index % 10 === 9 ? '\n' : ' '}`)
     .join('')
     .trimEnd();
 
 test.each(SERVICES)(
   'invariants of %s refuse wrong steps',
-  (service, campaign, protocol, ...except) => {
-    const [unreached, modules] = except;
+  (service, campaign, protocol, ...excluded) => {
+    const [unreached, modules] = excluded;
     const clauses = clausesIn(service, modules).filter((clause) => !unreached.includes(clause));
-    const wrong = new WrongSteps(new Random(1));
-    const unbroken = () => clauses.filter((clause) => !wrong.clauses.has(clause));
-    const shapes = fc.sample(campaign.shapes({}), { seed: 1, numRuns: MOST });
-    for (const [seed, { config }] of shapes.entries()) {
-      if (seed === COUNTED) {
-        // Change them with `vitest --update` after a change to the protocol. If only invariants were changed, other numbers
-        // mean that an invariant says something else than before.
-        expect(tell(wrong.invariants)).toMatchSnapshot();
+    const wrongSteps = new WrongSteps(new Random(1));
+    const neverViolated = () => clauses.filter((clause) => !wrongSteps.clauses.has(clause));
+    const testCases = fc.sample(campaign.shapes({}), { seed: 1, numRuns: MAX_BEHAVIOURS });
+    for (const [seed, { config }] of testCases.entries()) {
+      if (seed === COUNTED_BEHAVIOURS) {
+        // Run `vitest --update` after a change to the protocol. If only invariants were edited, different counts mean
+        // that an invariant has changed its meaning.
+        expect(formatCounts(wrongSteps.invariants)).toMatchSnapshot();
       }
-      if (seed >= COUNTED && unbroken().length === 0) break;
+      if (seed >= COUNTED_BEHAVIOURS && neverViolated().length === 0) break;
       const { refinement, ...system } = protocol(config);
-      simulate({ ...system, refinement: wrong.beside(refinement) }, seed, STEPS);
+      simulate({ ...system, refinement: wrongSteps.beside(refinement) }, seed, STEPS);
     }
-    expect(unbroken()).toEqual([]);
+    expect(neverViolated()).toEqual([]);
   },
 );

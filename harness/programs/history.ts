@@ -1,5 +1,5 @@
 /** # The history of the calls of programs, and the mistakes that would explain one that is refused */
-import { type CallModel, History } from '../../refinement/framework/linearizability.ts';
+import { CallHistory, type CallModel } from '../../refinement/framework/linearizability.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
 
 /** A call of a client, by the steps in which it began and ended. */
@@ -28,8 +28,8 @@ export interface Calls {
 
 type TimeOf = (step: number) => number;
 
-export function historyOf({ newModel, calls }: Calls, timeOf: TimeOf): History {
-  const history = new History(newModel());
+export function historyOf({ newModel, calls }: Calls, timeOf: TimeOf): CallHistory {
+  const history = new CallHistory(newModel());
   for (const { made, request, reply } of calls) {
     const completed = reply === undefined ? undefined : timeOf(made.ended ?? 0);
     history.add({ client: made.client, invoked: timeOf(made.began), completed, request, reply });

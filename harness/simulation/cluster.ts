@@ -13,7 +13,7 @@ import type { Host, ReceivedPacket } from '../../impl/framework/io.ts';
 import { UnreadableError } from '../../impl/framework/json.ts';
 import { FrameReader } from '../../impl/network/frame.ts';
 import type { ObservedIo, ObservedStep } from '../../refinement/framework/hostStep.ts';
-import { Monitor, type Seen } from '../../refinement/framework/monitor.ts';
+import { Monitor, type MonitorStats } from '../../refinement/framework/monitor.ts';
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import { type Boundary, HostViolation } from '../../refinement/framework/violation.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
@@ -59,7 +59,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
 {
   readonly level = 'impl';
   readonly monitor: Monitor<Impl, State, Message, Ghost, Spec>;
-  readonly seen: Seen;
+  readonly seen: MonitorStats;
   readonly strangers: readonly EndPoint[];
   readonly boundaries: readonly Boundary[];
   readonly hosts: Impl[];

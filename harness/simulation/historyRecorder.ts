@@ -5,8 +5,8 @@
  * are linearizable (B7). It shares no code with the host checkers.
  */
 import {
+  CallHistory,
   type CallModel,
-  History,
   type HistoryLimits,
 } from '../../refinement/framework/linearizability.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
@@ -42,7 +42,7 @@ export abstract class HistoryRecorder {
 
   /** Checks the history so far. Throws a BoundaryViolation if it is not linearizable. */
   check(): void {
-    const history = new History(this.createModel());
+    const history = new CallHistory(this.createModel());
     this.reported.addTo(history);
     this.addTo(history);
     const outcome = history.check({ limits: LIMITS });
@@ -54,5 +54,5 @@ export abstract class HistoryRecorder {
   protected abstract createModel(): CallModel;
 
   /** Adds the calls reconstructed from the recorded packets. */
-  protected abstract addTo(history: History): void;
+  protected abstract addTo(history: CallHistory): void;
 }

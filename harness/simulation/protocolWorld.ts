@@ -10,7 +10,7 @@
 import { fromJson, toJson, UnreadableError } from '../../impl/framework/json.ts';
 import type { Step } from '../../protocol/framework/action.ts';
 import { stepOf } from '../../protocol/framework/steps.ts';
-import type { Seen } from '../../refinement/framework/monitor.ts';
+import type { MonitorStats } from '../../refinement/framework/monitor.ts';
 import { SystemMonitor } from '../../refinement/framework/systemMonitor.ts';
 import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
 import {
@@ -32,7 +32,7 @@ const DELIVERED_WHEN_BUSY = 0.3;
 export class ProtocolWorld<State, Message, Ghost, Spec> extends SimWorld<Message> {
   readonly level = 'protocol';
   readonly monitor: SystemMonitor<State, Message, Ghost, Spec>;
-  readonly seen: Seen;
+  readonly seen: MonitorStats;
   readonly strangers = STRANGERS;
   readonly boundaries: readonly Boundary[];
   readonly restart: ((host: number) => void) | undefined;
@@ -281,7 +281,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends SimWorld<Message
   }
 
   protected observeSent(packet: SimPacket<Message>): void {
-    this.monitor.hear(packet);
+    this.monitor.observeExternalPacket(packet);
   }
 
   /** Builds the violation for an exception in a guard or a step. */

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { RequestAbortedError, RequestTimeoutError } from '../../impl/client/errors.ts';
 import { RefusedError } from '../../impl/sht/client/errors.ts';
 import { toBytes } from '../../refinement/framework/byteStrings.ts';
-import { History } from '../../refinement/framework/linearizability.ts';
+import { CallHistory } from '../../refinement/framework/linearizability.ts';
 import { counterCalls } from '../../refinement/rsl/histories/counter.ts';
 import { ReportedCalls } from './reportedCalls.ts';
 
@@ -14,7 +14,7 @@ function verdictOf(error) {
   const calls = new ReportedCalls([]);
   calls.recordCall('01', INCREMENT).failed(error);
   calls.recordCall('01', INCREMENT).replied(count(2));
-  const history = new History(counterCalls);
+  const history = new CallHistory(counterCalls);
   calls.addTo(history);
   return history.check().verdict;
 }
@@ -43,7 +43,7 @@ describe('a call that failed', () => {
     const calls = new ReportedCalls([]);
     calls.recordCall('02', INCREMENT).replied(count(2));
     calls.recordCall('01', INCREMENT);
-    const history = new History(counterCalls);
+    const history = new CallHistory(counterCalls);
     calls.addTo(history);
     expect(history.check().verdict).toBe('refused');
   });

@@ -11,7 +11,7 @@
  */
 import type { Fate, RequestError } from '../../impl/client/errors.ts';
 import { toBytes } from '../../refinement/framework/byteStrings.ts';
-import type { History } from '../../refinement/framework/linearizability.ts';
+import type { CallHistory } from '../../refinement/framework/linearizability.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 
@@ -152,7 +152,7 @@ export class ReportedCalls {
   }
 
   /** Adds every call that may have taken effect to the history. */
-  addTo(history: History): void {
+  addTo(history: CallHistory): void {
     for (const { client, invoked, request, answer, fate } of this.#calls) {
       if (answer === undefined && fate !== 'unknown') continue;
       const { completed, reply } = answer ?? { completed: undefined, reply: undefined };

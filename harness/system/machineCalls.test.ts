@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
-import { History } from '../../refinement/framework/linearizability.ts';
+import { CallHistory } from '../../refinement/framework/linearizability.ts';
 import { machineCalls } from './machineCalls.ts';
 
 /** A register whose messages are JSON: a write answers with the new value, a read with the latest. */
@@ -21,7 +21,7 @@ const register = machineCalls(
 
 /** Calls as `[client, invoked, completed, request, value answered]`. */
 function verdictOf(...calls) {
-  const history = new History(register);
+  const history = new CallHistory(register);
   for (const [client, invoked, completed, request, value] of calls) {
     const reply = value === undefined ? undefined : JSON.stringify({ type: 'answer', value });
     history.add({ client, invoked, completed, request: JSON.stringify(request), reply });
@@ -44,7 +44,7 @@ test('the search for a short explanation ends where forgotten calls are alike bu
     initial: 0,
     handle: (count, { id }) => ({ state: count + 1, reply: { id, count } }),
   };
-  const history = new History(
+  const history = new CallHistory(
     machineCalls('counter', { machine, answers: () => true }, JSON.parse),
   );
   // The last reply goes back. Without the other replies, any 17 of 60 calls lead there.
@@ -57,7 +57,7 @@ test('the search for a short explanation ends where forgotten calls are alike bu
 });
 
 test('what answers nothing is refused at once', () => {
-  const history = new History(register);
+  const history = new CallHistory(register);
   history.add({ client: 'a', invoked: 0, completed: 1, request: '{"type":"ask"}', reply: 'x' });
   expect(history.check().verdict).toBe('refused');
 });
@@ -72,7 +72,7 @@ test.each([
 ])('%s is told its author', (_, wrong, words) => {
   const right = { machine: { initial: 0, handle: (state) => ({ state, reply: {} }) } };
   const conversation = { ...right, answers: () => true, ...wrong };
-  const history = new History(machineCalls('wrong', conversation, JSON.parse));
+  const history = new CallHistory(machineCalls('wrong', conversation, JSON.parse));
   const check = () => {
     history.add({ client: 'a', invoked: 0, completed: 1, request: '{}', reply: '{}' });
     history.check();

@@ -4,7 +4,7 @@
  * Generators of random calls and of the histories that clients observe, and a brute-force linearizability check.
  */
 import fc from 'fast-check';
-import type { Call, CallModel } from '../../refinement/framework/linearizability.ts';
+import type { CallModel, HistoryCall } from '../../refinement/framework/linearizability.ts';
 import type { CallTable } from '../../refinement/framework/linearizing/timeline.ts';
 import { counterCalls } from '../../refinement/rsl/histories/counter.ts';
 import { KeyValueCalls } from '../../refinement/rsl/histories/keyValue.ts';
@@ -21,8 +21,8 @@ import { storeMessages } from '../services/apps/storeArbitraries.ts';
 /**
  * Checks linearizability by trying every order on the application itself, without partitioning, memoisation or pruning.
  */
-export function hasLinearization(application: Application, calls: readonly Call[]): boolean {
-  const search = (state: unknown, remaining: readonly Call[]): boolean => {
+export function hasLinearization(application: Application, calls: readonly HistoryCall[]): boolean {
+  const search = (state: unknown, remaining: readonly HistoryCall[]): boolean => {
     const firstReply = Math.min(
       ...remaining.map(({ completed }) => completed ?? Number.POSITIVE_INFINITY),
     );
@@ -192,8 +192,8 @@ export const arbitraryCall = (
 export function observedHistory(
   application: Application,
   calls: readonly GeneratedCall[],
-): readonly Call[] {
-  const history = new Map<GeneratedCall, Call>();
+): readonly HistoryCall[] {
+  const history = new Map<GeneratedCall, HistoryCall>();
   let { initial: state } = application;
   const inOrder = calls.toSorted((a, b) => a.made + a.effect - (b.made + b.effect));
   for (const call of inOrder) {
@@ -215,21 +215,21 @@ export function observedHistory(
       reply: isAnswered ? reply : undefined,
     });
   }
-  return calls.map((call) => history.get(call) as Call);
+  return calls.map((call) => history.get(call) as HistoryCall);
 }
 
 /** Generates histories in which up to two replies may be wrong. */
 export function possiblyWrongHistory(
   { application, request, reply }: HistoryWorkload,
   answeredWeight = ANSWERED_WEIGHT,
-): fc.Arbitrary<Call[]> {
+): fc.Arbitrary<HistoryCall[]> {
   const calls = fc.array(arbitraryCall(request, answeredWeight), { minLength: 1, maxLength: 7 });
   const wrongReplies = fc.array(fc.record({ at: fc.nat(), reply }), { maxLength: 2 });
   return fc.tuple(calls, wrongReplies).map(([generated, replacements]) => {
     const history = [...observedHistory(application, generated)];
     for (const { at, reply: other } of replacements) {
       const index = at % history.length;
-      const call = history[index] as Call;
+      const call = history[index] as HistoryCall;
       if (call.reply !== undefined) history[index] = { ...call, reply: other };
     }
     return history;
@@ -237,7 +237,7 @@ export function possiblyWrongHistory(
 }
 
 /** Converts a history to a table. All calls must be in one partition, and have a reply or an unknown outcome. */
-export function tableOf(model: CallModel, calls: readonly Call[]): CallTable {
+export function tableOf(model: CallModel, calls: readonly HistoryCall[]): CallTable {
   const table = {
     client: [] as number[],
     invoked: [] as number[],

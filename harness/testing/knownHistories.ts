@@ -1,8 +1,8 @@
 /** # Hand-written histories, one row for each call */
 import {
-  type Call,
   type CallModel,
   checkHistory,
+  type HistoryCall,
   type HistoryOutcome,
 } from '../../refinement/framework/linearizability.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
@@ -16,7 +16,7 @@ export type HistoryRow = readonly [
   reply?: Bytes,
 ];
 
-export const historyOf = (rows: readonly HistoryRow[]): readonly Call[] =>
+export const historyOf = (rows: readonly HistoryRow[]): readonly HistoryCall[] =>
   rows.map(([client, invoked, to, request, reply]) => ({
     client,
     invoked,

@@ -11,28 +11,28 @@ import { checkedService } from './checkedService.ts';
 
 const INCREMENT = new Uint8Array(8);
 
-/** A counter that is right, but for what is given. */
-function countersBut(
-  flaw: (service: CounterService) => Partial<Service>,
+/** A counter service class that is correct except for the overridden methods. */
+function countersWith(
+  overrides: (service: CounterService) => Partial<Service>,
   statics: Partial<ServiceClass> = {},
 ): ServiceClass {
-  const flawed = (service: CounterService): Service => ({
+  const buggy = (service: CounterService): Service => ({
     handleRequest: (request) => service.handleRequest(request),
     serialize: () => service.serialize(),
-    ...flaw(service),
+    ...overrides(service),
   });
   return {
     serviceName: 'Counter',
-    initialize: () => flawed(CounterService.initialize()),
-    deserialize: (state) => flawed(CounterService.deserialize(state)),
+    initialize: () => buggy(CounterService.initialize()),
+    deserialize: (state) => buggy(CounterService.deserialize(state)),
     ...statics,
   };
 }
 
-/** The clause by which an act is refused at B6; nothing if it is not. */
-function refusedFor(act: () => void): string | undefined {
+/** Returns the B6 clause that the operation violates, or `undefined`. */
+function violatedClause(operation: () => void): string | undefined {
   try {
-    act();
+    operation();
     return undefined;
   } catch (error) {
     if (error instanceof ApplicationViolation) return error.clause;
@@ -41,7 +41,7 @@ function refusedFor(act: () => void): string | undefined {
 }
 
 describe('a checked service', () => {
-  test('does what the service does, and knows the pure state', () => {
+  test('behaves like the service and exposes the pure state', () => {
     const service = checkedService(CounterService, counter).initialize();
     for (let count = 1; count <= 40; count++) {
       expect(service.handleRequest(INCREMENT)[7]).toBe(count);
@@ -51,14 +51,14 @@ describe('a checked service', () => {
     expect(service.serialize()).toEqual(Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 40));
   });
 
-  test('is restored with the state that both of them read', () => {
+  test('restores the service and the application to the same state', () => {
     const services = checkedService(KeyValueService, keyValue);
     const state = ofBytes('\0\0\0\x01k\0\0\0\x01v');
     expect(services.deserialize(state).state).toEqual(new Map([['k', 'v']]));
     expect(toBytes(services.deserialize(state).serialize())).toBe('\0\0\0\x01k\0\0\0\x01v');
   });
 
-  test('lets through the error of a service that cannot be restored, nor the application', () => {
+  test("rethrows the service's error for a state that the application also rejects", () => {
     const services = checkedService(CounterService, counter);
     expect(() => services.deserialize(new Uint8Array(7))).toThrow('8 bytes, not 7');
     expect(services.refusal).toBeUndefined();
@@ -68,13 +68,13 @@ describe('a checked service', () => {
   test.each<[string, ServiceClass]>([
     [
       'the initial state is that of the application',
-      countersBut(() => ({}), {
+      countersWith(() => ({}), {
         initialize: () => CounterService.deserialize(new Uint8Array(8).fill(1)),
       }),
     ],
     [
       'initialize returns a service',
-      countersBut(() => ({}), {
+      countersWith(() => ({}), {
         initialize: () => {
           throw new Error('not today');
         },
@@ -82,7 +82,7 @@ describe('a checked service', () => {
     ],
     [
       'handleRequest throws no error',
-      countersBut(() => ({
+      countersWith(() => ({
         handleRequest: () => {
           throw new Error('not today');
         },
@@ -90,11 +90,11 @@ describe('a checked service', () => {
     ],
     [
       'the reply is that of the application',
-      countersBut(() => ({ handleRequest: () => INCREMENT })),
+      countersWith(() => ({ handleRequest: () => INCREMENT })),
     ],
     [
       'handleRequest does not change its argument',
-      countersBut((service) => ({
+      countersWith((service) => ({
         handleRequest: (request) => {
           const reply = service.handleRequest(request);
           request[0] = 1;
@@ -104,20 +104,20 @@ describe('a checked service', () => {
     ],
     [
       'the state is that of the application',
-      countersBut((service) => {
-        let asked = 0;
+      countersWith((service) => {
+        let requests = 0;
         return {
           handleRequest: (request) => {
-            asked++;
+            requests++;
             return service.handleRequest(request);
           },
-          serialize: () => (asked < 3 ? service.serialize() : new Uint8Array(9)),
+          serialize: () => (requests < 3 ? service.serialize() : new Uint8Array(9)),
         };
       }),
     ],
     [
       'serialize throws no error',
-      countersBut(() => ({
+      countersWith(() => ({
         serialize: () => {
           throw new Error('not today');
         },
@@ -125,7 +125,7 @@ describe('a checked service', () => {
     ],
     [
       'a service does not change bytes that it has returned',
-      countersBut((service) => {
+      countersWith((service) => {
         const reply = new Uint8Array(8);
         return {
           handleRequest: (request) => {
@@ -135,20 +135,20 @@ describe('a checked service', () => {
         };
       }),
     ],
-  ])('is refused at B6 where this is not so: %s', (law, flawed) => {
-    const services = checkedService(flawed, counter, { every: 3 });
-    const ask = () => {
+  ])('reports a B6 violation of: %s', (clauseName, buggy) => {
+    const services = checkedService(buggy, counter, { every: 3 });
+    const sendRequests = () => {
       const service = services.initialize();
       for (let times = 0; times < 4; times++) service.handleRequest(new Uint8Array(8));
     };
-    expect(refusedFor(ask)).toBe(law);
-    expect(services.refusal?.clause).toBe(law);
+    expect(violatedClause(sendRequests)).toBe(clauseName);
+    expect(services.refusal?.clause).toBe(clauseName);
   });
 
   test.each<[string, ServiceClass]>([
     [
       'every valid state can be deserialized',
-      countersBut(() => ({}), {
+      countersWith(() => ({}), {
         deserialize: () => {
           throw new Error('not today');
         },
@@ -156,11 +156,11 @@ describe('a checked service', () => {
     ],
     [
       'the deserialized state is the serialized one',
-      countersBut(() => ({}), { deserialize: () => CounterService.initialize() }),
+      countersWith(() => ({}), { deserialize: () => CounterService.initialize() }),
     ],
     [
       'deserialize does not change its argument',
-      countersBut(() => ({}), {
+      countersWith(() => ({}), {
         deserialize: (state) => {
           const restored = CounterService.deserialize(state);
           state.reverse();
@@ -168,43 +168,45 @@ describe('a checked service', () => {
         },
       }),
     ],
-  ])('is refused when it is restored where this is not so: %s', (law, flawed) => {
-    const services = checkedService(flawed, counter);
-    expect(refusedFor(() => services.deserialize(Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 9)))).toBe(law);
+  ])('reports a violation on restore of: %s', (clauseName, buggy) => {
+    const services = checkedService(buggy, counter);
+    expect(violatedClause(() => services.deserialize(Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 9)))).toBe(
+      clauseName,
+    );
   });
 
-  test('is refused where it is restored from what is no state', () => {
-    // As the original's is.
+  test('reports a violation if an invalid state is accepted', () => {
+    // The original IronFleet's counter behaves like this.
     const deserialize = (state: Uint8Array): Service =>
       state.length === 8 ? CounterService.deserialize(state) : CounterService.initialize();
     const services = checkedService(
-      countersBut(() => ({}), { deserialize }),
+      countersWith(() => ({}), { deserialize }),
       counter,
     );
-    expect(refusedFor(() => services.deserialize(new Uint8Array(7)))).toBe(
+    expect(violatedClause(() => services.deserialize(new Uint8Array(7)))).toBe(
       'deserialize refuses bytes that are not a state',
     );
   });
 
-  test('is refused where a request that only reads changes the state', () => {
-    const reading: Application = { ...counter, reads: () => true };
-    const services = checkedService(CounterService, reading);
-    expect(refusedFor(() => services.initialize().handleRequest(INCREMENT))).toBe(
+  test('reports a violation if a read-only request changes the state', () => {
+    const readOnly: Application = { ...counter, reads: () => true };
+    const services = checkedService(CounterService, readOnly);
+    expect(violatedClause(() => services.initialize().handleRequest(INCREMENT))).toBe(
       'a request that only reads changes no state',
     );
   });
 
-  test('is refused where it takes another request for one that only reads', () => {
+  test('reports a violation if the service treats a write as read-only', () => {
     const services = checkedService(
-      countersBut(() => ({ reads: () => true })),
+      countersWith(() => ({ reads: () => true })),
       counter,
     );
-    expect(refusedFor(() => services.initialize().reads(INCREMENT))).toBe(
+    expect(violatedClause(() => services.initialize().reads(INCREMENT))).toBe(
       'both agree on which requests only read',
     );
   });
 
-  test('says at which request, and what it was', () => {
+  test('reports the number and the content of the failing request', () => {
     const decimal: Application = { ...counter, handle: (state) => ({ state, reply: '\0' }) };
     const service = checkedService(CounterService, decimal).initialize();
     expect(() => service.handleRequest(Uint8Array.of(7))).toThrow(
@@ -217,28 +219,28 @@ describe('a checked service', () => {
     );
   });
 
-  test('that was refused once is refused for ever, whoever of the class is asked', () => {
+  test('rethrows the first violation on every later call to the class or its instances', () => {
     const services = checkedService(
-      countersBut(() => ({ handleRequest: () => new Uint8Array(0) })),
+      countersWith(() => ({ handleRequest: () => new Uint8Array(0) })),
       counter,
     );
     const [one, other] = [services.initialize(), services.initialize()];
-    expect(refusedFor(() => one.handleRequest(INCREMENT))).toBe(
+    expect(violatedClause(() => one.handleRequest(INCREMENT))).toBe(
       'the reply is that of the application',
     );
-    for (const act of [
+    for (const operation of [
       () => other.serialize(),
       () => services.initialize(),
       () => services.deserialize(INCREMENT),
     ]) {
-      expect(act).toThrow(services.refusal);
+      expect(operation).toThrow(services.refusal);
     }
   });
 });
 
-describe('bytes that run, and bytes of the specification', () => {
-  test('are the same, however long', () => {
-    const bytes = Uint8Array.from({ length: 10_000 }, (_, at) => at);
+describe('byte arrays and byte strings', () => {
+  test('convert without loss at any length', () => {
+    const bytes = Uint8Array.from({ length: 10_000 }, (_, index) => index);
     expect(ofBytes(toBytes(bytes))).toEqual(bytes);
     expect(toBytes(Uint8Array.of(0, 0x7f, 0x80, 0xff))).toBe('\0\x7f\x80\xff');
   });

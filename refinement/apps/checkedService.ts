@@ -5,15 +5,15 @@
  * same requests; their replies and their serialized states must have the same bytes. It is itself a service, so tests
  * and the replicas of a campaign can run it in place of the implementation.
  *
- * A snapshot must have the state at the moment when it was requested, even if further requests are handled before its
- * last piece is read. And a service must not change a request that it was given, or a reply that it has returned,
- * because other code shares these bytes.
+ * A snapshot must contain the state at the time it was requested, even if more requests are handled before its last
+ * chunk is read. A service must not modify a request, or a reply that it has returned, because other code shares these
+ * bytes.
  *
- * Both must agree on which requests only read, and such a request must not change the state of either. The replica that
- * leads may answer it alone; if it changed the state there, replicas would differ from then on.
+ * Both must agree on which requests are read-only, and such a request must not change the state of either. The leader
+ * may answer it alone; if it changed the state there, the replicas would diverge.
  *
- * The caller may catch the error of a refusal, as a replica does when a state cannot be restored. So all services of
- * one class remember the first refusal, and throw it again at the next call.
+ * The caller may catch a violation, as a replica does when a state cannot be restored. So all services of one class
+ * share the first violation, and rethrow it on the next call.
  */
 import type { Service, ServiceClass } from '../../impl/apps/service.ts';
 import {
@@ -28,40 +28,41 @@ import { type Difference, difference, show } from '../../spec/framework/differen
 import { equal } from '../../spec/framework/equal.ts';
 import { endsIn, toBytes } from '../framework/byteStrings.ts';
 import { ApplicationViolation } from '../framework/violation.ts';
-import { decoded, decodedDifference, type Meaning } from './decoded.ts';
+import { decoded, decodedDifference, type PayloadKind } from './decoded.ts';
 
 /** A class of checked services. */
-export interface CheckedClass<S extends Service = Service> extends ServiceClass<Checked<S>> {
-  deserializeInSteps(state: Uint8Array): Iterator<unknown, Checked<S>>;
-  restore(pieces: Iterable<Uint8Array>): Checked<S>;
-  /** The first refusal of a service of this class, if there was one. */
+export interface CheckedClass<S extends Service = Service>
+  extends ServiceClass<CheckedInstance<S>> {
+  deserializeInSteps(state: Uint8Array): Iterator<unknown, CheckedInstance<S>>;
+  restore(chunks: Iterable<Uint8Array>): CheckedInstance<S>;
+  /** The first violation by any service of this class. */
   readonly refusal: ApplicationViolation | undefined;
   /** How many requests were compared, by all services of the class. */
   readonly requests: number;
 }
 
-export interface Checked<S extends Service = Service> extends Service {
+export interface CheckedInstance<S extends Service = Service> extends Service {
   reads(request: Uint8Array): boolean;
   snapshot(): Iterator<Uint8Array>;
-  /** The service that runs. */
+  /** The implementation being checked. */
   readonly service: S;
   /** The state of the pure application. */
   readonly state: AppState;
 }
 
 export interface CheckingOptions {
-  /** After how many requests the states are compared; 16 by default. */
+  /** The number of requests between state comparisons; 16 by default. */
   readonly every?: number;
 }
 
-/** The class of services that are checked against a pure application. */
+/** Wraps a service class so that its instances are checked against a pure application. */
 export const checkedService = <S extends Service>(
   serviceClass: ServiceClass<S>,
   application: Application,
   { every = 16 }: CheckingOptions = {},
-): CheckedClass<S> => new Checking(serviceClass, application, every);
+): CheckedClass<S> => new ServiceChecker(serviceClass, application, every);
 
-class Checking<S extends Service> implements CheckedClass<S> {
+class ServiceChecker<S extends Service> implements CheckedClass<S> {
   readonly serviceName: string;
   readonly application: Application;
   readonly every: number;
@@ -77,42 +78,44 @@ class Checking<S extends Service> implements CheckedClass<S> {
     this.#serviceClass = serviceClass;
   }
 
-  initialize(): CheckedService<S> {
-    this.open();
+  initialize(): ServiceUnderCheck<S> {
+    this.throwIfViolated();
     const { application } = this;
-    const service = this.attempt('initialize', 'initialize returns a service', () =>
+    const service = this.mustNotThrow('initialize', 'initialize returns a service', () =>
       this.#serviceClass.initialize(),
     );
-    const checked = new CheckedService(this, service, application.initial);
+    const checked = new ServiceUnderCheck(this, service, application.initial);
     checked.compareStates('initialize', 'the initial state is that of the application');
     return checked;
   }
 
-  deserialize(bytes: Uint8Array): CheckedService<S> {
-    return this.#restored(bytes, () => this.#serviceClass.deserialize(bytes));
+  deserialize(bytes: Uint8Array): ServiceUnderCheck<S> {
+    return this.#restoreAndCheck(bytes, () => this.#serviceClass.deserialize(bytes));
   }
 
-  *deserializeInSteps(bytes: Uint8Array): Generator<unknown, CheckedService<S>> {
-    return this.#restored(bytes, () =>
+  *deserializeInSteps(bytes: Uint8Array): Generator<unknown, ServiceUnderCheck<S>> {
+    return this.#restoreAndCheck(bytes, () =>
       runToCompletion(deserializeInSteps(this.#serviceClass, bytes)),
     );
   }
 
-  restore(pieces: Iterable<Uint8Array>): CheckedService<S> {
-    const given = [...pieces];
-    return this.#restored(concat(given), () => restoreFrom(this.#serviceClass, given));
+  restore(chunks: Iterable<Uint8Array>): ServiceUnderCheck<S> {
+    const allChunks = [...chunks];
+    return this.#restoreAndCheck(concat(allChunks), () =>
+      restoreFrom(this.#serviceClass, allChunks),
+    );
   }
 
-  #restored(bytes: Uint8Array, restore: () => S): CheckedService<S> {
-    this.open();
-    const given = new Uint8Array(bytes);
+  #restoreAndCheck(bytes: Uint8Array, restore: () => S): ServiceUnderCheck<S> {
+    this.throwIfViolated();
+    const original = new Uint8Array(bytes);
     const state = this.application.deserialize(toBytes(bytes));
     let service: S;
     try {
       service = restore();
     } catch (error) {
       if (state === undefined) throw error;
-      throw this.refuse('deserialize', 'every valid state can be deserialized', {
+      throw this.recordViolation('deserialize', 'every valid state can be deserialized', {
         difference: {
           path: 'the state',
           expected: decoded(this.application, 'state', toBytes(bytes)),
@@ -121,7 +124,7 @@ class Checking<S extends Service> implements CheckedClass<S> {
       });
     }
     if (state === undefined) {
-      throw this.refuse('deserialize', 'deserialize refuses bytes that are not a state', {
+      throw this.recordViolation('deserialize', 'deserialize refuses bytes that are not a state', {
         difference: {
           path: 'the state',
           expected: 'an error',
@@ -130,208 +133,223 @@ class Checking<S extends Service> implements CheckedClass<S> {
         about: bytes,
       });
     }
-    this.unchanged('deserialize', 'deserialize does not change its argument', given, bytes);
-    const checked = new CheckedService(this, service, state);
+    this.checkUnchanged('deserialize', 'deserialize does not change its argument', original, bytes);
+    const checked = new ServiceUnderCheck(this, service, state);
     checked.compareStates('deserialize', 'the deserialized state is the serialized one', bytes);
     return checked;
   }
 
-  /** Throws the first refusal, if there was one. */
-  open(): void {
+  throwIfViolated(): void {
     if (this.refusal !== undefined) throw this.refusal;
   }
 
-  /** Does something that must not fail. */
-  attempt<T>(action: string, law: string, act: () => T, about?: Uint8Array): T {
+  /** Runs an operation, and reports a violation if it throws. */
+  mustNotThrow<T>(action: string, clauseName: string, operation: () => T, about?: Uint8Array): T {
     try {
-      return act();
+      return operation();
     } catch (error) {
       const actual = `${error}`;
       const thrown: Difference = { path: 'the result', expected: 'no error', actual };
-      throw this.refuse(action, law, { difference: thrown, about });
+      throw this.recordViolation(action, clauseName, { difference: thrown, about });
     }
   }
 
-  unchanged(action: string, law: string, before: Uint8Array, now: Uint8Array): void {
-    const changed = endsIn(now, 0, before) ? undefined : difference(before, now, 'byte ');
+  checkUnchanged(
+    action: string,
+    clauseName: string,
+    before: Uint8Array,
+    current: Uint8Array,
+  ): void {
+    const changed = endsIn(current, 0, before) ? undefined : difference(before, current, 'byte ');
     if (changed !== undefined)
-      throw this.refuse(action, law, { difference: changed, about: before });
+      throw this.recordViolation(action, clauseName, { difference: changed, about: before });
   }
 
-  /** The pieces of a snapshot must have this state, in any order. */
+  /** Checks that the concatenated chunks of a snapshot encode the expected state. Their order may differ. */
   checkSnapshot(expected: Bytes, actual: Uint8Array): void {
     const state = this.application.deserialize(toBytes(actual));
     if (state !== undefined && this.application.serialize(state) === expected) return;
     const difference = this.differenceIn('state', expected, actual);
-    throw this.refuse('snapshot', 'a snapshot is the state at the time of the call', {
+    throw this.recordViolation('snapshot', 'a snapshot is the state at the time of the call', {
       difference,
     });
   }
 
-  differenceIn(meaning: Meaning, expected: Bytes, actual: Uint8Array): Difference {
-    const bytes = { path: `the ${meaning}`, expected, actual: toBytes(actual) };
-    return decodedDifference(this.application, meaning, bytes);
+  differenceIn(kind: PayloadKind, expected: Bytes, actual: Uint8Array): Difference {
+    const bytes = { path: `the ${kind}`, expected, actual: toBytes(actual) };
+    return decodedDifference(this.application, kind, bytes);
   }
 
-  /** Remembers a refusal, to be thrown. */
-  refuse(
+  /** Records a violation and returns it for the caller to throw. */
+  recordViolation(
     action: string,
-    law: string,
+    clauseName: string,
     { difference, about }: { difference?: Difference; about?: Uint8Array | undefined } = {},
   ): ApplicationViolation {
-    const place = { host: this.serviceName, step: this.requests, action };
-    this.refusal = new ApplicationViolation(place, { failed: law }, difference);
+    const location = { host: this.serviceName, step: this.requests, action };
+    this.refusal = new ApplicationViolation(location, { failed: clauseName }, difference);
     if (about === undefined) return this.refusal;
-    const meaning = action === 'deserialize' ? 'state' : 'request';
-    return this.refusal.about(show(decoded(this.application, meaning, toBytes(about)), MAX_ABOUT));
+    const kind = action === 'deserialize' ? 'state' : 'request';
+    return this.refusal.about(
+      show(decoded(this.application, kind, toBytes(about)), MAX_SHOWN_LENGTH),
+    );
   }
 }
 
-class CheckedService<S extends Service> implements Checked<S> {
+class ServiceUnderCheck<S extends Service> implements CheckedInstance<S> {
   readonly service: S;
   state: AppState;
-  readonly #checking: Checking<S>;
+  readonly #checker: ServiceChecker<S>;
   #sinceCompared = 0;
-  /** The bytes that were given out last, and a copy of them. */
-  #given: readonly [now: Uint8Array, before: Uint8Array] | undefined;
+  /** The bytes that the service last returned, and a copy made at that time. */
+  #lastReturned: readonly [current: Uint8Array, before: Uint8Array] | undefined;
 
-  constructor(checking: Checking<S>, service: S, state: AppState) {
-    this.#checking = checking;
+  constructor(checker: ServiceChecker<S>, service: S, state: AppState) {
+    this.#checker = checker;
     this.service = service;
     this.state = state;
   }
 
   handleRequest(request: Uint8Array): Uint8Array {
-    const checking = this.#checking;
-    checking.open();
-    const asked = new Uint8Array(request);
+    const checker = this.#checker;
+    checker.throwIfViolated();
+    const requestCopy = new Uint8Array(request);
     const bytes = toBytes(request);
-    const { state, reply: expected } = checking.application.handle(this.state, bytes);
-    const reply = checking.attempt(
+    const { state, reply: expected } = checker.application.handle(this.state, bytes);
+    const reply = checker.mustNotThrow(
       'handleRequest',
       'handleRequest throws no error',
       () => this.service.handleRequest(request),
-      asked,
+      requestCopy,
     );
-    checking.requests++;
-    if (checking.application.reads?.(bytes) && !equal(this.state, state)) {
-      throw checking.refuse('handleRequest', 'a request that only reads changes no state', {
-        about: asked,
+    checker.requests++;
+    if (checker.application.reads?.(bytes) && !equal(this.state, state)) {
+      throw checker.recordViolation('handleRequest', 'a request that only reads changes no state', {
+        about: requestCopy,
       });
     }
     this.state = state;
-    checking.unchanged(
+    checker.checkUnchanged(
       'handleRequest',
       'handleRequest does not change its argument',
-      asked,
+      requestCopy,
       request,
     );
-    this.#checkGiven('handleRequest');
+    this.#checkLastReturned('handleRequest');
     this.#compare(
       'handleRequest',
       'the reply is that of the application',
       'reply',
       expected,
       reply,
-      asked,
+      requestCopy,
     );
     if (reply.length > MAX_REPLY_BYTES) {
-      throw checking.refuse('handleRequest', 'a reply has at most 128 MiB', { about: asked });
+      throw checker.recordViolation('handleRequest', 'a reply has at most 128 MiB', {
+        about: requestCopy,
+      });
     }
     this.#sinceCompared++;
-    if (this.#sinceCompared >= checking.every) {
-      this.compareStates('handleRequest', STATE_LAW, asked);
+    if (this.#sinceCompared >= checker.every) {
+      this.compareStates('handleRequest', STATE_CLAUSE, requestCopy);
     }
-    this.#given = [reply, new Uint8Array(reply)];
+    this.#lastReturned = [reply, new Uint8Array(reply)];
     return reply;
   }
 
   reads(request: Uint8Array): boolean {
-    const checking = this.#checking;
-    checking.open();
-    const expected = checking.application.reads?.(toBytes(request)) ?? false;
+    const checker = this.#checker;
+    checker.throwIfViolated();
+    const expected = checker.application.reads?.(toBytes(request)) ?? false;
     const actual = this.service.reads?.(request) ?? false;
     if (actual === expected) return actual;
-    throw checking.refuse('reads', 'both agree on which requests only read', {
+    throw checker.recordViolation('reads', 'both agree on which requests only read', {
       difference: { path: 'the result', expected, actual },
       about: request,
     });
   }
 
   serialize(): Uint8Array {
-    this.#checking.open();
-    return this.compareStates('serialize', STATE_LAW);
+    this.#checker.throwIfViolated();
+    return this.compareStates('serialize', STATE_CLAUSE);
   }
 
   snapshot(): Iterator<Uint8Array> {
-    const checking = this.#checking;
-    checking.open();
-    const expected = checking.application.serialize(this.state);
-    const take = <T>(act: () => T): T =>
-      checking.attempt('snapshot', 'snapshot throws no error', act);
-    const pieces = take(() => snapshotOf(this.service));
-    const read: Uint8Array[] = [];
+    const checker = this.#checker;
+    checker.throwIfViolated();
+    const expected = checker.application.serialize(this.state);
+    const mustNotThrow = <T>(operation: () => T): T =>
+      checker.mustNotThrow('snapshot', 'snapshot throws no error', operation);
+    const chunks = mustNotThrow(() => snapshotOf(this.service));
+    const chunksRead: Uint8Array[] = [];
     return {
       next: () => {
-        checking.open();
-        const result = take(() => pieces.next());
-        if (result.done) checking.checkSnapshot(expected, concat(read));
-        else read.push(new Uint8Array(result.value));
+        checker.throwIfViolated();
+        const result = mustNotThrow(() => chunks.next());
+        if (result.done) checker.checkSnapshot(expected, concat(chunksRead));
+        else chunksRead.push(new Uint8Array(result.value));
         return result;
       },
-      return: () => pieces.return?.() ?? { done: true, value: undefined },
+      return: () => chunks.return?.() ?? { done: true, value: undefined },
     };
   }
 
-  /** Compares the serialized states. Gives that of the service. */
-  compareStates(action: string, law: string, about?: Uint8Array): Uint8Array {
-    const checking = this.#checking;
-    const bytes = checking.attempt(action, 'serialize throws no error', () =>
+  /** Compares the serialized states. Returns that of the service. */
+  compareStates(action: string, clauseName: string, about?: Uint8Array): Uint8Array {
+    const checker = this.#checker;
+    const bytes = checker.mustNotThrow(action, 'serialize throws no error', () =>
       this.service.serialize(),
     );
-    this.#checkGiven(action);
-    this.#compare(action, law, 'state', checking.application.serialize(this.state), bytes, about);
+    this.#checkLastReturned(action);
+    this.#compare(
+      action,
+      clauseName,
+      'state',
+      checker.application.serialize(this.state),
+      bytes,
+      about,
+    );
     this.#sinceCompared = 0;
-    this.#given = [bytes, new Uint8Array(bytes)];
+    this.#lastReturned = [bytes, new Uint8Array(bytes)];
     return bytes;
   }
 
   #compare(
     action: string,
-    law: string,
-    meaning: Meaning,
+    clauseName: string,
+    kind: PayloadKind,
     expected: Bytes,
     actual: Uint8Array,
     about: Uint8Array | undefined,
   ): void {
     if (toBytes(actual) === expected) return;
-    const difference = this.#checking.differenceIn(meaning, expected, actual);
-    throw this.#checking.refuse(action, law, { difference, about });
+    const difference = this.#checker.differenceIn(kind, expected, actual);
+    throw this.#checker.recordViolation(action, clauseName, { difference, about });
   }
 
-  #checkGiven(action: string): void {
-    if (this.#given === undefined) return;
-    const [now, before] = this.#given;
-    this.#checking.unchanged(
+  #checkLastReturned(action: string): void {
+    if (this.#lastReturned === undefined) return;
+    const [current, before] = this.#lastReturned;
+    this.#checker.checkUnchanged(
       action,
       'a service does not change bytes that it has returned',
       before,
-      now,
+      current,
     );
   }
 }
 
 /** How many characters of a request or a state are shown. */
-const MAX_ABOUT = 300;
+const MAX_SHOWN_LENGTH = 300;
 
-const STATE_LAW = 'the state is that of the application';
+const STATE_CLAUSE = 'the state is that of the application';
 
-function concat(pieces: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const piece of pieces) {
-    bytes.set(piece, at);
-    at += piece.length;
+function concat(chunks: readonly Uint8Array[]): Uint8Array {
+  const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
+  let offset = 0;
+  for (const chunk of chunks) {
+    bytes.set(chunk, offset);
+    offset += chunk.length;
   }
   return bytes;
 }

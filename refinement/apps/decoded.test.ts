@@ -8,17 +8,17 @@ import { ofUtf8, u64 } from '../../spec/framework/bytes.ts';
 import { decoded, decodedDifference, withDecodedFields } from './decoded.ts';
 
 const numberOf = (number: bigint) => ({ type: 'number', number }) as const;
-const found = { type: 'getFound', value: 'v' } as const;
-const throwing = { ...counter, decodeReply: (bytes: string) => JSON.parse(bytes) };
+const getReply = { type: 'getFound', value: 'v' } as const;
+const withThrowingDecoder = { ...counter, decodeReply: (bytes: string) => JSON.parse(bytes) };
 
 test.each([
   [counter, u64(7), 7n],
-  [keyValue, keyValueMessages.encodeReply(found), found],
+  [keyValue, keyValueMessages.encodeReply(getReply), getReply],
   [store, encodeReply(numberOf(3n)), numberOf(3n)],
   [store, encodeManagementReply({ type: 'stale' }), { type: 'stale' }],
   [store, '\0\x01', Uint8Array.of(0, 1)],
   [store, '\xff', Uint8Array.of(255)],
-  [throwing, ofUtf8('née'), 'née'],
+  [withThrowingDecoder, ofUtf8('née'), 'née'],
 ])('a reply is shown as a value, or else as text or bytes: %#', (application, bytes, value) => {
   expect(decoded(application, 'reply', bytes)).toEqual(value);
 });
@@ -34,9 +34,9 @@ test('long values are shown where they first differ', () => {
   });
 });
 
-test('other bytes for the same value are shown as bytes', () => {
+test('two encodings of the same value are shown as bytes', () => {
   const bytes = { path: 'the reply', expected: '1', actual: '1.0' };
-  expect(decodedDifference(throwing, 'reply', bytes)).toEqual({
+  expect(decodedDifference(withThrowingDecoder, 'reply', bytes)).toEqual({
     ...bytes,
     path: 'the reply, as bytes',
   });

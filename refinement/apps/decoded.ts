@@ -1,5 +1,5 @@
 /**
- * # The bytes of an application as values, for refusals
+ * # Decoding an application's bytes for violation reports
  *
  * Bytes that the application cannot decode are shown as text if they are text, and otherwise as bytes.
  */
@@ -9,47 +9,58 @@ import { type Difference, difference, isBinary, show } from '../../spec/framewor
 import { kindOf } from '../../spec/framework/kind.ts';
 import { ofBytes } from '../framework/byteStrings.ts';
 
-export type Meaning = 'request' | 'reply' | 'state';
+export type PayloadKind = 'request' | 'reply' | 'state';
 
 const DECODERS = { request: 'decodeRequest', reply: 'decodeReply', state: 'deserialize' } as const;
 
-/** Values of at most this many characters are shown whole. */
-const MAX_WHOLE = 110;
+/** Values of at most this many characters are shown in full. */
+const MAX_SHOWN_LENGTH = 110;
 
-function undecoded(bytes: Bytes): string | Uint8Array {
+function asTextOrBytes(bytes: Bytes): string | Uint8Array {
   const text = toUtf8(bytes);
   return isBinary(bytes) || ofUtf8(text) !== bytes ? ofBytes(bytes) : text;
 }
 
-export function decoded(application: Application, meaning: Meaning, bytes: Bytes): unknown {
+export function decoded(application: Application, kind: PayloadKind, bytes: Bytes): unknown {
   try {
-    const value = application[DECODERS[meaning]]?.(bytes);
-    return value === undefined || value === bytes ? undecoded(bytes) : value;
+    const value = application[DECODERS[kind]]?.(bytes);
+    return value === undefined || value === bytes ? asTextOrBytes(bytes) : value;
   } catch {
-    // A user's decoder may throw on wrong bytes, and must not hide the refusal.
-    return undecoded(bytes);
+    // A user's decoder may throw on malformed bytes. That must not hide the violation.
+    return asTextOrBytes(bytes);
   }
 }
 
-/** How two different byte strings differ as values. Long values are shown where they first differ. */
+/**
+ * Decodes two different byte strings and returns their difference. For long values, only the first differing part is
+ * shown.
+ */
 export function decodedDifference(
   application: Application,
-  meaning: Meaning,
+  kind: PayloadKind,
   { path, expected, actual }: { readonly path: string; expected: Bytes; actual: Bytes },
 ): Difference {
-  const [wanted, found] = [expected, actual].map((bytes) => decoded(application, meaning, bytes));
-  const first = firstDifference(wanted, found, path);
-  // Other bytes for the same value.
+  const [expectedValue, actualValue] = [expected, actual].map((bytes) =>
+    decoded(application, kind, bytes),
+  );
+  const first = firstDifference(expectedValue, actualValue, path);
+  // Two encodings of the same value.
   if (first === undefined) {
-    return { path: `${path}, as bytes`, expected: undecoded(expected), actual: undecoded(actual) };
+    return {
+      path: `${path}, as bytes`,
+      expected: asTextOrBytes(expected),
+      actual: asTextOrBytes(actual),
+    };
   }
-  const isShort = [wanted, found].every((value) => show(value).length <= MAX_WHOLE);
-  return isShort || wanted instanceof Uint8Array
-    ? { path, expected: wanted, actual: found }
+  const isShort = [expectedValue, actualValue].every(
+    (value) => show(value).length <= MAX_SHOWN_LENGTH,
+  );
+  return isShort || expectedValue instanceof Uint8Array
+    ? { path, expected: expectedValue, actual: actualValue }
     : first;
 }
 
-/** Nothing also for values that are no plain data. */
+/** Returns `undefined` if the values are equal or are not plain data. */
 function firstDifference(expected: unknown, actual: unknown, path: string): Difference | undefined {
   try {
     return difference(expected, actual, path);
@@ -58,9 +69,9 @@ function firstDifference(expected: unknown, actual: unknown, path: string): Diff
   }
 }
 
-/** The same difference of messages or states of replicas, with the application's requests, replies and state decoded. */
-export function withDecodedFields(application: Application, found: Difference): Difference {
-  const { path, expected, actual } = found;
+/** Decodes the application's requests, replies and state inside a difference between messages or replica states. */
+export function withDecodedFields(application: Application, rawDifference: Difference): Difference {
+  const { path, expected, actual } = rawDifference;
   const field = /\.(request|reply|app)$/.exec(path)?.[1] as 'request' | 'reply' | 'app' | undefined;
   if (field !== undefined && isBytes(expected) && isBytes(actual)) {
     return decodedDifference(application, field === 'app' ? 'state' : field, {
@@ -69,13 +80,13 @@ export function withDecodedFields(application: Application, found: Difference): 
       actual,
     });
   }
-  const decodedIn = (value: unknown, name?: string): unknown => {
+  const decodeFields = (value: unknown, name?: string): unknown => {
     if ((name === 'request' || name === 'reply') && isBytes(value))
       return decoded(application, name, value);
-    if (Array.isArray(value)) return value.map((each) => decodedIn(each));
+    if (Array.isArray(value)) return value.map((each) => decodeFields(each));
     if (kindOf(value) !== 'record') return value;
     const entries = Object.entries(value as object);
-    return Object.fromEntries(entries.map(([key, each]) => [key, decodedIn(each, key)]));
+    return Object.fromEntries(entries.map(([key, each]) => [key, decodeFields(each, key)]));
   };
-  return { path, expected: decodedIn(expected, field), actual: decodedIn(actual, field) };
+  return { path, expected: decodeFields(expected, field), actual: decodeFields(actual, field) };
 }

@@ -6,10 +6,10 @@
 import type { Bytes } from '../../spec/framework/bytes.ts';
 
 /** The number of characters converted at a time, because the number of arguments of a call is limited. */
-const PIECE = 8_192;
+const CHUNK_SIZE = 8_192;
 
-/** Node converts long ones ten times as fast. A browser has no `Buffer`. */
-const { Buffer: NODE } = globalThis as { readonly Buffer?: NodeBuffer };
+/** Node's `Buffer` converts long strings ten times as fast. Browsers do not have it. */
+const { Buffer: NODE_BUFFER } = globalThis as { readonly Buffer?: NodeBuffer };
 
 interface NodeBuffer {
   from(
@@ -22,34 +22,37 @@ interface NodeBuffer {
   };
 }
 
-/** The byte string of these bytes. */
+/** Converts a byte array to a byte string. */
 export function toBytes(array: Uint8Array): Bytes {
-  if (array.length <= PIECE) return piece(array);
-  if (NODE) return NODE.from(array.buffer, array.byteOffset, array.length).toString('latin1');
-  const pieces: string[] = [];
-  for (let at = 0; at < array.length; at += PIECE) {
-    pieces.push(piece(array.subarray(at, at + PIECE)));
+  if (array.length <= CHUNK_SIZE) return chunkToBytes(array);
+  if (NODE_BUFFER)
+    return NODE_BUFFER.from(array.buffer, array.byteOffset, array.length).toString('latin1');
+  const chunks: string[] = [];
+  for (let offset = 0; offset < array.length; offset += CHUNK_SIZE) {
+    chunks.push(chunkToBytes(array.subarray(offset, offset + CHUNK_SIZE)));
   }
-  return pieces.join('');
+  return chunks.join('');
 }
 
-/** The bytes of a byte string. */
+/** Converts a byte string to a byte array. */
 export function ofBytes(bytes: Bytes): Uint8Array {
   const array = new Uint8Array(bytes.length);
-  if (NODE && bytes.length > PIECE) NODE.from(array.buffer, 0, array.length).write(bytes, 'latin1');
-  else for (let at = 0; at < bytes.length; at++) array[at] = bytes.charCodeAt(at);
+  if (NODE_BUFFER && bytes.length > CHUNK_SIZE)
+    NODE_BUFFER.from(array.buffer, 0, array.length).write(bytes, 'latin1');
+  else
+    for (let offset = 0; offset < bytes.length; offset++) array[offset] = bytes.charCodeAt(offset);
   return array;
 }
 
 /** From this number of bytes on, it is faster to compare four at a time. */
-const LONG = 512;
+const MIN_WORDWISE_LENGTH = 512;
 
-/** Whether `bytes` has exactly `part` from an index on. */
+/** True if the bytes from index `from` to the end equal `part`. */
 export function endsIn(bytes: Uint8Array, from: number, part: Uint8Array): boolean {
   const { length } = part;
   if (bytes.length !== from + length) return false;
   let index = 0;
-  if (length >= LONG) {
+  if (length >= MIN_WORDWISE_LENGTH) {
     const [a, b] = [viewOf(bytes), viewOf(part)];
     for (; index + 4 <= length; index += 4) {
       if (a.getInt32(from + index) !== b.getInt32(index)) return false;
@@ -62,15 +65,15 @@ export function endsIn(bytes: Uint8Array, from: number, part: Uint8Array): boole
 const viewOf = ({ buffer, byteOffset, length }: Uint8Array): DataView =>
   new DataView(buffer, byteOffset, length);
 
-/** In hexadecimal digits, two a byte, in lower case. */
+/** Formats bytes as lower-case hexadecimal, two digits per byte. */
 export function toDigits(array: Uint8Array): string {
   const pairs: string[] = [];
-  for (const byte of array) pairs.push(PAIRS[byte] as string);
+  for (const byte of array) pairs.push(HEX_PAIRS[byte] as string);
   return pairs.join('');
 }
 
-const PAIRS = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
+const HEX_PAIRS = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 
-// This call accepts a byte array like a list of numbers.
-const piece = (array: Uint8Array): Bytes =>
+// `apply` accepts a byte array as its argument list.
+const chunkToBytes = (array: Uint8Array): Bytes =>
   String.fromCharCode.apply(undefined, array as unknown as number[]);

@@ -1,5 +1,5 @@
 /**
- * # Comparing in place
+ * # Comparing states without copying
  *
  * Compares the state of a running host with that of the protocol, and stops at the first difference. It makes no
  * copies, so it takes little time if they are equal. The running state comes first, and is called `actual`.
@@ -10,8 +10,8 @@ import type { Difference } from '../../spec/framework/difference.ts';
 import { toBytes } from './byteStrings.ts';
 
 /**
- * The first difference; nothing if there is none. `known` is the state that `actual` was equal to before its latest
- * step. If a collection is the same object in `known` and in `expected`, only its size is compared again.
+ * Returns the first difference, or `undefined`. `known` is the state that `actual` was equal to before its latest step.
+ * If a collection is the same object in `known` and in `expected`, only its size is compared again.
  */
 export type Comparison<Actual, Expected> = (
   actual: Actual,
@@ -20,18 +20,18 @@ export type Comparison<Actual, Expected> = (
 ) => Difference | undefined;
 
 /**
- * For each field of a record, how it is compared with the field of the same name in `actual`, or that it never
- * changes. The compiler demands an entry for every field, so that none is forgotten when the record grows.
+ * For each field of a record, its comparison with the field of the same name in `actual`, or `'constant'` if it never
+ * changes. The compiler requires an entry for every field, so that none is forgotten when the record grows.
  */
-export type Fields<Actual, Expected> = {
+export type FieldComparisons<Actual, Expected> = {
   readonly [Field in keyof Expected]-?:
     | 'constant'
     | (Field extends keyof Actual ? Comparison<Actual[Field], Expected[Field]> : never);
 };
 
 /** Compares the fields of a record one after the other. */
-export function inFields<Actual extends object, Expected extends object>(
-  fields: Fields<Actual, Expected>,
+export function compareFields<Actual extends object, Expected extends object>(
+  fields: FieldComparisons<Actual, Expected>,
 ): Comparison<Actual, Expected> {
   const compared = Object.entries<unknown>(fields).filter(([, compare]) => compare !== 'constant');
   const names = compared.map(([name]) => name);
@@ -39,46 +39,46 @@ export function inFields<Actual extends object, Expected extends object>(
   const build = BUILDERS.get(key) ?? builderFor(names);
   BUILDERS.set(key, build);
   const comparisons = compared.map(([, compare]) => compare);
-  return build(comparisons, within) as Comparison<Actual, Expected>;
+  return build(comparisons, prefixPath) as Comparison<Actual, Expected>;
 }
 
-/** Builds a comparison of certain fields from those of each field. */
-type Builder = (comparisons: readonly unknown[], inside: typeof within) => unknown;
+/** Combines the comparisons of a fixed list of fields into one. */
+type Builder = (comparisons: readonly unknown[], addPrefix: typeof prefixPath) => unknown;
 
-/** By the names of the fields. */
+/** Cached builders, keyed by their field names. */
 const BUILDERS = new Map<string, Builder>();
 
 /**
- * A function with source text of its own for these fields. The engine then knows where they are, and reads them several
- * times as fast as in a loop over their names. Most are equal numbers, for which `===` is faster than a call. Zero and
- * minus zero differ.
+ * Generates a function specialised for these fields. The JavaScript engine then knows their offsets, and reads them
+ * several times as fast as in a loop over their names. Fields are usually equal numbers, for which `===` is faster than
+ * a call. Zero is the exception, because 0 and -0 must differ.
  */
 function builderFor(names: readonly string[]): Builder {
   const steps = names.map((field, index) => {
     const name = JSON.stringify(field);
     return `
-      ran = actual[${name}]; said = expected[${name}];
-      if (ran !== said || ran === 0) {
-        found = comparisons[${index}](ran, said, known?.[${name}]);
+      actualField = actual[${name}]; expectedField = expected[${name}];
+      if (actualField !== expectedField || actualField === 0) {
+        found = comparisons[${index}](actualField, expectedField, known?.[${name}]);
         if (found !== undefined) return within('.' + ${name}, found);
       }`;
   });
-  const source = `return (actual, expected, known) => { let ran, said, found; ${steps.join('')} }`;
+  const source = `return (actual, expected, known) => { let actualField, expectedField, found; ${steps.join('')} }`;
   return new Function('comparisons', 'within', source) as Builder;
 }
 
-/** A difference inside a larger value. */
-export const within = (path: string, found: Difference): Difference => ({
-  ...found,
-  path: path + found.path,
+/** Prepends the path of the enclosing value to a difference. */
+export const prefixPath = (path: string, diff: Difference): Difference => ({
+  ...diff,
+  path: path + diff.path,
 });
 
-/** Compares values without parts. */
+/** Compares primitive values. */
 export const same = (actual: unknown, expected: unknown): Difference | undefined =>
   Object.is(actual, expected) ? undefined : { path: '', expected, actual };
 
 /** Compares values that may be absent. */
-export const ifAny =
+export const compareOptional =
   <Actual, Expected>(
     compare: Comparison<Actual, Expected>,
   ): Comparison<Actual | undefined, Expected | undefined> =>
@@ -99,7 +99,7 @@ export function sameBytes(actual: Uint8Array, expected: Bytes): Difference | und
 type Sequence<T> = Iterable<T> & ({ readonly length: number } | { readonly size: number });
 
 /** Compares two collections item by item. */
-export function inOrder<Actual, Expected>(
+export function compareSequences<Actual, Expected>(
   actual: Sequence<Actual>,
   expected: Sequence<Expected>,
   compare: Comparison<Actual, Expected>,
@@ -107,36 +107,36 @@ export function inOrder<Actual, Expected>(
 ): Difference | undefined {
   const length = lengthOf(expected);
   const lengths = same(lengthOf(actual), length);
-  if (lengths !== undefined) return within('.length', lengths);
+  if (lengths !== undefined) return prefixPath('.length', lengths);
   if (length === 0 || expected === known) return undefined;
   const items = expected[Symbol.iterator]();
   let index = 0;
   for (const item of actual) {
-    const found = compare(item, items.next().value as Expected);
-    if (found !== undefined) return within(`[${index}]`, found);
+    const diff = compare(item, items.next().value as Expected);
+    if (diff !== undefined) return prefixPath(`[${index}]`, diff);
     index++;
   }
   return same(index, length);
 }
 
-/** Compares two lists item by item, with this comparison. */
-export const inEach =
+/** Lifts a comparison of items to a comparison of lists. */
+export const listComparison =
   <Actual, Expected>(
     compare: Comparison<Actual, Expected>,
   ): Comparison<Sequence<Actual>, Sequence<Expected>> =>
   (actual, expected, known) =>
-    inOrder(actual, expected, compare, known);
+    compareSequences(actual, expected, compare, known);
 
 const lengthOf = <T>(items: Sequence<T>): number => ('length' in items ? items.length : items.size);
 
-/** Finds a value by its key; a `Map` is one. */
+/** The part of the `Map` interface that comparisons need. */
 export interface Lookup<Key, T> {
   readonly size: number;
   get(key: Key): T | undefined;
 }
 
 /** Compares the values of each key. */
-export function inMap<Key, Actual, Expected>(
+export function compareMaps<Key, Actual, Expected>(
   actual: Lookup<Key, Actual>,
   expected: ReadonlyMap<Key, Expected>,
   compare: Comparison<Actual, Expected>,
@@ -147,31 +147,31 @@ export function inMap<Key, Actual, Expected>(
     const other = actual.get(key);
     if (other === undefined)
       return { path: `.get(${String(key)})`, expected: value, actual: other };
-    const found = compare(other, value);
-    if (found !== undefined) return within(`.get(${String(key)})`, found);
+    const diff = compare(other, value);
+    if (diff !== undefined) return prefixPath(`.get(${String(key)})`, diff);
   }
   return sameSize(actual, expected);
 }
 
-/** Compares the sizes. This comes last, because a missing key says more. */
+/** Compares the sizes. This is checked last, because a missing key is more informative. */
 export function sameSize(
   actual: { readonly size: number },
   expected: { readonly size: number },
 ): Difference | undefined {
   const sizes = same(actual.size, expected.size);
-  return sizes && within('.size', sizes);
+  return sizes && prefixPath('.size', sizes);
 }
 
-/** Compares the values of each key in two maps, with this comparison. */
-export const atEachKey =
+/** Lifts a comparison of values to a comparison of maps. */
+export const mapComparison =
   <Key, Actual, Expected>(
     compare: Comparison<Actual, Expected>,
   ): Comparison<Lookup<Key, Actual>, ReadonlyMap<Key, Expected>> =>
   (actual, expected, known) =>
-    inMap(actual, expected, compare, known);
+    compareMaps(actual, expected, compare, known);
 
 /** Compares the elements of sets. */
-export function inSet<T>(
+export function compareSets<T>(
   actual: ReadonlySet<T>,
   expected: ReadonlySet<T>,
   known?: ReadonlySet<T>,
@@ -185,15 +185,15 @@ export function inSet<T>(
   return sameSize(actual, expected);
 }
 
-/** A comparison with a memory of its own for each running host. */
-export function comparingEach<Actual extends object, Expected>(
-  begin: () => Comparison<Actual, Expected>,
+/** Creates a separate comparison for each running host, so that each can keep its own cache. */
+export function perHostComparison<Actual extends object, Expected>(
+  create: () => Comparison<Actual, Expected>,
 ): Comparison<Actual, Expected> {
   const comparisons = new WeakMap<Actual, Comparison<Actual, Expected>>();
   return (actual, expected, known) => {
     let compare = comparisons.get(actual);
     if (compare === undefined) {
-      compare = begin();
+      compare = create();
       comparisons.set(actual, compare);
     }
     return compare(actual, expected, known);
@@ -201,23 +201,23 @@ export function comparingEach<Actual extends object, Expected>(
 }
 
 /** Compares each field of a summary with a state. */
-export function inSummary<Summary extends object, State>(
-  meaning: {
+export function summaryComparison<Summary extends object, State>(
+  selectors: {
     readonly [Field in keyof Summary]-?: (state: State) => Summary[Field] | undefined;
   },
 ): Comparison<Summary, State> {
-  const fields = Object.entries<(state: State) => unknown>(meaning);
+  const fields = Object.entries<(state: State) => unknown>(selectors);
   return (summary, state) => {
-    for (const [name, meaningIn] of fields) {
+    for (const [name, select] of fields) {
       const [actual, expected]: readonly unknown[] = [
         summary[name as keyof Summary],
-        meaningIn(state),
+        select(state),
       ];
-      const found =
+      const diff =
         Array.isArray(actual) && Array.isArray(expected)
-          ? inOrder<unknown, unknown>(actual, expected, same)
+          ? compareSequences<unknown, unknown>(actual, expected, same)
           : same(actual, expected);
-      if (found !== undefined) return within(`.${name}`, found);
+      if (diff !== undefined) return prefixPath(`.${name}`, diff);
     }
     return undefined;
   };

@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest';
 import { CopyOnWrite } from './copyOnWrite.ts';
 
-test('a change is seen by the one that makes it, and costs one copy', () => {
+test('a write is visible only to the writer, and costs one copy', () => {
   let copies = 0;
   const first = new CopyOnWrite(['a'], (value) => {
     copies++;
     return value.slice();
   });
-  first.toChange().push('b');
+  first.mutable().push('b');
   const second = first.share();
   const third = second.share();
   expect(copies).toBe(0);
-  first.toChange().push('c');
-  first.toChange().push('d');
+  first.mutable().push('c');
+  first.mutable().push('d');
   second.replace(['x']).push('y');
   expect([first.value, second.value, third.value]).toEqual([
     ['a', 'b', 'c', 'd'],

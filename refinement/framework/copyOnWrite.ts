@@ -19,8 +19,8 @@ export class CopyOnWrite<Value> {
     return this.#value;
   }
 
-  /** The value, for changes. Other copies do not see them. */
-  toChange(): Value {
+  /** The value, for writing. Other copies do not see the changes. */
+  mutable(): Value {
     return this.#isShared ? this.replace(this.#copy(this.#value)) : this.#value;
   }
 
@@ -31,7 +31,7 @@ export class CopyOnWrite<Value> {
     return value;
   }
 
-  /** Another copy with the same value. */
+  /** Returns a new copy that shares the value. */
   share(): CopyOnWrite<Value> {
     this.#isShared = true;
     return new CopyOnWrite(this.#value, this.#copy, true);

@@ -1,121 +1,126 @@
 /**
  * # Formats of messages
  *
- * A format is a grammar together with the meaning of its values. A message is defined once, as a list of named
- * fields, and this definition both reads and writes it.
+ * A format is a wire grammar together with conversions between its raw values and typed values. A message is defined
+ * once, as a list of named fields, and this definition both reads and writes it.
  */
 import { type Bytes, fromHex } from '../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { ofBytes, toBytes, toDigits } from './byteStrings.ts';
-import { type Grammar, read, type Value, write } from './wire.ts';
+import { type Grammar, read, type WireValue, write } from './wire.ts';
 
 export interface Format<T> {
   readonly grammar: Grammar;
-  /** The meaning of a value of the grammar. Throws `MEANINGLESS` if it has none. */
-  of(value: Value): T;
-  /** The value with this meaning. */
-  to(meaning: T): Value;
+  /** Converts a raw value of the grammar. Throws `INVALID_VALUE` if it does not represent a `T`. */
+  of(value: WireValue): T;
+  /** Converts back to a raw value. */
+  to(decoded: T): WireValue;
 }
 
-const MEANINGLESS = new Error('the value means nothing');
+const INVALID_VALUE = new Error('the value is not valid in this format');
 
-/** The meaning of bytes; nothing if they are not exactly one value of the format. */
+/** Decodes bytes. Returns `undefined` unless they are exactly one value of the format. */
 export function decode<T>({ grammar, of }: Format<T>, bytes: Uint8Array): T | undefined {
   const value = read(grammar, bytes);
   try {
     return value === undefined ? undefined : of(value);
   } catch (error) {
-    if (error === MEANINGLESS) return undefined;
+    if (error === INVALID_VALUE) return undefined;
     throw error;
   }
 }
 
-/** The bytes with this meaning. Throws a RangeError or a SyntaxError if there are none. */
-export const encode = <T>({ grammar, to }: Format<T>, meaning: T): Uint8Array =>
-  write(grammar, to(meaning));
+/** Encodes a value. Throws a RangeError or a SyntaxError if the format cannot represent it. */
+export const encode = <T>({ grammar, to }: Format<T>, decoded: T): Uint8Array =>
+  write(grammar, to(decoded));
 
-const plain = <T extends Value>(grammar: Grammar): Format<T> => ({
+const plain = <T extends WireValue>(grammar: Grammar): Format<T> => ({
   grammar,
   of: (value) => value as T,
-  to: (meaning) => meaning,
+  to: (decoded) => decoded,
 });
 
 /** A number of at most `Number.MAX_SAFE_INTEGER`. */
 export const COUNT = plain<number>({ kind: 'u64' });
-/** Any number of 64 bits. */
+/** Any unsigned 64-bit integer. */
 export const EXACT = plain<bigint>({ kind: 'u64Exact' });
-/** A value that takes no bytes. */
-export const NOTHING: Format<undefined> = {
+/** A value that is encoded as zero bytes. */
+export const UNIT: Format<undefined> = {
   grammar: { kind: 'tuple', of: [] },
   of: () => undefined,
   to: () => [],
 };
 
-/** The same bytes with another meaning. A value for which `of` returns `undefined` has none. */
-export const as = <A, B>(
+/** Maps a format to another type with the same encoding. A value is invalid if `of` returns `undefined`. */
+export const mapFormat = <A, B>(
   format: Format<A>,
-  of: (meaning: A) => B | undefined,
-  to: (meaning: B) => A,
+  of: (decoded: A) => B | undefined,
+  to: (decoded: B) => A,
 ): Format<B> => ({
   grammar: format.grammar,
   of(value) {
-    const meaning = of(format.of(value));
-    if (meaning === undefined) throw MEANINGLESS;
-    return meaning;
+    const decoded = of(format.of(value));
+    if (decoded === undefined) throw INVALID_VALUE;
+    return decoded;
   },
-  to: (meaning) => format.to(to(meaning)),
+  to: (decoded) => format.to(to(decoded)),
 });
 
-/** Bytes: at most `most`, if that is given. */
-export const bytes = (most?: number): Format<Bytes> =>
-  as(plain<Uint8Array>({ kind: 'bytes', most }), toBytes, ofBytes);
+/** A byte string of at most `maxLength` bytes. */
+export const bytes = (maxLength?: number): Format<Bytes> =>
+  mapFormat(plain<Uint8Array>({ kind: 'bytes', most: maxLength }), toBytes, ofBytes);
 
-/** An end point, with a name of at most `most` bytes. */
-export const endPoint = (most?: number): Format<EndPoint> =>
-  as(plain<Uint8Array>({ kind: 'bytes', most }), toDigits, (id) => ofBytes(fromHex(id)));
+/** An end point, with a name of at most `maxLength` bytes. */
+export const endPoint = (maxLength?: number): Format<EndPoint> =>
+  mapFormat(plain<Uint8Array>({ kind: 'bytes', most: maxLength }), toDigits, (id) =>
+    ofBytes(fromHex(id)),
+  );
 
-/** A list of at most `most` items. */
-export const list = <T>({ grammar, of, to }: Format<T>, most?: number): Format<readonly T[]> => ({
-  grammar: { kind: 'array', of: grammar, most },
-  of: (values) => (values as readonly Value[]).map((value) => of(value)),
+/** A list of at most `maxLength` items. */
+export const list = <T>(
+  { grammar, of, to }: Format<T>,
+  maxLength?: number,
+): Format<readonly T[]> => ({
+  grammar: { kind: 'array', of: grammar, most: maxLength },
+  of: (values) => (values as readonly WireValue[]).map((value) => of(value)),
   to: (items) => items.map((item) => to(item)),
 });
 
 /** The format of each field, in the order in which they are written. */
-export type Fields<T> = { readonly [Name in keyof T]: Format<T[Name]> };
+export type FieldFormats<T> = { readonly [Name in keyof T]: Format<T[Name]> };
 
-export function record<T extends object>(fields: Fields<T>, type?: string): Format<T> {
+export function record<T extends object>(fields: FieldFormats<T>, type?: string): Format<T> {
   const entries = Object.entries<Format<unknown>>(fields);
   return {
     grammar: { kind: 'tuple', of: entries.map(([, { grammar }]) => grammar) },
     of(value) {
-      const values = value as readonly Value[];
-      const meaning: Record<string, unknown> = type === undefined ? {} : { type };
-      for (let place = 0; place < entries.length; place++) {
-        const [name, format] = entries[place] as (typeof entries)[number];
-        meaning[name] = format.of(values[place] as Value);
+      const values = value as readonly WireValue[];
+      const decoded: Record<string, unknown> = type === undefined ? {} : { type };
+      for (let index = 0; index < entries.length; index++) {
+        const [name, format] = entries[index] as (typeof entries)[number];
+        decoded[name] = format.of(values[index] as WireValue);
       }
-      return meaning as T;
+      return decoded as T;
     },
-    to: (meaning) => entries.map(([name, format]) => format.to(meaning[name as keyof T])),
+    to: (decoded) => entries.map(([name, format]) => format.to(decoded[name as keyof T])),
   };
 }
 
-/** One of several formats, after its number. `caseOf` chooses the one in which a meaning is written. */
+/** A tagged union: a case number, then a value in that case's format. `caseOf` selects the case when encoding. */
 export const union = <T>(
   formats: readonly Format<T>[],
-  caseOf: (meaning: T) => number,
+  caseOf: (decoded: T) => number,
 ): Format<T> => ({
   grammar: { kind: 'union', of: formats.map(({ grammar }) => grammar) },
   of(value) {
-    const { case: number, value: content } = value as Extract<Value, { readonly case: number }>;
+    const { case: number, value: content } = value as Extract<WireValue, { readonly case: number }>;
     return (formats[number] as Format<T>).of(content);
   },
-  to(meaning) {
-    const number = caseOf(meaning);
+  to(decoded) {
+    const number = caseOf(decoded);
     const format = formats[number];
     if (format === undefined) throw new RangeError('this format has no such message');
-    return { case: number, value: format.to(meaning) };
+    return { case: number, value: format.to(decoded) };
   },
 });
 
@@ -123,7 +128,7 @@ export const union = <T>(
 export type Cases<Message extends { readonly type: string }> = readonly {
   readonly [Type in Message['type']]: readonly [
     type: Type,
-    fields: Fields<Omit<Extract<Message, { readonly type: Type }>, 'type'>>,
+    fields: FieldFormats<Omit<Extract<Message, { readonly type: Type }>, 'type'>>,
   ];
 }[Message['type']][];
 

@@ -13,7 +13,7 @@ import {
 import type { LockState } from '../../impl/lock/host.ts';
 import type { Host } from '../../protocol/lock/host.ts';
 import { lockRefinement } from '../lock/service.ts';
-import { HostStepChecker, type ObservedIo, Readings } from './hostStep.ts';
+import { HostStepChecker, MessageCache, type ObservedIo } from './hostStep.ts';
 import type { Boundary } from './violation.ts';
 
 const RING = ['a', 'b', 'c'];
@@ -21,12 +21,12 @@ const PARAMETERS = { maxEpoch: 9, retryPeriod: 100, compatible: false };
 const REFINEMENT = lockRefinement(RING, PARAMETERS);
 const checker = new HostStepChecker(REFINEMENT);
 
-const state = (part: Partial<Host>): Host => ({
+const state = (overrides: Partial<Host>): Host => ({
   constants: { me: 'b', ring: RING, parameters: PARAMETERS },
   held: false,
   epoch: 0,
   offeredAt: undefined,
-  ...part,
+  ...overrides,
 });
 
 /** Host b, before and after it accepts the lock from a, and after it has granted it to c. */
@@ -37,7 +37,7 @@ const OFFERED = received('a', transfer(2));
 const ACCEPTS: readonly ObservedIo[] = [OFFERED, sent('a', locked(2))];
 const GRANTS: readonly ObservedIo[] = [clock(70), sent('c', transfer(3))];
 
-/** A step of b that is refused, though all but one thing about it is right. */
+/** A step of host b with exactly one thing wrong, and the expected violation. */
 type Row = readonly [
   boundary: Boundary,
   clause: string,
@@ -51,10 +51,10 @@ type Row = readonly [
 const ORDER = 'a step receives, then reads the clock at most once, then sends: R* (C|T)? S*';
 const SENDS = 'the host sends the packets that the protocol sends';
 const STATE = 'the host reaches the state that the protocol reaches';
-const MAY = 'the action is enabled';
+const ENABLED = 'the action is enabled';
 const ANSWER = { src: 'b', dst: 'a', msg: locked(2) };
 
-const REFUSED: readonly Row[] = [
+const VIOLATIONS: readonly Row[] = [
   ['B2', `${ORDER}: this one did S R`, 'accept', BEFORE, [...ACCEPTS].reverse(), ACCEPTED],
   ['B2', `${ORDER}: this one did C C S`, 'grant', ACCEPTED, [clock(70), ...GRANTS], GRANTED],
   [
@@ -166,13 +166,13 @@ const REFUSED: readonly Row[] = [
   ],
   [
     'B1',
-    `${MAY}: the host does not hold the lock`,
+    `${ENABLED}: the host does not hold the lock`,
     'accept',
     state({ held: true, epoch: 1 }),
     ACCEPTS,
     ACCEPTED,
   ],
-  ['B1', `${MAY}: the host holds the lock`, 'grant', state({ epoch: 2 }), GRANTS, GRANTED],
+  ['B1', `${ENABLED}: the host holds the lock`, 'grant', state({ epoch: 2 }), GRANTS, GRANTED],
 ];
 
 describe('a step of a host', () => {
@@ -183,83 +183,85 @@ describe('a step of a host', () => {
     ['idle', BEFORE, [], BEFORE, undefined],
     ['idle', BEFORE, [TIMEOUT], BEFORE, undefined],
     ['idle', ACCEPTED, [clock(70)], ACCEPTED, undefined],
-  ])('passes: %s, and says what the protocol makes of it', (action, before, io, after, packet) => {
-    const place = { host: 'b', step: 3, action };
-    const checked = checker.check(place, 'b', before, io, { ...after });
+  ])('passes and returns the protocol step: %s', (action, before, io, after, packet) => {
+    const location = { host: 'b', step: 3, action };
+    const checked = checker.check(location, 'b', before, io, { ...after });
     expect(checked.packet).toEqual(packet);
     expect(checked.step.state).toEqual(after);
   });
 
-  const rows = REFUSED.map((row) => ({ row, boundary: row[0], clause: row[1] }));
+  const rows = VIOLATIONS.map((row) => ({ row, boundary: row[0], clause: row[1] }));
 
-  test.each(rows)('is refused at $boundary, because ✗ $clause', ({ row }) => {
+  test.each(rows)('violates $boundary: $clause', ({ row }) => {
     const [boundary, clause, action, before, io, after, difference] = row;
-    const place = { host: 'b', step: 3, action };
-    const refusal = catchViolation(() => checker.check(place, 'b', before, io, after));
-    expect(refusal.boundary).toBe(boundary);
-    expect(refusal.place).toEqual(place);
-    expect(refusal.clause).toBe(clause);
-    const { path, expected, actual } = refusal.difference ?? {};
+    const location = { host: 'b', step: 3, action };
+    const violation = catchViolation(() => checker.check(location, 'b', before, io, after));
+    expect(violation.boundary).toBe(boundary);
+    expect(violation.place).toEqual(location);
+    expect(violation.clause).toBe(clause);
+    const { path, expected, actual } = violation.difference ?? {};
     expect([path, expected, actual]).toEqual(difference ?? [undefined, undefined, undefined]);
   });
 
-  test('is refused at B0 where the implementation takes bytes for something else', () => {
-    const law = 'the implementation parses the bytes as the wire format defines';
-    const careless = new HostStepChecker({
+  test('violates B0 if the implementation parses the bytes differently', () => {
+    const clauseName = 'the implementation parses the bytes as the wire format defines';
+    const withBuggyParser = new HostStepChecker({
       ...REFINEMENT,
       readAsImpl: (bytes) => {
         const msg = REFINEMENT.readAsImpl(bytes);
         return msg.type === 'transfer' ? { ...msg, epoch: msg.epoch + 1 } : msg;
       },
     });
-    const place = { host: 'b', step: 0, action: 'accept' };
-    const refusal = catchViolation(() => careless.check(place, 'b', BEFORE, ACCEPTS, ACCEPTED));
-    expect([refusal.boundary, refusal.clause]).toEqual(['B0', law]);
-    expect(refusal.place).toEqual(place);
-    expect(refusal.difference).toEqual({ path: '.epoch', expected: 2, actual: 3 });
+    const location = { host: 'b', step: 0, action: 'accept' };
+    const violation = catchViolation(() =>
+      withBuggyParser.check(location, 'b', BEFORE, ACCEPTS, ACCEPTED),
+    );
+    expect([violation.boundary, violation.clause]).toEqual(['B0', clauseName]);
+    expect(violation.place).toEqual(location);
+    expect(violation.difference).toEqual({ path: '.epoch', expected: 2, actual: 3 });
   });
 
   test('counts the byte strings that it has read', () => {
-    const counting = new HostStepChecker(REFINEMENT);
-    counting.check({ host: 'b', step: 0, action: 'accept' }, 'b', BEFORE, ACCEPTS, ACCEPTED);
-    expect(counting.messages).toBe(2);
+    const freshChecker = new HostStepChecker(REFINEMENT);
+    freshChecker.check({ host: 'b', step: 0, action: 'accept' }, 'b', BEFORE, ACCEPTS, ACCEPTED);
+    expect(freshChecker.messages).toBe(2);
   });
 });
 
-describe('the beginning of a host', () => {
-  const place = { host: 'b', step: 0, action: 'begins' };
+describe('the initial state of a host', () => {
+  const location = { host: 'b', step: 0, action: 'begins' };
 
-  test('is as the protocol says', () => {
-    expect(() => checker.checkStart(place, { ...BEFORE }, BEFORE)).not.toThrow();
-    const refusal = catchViolation(() => checker.checkStart(place, ACCEPTED, BEFORE));
-    expect([refusal.boundary, refusal.clause]).toEqual([
+  test("must match the protocol's", () => {
+    expect(() => checker.checkStart(location, { ...BEFORE }, BEFORE)).not.toThrow();
+    const violation = catchViolation(() => checker.checkStart(location, ACCEPTED, BEFORE));
+    expect([violation.boundary, violation.clause]).toEqual([
       'B1',
       'the initial state is that of the protocol',
     ]);
-    expect(refusal.place).toBe(place);
-    expect(refusal.difference).toEqual({ path: '.held', expected: false, actual: true });
+    expect(violation.place).toBe(location);
+    expect(violation.difference).toEqual({ path: '.held', expected: false, actual: true });
   });
 });
 
 describe('a frame', () => {
-  const place = { host: 'b', step: 0, action: 'sends' };
+  const location = { host: 'b', step: 0, action: 'sends' };
   const payload = new Uint8Array([1, 2, 3]);
 
   test('is the length of its payload, then the payload', () => {
     const frame = new Uint8Array([0, 0, 0, 0, 0, 0, 0, 3, 1, 2, 3]);
-    expect(() => checker.checkFrame(place, frame, payload)).not.toThrow();
-    const refusal = catchViolation(() => checker.checkFrame(place, frame.with(7, 2), payload));
-    expect([refusal.boundary, refusal.clause, refusal.place]).toEqual([
+    expect(() => checker.checkFrame(location, frame, payload)).not.toThrow();
+    const violation = catchViolation(() => checker.checkFrame(location, frame.with(7, 2), payload));
+    expect([violation.boundary, violation.clause, violation.place]).toEqual([
       'B0',
       'a frame is the length of its payload, then the payload',
-      place,
+      location,
     ]);
   });
 });
 
-test('every clause about a step of a host has been seen to fail', () => {
+test('every clause in hostStep.ts has a failing test case', () => {
   const seen = [
-    ...REFUSED.flatMap(([, clause]) => [clause, ...clause.split(': ').slice(0, -1)]),
+    ...VIOLATIONS.flatMap(([, clause]) => [clause, ...clause.split(': ').slice(0, -1)]),
     ORDER,
     'the implementation parses the bytes as the wire format defines',
     'the initial state is that of the protocol',
@@ -268,65 +270,65 @@ test('every clause about a step of a host has been seen to fail', () => {
   expect(untestedClauses(clausesOf(new URL('./hostStep.ts', import.meta.url)), seen)).toEqual([]);
 });
 
-/** Reads bytes as the list of them, a new one each time, and counts. */
-function counting() {
+/** A cache whose decoder returns the bytes as a new array, and counts its calls. */
+function countingCache() {
   const counts = { read: 0 };
-  const readings = new Readings((bytes) => {
+  const cache = new MessageCache((bytes) => {
     counts.read++;
     return [...bytes];
   });
-  return { readings, counts };
+  return { readings: cache, counts };
 }
 
-describe('what bytes were found to mean', () => {
-  test('is what reading them says, whatever was read before', () => {
-    const { readings, counts } = counting();
-    let asked = 0;
-    const few = fc.uint8Array({ maxLength: 6, max: 2 });
+describe('the message cache', () => {
+  test("returns the decoder's result, regardless of earlier lookups", () => {
+    const { readings: cache, counts } = countingCache();
+    let lookups = 0;
+    const shortBytes = fc.uint8Array({ maxLength: 6, max: 2 });
     fc.assert(
-      fc.property(fc.oneof(few, fc.uint8Array({ maxLength: 60 })), (bytes) => {
-        asked++;
-        expect(readings.of(bytes).msg).toEqual([...bytes]);
+      fc.property(fc.oneof(shortBytes, fc.uint8Array({ maxLength: 60 })), (bytes) => {
+        lookups++;
+        expect(cache.decode(bytes).msg).toEqual([...bytes]);
       }),
       { numRuns: 5_000 },
     );
-    expect(counts.read).toBeLessThan(asked);
+    expect(counts.read).toBeLessThan(lookups);
   });
 
-  test('is the same object for equal bytes, and remembers that the other side agreed', () => {
-    const { readings, counts } = counting();
-    const first = readings.of(Uint8Array.of(1, 2, 3, 4, 5));
+  test('returns the same object for equal bytes, and keeps its `agreed` flag', () => {
+    const { readings: cache, counts } = countingCache();
+    const first = cache.decode(Uint8Array.of(1, 2, 3, 4, 5));
     first.agreed = true;
-    const again = readings.of(Uint8Array.of(1, 2, 3, 4, 5));
+    const again = cache.decode(Uint8Array.of(1, 2, 3, 4, 5));
     expect(again.msg).toBe(first.msg);
     expect(again.agreed).toBe(true);
-    expect(readings.of(Uint8Array.of(1, 2, 3, 4, 6)).agreed).toBe(false);
+    expect(cache.decode(Uint8Array.of(1, 2, 3, 4, 6)).agreed).toBe(false);
     expect(counts.read).toBe(2);
   });
 
-  test('does not change with the memory that the bytes were in', () => {
-    const { readings } = counting();
+  test('is not affected when the input buffer is reused', () => {
+    const { readings: cache } = countingCache();
     const bytes = Uint8Array.of(1, 2, 3);
-    readings.of(bytes);
+    cache.decode(bytes);
     bytes[0] = 9;
-    expect(readings.of(bytes).msg).toEqual([9, 2, 3]);
-    expect(readings.of(Uint8Array.of(1, 2, 3)).msg).toEqual([1, 2, 3]);
+    expect(cache.decode(bytes).msg).toEqual([9, 2, 3]);
+    expect(cache.decode(Uint8Array.of(1, 2, 3)).msg).toEqual([1, 2, 3]);
   });
 
-  test('is read again where it is long, and forgotten when there is too much of it', () => {
-    const { readings, counts } = counting();
+  test('skips long messages, and is cleared when full', () => {
+    const { readings: cache, counts } = countingCache();
     const long = new Uint8Array(70_000);
-    readings.of(long).agreed = true;
-    expect(readings.of(long).agreed).toBe(false);
+    cache.decode(long).agreed = true;
+    expect(cache.decode(long).agreed).toBe(false);
     expect(counts.read).toBe(2);
     for (let high = 0; high < 20; high++) {
-      for (let low = 0; low < 256; low++) readings.of(Uint8Array.of(high, low));
+      for (let low = 0; low < 256; low++) cache.decode(Uint8Array.of(high, low));
     }
     const before = counts.read;
-    readings.of(Uint8Array.of(0, 0));
+    cache.decode(Uint8Array.of(0, 0));
     expect(counts.read).toBe(before + 1);
-    for (let first = 0; first < 200; first++) readings.of(new Uint8Array(60_000).fill(first));
-    readings.of(Uint8Array.of(0, 0));
+    for (let first = 0; first < 200; first++) cache.decode(new Uint8Array(60_000).fill(first));
+    cache.decode(Uint8Array.of(0, 0));
     expect(counts.read).toBe(before + 202);
   });
 });

@@ -1,7 +1,7 @@
 /**
- * # Invariants by their numbers
+ * # Checking a table of invariants
  *
- * Tables that have invariants under their numbers, which reports and other documents use.
+ * A table maps invariant numbers, such as `R7`, to predicates. Reports and documentation use the same numbers.
  */
 import type { Verdict, Violation } from '../../spec/framework/verdict.ts';
 
@@ -9,19 +9,19 @@ export type NamedInvariants<Subject extends readonly unknown[]> = Readonly<
   Record<string, (...subject: Subject) => Verdict>
 >;
 
-/** A table that can be checked quickly. It gives the first invariant that does not hold, under its number. */
+/** Checks a table of invariants. Returns the first violation, labelled with its invariant's number. */
 export type InvariantCheck<Subject extends readonly unknown[]> = (
   ...subject: Subject
 ) => Violation | undefined;
 
-const FASTER = new WeakMap<object, unknown>();
+const FAST_CHECKS = new WeakMap<object, unknown>();
 
-/** A table with a way to check it that is faster than to evaluate one invariant after the other. */
+/** Registers a check for a table that is faster than evaluating its invariants one by one. */
 export function withCheck<Subject extends readonly unknown[]>(
   invariants: NamedInvariants<Subject>,
   check: InvariantCheck<Subject>,
 ): NamedInvariants<Subject> {
-  FASTER.set(invariants, check);
+  FAST_CHECKS.set(invariants, check);
   return invariants;
 }
 
@@ -31,24 +31,25 @@ export function invariantCheck<Subject extends readonly unknown[]>(
   const entries = Object.entries(invariants);
   const check: InvariantCheck<Subject> = (...subject) => {
     for (const [number, holds] of entries) {
-      const refusal = holds(...subject);
+      const violation = holds(...subject);
       // An invariant with a single clause may have the same name as the clause.
-      if (refusal?.failed === number) return refusal;
-      if (refusal !== undefined) return { failed: number, because: [refusal] };
+      if (violation?.failed === number) return violation;
+      if (violation !== undefined) return { failed: number, because: [violation] };
     }
     return undefined;
   };
-  return (FASTER.get(invariants) as InvariantCheck<Subject> | undefined) ?? check;
+  return (FAST_CHECKS.get(invariants) as InvariantCheck<Subject> | undefined) ?? check;
 }
 
-/** The first invariant that does not hold. */
 export const firstBroken = <Subject extends readonly unknown[]>(
   invariants: InvariantCheck<Subject>,
   ...subject: Subject
 ): Violation | undefined => invariants(...subject);
 
-/** All invariants that do not hold in a state that is already refused. One that cannot read that state is left out. */
-export const allBroken = <Subject extends readonly unknown[]>(
+/**
+ * Returns all violations in a state that has already failed a check. Invariants that throw on that state are skipped.
+ */
+export const allViolations = <Subject extends readonly unknown[]>(
   invariants: NamedInvariants<Subject>,
   ...subject: Subject
 ): readonly Violation[] =>

@@ -1,19 +1,19 @@
 /**
  * # Linearizability (B7)
  *
- * A history is what clients have seen: for each call when it was made and what was requested and, if there was a
- * reply, when it came and what it was. A history is *linearizable* if all calls can be put into one order such that
+ * A history records the calls that clients made: the request and invocation time of each and, if it was answered, the
+ * reply and completion time. A history is *linearizable* if all calls can be put into one order such that
  *
- * - a single machine that handles them in this order gives the same replies, and
- * - a call comes before another one if its reply came before the other was made.
+ * - a single machine that handles them in this order returns the same replies, and
+ * - a call precedes another if it completed before the other was invoked.
  *
- * This checks exactly that. It knows nothing of servers, messages or states. A call without a reply may have taken
- * effect at any time after it was made, or never.
+ * The checker knows nothing of servers, messages or states. An unanswered call may have taken effect at any time after
+ * its invocation, or never.
  *
- * A model says what a call means, and which calls are independent: those are in different *partitions*. A history is
- * linearizable if and only if each of its partitions is. For each partition the checker searches for an order. If the
- * search takes too long, it looks for a few calls that contradict each other, and if it finds none, it follows all
- * orders at once. If there are too many, the result is *undecided*, never "linearizable".
+ * A model defines the meaning of calls, and puts independent calls in different *partitions*. A history is linearizable
+ * if and only if each of its partitions is. For each partition the checker searches for an order. If the search takes
+ * too long, it looks for a few calls that contradict each other, and if it finds none, it tracks all orders
+ * simultaneously. If there are too many, the result is *undecided*, never "linearizable".
  *
  * See Herlihy and Wing, "Linearizability: A Correctness Condition for Concurrent Objects" (1990).
  */
@@ -29,59 +29,55 @@ import { type SweepLimits, sweep } from './linearizing/sweep.ts';
 import { type CallTable, Timeline } from './linearizing/timeline.ts';
 import { HistoryViolation } from './violation.ts';
 
-/** A call as its client has seen it. All times are by the same clock, in any unit. */
-export interface Call {
+/** A call as its client observed it. All times use the same clock, in any unit. */
+export interface HistoryCall {
   readonly client: string;
   readonly invoked: number;
-  /** When the reply came, not before `invoked`; absent if there was none. */
+  /** The arrival time of the reply, not before `invoked`; absent if there was no reply. */
   readonly completed: number | undefined;
   readonly request: Bytes;
   /** Absent if and only if `completed` is. */
   readonly reply: Bytes | undefined;
 }
 
-/** What calls to an application mean. States and operations are numbers that the model assigns. */
+/** The sequential model of an application. It represents states and operations as numbers. */
 export interface CallModel extends ShownMachine {
   readonly service: string;
 
   /**
-   * The partition and the operation of a call. Nothing if the call changes nothing and its reply is
-   * right in every state, or if it has no reply.
+   * Returns the partition and the operation of a call. Returns `undefined` if the call changes nothing, and its reply
+   * is either missing or correct in every state.
    *
    * @throws ImpossibleReply if the reply is wrong in every state.
    */
   read(request: Bytes, reply: Bytes | undefined): PartitionedCall | undefined;
 
   /**
-   * Replaces `read` in a model that needs the times of calls. It also gives the steps that the
-   * service may take by itself because of the call, as calls without a reply.
+   * Replaces `read` in a model that needs the times of calls. Also returns, as unanswered calls, the internal steps
+   * that the service may take because of the call.
    */
-  readTimed?(call: Call): readonly TimedCall[];
+  readTimed?(call: HistoryCall): readonly TimedCall[];
 
-  /** What follows from all calls together: further calls that need a place in the order, or a violation. */
-  conclude?(): readonly TimedCall[] | Violation;
+  /** Called after all calls are read. Returns inferred calls that must also be ordered, or a conflict. */
+  conclude?(): readonly TimedCall[] | CallConflict;
 
-  /**
-   * The partition to which a partition belongs, as the calls that were read since have shown. Absent
-   * if each stays on its own.
-   */
+  /** Returns the partition into which later calls have merged this one. Absent if partitions are never merged. */
   partitionOf?(name: string): string;
 
   /**
-   * Why the calls of a partition have no order, if that can be told without a search. It replaces
-   * the search and has the same result. If it would need more than the given effort, it is
-   * undecided. It counts what it has spent.
+   * Decides directly whether a partition is linearizable, and returns the violation if not. Replaces the search and has
+   * the same result. Deducts its work from the budget, and returns `'undecided'` if that runs out.
    */
-  judge?(table: CallTable, effort?: Effort): Objection | 'undecided' | undefined;
+  judge?(table: CallTable, budget?: Effort): OrderViolation | 'undecided' | undefined;
 
   /**
-   * Why the calls of different partitions have no order together, although those of each partition
-   * have one. It may miss something, but every objection is right.
+   * Checks constraints across partitions that are each linearizable. It may miss violations, but never reports a false
+   * one.
    */
-  judgeTogether?(partitions: ReadonlyMap<string, CallTable>): SharedObjection | undefined;
+  judgeTogether?(partitions: ReadonlyMap<string, CallTable>): CrossPartitionViolation | undefined;
 }
 
-export interface SharedObjection extends Objection {
+export interface CrossPartitionViolation extends OrderViolation {
   /** The partition of the rows. */
   readonly partition: string;
 }
@@ -98,24 +94,25 @@ export interface TimedCall extends PartitionedCall {
   readonly completed: number;
 }
 
-/** Calls of any partitions that contradict each other. They are shown as a partition with the name `about`. */
-export interface Violation {
+/** Calls from any partitions that contradict each other. They are shown as a partition named `about`. */
+export interface CallConflict {
+  /** The violated clause. */
   readonly law: string;
   readonly about: string;
-  /** The last one is refused. */
+  /** The violation is reported at the last of these. */
   readonly calls: readonly TimedCall[];
   /** Lines with the expected and the actual value. */
   readonly details?: readonly string[];
 }
 
-/** Thrown by a model if a reply is wrong in every state. The message is the sentence that is not true. */
+/** Thrown by a model if a reply is wrong in every state. The message is the violated clause. */
 export class ImpossibleReply extends Error {
   override readonly name = 'ImpossibleReply';
   readonly request: string;
   readonly reply: string;
 
-  constructor(law: string, request: string, reply: string) {
-    super(law);
+  constructor(clauseName: string, request: string, reply: string) {
+    super(clauseName);
     this.request = request;
     this.reply = reply;
   }
@@ -123,7 +120,7 @@ export class ImpossibleReply extends Error {
 
 /** A call whose reply is wrong in every state, with the request and the reply as text. */
 export interface ImpossibleCall {
-  readonly call: Call;
+  readonly call: HistoryCall;
   readonly request: string;
   readonly reply: string;
   readonly refusal: HistoryViolation;
@@ -135,7 +132,7 @@ export interface HistoryContent {
   /** The names of the clients in the tables. */
   readonly clients: readonly string[];
   readonly partitions: ReadonlyMap<string, CallTable>;
-  /** The first such call, if there is one. */
+  /** The first call with an impossible reply, if any. */
   readonly impossible: ImpossibleCall | undefined;
 }
 
@@ -149,11 +146,11 @@ export type HistoryOutcome =
 export interface HistoryOptions {
   /** How much work is done before a partition counts as undecided. */
   readonly limits?: HistoryLimits;
-  /** Formats a time for people, counting from the first call that is shown. */
+  /** Formats a time, relative to the first call that is shown. */
   readonly showTime?: (time: number) => string;
   /** Called after each partition with the number of calls that have been checked. */
   readonly progress?: (calls: number) => void;
-  /** Called from time to time during long searches. If it returns true, they are given up. */
+  /** Polled during long searches. Returning true aborts them. */
   readonly isOver?: () => boolean;
 }
 
@@ -162,18 +159,18 @@ export interface HistoryLimits {
   readonly sweep: SweepLimits;
 }
 
-const LIMITS: HistoryLimits = {
+const DEFAULT_LIMITS: HistoryLimits = {
   search: { patience: 3_000_000, looks: 2_000_000_000 },
   sweep: { configurations: 100_000, looks: 200_000_000 },
 };
 
-/** Each partition gets at least this part of the limits, however many there are. */
-const LEAST = 1 / 30;
+/** Each partition gets at least this fraction of the limits, however many partitions there are. */
+const MIN_SHARE = 1 / 30;
 
-/** The number of looks for each call after which a search counts as endless. */
-const LOOKS_A_CALL = 1_000;
+/** A search is considered stuck after this many visits per call. */
+const VISITS_PER_CALL = 1_000;
 
-const LAW = 'the history is linearizable';
+const LINEARIZABLE = 'the history is linearizable';
 
 /** Calls of one partition, as columns. */
 class Partition implements CallTable {
@@ -191,7 +188,7 @@ class Partition implements CallTable {
 }
 
 /** A history, to which calls are added in any order, and which is then checked. */
-export class History {
+export class CallHistory {
   readonly #model: CallModel;
   readonly #partitions = new Map<string, Partition>();
   readonly #clients = new Map<string, number>();
@@ -203,7 +200,7 @@ export class History {
     this.#model = model;
   }
 
-  /** How many calls there are, how many of them were not answered, and of how many clients. */
+  /** The total number of calls, answered or not. */
   get calls(): number {
     return this.#calls;
   }
@@ -231,8 +228,10 @@ export class History {
     };
   }
 
-  /** Adds a call. Throws a TypeError if it is answered only half, or before it was made. */
-  add(call: Call): void {
+  /**
+   * Adds a call. Throws a TypeError if it has only one of `reply` and `completed`, or completes before its invocation.
+   */
+  add(call: HistoryCall): void {
     const { invoked, completed = Number.POSITIVE_INFINITY } = call;
     if ((call.completed === undefined) !== (call.reply === undefined)) {
       throw new TypeError('a call has a reply if and only if it was completed');
@@ -245,7 +244,7 @@ export class History {
     const client = indexOf(this.#clients, call.client);
     try {
       if (this.#model.readTimed !== undefined) {
-        for (const each of this.#model.readTimed(call)) this.#place(each);
+        for (const each of this.#model.readTimed(call)) this.#addTimedCall(each);
         return;
       }
       const read = this.#model.read(call.request, call.reply);
@@ -257,11 +256,11 @@ export class History {
     }
   }
 
-  #place({ partition, client, invoked, completed, op }: TimedCall): void {
+  #addTimedCall({ partition, client, invoked, completed, op }: TimedCall): void {
     this.#partition(partition).add(indexOf(this.#clients, client), invoked, completed, op);
   }
 
-  /** Checks all calls. A partition that is refused ends it; one that is undecided does not. */
+  /** Checks all calls. Stops at the first violation, but continues past undecided partitions. */
   check(options: HistoryOptions = {}): HistoryOutcome {
     const outcome = this.#check(options);
     if (outcome.verdict === 'refused') outcome.refusal.history = this;
@@ -273,34 +272,37 @@ export class History {
     if (this.#impossible !== undefined) {
       return { verdict: 'refused', refusal: this.#impossible.refusal };
     }
-    const concluded = this.#model.conclude?.() ?? [];
-    if ('law' in concluded) {
-      return { verdict: 'refused', refusal: this.#refuseViolation(concluded, options) };
+    const conclusion = this.#model.conclude?.() ?? [];
+    if ('law' in conclusion) {
+      return { verdict: 'refused', refusal: this.#conflictViolation(conclusion, options) };
     }
-    for (const call of concluded) this.#place(call);
-    this.#join();
+    for (const call of conclusion) this.#addTimedCall(call);
+    this.#mergePartitions();
     let undecided = [...this.#partitions.keys()];
     let checked = 0;
-    // First all partitions are tried with little effort, and then the rest shares the limits. A
-    // model that judges without a search would only say the same again.
+    // The first pass tries every partition with a small budget; in the second, the undecided ones share the limits. A
+    // direct check needs only one pass, because it would return the same result again.
     for (const isLast of this.#model.judge === undefined ? [false, true] : [true]) {
-      const left: string[] = [];
-      const share = isLast ? Math.max(LEAST, 1 / undecided.length) : LEAST;
+      const remaining: string[] = [];
+      const share = isLast ? Math.max(MIN_SHARE, 1 / undecided.length) : MIN_SHARE;
       for (const name of undecided) {
         const partition = this.#partitions.get(name) as Partition;
         const outcome = this.#checkPartition(name, partition, options, { share, isLast });
         if (outcome instanceof HistoryViolation) return { verdict: 'refused', refusal: outcome };
-        if (outcome === 'undecided') left.push(name);
+        if (outcome === 'undecided') remaining.push(name);
         if (outcome === 'undecided' && !isLast) continue;
         checked += partition.op.length;
         progress(checked);
       }
-      undecided = left;
+      undecided = remaining;
     }
-    const objection = this.#model.judgeTogether?.(this.#partitions);
-    if (objection !== undefined) {
-      const table = this.#partitions.get(objection.partition) as Partition;
-      return { verdict: 'refused', refusal: this.#refuse({ table, ...objection }, options) };
+    const orderViolation = this.#model.judgeTogether?.(this.#partitions);
+    if (orderViolation !== undefined) {
+      const table = this.#partitions.get(orderViolation.partition) as Partition;
+      return {
+        verdict: 'refused',
+        refusal: this.#violation({ table, ...orderViolation }, options),
+      };
     }
     return undecided.length === 0
       ? { verdict: 'linearizable' }
@@ -316,39 +318,44 @@ export class History {
     return partition;
   }
 
-  /** Puts the calls of partitions together that belong together. */
-  #join(): void {
+  /** Merges partitions according to the model's `partitionOf`. */
+  #mergePartitions(): void {
     const { partitionOf } = this.#model;
     if (partitionOf === undefined) return;
     for (const [name, { client, invoked, completed, op }] of this.#partitions) {
-      const whole = partitionOf.call(this.#model, name);
-      if (whole === name) continue;
-      const joined = this.#partition(whole);
-      for (const [row, each] of op.entries()) {
-        joined.add(client[row] as number, invoked[row] as number, completed[row] as number, each);
+      const target = partitionOf.call(this.#model, name);
+      if (target === name) continue;
+      const merged = this.#partition(target);
+      for (const [row, operation] of op.entries()) {
+        merged.add(
+          client[row] as number,
+          invoked[row] as number,
+          completed[row] as number,
+          operation,
+        );
       }
       this.#partitions.delete(name);
     }
   }
 
-  #impossibleCall(call: Call, { request, reply, message }: ImpossibleReply): ImpossibleCall {
-    const place = { host: call.client, step: this.#calls - 1, action: request };
-    const refusal = new HistoryViolation(place, { failed: message }, [`    answer    ${reply}`]);
+  #impossibleCall(call: HistoryCall, { request, reply, message }: ImpossibleReply): ImpossibleCall {
+    const location = { host: call.client, step: this.#calls - 1, action: request };
+    const refusal = new HistoryViolation(location, { failed: message }, [`    answer    ${reply}`]);
     return { call, request, reply, refusal };
   }
 
-  #refuseViolation(
-    { law, about, calls, details = [] }: Violation,
+  #conflictViolation(
+    { law, about, calls, details = [] }: CallConflict,
     options: HistoryOptions,
   ): HistoryViolation {
-    const inOrder = [...new Set(calls)].sort((a, b) => a.invoked - b.invoked);
+    const sorted = [...new Set(calls)].sort((a, b) => a.invoked - b.invoked);
     this.#partitions.delete(about);
-    for (const call of inOrder) this.#place({ ...call, partition: about });
-    const [row, rows] = [inOrder.indexOf(calls.at(-1) as TimedCall), [...inOrder.keys()]];
+    for (const call of sorted) this.#addTimedCall({ ...call, partition: about });
+    const [row, rows] = [sorted.indexOf(calls.at(-1) as TimedCall), [...sorted.keys()]];
     const table = this.#partition(about);
-    const refusal = this.#refuse({ partition: about, table, law, row, rows }, options);
-    refusal.story = [...details.map((line) => `    ${line}`), ...refusal.story];
-    return refusal;
+    const violation = this.#violation({ partition: about, table, law, row, rows }, options);
+    violation.story = [...details.map((line) => `    ${line}`), ...violation.story];
+    return violation;
   }
 
   #checkPartition(
@@ -357,66 +364,70 @@ export class History {
     options: HistoryOptions,
     { share, isLast }: { readonly share: number; readonly isLast: boolean },
   ): 'linearizable' | 'undecided' | HistoryViolation {
-    const { limits = LIMITS } = options;
+    const { limits = DEFAULT_LIMITS } = options;
     const isOver = isLast ? options.isOver : undefined;
     const model = this.#model;
-    const refuseAs = (cause: Cause): HistoryViolation =>
-      this.#refuse({ partition: name, table: partition, ...cause }, options);
-    const judge = model.judge?.bind(model);
-    if (judge !== undefined) {
-      const objection = judge(partition);
-      if (objection === 'undecided') return objection;
-      if (objection === undefined) return 'linearizable';
-      return refuseAs(firstObjection(partition, model, judge, objection));
+    const violationFor = (cause: Cause): HistoryViolation =>
+      this.#violation({ partition: name, table: partition, ...cause }, options);
+    const directCheck = model.judge?.bind(model);
+    if (directCheck !== undefined) {
+      const orderViolation = directCheck(partition);
+      if (orderViolation === 'undecided') return orderViolation;
+      if (orderViolation === undefined) return 'linearizable';
+      return violationFor(earliestViolation(partition, model, directCheck, orderViolation));
     }
     const table = withoutNames(partition, model);
     const timeline = new Timeline(table);
-    const refuseAt = (place: number, cause: Contradiction | undefined): HistoryViolation =>
-      refuseAs({ law: LAW, row: timeline.rowOfReply(place), ...cause });
+    const violationAt = (position: number, cause: Contradiction | undefined): HistoryViolation =>
+      violationFor({ law: LINEARIZABLE, row: timeline.rowOfReply(position), ...cause });
     const search = { ...searchLimits(limits.search, share, timeline.calls), isOver };
-    const found = findOrder(timeline, model, search);
-    if (found.verdict === 'order') return 'linearizable';
-    if (found.verdict === 'unsure' && !isLast) return 'undecided';
-    const least = { ...searchLimits(limits.search, LEAST, timeline.calls), isOver };
-    const { place, verdict } = shortest(timeline, table, model, found, least);
-    // Only a history that certainly has no order is worth the effort to say why in a few calls.
-    const looks = verdict === 'none' ? undefined : limits.sweep.looks * share;
-    const cause = contradiction(table, timeline, model, place, { ...(looks && { looks }), isOver });
-    if (cause !== undefined || verdict === 'none') return refuseAt(place, cause);
-    const prefix = upTo(timeline, table, model, place);
-    const within = { ...limits.sweep, looks: limits.sweep.looks * share, isOver };
-    if (sweep(prefix, model, within).verdict === 'none') return refuseAt(place, undefined);
-    const swept = sweep(timeline, model, within);
-    if (swept.verdict === 'none') return refuseAt(swept.place, undefined);
-    if (found.verdict === 'none') return refuseAt(timeline.lastReply, undefined);
-    return swept.verdict === 'order' ? 'linearizable' : 'undecided';
+    const searchResult = findOrder(timeline, model, search);
+    if (searchResult.verdict === 'order') return 'linearizable';
+    if (searchResult.verdict === 'unsure' && !isLast) return 'undecided';
+    const minLimits = { ...searchLimits(limits.search, MIN_SHARE, timeline.calls), isOver };
+    const { place: position, verdict } = shortest(timeline, table, model, searchResult, minLimits);
+    // A minimal explanation gets the full budget only if the history is certainly not linearizable.
+    const visits = verdict === 'none' ? undefined : limits.sweep.looks * share;
+    const cause = contradiction(table, timeline, model, position, {
+      ...(visits && { looks: visits }),
+      isOver,
+    });
+    if (cause !== undefined || verdict === 'none') return violationAt(position, cause);
+    const prefix = upTo(timeline, table, model, position);
+    const sweepLimits = { ...limits.sweep, looks: limits.sweep.looks * share, isOver };
+    if (sweep(prefix, model, sweepLimits).verdict === 'none')
+      return violationAt(position, undefined);
+    const sweepResult = sweep(timeline, model, sweepLimits);
+    if (sweepResult.verdict === 'none') return violationAt(sweepResult.place, undefined);
+    if (searchResult.verdict === 'none') return violationAt(timeline.lastReply, undefined);
+    return sweepResult.verdict === 'order' ? 'linearizable' : 'undecided';
   }
 
-  #refuse(
-    stuck: Omit<Stuck, 'clients' | 'showTime'>,
+  #violation(
+    failure: Omit<Stuck, 'clients' | 'showTime'>,
     { showTime = String }: HistoryOptions,
   ): HistoryViolation {
-    return refuse(this.#model, { ...stuck, clients: [...this.#clients.keys()], showTime });
+    return refuse(this.#model, { ...failure, clients: [...this.#clients.keys()], showTime });
   }
 }
 
-/** A share of the limits of a search, but no more than makes sense for the number of its calls. */
+/** Scales the search limits by `share`, and caps them according to the number of calls. */
 function searchLimits(
-  { patience, looks }: SearchLimits,
+  { patience: stallBudget, looks: visits }: SearchLimits,
   share: number,
   calls: number,
 ): SearchLimits {
-  const most = 10 * patience * share + LOOKS_A_CALL * calls;
-  return { patience: patience * share, looks: Math.min(looks, most) };
+  const maxVisits = 10 * stallBudget * share + VISITS_PER_CALL * calls;
+  return { patience: stallBudget * share, looks: Math.min(visits, maxVisits) };
 }
 
 /** Checks a history of these calls. */
 export function checkHistory(
   model: CallModel,
-  calls: Iterable<Call>,
+  calls: Iterable<HistoryCall>,
   options?: HistoryOptions,
 ): HistoryOutcome {
-  const history = new History(model);
+  const history = new CallHistory(model);
   for (const call of calls) history.add(call);
   return history.check(options);
 }
@@ -428,44 +439,46 @@ function indexOf(indices: Map<string, number>, name: string): number {
   return indices.size - 1;
 }
 
-// The first reply that a model refuses. Some models can tell without a search whether calls have an order. This finds
-// the earliest reply that is refused, and the fewest calls that show why, because the first objection of a model need
-// not be about either.
+// Some models decide linearizability without a search. The violation that such a model reports need not be the earliest
+// or the smallest, so the code below finds the earliest failing reply and the fewest calls that explain it.
 
-/** Why calls have no order. */
-export interface Objection {
+/** The reason why calls are not linearizable. */
+export interface OrderViolation {
+  /** The violated clause. */
   readonly law: string;
-  /** The row of the call whose reply is refused. */
+  /** The row of the call with the failing reply. */
   readonly row: number;
-  /** The rows of calls that show it, in the order in which they were made. */
+  /** The rows of the calls that demonstrate the violation, in invocation order. */
   readonly rows: readonly number[];
 }
 
-/** Whether calls have an order. Undecided if it would take more than the given effort. */
-type Judge = (table: CallTable, effort?: Effort) => Objection | 'undecided' | undefined;
+/** Decides linearizability without a search. Returns `'undecided'` if the budget runs out. */
+type DirectCheck = (table: CallTable, budget?: Effort) => OrderViolation | 'undecided' | undefined;
 
-/** The first reply with which calls have no order, and the fewest calls that show it. */
-export function firstObjection(
+/** Finds the first reply that makes the history non-linearizable, and the fewest calls that demonstrate it. */
+export function earliestViolation(
   table: CallTable,
   machine: Machine,
-  judge: Judge,
-  found: Objection,
+  directCheck: DirectCheck,
+  reported: OrderViolation,
 ): Cause {
   const timeline = new Timeline(table);
   const replies = [...timeline.events.keys()].filter(
-    (place) => (timeline.events[place] as number) < 0,
+    (position) => (timeline.events[position] as number) < 0,
   );
-  let first = found;
-  // With the last reply, calls have no order.
+  let first = reported;
+  // The history up to the last reply is already known to fail.
   const index = firstIndex(replies.length - 1, (middle) => {
-    const objection = judge(partUpTo(timeline, table, machine, replies[middle] as number));
-    if (typeof objection !== 'object') return false;
-    first = objection;
+    const orderViolation = directCheck(
+      partUpTo(timeline, table, machine, replies[middle] as number),
+    );
+    if (typeof orderViolation !== 'object') return false;
+    first = orderViolation;
     return true;
   });
-  const place = replies[index] as number;
-  const isRefused = (part: CallTable, effort: Effort): boolean =>
-    typeof judge(part, effort) === 'object';
-  const cause = contradiction(table, timeline, machine, place, { isRefused });
-  return { law: first.law, row: timeline.rowOfReply(place), rows: found.rows, ...cause };
+  const position = replies[index] as number;
+  const hasNoOrder = (part: CallTable, budget: Effort): boolean =>
+    typeof directCheck(part, budget) === 'object';
+  const cause = contradiction(table, timeline, machine, position, { isRefused: hasNoOrder });
+  return { law: first.law, row: timeline.rowOfReply(position), rows: reported.rows, ...cause };
 }

@@ -28,8 +28,8 @@ const anyMessage = fc.oneof(
   }),
 );
 
-describe('messages of a table as bytes', () => {
-  test('both sides read what was written', () => {
+describe('the reference and implementation decoders', () => {
+  test('both decode an encoded message', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         const bytes = encode(MESSAGES, message);
@@ -50,14 +50,16 @@ describe('messages of a table as bytes', () => {
       '00000000000000020000000000000002c3a40000000000000001070000000000000002'
         + '00000000000000013ff00000000000000000000000000000',
     ],
-  ])('servers of earlier releases read %j', (message, hex) => {
+  ])('the encoding of %j is compatible with earlier releases', (message, hex) => {
     expect(Buffer.from(encode(MESSAGES, message)).toString('hex')).toBe(hex);
   });
 
-  test('both sides read what was written by any table', () => {
-    const written = anyTable.chain((table) => fc.tuple(fc.constant(table), anyMessageOf(table)));
+  test('both decode an encoded message of any table', () => {
+    const anyTableAndMessage = anyTable.chain((table) =>
+      fc.tuple(fc.constant(table), anyMessageOf(table)),
+    );
     fc.assert(
-      fc.property(written, ([table, message]) => {
+      fc.property(anyTableAndMessage, ([table, message]) => {
         const bytes = encode(table, message);
         expect(difference(message, decode(table, bytes))).toBeUndefined();
         expect(difference(message, messageReader(table)(bytes))).toBeUndefined();
@@ -66,37 +68,39 @@ describe('messages of a table as bytes', () => {
     );
   });
 
-  const change = fc.tuple(fc.nat(), fc.nat(255), fc.constantFrom(0, 0, 0, -1, 1));
-  const changedBy = (bytes, [at, byte, longer]) => {
-    const changed = Uint8Array.from(bytes);
-    changed[at % bytes.length] = byte;
-    return longer < 0 ? changed.slice(0, -1) : Uint8Array.of(...changed, ...(longer ? [0] : []));
+  const anyCorruption = fc.tuple(fc.nat(), fc.nat(255), fc.constantFrom(0, 0, 0, -1, 1));
+  const corrupt = (bytes, [offset, byte, lengthChange]) => {
+    const corrupted = Uint8Array.from(bytes);
+    corrupted[offset % bytes.length] = byte;
+    return lengthChange < 0
+      ? corrupted.slice(0, -1)
+      : Uint8Array.of(...corrupted, ...(lengthChange ? [0] : []));
   };
 
-  test('both sides take changed bytes for the same by any table', () => {
-    const changed = anyTable.chain((table) =>
+  test('agree on corrupted messages of any table', () => {
+    const corrupted = anyTable.chain((table) =>
       fc
-        .tuple(anyMessageOf(table), change)
-        .map(([message, how]) => [table, changedBy(encode(table, message), how)]),
+        .tuple(anyMessageOf(table), anyCorruption)
+        .map(([message, corruption]) => [table, corrupt(encode(table, message), corruption)]),
     );
     let valid = 0;
     fc.assert(
-      fc.property(changed, ([table, bytes]) => {
-        const found = decode(table, bytes);
-        if (found !== undefined) valid++;
-        expect(difference(found ?? INVALID, messageReader(table)(bytes))).toBeUndefined();
+      fc.property(corrupted, ([table, bytes]) => {
+        const decoded = decode(table, bytes);
+        if (decoded !== undefined) valid++;
+        expect(difference(decoded ?? INVALID, messageReader(table)(bytes))).toBeUndefined();
       }),
       { numRuns: 1_000 },
     );
     expect(valid).toBeGreaterThan(50);
   });
 
-  test('both sides take any bytes for the same', () => {
-    const changed = fc
-      .tuple(anyMessage, change)
-      .map(([message, how]) => changedBy(encode(MESSAGES, message), how));
+  test('agree on arbitrary bytes', () => {
+    const corrupted = fc
+      .tuple(anyMessage, anyCorruption)
+      .map(([message, corruption]) => corrupt(encode(MESSAGES, message), corruption));
     fc.assert(
-      fc.property(fc.oneof(fc.uint8Array({ maxLength: 64 }), changed), (bytes) => {
+      fc.property(fc.oneof(fc.uint8Array({ maxLength: 64 }), corrupted), (bytes) => {
         expect(decode(MESSAGES, bytes) ?? INVALID).toEqual(read(bytes));
       }),
       { numRuns: 2_000 },
@@ -117,9 +121,9 @@ describe('messages of a table as bytes', () => {
     votes: new Map(),
     ...changes,
   });
-  const changedAt = (place, byte, message) => {
+  const withByteAt = (offset, byte, message) => {
     const bytes = encode(LIMITED, message);
-    bytes[place] = byte;
+    bytes[offset] = byte;
     return bytes;
   };
 
@@ -131,9 +135,9 @@ describe('messages of a table as bytes', () => {
         return encode(unlimited, few({ items: [1, 2, 3] }));
       })(),
     ],
-    ['a list of more elements than there are bytes', changedAt(25, 1, few())],
-    ['an element that comes twice', changedAt(41, 0x61, few({ names: new Set(['a', 'b']) }))],
-  ])('%s is no message for either side', (_, bytes) => {
+    ['a list of more elements than there are bytes', withByteAt(25, 1, few())],
+    ['a duplicate element', withByteAt(41, 0x61, few({ names: new Set(['a', 'b']) }))],
+  ])('both reject %s', (_, bytes) => {
     expect(decode(LIMITED, bytes)).toBeUndefined();
     expect(messageReader(LIMITED)(bytes)).toEqual(INVALID);
   });
@@ -144,11 +148,11 @@ describe('messages of a table as bytes', () => {
     [{ type: 'vote', round: 1, yes: 1, outcome: 'abort' }],
     [{ type: 'vote', round: 1, yes: true, outcome: 'perhaps' }],
     [{ type: 'text', text: '\ud800', bytes: new Uint8Array(), lists: [] }],
-  ])('%j is none of the table', (message) => {
+  ])('encoding rejects %j, which does not match the table', (message) => {
     expect(() => encode(MESSAGES, message)).toThrow(RangeError);
   });
 
-  test('a list longer than its limit is told by name', () => {
+  test('the error for an overlong list names the field', () => {
     expect(() => encode(LIMITED, few({ items: [1, 2, 3] }))).toThrow(
       'cannot send `few` with 3 elements in `items`, where 2 are the most',
     );

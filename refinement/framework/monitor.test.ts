@@ -41,21 +41,21 @@ const C_IDLES: Observation = [
   { host: 2, action: 'idle', io: [{ type: 'timeout' }] },
   { held: false, epoch: 0, offeredAt: undefined },
 ];
-const PASS = [A_GRANTS, B_ACCEPTS, A_CONFIRMS, C_IDLES];
+const HANDOVER = [A_GRANTS, B_ACCEPTS, A_CONFIRMS, C_IDLES];
 
 /** A monitor that has seen these steps. */
 function monitorOf(
   observations: readonly Observation[] = [],
-  changes: Partial<LockRefinement> = {},
+  overrides: Partial<LockRefinement> = {},
 ): Monitor<LockState, Host, Message, State, State> {
-  const monitor = new Monitor({ ...REFINEMENT, ...changes });
+  const monitor = new Monitor({ ...REFINEMENT, ...overrides });
   for (const [step, after] of observations) monitor.observe(step, after);
   return monitor;
 }
 
 describe('the monitor', () => {
-  test('passes a behaviour, and knows where it has led', () => {
-    const monitor = monitorOf(PASS);
+  test('accepts a correct behaviour and tracks its states', () => {
+    const monitor = monitorOf(HANDOVER);
     expect([...monitor.spec.history]).toEqual(['a', 'b']);
     expect(monitor.states.map(({ held }) => held)).toEqual([false, true, false]);
     expect(monitor.states.map(({ epoch }) => epoch)).toEqual([1, 2, 0]);
@@ -68,8 +68,8 @@ describe('the monitor', () => {
     });
   });
 
-  test('passes what strangers send, and hosts that receive it', () => {
-    const monitor = monitorOf(PASS);
+  test('accepts a packet from a stranger, and the step that receives it', () => {
+    const monitor = monitorOf(HANDOVER);
     monitor.observeStranger('mallory', 'c', bytesOf(transfer(9)));
     const io = [received('mallory', transfer(9))];
     monitor.observe({ host: 2, action: 'ignore', io }, C_IDLES[1]);
@@ -77,7 +77,7 @@ describe('the monitor', () => {
     expect(monitor.seen.packets).toBe(3);
   });
 
-  test('follows a host that starts again with what its protocol lets it keep', () => {
+  test("checks a restarted host against the protocol's restart step", () => {
     const protocol = {
       ...REFINEMENT.protocol,
       restart: ({ constants, held, epoch }: Host) => ({ constants, held, epoch, offeredAt: 0 }),
@@ -103,7 +103,7 @@ describe('the monitor', () => {
     expect(() => monitorOf().observeRestart(0, recovered)).toThrow(RangeError);
   });
 
-  test('lets a step that could not be written down change nothing', () => {
+  test('requires the state to be unchanged after a failed disk write', () => {
     const monitor = monitorOf([A_GRANTS]);
     monitor.observeUnwritten(1, { held: false, epoch: 0, offeredAt: undefined });
     expect(
@@ -118,7 +118,7 @@ describe('the monitor', () => {
     });
   });
 
-  test('checks how hosts begin, and their frames', () => {
+  test('checks initial states and frames', () => {
     const monitor = monitorOf();
     monitor.observeStart(0, { held: true, epoch: 1, offeredAt: undefined });
     const start = catchViolation(() => monitor.observeStart(1, B_ACCEPTS[1]));
@@ -131,21 +131,21 @@ describe('the monitor', () => {
     expect(frame.place).toEqual({ host: 'c', step: 0, action: 'sends' });
   });
 
-  test('says which host, step and action its checks of one step are about', () => {
+  test('reports the host, step and action of a violation', () => {
     const [step, after] = B_ACCEPTS;
     const monitor = monitorOf([A_GRANTS]);
-    const refusal = catchViolation(() => monitor.observe(step, { ...after, epoch: 1 }));
-    expect(refusal.boundary).toBe('B1');
-    expect(refusal.place).toEqual({ host: 'b', step: 1, action: 'accept' });
-    expect(refusal.difference).toEqual({ path: '.epoch', expected: 2, actual: 1 });
+    const violation = catchViolation(() => monitor.observe(step, { ...after, epoch: 1 }));
+    expect(violation.boundary).toBe('B1');
+    expect(violation.place).toEqual({ host: 'b', step: 1, action: 'accept' });
+    expect(violation.difference).toEqual({ path: '.epoch', expected: 2, actual: 1 });
   });
 });
 
-describe('the monitor refuses', () => {
-  test('a step of one who is no host', () => {
+describe('the monitor reports a violation for', () => {
+  test('a step of an unknown host', () => {
     const [step, after] = A_GRANTS;
-    const refusal = catchViolation(() => monitorOf().observe({ ...step, host: 7 }, after));
-    expect([refusal.boundary, refusal.clause, refusal.place.host]).toEqual([
+    const violation = catchViolation(() => monitorOf().observe({ ...step, host: 7 }, after));
+    expect([violation.boundary, violation.clause, violation.place.host]).toEqual([
       'B1',
       'the step is taken by a configured host',
       'host 7',
@@ -153,9 +153,9 @@ describe('the monitor refuses', () => {
   });
 
   test.each([
-    ['from one who never sent it', 1, received('c', transfer(2)), 'c>b:transfer(2)'],
-    ['that it sent to another', 2, received('a', transfer(2)), 'a>c:transfer(2)'],
-    ['that it sent otherwise', 1, received('a', transfer(3)), 'a>b:transfer(3)'],
+    ['that its source never sent', 1, received('c', transfer(2)), 'c>b:transfer(2)'],
+    ['that was sent to another host', 2, received('a', transfer(2)), 'a>c:transfer(2)'],
+    ['that was sent with different content', 1, received('a', transfer(3)), 'a>b:transfer(3)'],
   ])('a packet %s', (_, host, receives, key) => {
     const msg = receives.type === 'receive' ? REFINEMENT.read(receives.bytes) : undefined;
     const epoch = msg?.type === 'transfer' ? msg.epoch : 0;
@@ -163,44 +163,44 @@ describe('the monitor refuses', () => {
     const io = [receives, sent(src, locked(epoch))];
     const after = { held: true, epoch, offeredAt: undefined };
     const monitor = monitorOf([A_GRANTS]);
-    const refusal = catchViolation(() => monitor.observe({ host, action: 'accept', io }, after));
-    expect(refusal.boundary).toBe('B4');
-    expect(refusal.clause).toBe(`a packet is received only after it was sent: ${key}`);
-    expect(refusal.place).toEqual({ host: RING[host], step: 1, action: 'accept' });
+    const violation = catchViolation(() => monitor.observe({ host, action: 'accept', io }, after));
+    expect(violation.boundary).toBe('B4');
+    expect(violation.clause).toBe(`a packet is received only after it was sent: ${key}`);
+    expect(violation.place).toEqual({ host: RING[host], step: 1, action: 'accept' });
   });
 
-  test('a stranger under the name of a host', () => {
-    const refusal = catchViolation(() =>
+  test('a stranger that impersonates a host', () => {
+    const violation = catchViolation(() =>
       monitorOf().observeStranger('a', 'b', bytesOf(transfer(2))),
     );
-    expect([refusal.boundary, refusal.clause]).toEqual([
+    expect([violation.boundary, violation.clause]).toEqual([
       'B4',
       'only hosts send under the names of hosts',
     ]);
-    expect(refusal.place).toEqual({ host: 'a', step: 0, action: 'sends' });
+    expect(violation.place).toEqual({ host: 'a', step: 0, action: 'sends' });
   });
 
-  test('what the system must not do, though each host does what it should', () => {
+  test('a system that breaks its specification, although each host follows the protocol', () => {
     const correspondence: LockRefinement['correspondence'] = ({ msg }) =>
-      clause('nobody says locked', msg.type !== 'locked');
-    const place = { host: 'b', step: 1, action: 'accept' };
+      clause('no host sends locked', msg.type !== 'locked');
+    const location = { host: 'b', step: 1, action: 'accept' };
     const packet = catchViolation(() =>
       monitorOf([A_GRANTS], { correspondence }).observe(...B_ACCEPTS),
     );
-    expect([packet.boundary, packet.clause]).toEqual(['B4', 'nobody says locked']);
-    expect(packet.place).toEqual({ ...place, about: 'b>a:locked(2)' });
+    expect([packet.boundary, packet.clause]).toEqual(['B4', 'no host sends locked']);
+    expect(packet.place).toEqual({ ...location, about: 'b>a:locked(2)' });
     const act: LockRefinement['act'] = (s, step) =>
       step.action === 'accept'
         ? { ...s, history: s.history.append('mallory') }
         : REFINEMENT.act(s, step);
     const system = catchViolation(() => monitorOf([A_GRANTS], { act }).observe(...B_ACCEPTS));
-    const law = 'the specification allows the step: the new holder is a host';
-    expect([system.boundary, system.others[0]]).toEqual(['B3', law]);
-    expect(system.place).toEqual(place);
+    const clauseName = 'the specification allows the step: the new holder is a host';
+    expect([system.boundary, system.others[0]]).toEqual(['B3', clauseName]);
+    expect(system.place).toEqual(location);
   });
 });
 
-test('every clause of the monitor has been seen to fail', () => {
+test('every clause in monitor.ts has a failing test case', () => {
   const seen = [
     'the step is taken by a configured host',
     'the host recovers what the protocol lets it keep',

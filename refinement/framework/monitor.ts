@@ -11,7 +11,7 @@
 import { IDLE } from '../../protocol/framework/action.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { type HostRefinement, HostStepChecker, type ObservedStep } from './hostStep.ts';
-import { SystemMonitor, type SystemSeen } from './systemMonitor.ts';
+import { SystemMonitor, type SystemStats } from './systemMonitor.ts';
 import { RESTART, type SystemRefinement, type SystemStep } from './systemRefinement.ts';
 import type { StepLocation } from './violation.ts';
 import { HostViolation, RecoveryViolation } from './violation.ts';
@@ -21,24 +21,23 @@ import { isFrameOf } from './wire.ts';
 export type Refinement<Impl, State, Message, Ghost, Spec> = HostRefinement<Impl, State, Message> &
   SystemRefinement<State, Message, Ghost, Spec>;
 
-/** The action that is reported if the whole state of a host is refused. */
+/** The action name reported for a violation in a host's snapshot. */
 export const SAVES = 'saves';
 
-/** What a monitor has checked so far. */
-export interface Seen extends SystemSeen {
+/** Counts of what a monitor has checked so far. */
+export interface MonitorStats extends SystemStats {
   /** Byte strings that were read as messages. */
   messages: number;
 }
 
-/** The whole host is compared at least once in this number of steps. */
-const WHOLE_EVERY = 8;
+/** The complete host state is compared at least once in this many steps. */
+const FULL_COMPARISON_INTERVAL = 8;
 
 export class Monitor<Impl, State, Message, Ghost, Spec> {
-  readonly seen: Seen;
+  readonly seen: MonitorStats;
   /**
-   * Whether collections in the state of a host are compared only in some steps, if the protocol
-   * does not change them. That is faster, but a wrong change is refused later, by `checkHost` at
-   * the latest, and perhaps only for one of its effects.
+   * If true, collections that the protocol step does not change are compared only periodically. That is faster, but a
+   * wrong change is detected later, by `checkHost` at the latest, and perhaps only through one of its effects.
    */
   comparesOnlyChanges = false;
   readonly #refinement: Refinement<Impl, State, Message, Ghost, Spec>;
@@ -46,7 +45,7 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
   readonly #system: SystemMonitor<State, Message, Ghost, Spec>;
   #restarts = 0;
 
-  /** The invariants that take long are evaluated once in `sampleEvery` steps. */
+  /** Expensive invariants are evaluated once every `sampleEvery` steps. */
   constructor(refinement: Refinement<Impl, State, Message, Ghost, Spec>, sampleEvery?: number) {
     this.#refinement = refinement;
     this.#checker = new HostStepChecker(refinement);
@@ -68,21 +67,21 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
     return { ...this.#checker.checked, ...this.#system.checked, B5: this.#restarts };
   }
 
-  /** Checks that an implementation host begins as the protocol says. */
+  /** Checks that an implementation host starts in the protocol's initial state. */
   observeStart(host: number, impl: Impl): void {
-    this.#checker.checkStart(this.#place(host, 'begins'), impl, this.states[host] as State);
+    this.#checker.checkStart(this.#location(host, 'begins'), impl, this.states[host] as State);
   }
 
-  /** Records a packet that was sent by someone who is not a host. */
+  /** Records a packet whose sender is not a host. */
   observeStranger(src: EndPoint, dst: EndPoint, bytes: Uint8Array): void {
-    this.#system.hear({ src, dst, msg: this.#checker.read(bytes) });
+    this.#system.observeExternalPacket({ src, dst, msg: this.#checker.read(bytes) });
   }
 
   /** Checks that a frame on a stream carries `payload`, and nothing else (B0). */
   observeFrame(host: number, frame: Uint8Array, payload: Uint8Array): void {
-    // Only a refusal has a place.
+    // The location is only needed for a violation.
     if (isFrameOf(frame, payload)) return;
-    this.#checker.checkFrame(this.#place(host, 'sends'), frame, payload);
+    this.#checker.checkFrame(this.#location(host, 'sends'), frame, payload);
   }
 
   get ghost(): Ghost {
@@ -90,93 +89,87 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
   }
 
   /**
-   * Checks one step of a host at every boundary; `impl` is the host as it is after the step. Gives
-   * what the step was.
+   * Checks one step of a host at every boundary. `impl` is the host after the step. Returns the corresponding protocol
+   * step.
    */
   observe({ host, action, io, time }: ObservedStep, impl: Impl): SystemStep<State, Message> {
-    const place = this.#place(host, action);
+    const location = this.#location(host, action);
     const before = this.states[host];
     if (before === undefined) {
-      throw new HostViolation(place, { failed: 'the step is taken by a configured host' });
+      throw new HostViolation(location, { failed: 'the step is taken by a configured host' });
     }
     const { packet, now, step } = this.#checker.check(
-      place,
-      place.host,
+      location,
+      location.host,
       before,
       io,
       impl,
-      this.comparesOnlyChanges && place.step % WHOLE_EVERY !== 0,
+      this.comparesOnlyChanges && location.step % FULL_COMPARISON_INTERVAL !== 0,
     );
-    const act = { host, action, before, packet, now, time, step };
-    this.#system.observe(act);
+    const systemStep = { host, action, before, packet, now, time, step };
+    this.#system.observe(systemStep);
     this.seen.messages = this.#checker.messages;
-    return act;
+    return systemStep;
   }
 
   /**
-   * Checks that a host that has started again recovered what the protocol's restart step keeps of
-   * its state (B5). Throws a RangeError where the protocol has no such step.
+   * Checks that a restarted host has recovered the state that the protocol's restart step preserves (B5). Throws a
+   * RangeError if the protocol has no restart step.
    */
   observeRestart(host: number, impl: Impl): SystemStep<State, Message> {
-    const act = this.#system.restartOf(host);
+    const systemStep = this.#system.restartOf(host);
     this.#restarts++;
-    this.#checkRecovered(this.#place(host, RESTART), impl, act.step.state);
-    this.#system.observe(act);
-    return act;
+    this.#checkRecovered(this.#location(host, RESTART), impl, systemStep.step.state);
+    this.#system.observe(systemStep);
+    return systemStep;
   }
 
   /**
-   * A host saves its whole state as it is now. Gives the check, for later, that a host which
-   * recovers from it is what the protocol's restart step makes of this state (B5).
+   * Called when a host saves a snapshot. Returns a function for checking later that a host recovered from that snapshot
+   * matches the protocol's restart step, applied to the current state (B5).
    */
   observeSave(host: number): (recovered: Impl) => void {
     const { state } = this.#system.restartOf(host).step;
-    return (recovered) => this.#checkRecovered(this.#place(host, SAVES), recovered, state);
+    return (recovered) => this.#checkRecovered(this.#location(host, SAVES), recovered, state);
   }
 
-  #checkRecovered(place: StepLocation, impl: Impl, state: State): void {
-    const found = this.#refinement.compare(impl, state);
-    if (found === undefined) return;
-    const law = 'the host recovers what the protocol lets it keep';
-    throw new RecoveryViolation(place, { failed: law }, found);
+  #checkRecovered(location: StepLocation, impl: Impl, state: State): void {
+    const diff = this.#refinement.compare(impl, state);
+    if (diff === undefined) return;
+    const clauseName = 'the host recovers what the protocol lets it keep';
+    throw new RecoveryViolation(location, { failed: clauseName }, diff);
   }
 
-  /** Takes a step of the protocol that must have been taken, though it was not recorded. */
-  follow(act: SystemStep<State, Message>): void {
-    this.#system.observe(act);
+  /** Applies a protocol step that must have occurred, but was not recorded. */
+  follow(systemStep: SystemStep<State, Message>): void {
+    this.#system.observe(systemStep);
   }
 
-  /**
-   * Checks that a host is still in the state after its latest step, because the next one could not
-   * be saved.
-   */
+  /** Checks that a host's state is unchanged after a step could not be written to disk. */
   observeUnwritten(host: number, impl: Impl): void {
-    const found = this.#refinement.compare(impl, this.states[host] as State);
-    if (found === undefined) return;
-    const law = 'a step changes nothing before its record is on disk';
-    throw new RecoveryViolation(this.#place(host, 'writes'), { failed: law }, found);
+    const diff = this.#refinement.compare(impl, this.states[host] as State);
+    if (diff === undefined) return;
+    const clauseName = 'a step changes nothing before its record is on disk';
+    throw new RecoveryViolation(this.#location(host, 'writes'), { failed: clauseName }, diff);
   }
 
-  /**
-   * Checks the whole state of a host between two steps, including what `comparesOnlyChanges` has
-   * left out.
-   */
+  /** Compares the complete state of a host between two steps, including the parts that `comparesOnlyChanges` skips. */
   checkHost(host: number, impl: Impl): void {
     if (!this.comparesOnlyChanges) return;
-    this.#checker.checkState(this.#place(host, 'is checked'), impl, this.states[host] as State);
+    this.#checker.checkState(this.#location(host, 'is checked'), impl, this.states[host] as State);
   }
 
-  /** Frees memory, as a long behaviour needs. Steps to come are checked as before. */
+  /** Frees memory during a long behaviour. Future steps are checked as before. */
   forget(): void {
     this.#system.forget();
   }
 
-  /** Evaluates all invariants of hosts and of the system, including those that take long. */
+  /** Evaluates all host and system invariants, including the expensive ones. */
   checkAll(): void {
     this.#system.checkAll();
   }
 
-  #place(host: number, action: string): StepLocation {
+  #location(host: number, action: string): StepLocation {
     const name = this.#refinement.protocol.hosts[host] ?? `host ${host}`;
     return { host: name, step: this.seen.steps, action };
   }

@@ -1,8 +1,8 @@
 /**
  * # A log with one row
  *
- * A specification asks whether its log has a certain row. A checker that knows where the row is need not search for
- * it: it asks the specification about a log with only this row. If the answer is yes, it is yes for the whole log.
+ * A specification may require that its log contains a certain row. A checker that knows the row's index can avoid the
+ * search by passing a log with only that row. If the condition holds for that log, it also holds for the complete one.
  */
 import { Log } from '../../spec/framework/log.ts';
 

@@ -15,13 +15,13 @@ const packets = fc.record<Packet<unknown>>({
   ),
 });
 
-describe('what packets go by', () => {
-  test('is the same for equal packets and another for others, whoever made them', () => {
+describe('the fingerprint of a packet', () => {
+  test('is equal if and only if the packets are structurally equal', () => {
     const seen = { equal: 0, different: 0 };
     const keys = new PacketKeys();
     fc.assert(
-      fc.property(packets, packets, fc.boolean(), (one, drawn, again) => {
-        const other = again ? structuredClone(one) : drawn;
+      fc.property(packets, packets, fc.boolean(), (one, generated, useClone) => {
+        const other = useClone ? structuredClone(one) : generated;
         const same = equal(keys.of(one), keys.of(other));
         expect(same).toBe(equal(one, other));
         expect(keys.of(structuredClone(one))).toEqual(keys.of(one));
@@ -32,22 +32,22 @@ describe('what packets go by', () => {
     expect(Math.min(seen.equal, seen.different)).toBeGreaterThan(10);
   });
 
-  test('is found by reading a message once, to however many it goes', () => {
-    let read = 0;
+  test('hashes a message only once for all destinations', () => {
+    let reads = 0;
     const msg = {
       get text(): string {
-        read++;
+        reads++;
         return 'hello';
       },
     };
     const keys = new PacketKeys();
-    const found = ['b', 'c', 'd', 'b'].map((dst) => keys.of({ src: 'a', dst, msg }));
-    expect(read).toBe(1);
-    expect(new Set(found.map(({ hi, lo }) => `${hi} ${lo}`)).size).toBe(3);
-    expect(found[3]).toEqual(found[0]);
+    const fingerprints = ['b', 'c', 'd', 'b'].map((dst) => keys.of({ src: 'a', dst, msg }));
+    expect(reads).toBe(1);
+    expect(new Set(fingerprints.map(({ hi, lo }) => `${hi} ${lo}`)).size).toBe(3);
+    expect(fingerprints[3]).toEqual(fingerprints[0]);
   });
 
-  test('stays the same however many messages come in between', () => {
+  test('stays the same after many other messages', () => {
     const keys = new PacketKeys();
     const msg = { text: 'hello' };
     const first = keys.of({ src: 'a', dst: 'b', msg });

@@ -1,25 +1,25 @@
 /**
  * # Quantifiers
  *
- * An invariant is stated once, as in a book: *for every* acceptor, message or step, this holds. It begins with a
- * quantifier; the rest is a plain function of one such thing.
+ * An invariant is stated once, as in a textbook: *for every* acceptor, message or step, a predicate holds. It consists
+ * of a quantifier and a plain function of one such element.
  *
- * The quantifier names what the function depends on: parts of a host, or types of messages. For a whole state, an
- * invariant is evaluated for everything. After a step, it is evaluated only for what the step changed or sent,
- * because it held before. Both have the same result if the function depends on nothing else. Its types guarantee that
- * for the parts of a host. Of the ghost state it may use what stays true as more is sent, and with `everySender`
- * everything that the host itself has sent.
+ * The quantifier declares the function's dependencies: parts of a host, or message types. In a full check, an invariant
+ * is evaluated for every element. After a step, it is evaluated only for what the step changed or sent, because it held
+ * before. Both have the same result if the function depends on nothing else. The types guarantee that for the parts of
+ * a host. From the ghost state, the function may use facts that stay true as more packets are sent and, with
+ * `everySender`, everything that the host itself has sent.
  */
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
 
 /** An invariant, or a part of one: one of four predicates, and what it depends on. */
-export interface Statement<State, Message, Ghost> {
+export interface QuantifiedStatement<State, Message, Ghost> {
   /** Parts of a host and `SENT`, or types of messages. */
   readonly dependsOn: readonly string[];
   /**
-   * Of one host, at an index of the configuration. If `before` is given, the predicate held when
-   * the host was in that state, and the host has taken one step since.
+   * A predicate on the host at `index` in the configuration. If `before` is given, the predicate held in that state,
+   * and the host has taken one step since.
    */
   readonly ofHost?: (
     host: State,
@@ -27,20 +27,24 @@ export interface Statement<State, Message, Ghost> {
     index: number,
     before: State | undefined,
   ) => Verdict;
-  /** Of one packet, sent by the host at an index. */
+  /** A predicate on one packet. `sender` is the index of the host that sent it. */
   readonly ofPacket?: (packet: Packet<Message>, ghost: Ghost, sender: number) => Verdict;
-  /** Of one step of a host that is no restart. */
+  /** A predicate on one step of a host, other than a restart. */
   readonly ofStep?: (before: State, after: State) => Verdict;
-  /** Of all hosts together. */
+  /** A predicate on all hosts together. */
   readonly ofSystem?: (hosts: readonly State[], ghost: Ghost) => Verdict;
 }
 
 /** Invariants by their numbers. One invariant may consist of several statements. */
 export type Invariants<State, Message, Ghost> = Readonly<
-  Record<string, Statement<State, Message, Ghost> | readonly Statement<State, Message, Ghost>[]>
+  Record<
+    string,
+    | QuantifiedStatement<State, Message, Ghost>
+    | readonly QuantifiedStatement<State, Message, Ghost>[]
+  >
 >;
 
-/** What a statement depends on besides parts of a host: the packets that the host has sent. */
+/** The name for a dependency on the packets that the host has sent. */
 export const SENT = 'sent';
 
 const hostQuantifiers = <State extends object, Ghost>() => ({
@@ -68,9 +72,7 @@ const hostQuantifiers = <State extends object, Ghost>() => ({
     holds: (host: Pick<State, Part>, ghost: Ghost, index: number) => Verdict,
   ) => ({ dependsOn: parts, ofHost: holds }),
 
-  /**
-   * One value in a part of every host. `same` compares it with the value before, if `===` does not.
-   */
+  /** One value in a part of every host. It is checked again only if `same` finds that it has changed. */
   everyValue: <Part extends keyof State & string, Value>(
     part: Part,
     valueIn: (part: State[Part]) => Value,
@@ -86,7 +88,7 @@ const hostQuantifiers = <State extends object, Ghost>() => ({
     },
   }),
 
-  /** Every entry of a map in a part of every host, with a value that concerns all entries. */
+  /** Every entry of a map in a part of every host, with a context value that all entries share. */
   everyEntry: <Part extends keyof State & string, Key, Value, Context>(
     part: Part,
     mapIn: (part: State[Part]) => ReadonlyMap<Key, Value>,
@@ -101,15 +103,15 @@ const hostQuantifiers = <State extends object, Ghost>() => ({
       if (map === old) return undefined;
       for (const entry of map) {
         if (old?.get(entry[0]) === entry[1]) continue;
-        const refusal = holds(entry, context, ghost, index);
-        if (refusal !== undefined) return refusal;
+        const violation = holds(entry, context, ghost, index);
+        if (violation !== undefined) return violation;
       }
       return undefined;
     },
   }),
 });
 
-/** The quantifiers with which the invariants of a service begin. */
+/** Returns the quantifiers for writing the invariants of a service. */
 export const quantifiers = <
   State extends object,
   Message extends { readonly type: string },

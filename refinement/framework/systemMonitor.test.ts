@@ -15,13 +15,13 @@ import { clause, mismatch } from '../../spec/framework/verdict.ts';
 
 const HELLO = pingPacket('a', 'b', 1);
 
-describe('the monitor of a system', () => {
-  test('knows where a behaviour has led, and what there was in it', () => {
+describe('the system monitor', () => {
+  test('tracks the states, packets and statistics of a behaviour', () => {
     const monitor = pingMonitor();
     monitor.take(0, 'greet');
     monitor.take(1, 'hear', HELLO);
     monitor.take(1, 'echo', HELLO);
-    monitor.hear(pingPacket('mallory', 'a', 7));
+    monitor.observeExternalPacket(pingPacket('mallory', 'a', 7));
     monitor.take(0, 'hear', pingPacket('mallory', 'a', 7));
     monitor.restart(0);
     expect(monitor.states).toEqual([
@@ -42,34 +42,36 @@ describe('the monitor of a system', () => {
     });
   });
 
-  test('counts restarts only where hosts may start again', () => {
+  test('counts restarts only if the protocol allows them', () => {
     const monitor = pingMonitor({ protocol: PING_PROTOCOL_WITHOUT_RESTART });
     expect(Object.keys(monitor.seen.actions)).not.toContain('restart');
     expect(() => monitor.restart(0)).toThrow(RangeError);
   });
 
-  test('knows only the hosts of the configuration', () => {
+  test('rejects a host index outside the configuration', () => {
     expect(() =>
       pingMonitor().act(2, 'greet', undefined, { state: {} as PingHost, sends: [] }),
     ).toThrow(RangeError);
     expect(() => pingMonitor().restart(-1)).toThrow(RangeError);
   });
 
-  test('takes no step that begins elsewhere than where the host is', () => {
+  test("rejects a step that does not start from the host's current state", () => {
     const monitor = pingMonitor();
     const before = initialHost('a');
     const step = { state: before, sends: [] };
-    const act = { host: 0, action: 'shrug', before, packet: undefined, step };
-    expect(() => monitor.observe(act)).toThrow(RangeError);
-    expect(() => monitor.observe({ ...act, before: monitor.states[0] as PingHost })).not.toThrow();
+    const systemStep = { host: 0, action: 'shrug', before, packet: undefined, step };
+    expect(() => monitor.observe(systemStep)).toThrow(RangeError);
+    expect(() =>
+      monitor.observe({ ...systemStep, before: monitor.states[0] as PingHost }),
+    ).not.toThrow();
   });
 
-  test('tells packets apart by what they say, not by how they read', () => {
+  test('distinguishes packets by content, not by description', () => {
     const monitor = pingMonitor({ protocol: { ...PING_PROTOCOL, describe: () => 'hello' } });
     monitor.take(0, 'greet');
     const step = { state: monitor.states[1] as PingHost, sends: [] };
-    const refusal = catchViolation(() => monitor.act(1, 'hear', pingPacket('a', 'b', 2), step));
-    expect(refusal.clause).toBe('a packet is received only after it was sent: a>b:hello');
+    const violation = catchViolation(() => monitor.act(1, 'hear', pingPacket('a', 'b', 2), step));
+    expect(violation.clause).toBe('a packet is received only after it was sent: a>b:hello');
     monitor.take(0, 'greet');
     expect(monitor.seen.packets).toBe(2);
   });
@@ -77,61 +79,67 @@ describe('the monitor of a system', () => {
 
 type Row = readonly [what: string, clause: string, act: (monitor: PingMonitor) => void];
 
-const REFUSED: readonly Row[] = [
+const VIOLATIONS: readonly Row[] = [
   [
-    'a packet that nobody sent',
+    'a packet that was never sent',
     'B4 a packet is received only after it was sent: a>b:hello(2)',
     (m) => m.take(1, 'hear', pingPacket('a', 'b', 2)),
   ],
   [
-    'a packet that another sent',
+    'a packet with the wrong source',
     'B4 a packet is received only after it was sent: mallory>b:hello(1)',
     (m) => m.take(1, 'hear', pingPacket('mallory', 'b', 1)),
   ],
   [
-    'a packet that was sent to another',
+    'a packet that was sent to another host',
     'B4 a packet is received by its destination: a>b:hello(1)',
     (m) => m.act(0, 'hear', HELLO, { state: initialHost('a'), sends: [] }),
   ],
   [
-    'a host that speaks under the name of another',
+    'a host that impersonates another',
     'B4 a host sends under its own name: a>b:hello(1)',
     (m) => m.act(1, 'echo', undefined, { state: initialHost('b'), sends: [HELLO] }),
   ],
   [
-    'a stranger that speaks under the name of a host',
+    'a stranger that impersonates a host',
     'B4 only hosts send under the names of hosts',
-    (m) => m.hear(HELLO),
+    (m) => m.observeExternalPacket(HELLO),
   ],
 ];
 
-describe('the monitor of a system refuses', () => {
-  test.each(REFUSED)('%s', (_, law, act) => {
+describe('the system monitor reports a violation for', () => {
+  test.each(VIOLATIONS)('%s', (_, clauseName, run) => {
     const monitor = pingMonitor();
     monitor.take(0, 'greet');
-    const { boundary, clause: broken, place } = catchViolation(() => act(monitor));
-    expect(`${boundary} ${broken}`).toBe(law);
+    const { boundary, clause: violated, place } = catchViolation(() => run(monitor));
+    expect(`${boundary} ${violated}`).toBe(clauseName);
     expect(place.step).toBe(1);
   });
 
-  test('a beginning that is none of the specification', () => {
-    const refusal = catchViolation(() => pingMonitor({ spec: () => 1 }));
-    expect([refusal.boundary, refusal.clause]).toEqual(['B3', 'nobody has greeted']);
-    expect(refusal.place).toEqual({ host: 'the system', step: 0, action: 'begins' });
+  test('an initial state that the specification does not allow', () => {
+    const violation = catchViolation(() => pingMonitor({ spec: () => 1 }));
+    expect([violation.boundary, violation.clause]).toEqual(['B3', 'nobody has greeted']);
+    expect(violation.place).toEqual({ host: 'the system', step: 0, action: 'begins' });
   });
 
-  test('a step that is none of the specification, also of a stranger', () => {
+  test('a step of a host or a stranger that the specification does not allow', () => {
     const monitor = pingMonitor({ spec: ({ packets }) => 2 * packets.length });
-    const refusal = catchViolation(() => monitor.take(1, 'greet'));
-    const law = 'the specification allows the step: there is one greeting more';
-    expect([refusal.boundary, refusal.clause]).toEqual(['B3', law]);
-    expect(refusal.place).toEqual({ host: 'b', step: 0, action: 'greet' });
+    const violation = catchViolation(() => monitor.take(1, 'greet'));
+    const clauseName = 'the specification allows the step: there is one greeting more';
+    expect([violation.boundary, violation.clause]).toEqual(['B3', clauseName]);
+    expect(violation.place).toEqual({ host: 'b', step: 0, action: 'greet' });
     const other = pingMonitor({ spec: ({ packets }) => 2 * packets.length });
-    const heard = catchViolation(() => other.hear(pingPacket('mallory', 'b', 1)));
-    expect([heard.clause, heard.place.host, heard.place.action]).toEqual([law, 'mallory', 'sends']);
+    const fromStranger = catchViolation(() =>
+      other.observeExternalPacket(pingPacket('mallory', 'b', 1)),
+    );
+    expect([fromStranger.clause, fromStranger.place.host, fromStranger.place.action]).toEqual([
+      clauseName,
+      'mallory',
+      'sends',
+    ]);
   });
 
-  test('a step by the invariant of its host, if the specification does not allow it either', () => {
+  test("the host's invariant first, if a step also violates the specification", () => {
     const monitor = pingMonitor({
       spec: ({ packets }) => 2 * packets.length,
       stepInvariants: { G1: () => clause('few greet', mismatch('greetings', 0, 1, 'at most')) },
@@ -147,21 +155,26 @@ describe('the monitor of a system refuses', () => {
     ]);
   });
 
-  test('a packet that contradicts the specification, whoever sent it', () => {
+  test('a packet that contradicts the specification, regardless of its sender', () => {
     const correspondence: PingRefinement['correspondence'] = ({ msg }, { pings: greetings }) =>
-      clause('nobody counts further', msg <= greetings);
+      clause('the number is within the count', msg <= greetings);
     const monitor = pingMonitor({ correspondence });
     monitor.take(0, 'greet');
-    const refusal = catchViolation(() => monitor.hear(pingPacket('mallory', 'b', 3)));
-    expect([refusal.boundary, refusal.clause]).toEqual(['B4', 'nobody counts further']);
+    const violation = catchViolation(() =>
+      monitor.observeExternalPacket(pingPacket('mallory', 'b', 3)),
+    );
+    expect([violation.boundary, violation.clause]).toEqual([
+      'B4',
+      'the number is within the count',
+    ]);
     const about = 'mallory>b:hello(3)';
-    expect(refusal.place).toEqual({ host: 'mallory', step: 1, action: 'sends', about });
+    expect(violation.place).toEqual({ host: 'mallory', step: 1, action: 'sends', about });
   });
 });
 
-test('every clause of the monitor of a system has been seen to fail', () => {
+test('every clause in systemMonitor.ts has a failing test case', () => {
   const seen = [
-    ...REFUSED.map(([, law]) => law.slice('B4 '.length).replace(/: .*/, '')),
+    ...VIOLATIONS.map(([, clauseName]) => clauseName.slice('B4 '.length).replace(/: .*/, '')),
     'the specification allows the step',
   ];
   expect(untestedClauses(clausesOf(new URL('./systemMonitor.ts', import.meta.url)), seen)).toEqual(

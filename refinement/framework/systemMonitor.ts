@@ -9,16 +9,16 @@
  * A packet is checked when it is first sent. Hosts that took no step are checked only if the state of the
  * specification has changed. All packets of a step are in the ghost state before an invariant is evaluated.
  *
- * The first violation is thrown as a `BoundaryViolation`. If a step violates both the specification and an invariant of
- * its host, that is the invariant, which is nearer to the cause; the others are named. After
- * that the monitor cannot be used any more.
+ * The first violation is thrown as a `BoundaryViolation`, after which the monitor cannot be used any more. If a step
+ * violates both the specification and an invariant of its host, the invariant is reported, because it is closer to the
+ * cause; the other violations are listed with it.
  */
 import type { Step } from '../../protocol/framework/action.ts';
 import { Persistence } from '../../protocol/framework/persistence.ts';
 import { difference, showBoth } from '../../spec/framework/difference.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { clause, type Verdict, type Violation } from '../../spec/framework/verdict.ts';
-import { allBroken, type InvariantCheck, invariantCheck } from './invariantCheck.ts';
+import { allViolations, type InvariantCheck, invariantCheck } from './invariantCheck.ts';
 import { PacketKeys } from './packetKeys.ts';
 import { PacketSet } from './packetSet.ts';
 import {
@@ -30,79 +30,82 @@ import {
 import type { StepLocation } from './violation.ts';
 import { PacketViolation, SystemViolation } from './violation.ts';
 
-/** What a monitor has seen so far of a system. */
-export interface SystemSeen {
+/** Counts of what a system monitor has checked so far. */
+export interface SystemStats {
   /** Steps of hosts, and how many of them were steps of the specification. */
   steps: number;
   specSteps: number;
-  /** Different packets that were sent and checked. */
+  /** Distinct packets that were sent and checked. */
   packets: number;
-  /** How often each action was taken, restarts among them where hosts may start again. */
+  /** How often each action was taken. Includes restarts if the protocol allows them. */
   readonly actions: Record<string, number>;
 }
 
-/** After how many steps the sampled invariants are evaluated again. */
+/** The number of steps between evaluations of the sampled invariants. */
 const SAMPLE_EVERY = 64;
 /**
- * One in this many steps of an action is compared with what the action declares, and the first is. If
- * the action declares a change that has not been seen yet, all are.
+ * An action's persistence declaration is checked on its first step, and then at this interval. Every step is checked
+ * until a declared change has been observed.
  */
 const PERSISTENCE_EVERY = 16;
 
 export const ALLOWED = 'the specification allows the step';
 
-const NOTHING: readonly never[] = [];
+const NO_PACKETS: readonly never[] = [];
 
 export class SystemMonitor<State, Message, Ghost, Spec> {
-  readonly seen: SystemSeen;
+  readonly seen: SystemStats;
   readonly #refinement: SystemRefinement<State, Message, Ghost, Spec>;
   readonly #sampleEvery: number;
   readonly #indexOf: ReadonlyMap<EndPoint, number>;
   readonly #states: State[];
-  readonly #whole: { readonly states: readonly State[]; ghost: Ghost };
+  readonly #globalState: { readonly states: readonly State[]; ghost: Ghost };
   readonly #persistence: Persistence<State>;
   readonly #keys = new PacketKeys();
   readonly #sent = new PacketSet();
   #spec: Spec;
-  /** The participant that acts, for refusals. */
+  /** The participant that is taking the current step, for violation reports. */
   #actor = 'the system';
   #action = 'begins';
-  readonly #packetLaws: InvariantCheck<[packet: Packet<Message>, whole: GlobalState<State, Ghost>]>;
-  readonly #hostLaws: InvariantCheck<
-    [state: State, whole: GlobalState<State, Ghost>, host: number]
+  readonly #packetInvariants: InvariantCheck<
+    [packet: Packet<Message>, globalState: GlobalState<State, Ghost>]
   >;
-  readonly #stepLaws: InvariantCheck<[before: State, after: State]>;
-  readonly #restartLaws: InvariantCheck<[before: State, after: State]>;
-  readonly #systemLaws: InvariantCheck<[whole: GlobalState<State, Ghost>]>;
-  readonly #sampledLaws: InvariantCheck<[whole: GlobalState<State, Ghost>]>;
+  readonly #hostInvariants: InvariantCheck<
+    [state: State, globalState: GlobalState<State, Ghost>, host: number]
+  >;
+  readonly #stepInvariants: InvariantCheck<[before: State, after: State]>;
+  readonly #restartInvariants: InvariantCheck<[before: State, after: State]>;
+  readonly #systemInvariants: InvariantCheck<[globalState: GlobalState<State, Ghost>]>;
+  readonly #sampledInvariants: InvariantCheck<[globalState: GlobalState<State, Ghost>]>;
 
   /** Throws a RangeError unless `sampleEvery` is at least one. */
   constructor(
     refinement: SystemRefinement<State, Message, Ghost, Spec>,
     sampleEvery = SAMPLE_EVERY,
   ) {
-    if (!(sampleEvery >= 1)) throw new RangeError(`a sample of every ${sampleEvery} steps`);
+    if (!(sampleEvery >= 1))
+      throw new RangeError(`sampleEvery must be at least 1, not ${sampleEvery}`);
     const { protocol } = refinement;
     this.#refinement = refinement;
     this.#sampleEvery = sampleEvery;
     this.#indexOf = new Map(protocol.hosts.map((host, index) => [host, index]));
     this.#states = protocol.hosts.map((host) => protocol.init(host));
-    this.#whole = { states: this.#states, ghost: refinement.begin() };
-    this.#spec = refinement.spec(this.#whole.ghost);
-    this.#packetLaws = invariantCheck(refinement.packetInvariants);
-    this.#hostLaws = invariantCheck(refinement.hostInvariants);
-    this.#stepLaws = invariantCheck(refinement.stepInvariants);
-    this.#restartLaws = invariantCheck(refinement.restartInvariants ?? {});
-    this.#systemLaws = invariantCheck(refinement.systemInvariants);
-    this.#sampledLaws = invariantCheck(refinement.sampledInvariants);
+    this.#globalState = { states: this.#states, ghost: refinement.begin() };
+    this.#spec = refinement.spec(this.#globalState.ghost);
+    this.#packetInvariants = invariantCheck(refinement.packetInvariants);
+    this.#hostInvariants = invariantCheck(refinement.hostInvariants);
+    this.#stepInvariants = invariantCheck(refinement.stepInvariants);
+    this.#restartInvariants = invariantCheck(refinement.restartInvariants ?? {});
+    this.#systemInvariants = invariantCheck(refinement.systemInvariants);
+    this.#sampledInvariants = invariantCheck(refinement.sampledInvariants);
     this.#persistence = new Persistence(protocol);
     const names = protocol.actions.map(({ name }) => name);
     if (protocol.restart) names.push(RESTART);
     const actions = Object.fromEntries(names.map((name) => [name, 0]));
     this.seen = { steps: 0, specSteps: 0, packets: 0, actions };
-    this.#uphold(refinement.init(this.#spec));
+    this.#assertB3(refinement.init(this.#spec));
     this.#checkHosts();
-    this.#checkSystem(this.#systemLaws);
+    this.#checkSystem(this.#systemInvariants);
   }
 
   get states(): readonly State[] {
@@ -110,14 +113,14 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   }
 
   get ghost(): Ghost {
-    return this.#whole.ghost;
+    return this.#globalState.ghost;
   }
 
   get spec(): Spec {
     return this.#spec;
   }
 
-  /** Which actions were seen to change what a restart keeps, of those that declare that they do. */
+  /** For each action that declares a change to durable state, whether such a change was observed. */
   get persisted(): Readonly<Record<string, boolean>> {
     return this.#persistence.seen;
   }
@@ -128,8 +131,8 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   }
 
   /**
-   * A host takes an action, with the packet that it received and what its clock read, if the action
-   * receives one and reads it. Throws a RangeError if there is no such host.
+   * Checks an action of a host, given the received packet and the clock reading, if any. Throws a RangeError if there
+   * is no such host.
    */
   act(
     host: number,
@@ -142,107 +145,107 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   }
 
   /**
-   * A host stops and starts again, with what its protocol lets it keep. Throws a RangeError if
-   * there is no such host, or if its protocol does not allow it.
+   * Restarts a host with the state that its protocol preserves. Throws a RangeError if there is no such host, or if the
+   * protocol has no restart step.
    */
   restart(host: number): void {
     this.observe(this.restartOf(host));
   }
 
-  /** What it is when a host stops now and starts again; throws a RangeError as `restart` does. */
+  /** Returns the restart step of a host without applying it. Throws a RangeError as `restart` does. */
   restartOf(host: number): SystemStep<State, Message> {
     const { restart } = this.#refinement.protocol;
-    if (restart === undefined) throw new RangeError('hosts of this protocol do not start again');
+    if (restart === undefined) throw new RangeError('hosts of this protocol cannot restart');
     const before = this.#stateOf(host);
-    const step = { state: restart(before), sends: NOTHING };
+    const step = { state: restart(before), sends: NO_PACKETS };
     return { host, action: RESTART, before, packet: undefined, step };
   }
 
   /**
-   * A host takes a step. Throws a RangeError if there is no such host, or if the step does not
-   * begin in the state that the host is in.
+   * Checks and applies a step of a host. Throws a RangeError if there is no such host, or if the step does not start
+   * from the host's current state.
    */
-  observe(act: SystemStep<State, Message>): void {
+  observe(systemStep: SystemStep<State, Message>): void {
     try {
-      this.#observe(act);
+      this.#observe(systemStep);
     } catch (error) {
-      throw error instanceof SystemViolation ? this.#nearestToCause(error, act) : error;
+      throw error instanceof SystemViolation ? this.#nearestToCause(error, systemStep) : error;
     }
   }
 
   #nearestToCause(
-    found: SystemViolation,
+    error: SystemViolation,
     { host, action, before, step }: SystemStep<State, Message>,
   ) {
     const { stepInvariants, restartInvariants = {}, hostInvariants } = this.#refinement;
     this.#states[host] = step.state;
     const all = [
-      ...allBroken(action === RESTART ? restartInvariants : stepInvariants, before, step.state),
-      ...allBroken(hostInvariants, step.state, this.#whole, host),
-    ].map((refusal) => new SystemViolation(this.#place(), refusal));
-    const first = (found.refusal.failed === ALLOWED && all[0]) || found;
-    const others = new Set([found, ...all].map(({ clause }) => clause));
+      ...allViolations(action === RESTART ? restartInvariants : stepInvariants, before, step.state),
+      ...allViolations(hostInvariants, step.state, this.#globalState, host),
+    ].map((violation) => new SystemViolation(this.#location(), violation));
+    const first = (error.refusal.failed === ALLOWED && all[0]) || error;
+    const others = new Set([error, ...all].map(({ clause }) => clause));
     others.delete(first.clause);
     first.others = [...others];
     return first;
   }
 
-  #observe(act: SystemStep<State, Message>): void {
-    const { host, action, before, packet, step } = act;
+  #observe(systemStep: SystemStep<State, Message>): void {
+    const { host, action, before, packet, step } = systemStep;
     if (before !== this.#stateOf(host)) {
       throw new RangeError(`${action} does not begin in the state that host ${host} is in`);
     }
     this.#actor = this.#refinement.protocol.hosts[host] as EndPoint;
     this.#action = action;
     if (packet !== undefined) this.#checkReceived(packet);
-    const fresh = this.#send(step.sends);
-    const whole = this.#whole;
-    const ghost = this.#refinement.act(whole.ghost, act);
-    const stays = step.state === before && ghost === whole.ghost && fresh.length === 0;
-    whole.ghost = ghost;
-    const moved = this.#follow();
+    const newPackets = this.#recordSent(step.sends);
+    const globalState = this.#globalState;
+    const ghost = this.#refinement.act(globalState.ghost, systemStep);
+    const isNoOp = step.state === before && ghost === globalState.ghost && newPackets.length === 0;
+    globalState.ghost = ghost;
+    const specChanged = this.#advanceSpec();
     this.#states[host] = step.state;
     const { seen } = this;
-    const taken = seen.actions[action] ?? 0;
+    const timesTaken = seen.actions[action] ?? 0;
     if (action === RESTART) {
-      this.#uphold(this.#restartLaws(before, step.state));
+      this.#assertB3(this.#restartInvariants(before, step.state));
     } else if (step.state !== before) {
-      this.#uphold(this.#stepLaws(before, step.state));
-      if (taken % PERSISTENCE_EVERY === 0 || this.persisted[action] === false) {
-        this.#uphold(this.#persistence.check(action, before, step.state));
+      this.#assertB3(this.#stepInvariants(before, step.state));
+      if (timesTaken % PERSISTENCE_EVERY === 0 || this.persisted[action] === false) {
+        this.#assertB3(this.#persistence.check(action, before, step.state));
       }
     }
-    if (moved) this.#checkHosts();
-    else if (!stays) this.#checkHost(host);
-    if (moved || !stays) this.#checkSystem(this.#systemLaws);
-    for (const packet of fresh) this.#checkPacket(packet);
+    if (specChanged) this.#checkHosts();
+    else if (!isNoOp) this.#checkHost(host);
+    if (specChanged || !isNoOp) this.#checkSystem(this.#systemInvariants);
+    for (const packet of newPackets) this.#checkPacket(packet);
     if (this.#refinement.correspondsAgain) {
       for (const packet of step.sends) this.#checkCorrespondence(packet);
     }
-    if ((seen.steps + 1) % this.#sampleEvery === 0) this.#checkSystem(this.#sampledLaws);
+    if ((seen.steps + 1) % this.#sampleEvery === 0) this.#checkSystem(this.#sampledInvariants);
     seen.steps++;
-    seen.actions[action] = taken + 1;
+    seen.actions[action] = timesTaken + 1;
   }
 
-  /** A packet was sent by a client. */
-  hear(packet: Packet<Message>): void {
+  /** Records and checks a packet sent by a client. */
+  observeExternalPacket(packet: Packet<Message>): void {
     this.#actor = packet.src;
     this.#action = 'sends';
-    this.#require(
+    this.#assertB4(
       clause('only hosts send under the names of hosts', !this.#indexOf.has(packet.src)),
     );
     if (!this.#sent.add(this.#keys.of(packet))) return;
-    this.#whole.ghost = this.#refinement.hear(this.#whole.ghost, packet);
-    if (this.#follow()) {
+    this.#globalState.ghost = this.#refinement.hear(this.#globalState.ghost, packet);
+    if (this.#advanceSpec()) {
       this.#checkHosts();
-      this.#checkSystem(this.#systemLaws);
+      this.#checkSystem(this.#systemInvariants);
     }
     this.#checkPacket(packet);
   }
 
-  /** Frees memory. Steps to come are checked as before. */
+  /** Frees memory. Future steps are checked as before. */
   forget(): void {
-    const { ghost } = this.#whole;
+    const { ghost } = this.#globalState;
     this.#refinement.forget?.(ghost, this.#states);
     this.#spec = this.#refinement.spec(ghost);
   }
@@ -252,8 +255,8 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     this.#actor = 'the system';
     this.#action = 'is checked';
     this.#checkHosts();
-    this.#checkSystem(this.#systemLaws);
-    this.#checkSystem(this.#sampledLaws);
+    this.#checkSystem(this.#systemInvariants);
+    this.#checkSystem(this.#sampledInvariants);
   }
 
   #stateOf(host: number): State {
@@ -264,41 +267,50 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   /** Packets may arrive late, twice, out of order or never, but each must have been sent. */
   #checkReceived(packet: Packet<Message>): void {
     if (packet.dst === this.#actor && this.#sent.has(this.#keys.of(packet))) return;
-    this.#require(
+    this.#assertB4(
       packet.dst === this.#actor
-        ? { failed: 'a packet is received only after it was sent', because: [this.#named(packet)] }
-        : { failed: 'a packet is received by its destination', because: [this.#named(packet)] },
+        ? {
+            failed: 'a packet is received only after it was sent',
+            because: [this.#packetAsCause(packet)],
+          }
+        : {
+            failed: 'a packet is received by its destination',
+            because: [this.#packetAsCause(packet)],
+          },
     );
   }
 
   /** Records the packets that the host sends. Returns those that are new. */
-  #send(packets: readonly Packet<Message>[]): readonly Packet<Message>[] {
-    let fresh: Packet<Message>[] | undefined;
+  #recordSent(packets: readonly Packet<Message>[]): readonly Packet<Message>[] {
+    let newPackets: Packet<Message>[] | undefined;
     for (const packet of packets) {
       if (packet.src !== this.#actor) {
-        const law = 'a host sends under its own name';
-        this.#require({ failed: law, because: [this.#named(packet)] });
+        const clauseName = 'a host sends under its own name';
+        this.#assertB4({ failed: clauseName, because: [this.#packetAsCause(packet)] });
       }
       if (!this.#sent.add(this.#keys.of(packet))) continue;
-      if (fresh === undefined) fresh = [packet];
-      else fresh.push(packet);
+      if (newPackets === undefined) newPackets = [packet];
+      else newPackets.push(packet);
     }
-    if (fresh === undefined) return NOTHING;
-    return fresh;
+    if (newPackets === undefined) return NO_PACKETS;
+    return newPackets;
   }
 
   /**
-   * B3: the step of the specification that follows from the ghost state is allowed. Returns whether
-   * its state has changed.
+   * B3: checks that the specification allows the step implied by the ghost state. Returns whether the specification's
+   * state has changed.
    */
-  #follow(): boolean {
-    const spec = this.#refinement.spec(this.#whole.ghost);
+  #advanceSpec(): boolean {
+    const spec = this.#refinement.spec(this.#globalState.ghost);
     if (spec === this.#spec) return false;
-    const refusal = this.#refinement.next(this.#spec, spec);
-    if (refusal !== undefined) {
-      const found = new SystemViolation(this.#place(), { failed: ALLOWED, because: [refusal] });
-      found.story = tellChange(this.#spec, spec);
-      throw found;
+    const violation = this.#refinement.next(this.#spec, spec);
+    if (violation !== undefined) {
+      const error = new SystemViolation(this.#location(), {
+        failed: ALLOWED,
+        because: [violation],
+      });
+      error.story = formatChange(this.#spec, spec);
+      throw error;
     }
     this.seen.specSteps++;
     this.#spec = spec;
@@ -310,56 +322,56 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   }
 
   #checkHost(host: number): void {
-    const broken = this.#hostLaws(this.#states[host] as State, this.#whole, host);
-    if (broken !== undefined) this.#uphold(broken, this.#refinement.protocol.hosts[host]);
+    const violation = this.#hostInvariants(this.#states[host] as State, this.#globalState, host);
+    if (violation !== undefined) this.#assertB3(violation, this.#refinement.protocol.hosts[host]);
   }
 
-  #checkSystem(laws: InvariantCheck<[whole: GlobalState<State, Ghost>]>): void {
-    this.#uphold(laws(this.#whole));
+  #checkSystem(invariants: InvariantCheck<[globalState: GlobalState<State, Ghost>]>): void {
+    this.#assertB3(invariants(this.#globalState));
   }
 
   /** B4 and the invariants of packets, for a packet that is sent for the first time. */
   #checkPacket(packet: Packet<Message>): void {
     this.seen.packets++;
     this.#checkCorrespondence(packet);
-    const broken = this.#packetLaws(packet, this.#whole);
-    if (broken !== undefined) this.#uphold(broken, this.#named(packet).failed);
+    const violation = this.#packetInvariants(packet, this.#globalState);
+    if (violation !== undefined) this.#assertB3(violation, this.#packetAsCause(packet).failed);
   }
 
   #checkCorrespondence(packet: Packet<Message>): void {
-    const refusal = this.#refinement.correspondence(packet, this.#whole.ghost);
-    if (refusal !== undefined) this.#require(refusal, this.#named(packet).failed);
+    const violation = this.#refinement.correspondence(packet, this.#globalState.ghost);
+    if (violation !== undefined) this.#assertB4(violation, this.#packetAsCause(packet).failed);
   }
 
-  /** Throws a refusal at B3, if there is one. */
-  #uphold(refusal: Verdict, about?: string): void {
-    if (refusal !== undefined) throw new SystemViolation(this.#place(about), refusal);
+  /** Throws the violation, if any, as a `SystemViolation`. */
+  #assertB3(violation: Verdict, about?: string): void {
+    if (violation !== undefined) throw new SystemViolation(this.#location(about), violation);
   }
 
-  /** Throws a refusal at B4, if there is one. */
-  #require(refusal: Verdict, about?: string): void {
-    if (refusal !== undefined) throw new PacketViolation(this.#place(about), refusal);
+  /** Throws the violation, if any, as a `PacketViolation`. */
+  #assertB4(violation: Verdict, about?: string): void {
+    if (violation !== undefined) throw new PacketViolation(this.#location(about), violation);
   }
 
-  #place(about?: string): StepLocation {
-    const place = { host: this.#actor, step: this.seen.steps, action: this.#action };
-    return about === undefined ? place : { ...place, about };
+  #location(about?: string): StepLocation {
+    const location = { host: this.#actor, step: this.seen.steps, action: this.#action };
+    return about === undefined ? location : { ...location, about };
   }
 
-  #named({ src, dst, msg }: Packet<Message>): Violation {
+  #packetAsCause({ src, dst, msg }: Packet<Message>): Violation {
     return { failed: `${src}>${dst}:${this.#refinement.protocol.describe(msg)}` };
   }
 }
 
-/** The first place where the specification's state has changed, and how. */
-function tellChange(before: unknown, after: unknown): readonly string[] {
+/** Formats the first difference between two states of the specification. */
+function formatChange(before: unknown, after: unknown): readonly string[] {
   const change = difference(before, after);
   if (change === undefined) return [];
   const { path } = change;
-  const [was, is] = showBoth(change.expected, change.actual);
+  const [oldValue, newValue] = showBoth(change.expected, change.actual);
   return [
     ...(path === '' ? [] : [`    at        ${path}`]),
-    `    before    ${was}`,
-    `    after     ${is}`,
+    `    before    ${oldValue}`,
+    `    after     ${newValue}`,
   ];
 }

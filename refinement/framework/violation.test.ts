@@ -125,12 +125,12 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
   ],
 ];
 
-describe('a refusal', () => {
-  test.each(EXAMPLES)('%s says where, what and why', (refusal, name, text) => {
-    expect(refusal.message).toBe(text);
-    expect(String(refusal)).toBe(`${name}: ${text}`);
-    expect(refusal).toBeInstanceOf(BoundaryViolation);
-    expect(refusal).toBeInstanceOf(Error);
+describe('a violation', () => {
+  test.each(EXAMPLES)('%s reports its location, clause and details', (violation, name, text) => {
+    expect(violation.message).toBe(text);
+    expect(String(violation)).toBe(`${name}: ${text}`);
+    expect(violation).toBeInstanceOf(BoundaryViolation);
+    expect(violation).toBeInstanceOf(Error);
   });
 
   test('there is an example for every boundary', () => {
@@ -138,14 +138,14 @@ describe('a refusal', () => {
     expect(boundaries).toEqual(Object.keys(BOUNDARIES));
   });
 
-  test('names the innermost clause after those that contain it', () => {
-    const place = { host: 'a', step: 0, action: 'grant' };
+  test('joins nested clauses from the outermost to the innermost', () => {
+    const location = { host: 'a', step: 0, action: 'grant' };
     const inner = { failed: 'one', because: [{ failed: 'two' }, { failed: 'other' }] };
-    expect(new SystemViolation(place, inner).clause).toBe('one: two');
-    expect(new SystemViolation(place, { failed: 'alone', because: [] }).clause).toBe('alone');
+    expect(new SystemViolation(location, inner).clause).toBe('one: two');
+    expect(new SystemViolation(location, { failed: 'alone', because: [] }).clause).toBe('alone');
   });
 
-  test('shows what is not there as nothing, and long values cut short', () => {
+  test('shows `undefined` as "nothing", and truncates long values', () => {
     const difference = { path: '.votes[0]', expected: undefined, actual: 'x'.repeat(999) };
     const { message } = new HostViolation(
       { host: 'a', step: 0, action: 'vote' },

@@ -1,15 +1,18 @@
 /**
- * # Refusals at a boundary
+ * # Violations at a boundary
  *
- * If the level above does not allow a step, the refusal says where: at which boundary, which host, which of its
- * steps, which action, which clause failed, and which field differs.
+ * A violation is thrown when the level above does not allow a step. It identifies the boundary, the host, the step, the
+ * action, the failed clause and the field that differs.
  */
 import type { Difference } from '../../spec/framework/difference.ts';
 import { showBoth } from '../../spec/framework/difference.ts';
 import { explain, type Violation } from '../../spec/framework/verdict.ts';
-import type { History } from './linearizability.ts';
+import type { CallHistory } from './linearizability.ts';
 
-/** The boundaries between the levels, and what is compared at each; liveness; and what whole programs must not do. */
+/**
+ * The checks: the boundaries between levels, with what each compares; liveness; and the runtime rules for simulated
+ * programs.
+ */
 export const BOUNDARIES = {
   B0: 'bytes on the wire to messages',
   B1: 'implementation step to protocol step',
@@ -25,8 +28,8 @@ export const BOUNDARIES = {
 
 export type Boundary = keyof typeof BOUNDARIES;
 
-/** What is compared at a boundary. Whole programs have no protocol. */
-export const betweenAt = (boundary: Boundary, level: string): string =>
+/** Describes what a boundary compares. Simulated programs have no protocol level. */
+export const describeBoundary = (boundary: Boundary, level: string): string =>
   boundary === 'B3' && level === 'program' ? 'observations to specification' : BOUNDARIES[boundary];
 
 /** Where in a behaviour a violation occurred. */
@@ -36,36 +39,38 @@ export interface StepLocation {
   /** How many steps of the behaviour were checked before this one. */
   readonly step: number;
   readonly action: string;
-  /** What the refusal is about, if that is not the host itself: another host, or a packet. */
+  /** The subject of the violation, if it is not the host itself: another host, or a packet. */
   readonly about?: string;
 }
 
 export abstract class BoundaryViolation extends Error {
   abstract readonly boundary: Boundary;
+  /** Where in the behaviour the violation occurred. */
   place: StepLocation;
-  /** Further lines that help a reader to see why. */
+  /** Additional lines of explanation for the report. */
   story: readonly string[] = [];
   /** Other clauses that fail in the same step, in the order in which they are checked. */
   others: readonly string[] = [];
-  /** What is compared, if that is not the usual at this boundary. */
+  /** Overrides the default description of the boundary. */
   declare between?: string;
+  /** The failed clause, with its nested causes. */
   readonly refusal: Violation;
   readonly difference: Difference | undefined;
 
-  constructor(location: StepLocation, refusal: Violation, difference?: Difference) {
+  constructor(location: StepLocation, violation: Violation, difference?: Difference) {
     super();
     this.place = location;
-    this.refusal = refusal;
+    this.refusal = violation;
     this.difference = difference;
   }
 
-  /** Sets what the refusal is about, and returns it. */
+  /** Sets the subject of the violation. Returns `this`. */
   about(about: string): this {
     this.place = { ...this.place, about };
     return this;
   }
 
-  /** The innermost clause that failed, after the names of those that contain it. */
+  /** The path of failed clauses, from the outermost to the innermost. */
   get clause(): string {
     const names: string[] = [];
     for (let r: Violation | undefined = this.refusal; r !== undefined; r = r.because?.[0]) {
@@ -77,9 +82,9 @@ export abstract class BoundaryViolation extends Error {
   override get message(): string {
     const { host, step, action, about } = this.place;
     const isDeadline = this.boundary === 'liveness' && action === 'wait';
-    const what = isDeadline ? `the deadline for ${host}` : `${host} ${action}`;
-    const where = `${this.boundary} (${this.between ?? BOUNDARIES[this.boundary]}) refuses step ${step}, ${what}`;
-    const lines = [where, explain(this.refusal, '  ')];
+    const subject = isDeadline ? `the deadline for ${host}` : `${host} ${action}`;
+    const heading = `${this.boundary} (${this.between ?? BOUNDARIES[this.boundary]}) refuses step ${step}, ${subject}`;
+    const lines = [heading, explain(this.refusal, '  ')];
     if (about !== undefined) lines.push(`    about     ${about}`);
     if (this.difference !== undefined) {
       const { path } = this.difference;
@@ -98,7 +103,7 @@ export class WireViolation extends BoundaryViolation {
   override readonly name = 'WireRefusal';
 }
 
-/** B1: a step of a running host that is no step of the protocol. */
+/** B1: a running host takes a step that the protocol does not allow. */
 export class HostViolation extends BoundaryViolation {
   readonly boundary = 'B1';
   override readonly name = 'HostRefusal';
@@ -107,11 +112,11 @@ export class HostViolation extends BoundaryViolation {
 
   constructor(
     location: StepLocation,
-    refusal: Violation,
+    violation: Violation,
     difference?: Difference,
     after?: unknown,
   ) {
-    super(location, refusal, difference);
+    super(location, violation, difference);
     this.after = after;
   }
 }
@@ -122,10 +127,7 @@ export class IoOrderViolation extends BoundaryViolation {
   override readonly name = 'IoOrderRefusal';
 }
 
-/**
- * B3: a step of the system that is no step of the specification, or a state that breaks an
- * invariant.
- */
+/** B3: the system takes a step that the specification does not allow, or violates an invariant. */
 export class SystemViolation extends BoundaryViolation {
   readonly boundary = 'B3';
   override readonly name = 'SystemRefusal';
@@ -137,27 +139,27 @@ export class PacketViolation extends BoundaryViolation {
   override readonly name = 'PacketRefusal';
 }
 
-/** B5: a host has started again in a state that its protocol does not allow. */
+/** B5: a host has restarted in a state that its protocol does not allow. */
 export class RecoveryViolation extends BoundaryViolation {
   readonly boundary = 'B5';
   override readonly name = 'RecoveryRefusal';
-  /** The action whose effect the host has forgotten, if it is known. */
+  /** The action whose effect was lost, if known. */
   forgotten: string | undefined;
 }
 
-/** B6: a running application does something else than its specification. */
+/** B6: a running application deviates from its specification. */
 export class ApplicationViolation extends BoundaryViolation {
   readonly boundary = 'B6';
   override readonly name = 'ApplicationRefusal';
 }
 
-/** B7: no single machine can have given these replies. */
+/** B7: the history is not linearizable. */
 export class HistoryViolation extends BoundaryViolation {
   readonly boundary = 'B7';
   override readonly name = 'HistoryRefusal';
   /**
-   * By their rows in the partition: the call whose reply is refused, the fewest calls that show why, and those
-   * that had written what these saw.
+   * Rows of the partition: the call with the failing reply, a minimal set of calls that cannot be linearized, and the
+   * calls that wrote the values they read.
    */
   calls:
     | {
@@ -166,12 +168,12 @@ export class HistoryViolation extends BoundaryViolation {
         readonly writers: readonly number[];
       }
     | undefined;
-  /** The whole history, if all of it was checked. */
-  history: History | undefined;
+  /** The complete history, if all of it was checked. */
+  history: CallHistory | undefined;
 
-  constructor(location: StepLocation, refusal: Violation, story: readonly string[]) {
-    super(location, refusal);
-    this.story = story;
+  constructor(location: StepLocation, violation: Violation, details: readonly string[]) {
+    super(location, violation);
+    this.story = details;
   }
 }
 
@@ -181,7 +183,7 @@ export class LivenessViolation extends BoundaryViolation {
   override readonly name = 'LivenessRefusal';
 }
 
-/** Runtime: a whole program has ended, hangs, or does what cannot be simulated. */
+/** Runtime: a simulated program exits, hangs, or does something that cannot be simulated. */
 export class RuntimeViolation extends BoundaryViolation {
   readonly boundary = 'runtime';
   override readonly name = 'RuntimeRefusal';

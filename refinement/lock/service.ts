@@ -16,7 +16,7 @@ import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { Log } from '../../spec/framework/log.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
 import * as service from '../../spec/lock/service.ts';
-import { inFields, same } from '../framework/comparison.ts';
+import { compareFields, same } from '../framework/comparison.ts';
 import { COUNT, decode, messages } from '../framework/formats.ts';
 import type { Refinement } from '../framework/monitor.ts';
 import type { SystemRefinement } from '../framework/systemRefinement.ts';
@@ -38,7 +38,7 @@ export const readMessageAsImpl = (bytes: Uint8Array): Message => {
 };
 
 /** Finds where the state of a running host differs from that of the protocol. */
-export const compareHost = inFields<LockState, Host>({
+export const compareHost = compareFields<LockState, Host>({
   constants: 'constant',
   held: same,
   epoch: same,

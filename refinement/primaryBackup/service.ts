@@ -8,13 +8,16 @@
 import { APPLICATION, type Host, type Message } from '../../protocol/primaryBackup/host.ts';
 import { Log } from '../../spec/framework/log.ts';
 import * as service from '../../spec/replication/service.ts';
-import type { Snapshot, ViewSpec } from '../framework/viewRefinement.ts';
+import type { SystemSnapshot, ViewSpec } from '../framework/viewRefinement.ts';
 
 /**
  * The state of the service. It remembers all executed requests, because hosts know only the last one and their
  * number.
  */
-function view<S>({ hosts }: Snapshot<Host, S>, before: service.State | undefined): service.State {
+function view<S>(
+  { hosts }: SystemSnapshot<Host, S>,
+  before: service.State | undefined,
+): service.State {
   const primaries = hosts.map(({ state }) => state).filter(({ isPrimary }) => isPrimary);
   const { app, executed, last } = primaries.reduce((a, b) => (b.executed > a.executed ? b : a));
   const { servers, executed: log } = before ?? {

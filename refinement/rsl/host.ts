@@ -25,7 +25,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { State } from '../../spec/replication/service.ts';
 import { withDecodedFields } from '../apps/decoded.ts';
 import type { Comparison } from '../framework/comparison.ts';
-import type { HostRefinement, OpenStep } from '../framework/hostStep.ts';
+import type { HostRefinement, NondeterministicStep } from '../framework/hostStep.ts';
 import type { Refinement } from '../framework/monitor.ts';
 import type { Ghost } from './ghost.ts';
 import { readerOf } from './messages.ts';
@@ -101,7 +101,9 @@ export const bytesIn = (
 });
 
 /** The replica that was asked for its state. */
-export function asked(sends: OpenStep<unknown, Replica, Message>['sends']): Ask | undefined {
+export function asked(
+  sends: NondeterministicStep<unknown, Replica, Message>['sends'],
+): Ask | undefined {
   const [request] = sends;
   return request && { ask: request.dst };
 }

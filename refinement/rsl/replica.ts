@@ -27,22 +27,22 @@ import type { Retry } from '../../protocol/rsl/retry.ts';
 import type { Application, AppState } from '../../spec/apps/application.ts';
 import type { Difference } from '../../spec/framework/difference.ts';
 import {
-  atEachKey,
   type Comparison,
-  comparingEach,
-  ifAny,
-  inEach,
-  inFields,
-  inMap,
-  inOrder,
-  inSet,
+  compareFields,
+  compareMaps,
+  compareOptional,
+  compareSequences,
+  compareSets,
+  listComparison,
+  mapComparison,
+  perHostComparison,
   same,
   sameBytes,
 } from '../framework/comparison.ts';
 
 /** Compares replicas that run this application. */
 export const replicaComparison = (application: Application): Comparison<ReplicaState, Replica> =>
-  comparingEach(() => new OneReplica(application).compare);
+  perHostComparison(() => new OneReplica(application).compare);
 
 /** After this many comparisons of a replica, everything remembered of it is forgotten. */
 const FORGET_EVERY = 64;
@@ -97,15 +97,15 @@ const sameBallot = (actual: impl.Ballot, expected: Ballot): Difference | undefin
     ? undefined
     : inBallot(actual, expected);
 
-const inBallot = inFields<impl.Ballot, Ballot>({ seqno: same, proposer: same });
+const inBallot = compareFields<impl.Ballot, Ballot>({ seqno: same, proposer: same });
 
-const inRequest = inFields<batch.Request, Request>({
+const inRequest = compareFields<batch.Request, Request>({
   client: same,
   seqno: same,
   request: sameBytes,
 });
 
-const inReply = inFields<impl.CachedReply, CachedReply>({
+const inReply = compareFields<impl.CachedReply, CachedReply>({
   seqno: same,
   reply: (reply, expected) =>
     typeof reply === 'number' || typeof expected === 'number'
@@ -119,29 +119,29 @@ const inEntry: Comparison<
 > = ([client, actual], [expectedClient, expected]) =>
   same(client, expectedClient) ?? inReply(actual, expected);
 
-const inConfiguration = inFields<running.Configuration, Configuration>({
+const inConfiguration = compareFields<running.Configuration, Configuration>({
   number: same,
   from: same,
-  voters: inEach(same),
-  learners: inEach(same),
+  voters: listComparison(same),
+  learners: listComparison(same),
   next: same,
   file: sameBytes,
 });
 
-const inRetry = inFields<ReplicaState['retry'], Retry>({
+const inRetry = compareFields<ReplicaState['retry'], Retry>({
   time: same,
   view: sameBallot,
   operation: same,
   tries: same,
 });
 
-const inElection = inFields<ReplicaState['election'], Election>({
+const inElection = compareFields<ReplicaState['election'], Election>({
   view: sameBallot,
-  suspectors: inSet,
+  suspectors: compareSets,
   epochEnd: same,
   epochLength: same,
-  receivedThisEpoch: inEach(inRequest),
-  receivedEarlier: inEach(inRequest),
+  receivedThisEpoch: listComparison(inRequest),
+  receivedEarlier: listComparison(inRequest),
 });
 
 /** A comparison that remembers which objects were found to be equal. */
@@ -157,57 +157,57 @@ function inReplica(
   inApp: Comparison<Parts['executor']['app'], AppState>,
 ): Comparison<ReplicaState, Replica> {
   const inBatch = remembering<batch.Batch, Batch>(({ requests }, expected) =>
-    inOrder(requests, expected, inRequest),
+    compareSequences(requests, expected, inRequest),
   );
-  const inVote = inFields<impl.Vote, Vote>({ ballot: sameBallot, batch: inBatch });
+  const inVote = compareFields<impl.Vote, Vote>({ ballot: sameBallot, batch: inBatch });
   const inKeptPromise = remembering(inPromise(inVote));
-  const inProposer = inFields<Parts['proposer'], Proposer>({
+  const inProposer = compareFields<Parts['proposer'], Proposer>({
     phase: same,
-    requestQueue: inEach(inRequest),
+    requestQueue: listComparison(inRequest),
     maxBallotSent1a: sameBallot,
     nextOperation: same,
-    received1bs: atEachKey(inKeptPromise),
-    highestRequested: atEachKey(same),
+    received1bs: mapComparison(inKeptPromise),
+    highestRequested: mapComparison(same),
     batchDeadline: same,
-    proposed: atEachKey(inBatch),
+    proposed: mapComparison(inBatch),
     toldChosen: same,
   });
-  const inAcceptor = inFields<Parts['acceptor'], Acceptor>({
+  const inAcceptor = compareFields<Parts['acceptor'], Acceptor>({
     maxBallot: sameBallot,
-    votes: atEachKey(inVote),
-    lastCheckpointed: inEach(same),
+    votes: mapComparison(inVote),
+    lastCheckpointed: listComparison(same),
     logTruncationPoint: same,
   });
-  const inTally = inFields<ImplTally, Tally>({ voters: inSet, batch: inBatch });
-  const inLearner = inFields<Parts['learner'], Learner>({
+  const inTally = compareFields<ImplTally, Tally>({ voters: compareSets, batch: inBatch });
+  const inLearner = compareFields<Parts['learner'], Learner>({
     maxBallotSeen: sameBallot,
-    tallies: atEachKey(inTally),
-    chosen: inFields<Parts['learner']['chosen'], Chosen>({ ballot: sameBallot, before: same }),
+    tallies: mapComparison(inTally),
+    chosen: compareFields<Parts['learner']['chosen'], Chosen>({ ballot: sameBallot, before: same }),
   });
-  const inExecutor = inFields<Parts['executor'], Executor>({
+  const inExecutor = compareFields<Parts['executor'], Executor>({
     app: inApp,
     operationsComplete: same,
     maxBallotReflected: sameBallot,
-    replyCache: inEach(inEntry),
-    configurations: ifAny(inEach(inConfiguration)),
-    decided: ifAny(inVote),
+    replyCache: listComparison(inEntry),
+    configurations: compareOptional(listComparison(inConfiguration)),
+    decided: compareOptional(inVote),
     // A running replica has the state of its checkpoint only on disk.
     checkpoint: (actual, expected) => same(actual, expected?.operationsComplete),
   });
-  const inReads = inFields<Parts['reads'], Reads>({
-    waiting: inEach(inRequest),
+  const inReads = compareFields<Parts['reads'], Reads>({
+    waiting: listComparison(inRequest),
     rounds: same,
-    round: ifAny(
-      inFields<NonNullable<Parts['reads']['round']>, Round>({
+    round: compareOptional(
+      compareFields<NonNullable<Parts['reads']['round']>, Round>({
         ballot: sameBallot,
-        reads: inEach(inRequest),
+        reads: listComparison(inRequest),
         operation: same,
-        confirmedBy: inSet,
+        confirmedBy: compareSets,
         deadline: same,
       }),
     ),
   });
-  return inFields<ReplicaState, Replica>({
+  return compareFields<ReplicaState, Replica>({
     constants: 'constant',
     nextHeartbeat: same,
     retry: inRetry,
@@ -221,9 +221,9 @@ function inReplica(
 }
 
 const inPromise = (inVote: Comparison<impl.Vote, Vote>): Comparison<impl.Promise1b, Promise1b> =>
-  inFields<impl.Promise1b, Promise1b>({
+  compareFields<impl.Promise1b, Promise1b>({
     type: same,
     ballot: sameBallot,
     logTruncationPoint: same,
-    votes: (actual, expected) => inMap(new Map(actual), expected, inVote),
+    votes: (actual, expected) => compareMaps(new Map(actual), expected, inVote),
   });

@@ -13,7 +13,7 @@ import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { Forget } from '../../protocol/rsl/replyCache.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { State } from '../../spec/replication/service.ts';
-import { inSummary } from '../framework/comparison.ts';
+import { summaryComparison } from '../framework/comparison.ts';
 import type { Refinement } from '../framework/monitor.ts';
 import type { Ghost } from './ghost.ts';
 import {
@@ -28,7 +28,7 @@ import { rslRefinement } from './service.ts';
 const pair = ({ seqno, proposer }: Ballot): readonly [number, number] => [seqno, proposer];
 
 /** Finds where a summary differs from a state of the protocol. */
-export const compareSummary = inSummary<ReplicaSummary, Replica>({
+export const compareSummary = summaryComparison<ReplicaSummary, Replica>({
   nextHeartbeat: (r) => r.nextHeartbeat,
   retryTime: ({ retry }) => retry.time,
   retryView: ({ retry }) => pair(retry.view),

@@ -29,7 +29,6 @@ import type { Bytes } from '../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { toBytes, toDigits } from '../framework/byteStrings.ts';
 import {
-  as,
   bytes,
   type Cases,
   COUNT,
@@ -38,9 +37,10 @@ import {
   endPoint,
   type Format,
   list,
+  mapFormat,
   messages,
-  NOTHING,
   record,
+  UNIT,
   union,
 } from '../framework/formats.ts';
 import type { Grammar } from '../framework/wire.ts';
@@ -69,15 +69,15 @@ const REQUEST = record<Request>({
   request: bytes(MAX_REQUEST_BYTES),
 });
 const REPLY = bytes(MAX_REPLY_BYTES);
-const FLAG = as(
+const FLAG = mapFormat(
   COUNT,
   (number) => number !== 0,
   (isSet) => (isSet ? 1 : 0),
 );
 
 /** No bytes: the number of the case says it. */
-const MARKED = as(
-  NOTHING,
+const MARKED = mapFormat(
+  UNIT,
   (): true => true,
   () => undefined,
 );
@@ -93,7 +93,7 @@ const TOLD = union<CachedReply>(
 type Entry = readonly [EndPoint, CachedReply];
 
 const WHOLE_REPLIES = list(
-  as(
+  mapFormat(
     record<CachedReply & { readonly client: EndPoint }>({
       client: CLIENT,
       seqno: COUNT,
@@ -104,7 +104,7 @@ const WHOLE_REPLIES = list(
   ),
 );
 const TOLD_REPLIES = list(
-  as(
+  mapFormat(
     record({ client: CLIENT, cached: TOLD }),
     ({ client, cached }): Entry => [client, cached],
     ([client, cached]) => ({ client, cached }),
@@ -141,7 +141,7 @@ function casesOf({ deserialize, serialize }: Application, compatible: boolean): 
     },
   };
   const batch = list(request, MAX_BATCH);
-  const votes = as(
+  const votes = mapFormat(
     list(
       record<Vote & { readonly operation: Operation }>({ operation: COUNT, ballot: BALLOT, batch }),
       compatible ? MAX_COMPATIBLE_VOTES : undefined,
@@ -150,7 +150,11 @@ function casesOf({ deserialize, serialize }: Application, compatible: boolean): 
     (all) => Array.from(all, ([operation, vote]) => ({ operation, ...vote })),
   );
   const proposal = { ballot: BALLOT, operation: COUNT, batch };
-  const supply = { ballot: BALLOT, operation: COUNT, app: as(bytes(), deserialize, serialize) };
+  const supply = {
+    ballot: BALLOT,
+    operation: COUNT,
+    app: mapFormat(bytes(), deserialize, serialize),
+  };
   const original: Cases<Message> = [
     ['request', { seqno: COUNT, request: bytes(MAX_REQUEST_BYTES) }],
     ['1a', { ballot: BALLOT }],
@@ -160,7 +164,7 @@ function casesOf({ deserialize, serialize }: Application, compatible: boolean): 
     ['heartbeat', { view: BALLOT, suspicious: FLAG, checkpoint: COUNT }],
     ['reply', { seqno: COUNT, reply: REPLY }],
     ['appStateRequest', { ballot: BALLOT, operation: COUNT }],
-    ['appStateSupply', { ...supply, replyCache: NOTHING }],
+    ['appStateSupply', { ...supply, replyCache: UNIT }],
     ['startingPhase2', { ballot: BALLOT, logTruncationPoint: COUNT }],
   ];
   if (compatible) return original;

@@ -19,22 +19,22 @@ import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import type { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import {
-  atEachKey,
   type Comparison,
-  comparingEach,
-  ifAny,
-  inEach,
-  inFields,
-  inOrder,
+  compareFields,
+  compareOptional,
+  compareSequences,
+  listComparison,
+  mapComparison,
+  perHostComparison,
+  prefixPath,
   same,
   sameSize,
-  within,
 } from '../framework/comparison.ts';
 import { abstractContent } from './messages.ts';
 
 /** Finds where the state of a running host differs from that of the protocol. */
 export const hostComparison = (): Comparison<ShtHostState, Host> =>
-  comparingEach(() => {
+  perHostComparison(() => {
     const comparer = new HostComparer();
     return (actual, expected, known) => comparer.compare(actual, expected, known);
   });
@@ -76,8 +76,8 @@ class HostComparer {
     known?: Peers,
   ): Difference | undefined {
     if (actual.size !== this.#checkedPeerCount || actual.size !== expected.size) {
-      const mismatch = inOrder([...actual.keys()], [...expected.keys()], same);
-      if (mismatch !== undefined) return within('.keys()', mismatch);
+      const mismatch = compareSequences([...actual.keys()], [...expected.keys()], same);
+      if (mismatch !== undefined) return prefixPath('.keys()', mismatch);
       this.#checkedPeerCount = actual.size;
     }
     if (expected === known) return undefined;
@@ -85,7 +85,7 @@ class HostComparer {
       if (known?.get(id) === peer) continue;
       const other = actual.get(id);
       const mismatch = other === undefined ? same(other, peer) : this.#comparePeer(other, peer);
-      if (mismatch !== undefined) return within(`.get(${id})`, mismatch);
+      if (mismatch !== undefined) return prefixPath(`.get(${id})`, mismatch);
     }
     return undefined;
   }
@@ -105,7 +105,7 @@ class HostComparer {
     this.#table = undefined;
     const mismatch =
       known === undefined
-        ? inOrder(actual, expected, compareEntry)
+        ? compareSequences(actual, expected, compareEntry)
         : (compareAtKeys(known.differences(expected), actual, expected)
           ?? sameSize(actual, expected));
     if (mismatch === undefined) this.#table = expected;
@@ -121,7 +121,7 @@ function compareAtKeys(
 ): Difference | undefined {
   for (const key of keys) {
     const mismatch = same(actual.get(key), expected.get(key));
-    if (mismatch !== undefined) return within(`.get(${key}n)`, mismatch);
+    if (mismatch !== undefined) return prefixPath(`.get(${key}n)`, mismatch);
   }
   return undefined;
 }
@@ -136,18 +136,18 @@ const compareContent: Comparison<impl.Content, Content> = (actual, expected) => 
   return equal(expected, content) ? undefined : difference(expected, content);
 };
 
-const compareMessageFields = inFields<impl.SingleMessage, SingleMessage>({
+const compareMessageFields = compareFields<impl.SingleMessage, SingleMessage>({
   type: same,
   seqno: same,
   dst: same,
   content: compareContent,
 });
 
-const compareOwnedRange = inFields<impl.OwnedRange, OwnedRange>({ low: same, owner: same });
+const compareOwnedRange = compareFields<impl.OwnedRange, OwnedRange>({ low: same, owner: same });
 
-const compareRange = inFields<impl.KeyRange, KeyRange>({ low: same, high: same });
+const compareRange = compareFields<impl.KeyRange, KeyRange>({ low: same, high: same });
 
-const compareShardCommand = inFields<impl.ShardCommand, Order>({
+const compareShardCommand = compareFields<impl.ShardCommand, Order>({
   range: compareRange,
   recipient: same,
 });
@@ -156,10 +156,10 @@ type MessageComparison = Comparison<impl.SingleMessage, SingleMessage>;
 
 /** Nearly all peers are equal, so a fast equality check runs before the search for a difference. */
 function peerComparison(compareMessage: MessageComparison): Comparison<PeerState, Peer> {
-  const comparePeer = inFields<PeerState, Peer>({
+  const comparePeer = compareFields<PeerState, Peer>({
     accepted: same,
     acked: same,
-    unacked: inEach(compareMessage),
+    unacked: listComparison(compareMessage),
     unackedBytes: same,
   });
   const isSame = (actual: PeerState, expected: Peer): boolean => {
@@ -183,23 +183,23 @@ function stateComparison(
   compareTable: Comparison<ShtHostState['table'], OrderedMap<Value>>,
   comparePeers: Comparison<ShtHostState['peers'], Peers>,
 ): Comparison<ShtHostState, Host> {
-  const comparePending = inFields<PendingMessage, Packet<SingleMessage>>({
+  const comparePending = compareFields<PendingMessage, Packet<SingleMessage>>({
     src: same,
     // A message waits at its destination.
     dst: 'constant',
     msg: compareMessage,
   });
-  return inFields<ShtHostState, Host>({
+  return compareFields<ShtHostState, Host>({
     constants: 'constant',
     delegationMap: ({ ranges }, expected, known) =>
-      inOrder(ranges, expected, compareOwnedRange, known),
+      compareSequences(ranges, expected, compareOwnedRange, known),
     table: compareTable,
     peers: comparePeers,
     forgotten: same,
-    received: ifAny(comparePending),
-    orders: inEach(compareShardCommand),
+    received: compareOptional(comparePending),
+    orders: listComparison(compareShardCommand),
     numDelegations: same,
     resentAt: same,
-    noted: atEachKey(same),
+    noted: mapComparison(same),
   });
 }

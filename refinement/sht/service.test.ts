@@ -205,7 +205,7 @@ describe('the ghost state', () => {
       3,
       900,
     );
-    monitor.hear(last);
+    monitor.observeExternalPacket(last);
     expect(copies.length).toBeGreaterThan(5);
     for (const { copy, spec, wasSent } of copies) {
       expect(difference(spec, copy.history.state)).toBeUndefined();

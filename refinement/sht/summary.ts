@@ -12,14 +12,14 @@ import type { Configuration } from '../../protocol/sht/configuration.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import type { Message } from '../../protocol/sht/messages.ts';
 import type { State } from '../../spec/sht/service.ts';
-import { inSummary } from '../framework/comparison.ts';
+import { summaryComparison } from '../framework/comparison.ts';
 import type { Refinement } from '../framework/monitor.ts';
 import { peerOf } from './definitions.ts';
 import type { Ghost } from './ghost.ts';
 import { messageReaders, shtSystem } from './service.ts';
 
 /** Finds where a summary differs from a state of the protocol. */
-export const compareSummary = inSummary<HostSummary, Host>({
+export const compareSummary = summaryComparison<HostSummary, Host>({
   keys: ({ table }) => table.size,
   ranges: ({ delegationMap }) => delegationMap.length,
   peers: ({ peers }) => peers.size,

@@ -35,7 +35,6 @@ import {
 } from '../../protocol/sht/messages.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import {
-  as,
   bytes,
   type Cases,
   COUNT,
@@ -45,9 +44,10 @@ import {
   endPoint,
   type Format,
   list,
+  mapFormat,
   messages,
-  NOTHING,
   record,
+  UNIT,
   union,
 } from '../framework/formats.ts';
 
@@ -59,13 +59,11 @@ const DESTINATION = endPoint(0x10_0000 - 1);
 /** The number with which IronFleet writes the bound after all keys. */
 const KEY_INF_CODE = 42n;
 
-const VALUE = union<Value | undefined>([bytes(), NOTHING], (value) =>
-  value === undefined ? 1 : 0,
-);
+const VALUE = union<Value | undefined>([bytes(), UNIT], (value) => (value === undefined ? 1 : 0));
 const BOUND = union<Bound>(
   [
     EXACT,
-    as(
+    mapFormat(
       EXACT,
       (number) => (number === 0n ? KEY_ZERO : KEY_INF),
       (bound) => (bound === KEY_ZERO ? 0n : KEY_INF_CODE),
@@ -77,7 +75,7 @@ const RANGE = record<KeyRange>({ low: BOUND, high: BOUND });
 const SHARD_COMMAND = { range: RANGE, recipient: endPoint() };
 
 /** For a duplicate key, the first entry wins. */
-const TABLE = as(
+const TABLE = mapFormat(
   list(record({ key: EXACT, value: bytes() })),
   (entries) => OrderedMap.from(entries.toReversed().map(({ key, value }) => [key, value])),
   (table: OrderedMap<Value>) => Array.from(table, ([key, value]) => ({ key, value })),
@@ -107,7 +105,7 @@ const CONTENTS: Cases<Content> = [
   [
     'refusal',
     {
-      reason: as(
+      reason: mapFormat(
         COUNT,
         (index) => REASONS[index],
         (reason) => REASONS.indexOf(reason),

@@ -11,8 +11,8 @@ import { statSync } from 'node:fs';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import {
+  CallHistory,
   type CallModel,
-  History,
   type HistoryOutcome,
 } from '../../../refinement/framework/linearizability.ts';
 import type { HistoryRecord } from '../record/history.ts';
@@ -79,7 +79,7 @@ export function checkHistoriesOf(
     if (first === undefined) throw new UsageError('No history is given; give at least one');
     refuseStrangers(first, readers);
     const { service } = first.header;
-    const history = new History(modelOf(models, first));
+    const history = new CallHistory(modelOf(models, first));
     const size = readers.reduce((sum, reader) => sum + reader.size, 0);
     readAll(readers, history, (read) => progress(read, 2 * size, `${count(history)} calls read`));
     const unit = first instanceof JepsenReader ? first.unit : 'nanoseconds';
@@ -192,7 +192,7 @@ function refuseStrangers(first: Reader, readers: readonly Reader[]): void {
 /** Adds all calls. Times become numbers since the first call that is read, so they are exact. */
 function readAll(
   readers: readonly Reader[],
-  history: History,
+  history: CallHistory,
   progress: (bytes: number) => void,
 ): void {
   let start: bigint | undefined;
@@ -208,7 +208,7 @@ function readAll(
 }
 
 function add(
-  history: History,
+  history: CallHistory,
   { client, invoked, request, answer }: RecordedCall,
   start: bigint,
   { path, line }: Reader,
@@ -235,4 +235,4 @@ const bytesOf = (bytes: Uint8Array): string =>
 const milliseconds = (ns: number): string =>
   Number.isFinite(ns) ? `${(ns / 1e6).toFixed(3)} ms` : 'never';
 
-const count = ({ calls }: History): string => showCount(calls);
+const count = ({ calls }: CallHistory): string => showCount(calls);

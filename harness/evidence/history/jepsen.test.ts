@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
-import type { Call } from '../../../refinement/framework/linearizability.ts';
+import type { HistoryCall } from '../../../refinement/framework/linearizability.ts';
 import { application } from '../../../spec/apps/application.ts';
 import {
   type HistoryWorkload,
@@ -208,16 +208,16 @@ describe.each<
           : ['cas', `[7 [nil [${a} ${b}]]]`],
   ],
 ])('random histories of %s', (_, asked, say) => {
-  const isRead = ({ request }: Call): boolean => request === 'r';
+  const isRead = ({ request }: HistoryCall): boolean => request === 'r';
   /** Whether the answer is one that a client of Jepsen could write down. */
-  const isSayable = (call: Call): boolean =>
+  const isSayable = (call: HistoryCall): boolean =>
     call.reply === undefined
     || (isRead(call) ? /^(\d*|\d:\w+)$/ : /^(ok|fail|\d:)$/).test(call.reply);
   /** What a completion has of a value with a version: that, and what was read. */
   const versioned = (value: string, [version, read]: readonly string[]): string =>
     value.replace('[nil', `[${version}`).replace(/nil/, read || 'nil');
 
-  function told(calls: readonly Call[]): string {
+  function told(calls: readonly HistoryCall[]): string {
     const operations = calls.flatMap((call, process) => {
       const [f, value, key] = say(call.request);
       const line = (type: string, result: string, time: number) => ({

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type Call, History } from '../../../refinement/framework/linearizability.ts';
+import { CallHistory, type HistoryCall } from '../../../refinement/framework/linearizability.ts';
 import { encodeReply, encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import {
   COUNTER_WORKLOAD,
@@ -29,9 +29,9 @@ const ABOUT = { service: 'tested', unit: 'events', message: '' } as const;
 
 function recordOf(
   { model }: Pick<HistoryWorkload, 'model'>,
-  calls: readonly Call[],
+  calls: readonly HistoryCall[],
 ): HistoryRecord {
-  const history = new History(model());
+  const history = new CallHistory(model());
   for (const call of calls) history.add(call);
   return recordHistory(history, history.check(), ABOUT);
 }
@@ -41,14 +41,17 @@ describe.each(SUBJECTS)('the record of what clients of %s saw', (_, asked) => {
   /** The calls behind some that are shown; every drawn call has a client of its own. */
   const originals = (
     { calls: shown }: HistoryRecord,
-    calls: readonly Call[],
+    calls: readonly HistoryCall[],
     places: readonly number[],
-  ) => places.map((place) => calls.find(({ client }) => client === shown[place]?.client) as Call);
+  ) =>
+    places.map(
+      (place) => calls.find(({ client }) => client === shown[place]?.client) as HistoryCall,
+    );
 
   test('has an order that explains every reply, or calls that none explains', () => {
     let refused = 0;
     const checkOrder = (
-      calls: readonly Call[],
+      calls: readonly HistoryCall[],
       { order }: ShownPartition,
       record: HistoryRecord,
     ) => {
@@ -68,7 +71,10 @@ describe.each(SUBJECTS)('the record of what clients of %s saw', (_, asked) => {
       }
     };
     /** What is left if others may have been answered anything, and at any time unless they were over before. */
-    const withOnly = (calls: readonly Call[], known: readonly Call[]): readonly Call[] => {
+    const withOnly = (
+      calls: readonly HistoryCall[],
+      known: readonly HistoryCall[],
+    ): readonly HistoryCall[] => {
       const start = Math.min(...known.map(({ invoked }) => invoked));
       return calls.flatMap((call) => {
         if (known.includes(call)) return [call];
@@ -103,7 +109,7 @@ describe.each(SUBJECTS)('the record of what clients of %s saw', (_, asked) => {
 });
 
 test('of a long history the refused reply is shown, what contradicts it, and what was before', () => {
-  const set = (value: number): Call => ({
+  const set = (value: number): HistoryCall => ({
     client: 'a',
     invoked: 2 * value,
     completed: 2 * value + 1,

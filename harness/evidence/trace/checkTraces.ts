@@ -13,7 +13,7 @@ import type {
   TraceHeader,
 } from '../../../impl/trace/traceFormat.ts';
 import type { ObservedIo } from '../../../refinement/framework/hostStep.ts';
-import type { Seen } from '../../../refinement/framework/monitor.ts';
+import type { MonitorStats } from '../../../refinement/framework/monitor.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { isOfClass } from '../../simulation/isOfClass.ts';
 import type { BehaviourRecord, RecordedSpec } from '../record/record.ts';
@@ -139,7 +139,7 @@ function tellEvery(
   };
 }
 
-function boundariesIn(seen: Seen | undefined, restarts = 0): CheckedBoundaries {
+function boundariesIn(seen: MonitorStats | undefined, restarts = 0): CheckedBoundaries {
   const { messages = 0, steps = 0, packets = 0 } = seen ?? {};
   const own = steps - restarts;
   return { B0: messages, B1: own, B2: own, B3: steps, B4: packets, B5: restarts };

@@ -8,7 +8,11 @@ import type { z } from 'zod';
 import { firstIssue } from '../../../impl/commandLine/firstIssue.ts';
 import type { TracedMembers } from '../../../impl/trace/traceFormat.ts';
 import type { ObservedStep } from '../../../refinement/framework/hostStep.ts';
-import { Monitor, type Refinement, type Seen } from '../../../refinement/framework/monitor.ts';
+import {
+  Monitor,
+  type MonitorStats,
+  type Refinement,
+} from '../../../refinement/framework/monitor.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
@@ -26,7 +30,7 @@ export class ShapeError extends Error {
  * not allow, and a {@link ShapeError} at a state that is none.
  */
 export interface TraceChecker {
-  readonly seen: Seen;
+  readonly seen: MonitorStats;
   start(host: number, state: unknown): void;
   stranger(src: EndPoint, dst: EndPoint, bytes: Uint8Array): void;
   step(observed: ObservedStep, state: unknown): void;

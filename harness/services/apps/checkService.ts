@@ -12,8 +12,8 @@ import fc from 'fast-check';
 import type { Service, ServiceClass } from '../../../impl/apps/service.ts';
 import { runToCompletion } from '../../../impl/apps/snapshots.ts';
 import {
-  type Checked,
   type CheckedClass,
+  type CheckedInstance,
   checkedService,
 } from '../../../refinement/apps/checkedService.ts';
 import { ApplicationViolation } from '../../../refinement/framework/violation.ts';
@@ -116,7 +116,7 @@ export function runEvents<S extends Service>(
   serviceClass: ReturnType<typeof checkedService<S>>,
   events: readonly ServiceEvent[],
 ): void {
-  let service: Checked<S> = serviceClass.initialize();
+  let service: CheckedInstance<S> = serviceClass.initialize();
   const snapshots: Snapshot[] = [];
   const reads: Uint8Array[] = [];
   const readChunk = (index: number) => {
@@ -149,9 +149,9 @@ const REPEATED_READS = 3;
 
 function copyOf<S extends Service>(
   serviceClass: CheckedClass<S>,
-  service: Checked<S>,
+  service: CheckedInstance<S>,
   { method }: ServiceEvent & { readonly type: 'restore' },
-): Checked<S> {
+): CheckedInstance<S> {
   if (method === 'deserialize') return serviceClass.deserialize(service.serialize());
   if (method !== 'restore')
     return runToCompletion(serviceClass.deserializeInSteps(service.serialize()));
@@ -180,7 +180,7 @@ class Snapshot {
 function tryDeserialize<S extends Service>(
   serviceClass: ReturnType<typeof checkedService<S>>,
   bytes: Uint8Array,
-): Checked<S> | undefined {
+): CheckedInstance<S> | undefined {
   try {
     return serviceClass.deserialize(bytes);
   } catch (error) {

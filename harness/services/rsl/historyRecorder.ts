@@ -11,7 +11,7 @@
  * Strangers' requests count like those of clients. If a client uses one sequence number for two different requests,
  * only one is executed, and the replies do not show which.
  */
-import type { CallModel, History } from '../../../refinement/framework/linearizability.ts';
+import type { CallHistory, CallModel } from '../../../refinement/framework/linearizability.ts';
 import { HistoryViolation } from '../../../refinement/framework/violation.ts';
 import { counterCalls } from '../../../refinement/rsl/histories/counter.ts';
 import { KeyValueCalls } from '../../../refinement/rsl/histories/keyValue.ts';
@@ -109,7 +109,7 @@ export class RslHistoryRecorder extends HistoryRecorder {
     return this.#application === 'store' ? new StoreCalls(0) : CALL_MODELS[this.#application]();
   }
 
-  protected addTo(history: History): void {
+  protected addTo(history: CallHistory): void {
     for (const calls of this.#calls.values()) {
       for (const { client, invoked, request, conflicting, answers } of calls.values()) {
         const outcomes = conflicting.length === 0 && answers.length > 0 ? answers : [UNKNOWN];

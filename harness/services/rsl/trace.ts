@@ -15,7 +15,7 @@ import { passOn, startEpoch, suspect } from '../../../protocol/rsl/election.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { ignore } from '../../../protocol/rsl/rsl.ts';
-import type { OpenStep } from '../../../refinement/framework/hostStep.ts';
+import type { NondeterministicStep } from '../../../refinement/framework/hostStep.ts';
 import { limitedTo, type Replicated } from '../../../refinement/rsl/host.ts';
 import { summaryRefinement } from '../../../refinement/rsl/summary.ts';
 import { counter } from '../../../spec/apps/counter.ts';
@@ -157,7 +157,7 @@ export const allowEarlierReleases = (
 
 const forwardingChoiceOf = ({
   sends,
-}: Pick<OpenStep<unknown, Replica, Message>, 'sends'>): ForwardingChoice => ({
+}: Pick<NondeterministicStep<unknown, Replica, Message>, 'sends'>): ForwardingChoice => ({
   to: [...new Set(sends.map(({ dst }) => dst))],
 });
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Service } from '../../../impl/apps/service.ts';
 import { DEFAULT } from '../../../impl/rsl/parameters.ts';
 import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
-import { History } from '../../../refinement/framework/linearizability.ts';
+import { CallHistory } from '../../../refinement/framework/linearizability.ts';
 import { application } from '../../../spec/apps/application.ts';
 import { checkTracesOf } from '../../evidence/trace/checkTraces.ts';
 import { endPoint, RecordedReplicas } from '../../testing/recordedHosts.ts';
@@ -61,7 +61,7 @@ test('traces are checked against the given application, or else the class itself
 const verdictFor = (...replies: readonly string[]): string => {
   const model = userService(Diary).histories?.['Diary']?.();
   if (model === undefined) throw new Error('no histories');
-  const history = new History(model);
+  const history = new CallHistory(model);
   for (const [index, reply] of replies.entries()) {
     const invoked = index < 2 ? 0 : 20;
     const call = {

@@ -15,7 +15,7 @@
 
 import type { Content } from '../../../protocol/sht/messages.ts';
 import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
-import type { CallModel, History } from '../../../refinement/framework/linearizability.ts';
+import type { CallHistory, CallModel } from '../../../refinement/framework/linearizability.ts';
 import { HistoryViolation } from '../../../refinement/framework/violation.ts';
 import { HashTableCalls } from '../../../refinement/sht/histories/hashTable.ts';
 import { readContent, readMessage, writeContent } from '../../../refinement/sht/wire.ts';
@@ -144,7 +144,7 @@ export class ShtHistoryRecorder extends HistoryRecorder {
     return new HashTableCalls();
   }
 
-  protected addTo(history: History): void {
+  protected addTo(history: CallHistory): void {
     const unanswered = { completed: undefined, reply: undefined };
     for (const [client, conversations] of this.#conversations) {
       for (const { calls } of conversations.values()) {

@@ -1,6 +1,6 @@
 /** # What a campaign has seen: what was checked, what happened, and what never did */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
-import { type Boundary, betweenAt } from '../../../refinement/framework/violation.ts';
+import { type Boundary, describeBoundary } from '../../../refinement/framework/violation.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
 import { disabledByClauseKey } from '../../search/campaign/coverage.ts';
 import { formatNeverRun, gapsIn } from '../../search/campaign/gaps.ts';
@@ -44,7 +44,8 @@ export function campaignSection(request: CampaignRequest, result: CampaignResult
   const gaps = gapsIn(exercised).map(({ text }) => text);
   const [heading = '', ...functions] = formatNeverRun(exercised, MAX_FUNCTIONS);
   const boundaries = Object.entries(tally.checked).map(
-    ([name, count]) => [`${name}: ${betweenAt(name as Boundary, request.level)}`, count] as const,
+    ([name, count]) =>
+      [`${name}: ${describeBoundary(name as Boundary, request.level)}`, count] as const,
   );
   return html`<p class="quiet">${summary(request, result)}</p>
 ${warning('Left unchecked', gaps)}${warning('Never happened, so it was not checked', never)}${warning(heading, functions)}

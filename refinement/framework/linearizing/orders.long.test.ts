@@ -17,7 +17,7 @@ import {
   REGISTER_WORKLOAD,
   SILENT_REGISTER_WORKLOAD,
 } from '../../../harness/testing/toyStateMachines.ts';
-import { type Call, ImpossibleReply } from '../linearizability.ts';
+import { type HistoryCall, ImpossibleReply } from '../linearizability.ts';
 import { contradiction } from './contradiction.ts';
 import { ILLEGAL, type Machine, NO_STATE } from './machine.ts';
 import { findOrder } from './search.ts';
@@ -95,7 +95,7 @@ describe.each(SUBJECTS)('orders of calls to %s', (_, asked) => {
 
 test('calls are not contradicted where one before them may have led to any state', () => {
   const model = REGISTER_WORKLOAD.model();
-  const answered = (invoked: number, request: string, reply: string): Call => {
+  const answered = (invoked: number, request: string, reply: string): HistoryCall => {
     return { client: 'a', invoked, completed: invoked + 1, request, reply };
   };
   const unanswered = { client: 'b', invoked: 4, completed: undefined, reply: undefined };

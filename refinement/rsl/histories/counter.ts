@@ -12,7 +12,7 @@ import { type Bytes, readU64, toHex } from '../../../spec/framework/bytes.ts';
 import {
   type CallModel,
   ImpossibleReply,
-  type Objection,
+  type OrderViolation,
   type PartitionedCall,
 } from '../../framework/linearizability.ts';
 import { ILLEGAL, NO_STATE } from '../../framework/linearizing/machine.ts';
@@ -109,7 +109,7 @@ export interface Counted {
 export function objectionToCounting(
   table: CallTable,
   counted: (row: number) => Counted,
-): Objection | undefined {
+): OrderViolation | undefined {
   const calls = table.op.map((_, row) => ({ row, ...counted(row) }));
   const known: Known[] = [];
   const unanswered: number[] = [];
@@ -138,7 +138,7 @@ const ascending = (a: number, b: number): number => a - b;
 /** The place of a call in the order. */
 const keyOf = ({ count, increments }: Known): number => 2 * count + (increments ? 0 : 1);
 
-function sameCount(byCount: readonly Known[]): Objection | undefined {
+function sameCount(byCount: readonly Known[]): OrderViolation | undefined {
   for (let index = 1; index < byCount.length; index++) {
     const [one, other] = [byCount[index - 1] as Known, byCount[index] as Known];
     if (one.increments && other.increments && one.count === other.count) {
@@ -148,7 +148,7 @@ function sameCount(byCount: readonly Known[]): Objection | undefined {
   return undefined;
 }
 
-function goesBack(known: readonly Known[]): Objection | undefined {
+function goesBack(known: readonly Known[]): OrderViolation | undefined {
   const made = known.toSorted((a, b) => a.invoked - b.invoked);
   const ended = known.toSorted((a, b) => a.completed - b.completed);
   let highest: Known | undefined;
@@ -165,7 +165,10 @@ function goesBack(known: readonly Known[]): Objection | undefined {
   return undefined;
 }
 
-function skips(byCount: readonly Known[], unanswered: readonly number[]): Objection | undefined {
+function skips(
+  byCount: readonly Known[],
+  unanswered: readonly number[],
+): OrderViolation | undefined {
   // For each index, the call from there on with the earliest reply, which includes all lower
   // counts.
   const firstToEnd: Known[] = [];
@@ -190,7 +193,7 @@ function skips(byCount: readonly Known[], unanswered: readonly number[]): Object
 }
 
 /** The objection of some calls, in the order in which they were made. The latest reply is refused. */
-function objection(law: string, ...calls: readonly Known[]): Objection {
+function objection(law: string, ...calls: readonly Known[]): OrderViolation {
   const [last] = calls.toSorted((a, b) => b.completed - a.completed);
   return {
     law,

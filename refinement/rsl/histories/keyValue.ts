@@ -25,9 +25,9 @@ import { type Bytes, ofUtf8 } from '../../../spec/framework/bytes.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import {
   type CallModel,
+  type CrossPartitionViolation,
   ImpossibleReply,
   type PartitionedCall,
-  type SharedObjection,
 } from '../../framework/linearizability.ts';
 import { ILLEGAL, NO_STATE } from '../../framework/linearizing/machine.ts';
 import type { CallTable } from '../../framework/linearizing/timeline.ts';
@@ -191,7 +191,7 @@ export class KeyValueCalls implements CallModel {
     return this.#cannotBeGot(value) ? op : this.#unreadLike(value) * KINDS + SET_UNANSWERED;
   }
 
-  judgeTogether(partitions: ReadonlyMap<string, CallTable>): SharedObjection | undefined {
+  judgeTogether(partitions: ReadonlyMap<string, CallTable>): CrossPartitionViolation | undefined {
     if (!this.#wasFull) return undefined;
     const keys = [...partitions].map(([key, table]) => this.#sizesIn(key, table));
     const found = findUnexplained(keys);

@@ -12,7 +12,7 @@ import {
   type KeyValueRequest,
 } from '../../../spec/apps/keyValueMessages.ts';
 import { type Bytes, i32, u64 } from '../../../spec/framework/bytes.ts';
-import { type Call, checkHistory } from '../../framework/linearizability.ts';
+import { checkHistory, type HistoryCall } from '../../framework/linearizability.ts';
 import { counterCalls } from './counter.ts';
 import { KeyValueCalls } from './keyValue.ts';
 
@@ -28,7 +28,7 @@ const deleted = answer({ type: 'deleteFound' });
 const invalid = answer({ type: 'invalidRequest' });
 const full = answer({ type: 'setFailure' });
 
-const call = (): Call => ({
+const call = (): HistoryCall => ({
   client: 'a',
   invoked: 0,
   completed: 1,
@@ -312,7 +312,7 @@ describe('what clients of a counter see', () => {
 });
 
 describe('a history', () => {
-  test.each<[string, Call]>([
+  test.each<[string, HistoryCall]>([
     ['is answered before it is made', { ...call(), invoked: 2, completed: 1 }],
     ['is answered only half', { ...call(), reply: undefined }],
     ['has no time', { ...call(), invoked: Number.NaN }],

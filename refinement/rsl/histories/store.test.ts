@@ -7,7 +7,7 @@ import {
 } from '../../../harness/testing/knownHistories.ts';
 import * as store from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
-import { History } from '../../framework/linearizability.ts';
+import { CallHistory } from '../../framework/linearizability.ts';
 import { StoreCalls } from './store.ts';
 
 describe('what clients of a store see', () => {
@@ -82,7 +82,7 @@ describe('what clients of a store see', () => {
 
   test('is in one partition for each key, unless a call concerns several', () => {
     const partitionsOf = (...lines: HistoryRow[]): number => {
-      const history = new History(new StoreCalls());
+      const history = new CallHistory(new StoreCalls());
       for (const call of historyOf(lines)) history.add(call);
       history.check();
       return history.partitions;

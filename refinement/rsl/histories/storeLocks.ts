@@ -14,7 +14,7 @@ import type { BatchedRequest, StoreReply, StoreRequest } from '../../../spec/app
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import { firstIndex } from '../../framework/firstIndex.ts';
-import type { TimedCall, Violation } from '../../framework/linearizability.ts';
+import type { CallConflict, TimedCall } from '../../framework/linearizability.ts';
 
 /** Only servers send requests on behalf of a user, so no other call in a history has this prefix. */
 export const LOCK_USER_PREFIX = 'lock ';
@@ -105,7 +105,7 @@ export class Locks {
   }
 
   /** The program must get the token that the store gave to one of the attempts during its call. */
-  check(): Violation | undefined {
+  check(): CallConflict | undefined {
     for (const attempts of this.#attempts.values())
       attempts.sort((a, b) => a.completed - b.completed);
     for (const [call, lock] of this.#calls) {
@@ -118,9 +118,9 @@ export class Locks {
 
   /** The same violation of the revisions, after `check`. If a wrong token explains it, it names the token that was expected. */
   explain(
-    violation: Violation,
+    violation: CallConflict,
     rangeOf: (call: TimedCall, lock: LockCall) => TokenRange,
-  ): Violation {
+  ): CallConflict {
     for (const call of violation.calls.toReversed()) {
       const lock = this.#calls.get(call);
       if (lock?.token === undefined) continue;
@@ -157,7 +157,7 @@ export class Locks {
     attempts: readonly TimedCall[],
     call: TimedCall,
     lock: LockCall,
-  ): Violation | undefined {
+  ): CallConflict | undefined {
     const tokenOf = (attempt: TimedCall) => this.#calls.get(attempt)?.token;
     const latest = attempts.at(-1);
     if (latest === undefined || attempts.some((each) => tokenOf(each) === lock.token))

@@ -19,7 +19,7 @@ import type {
 } from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { firstIndex } from '../../framework/firstIndex.ts';
-import type { TimedCall, Violation } from '../../framework/linearizability.ts';
+import type { CallConflict, TimedCall } from '../../framework/linearizability.ts';
 import type { LockCall, TokenRange } from './storeLocks.ts';
 import { operationsOf, type Part } from './storeParts.ts';
 
@@ -69,7 +69,7 @@ export class Revisions {
   readonly #unchanged: { call: TimedCall; key: Bytes; since: number }[] = [];
   /** The revision at which a watcher saw each effect last. */
   readonly #watched = new Map<Effect, number>();
-  #violation: Violation | undefined;
+  #violation: CallConflict | undefined;
 
   add(call: TimedCall, parts: readonly Part[]): void {
     const writes: Write[] = [];
@@ -129,7 +129,7 @@ export class Revisions {
   }
 
   /** Gives the first violation, or else the expiries that watchers saw. */
-  check(): Violation | readonly Expired[] {
+  check(): CallConflict | readonly Expired[] {
     if (this.#bounds.length === 0) return this.#violation ?? [];
     const known = [...this.#known.values()].sort((a, b) => a.revision - b.revision);
     const bounds = [...this.#bounds, ...this.#findWriters(known, new Progress(this.#bounds))];

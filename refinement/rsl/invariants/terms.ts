@@ -20,13 +20,18 @@ import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { differingKeys } from '../../../spec/framework/insertionOrderMap.ts';
 import { forAll, type Verdict } from '../../../spec/framework/verdict.ts';
-import { type Invariants, quantifiers, SENT, type Statement } from '../../framework/quantifiers.ts';
+import {
+  type Invariants,
+  type QuantifiedStatement,
+  quantifiers,
+  SENT,
+} from '../../framework/quantifiers.ts';
 import { RESTART, type SystemStep } from '../../framework/systemRefinement.ts';
 import type { Ghost } from '../ghost.ts';
 import { supporters } from '../operation.ts';
 import { atMost, below, same } from '../values.ts';
 
-type RslStatement = Statement<Replica, Message, Ghost>;
+type RslStatement = QuantifiedStatement<Replica, Message, Ghost>;
 export type RslInvariants = Invariants<Replica, Message, Ghost>;
 
 export const {

@@ -12,7 +12,7 @@ import { application } from '../../../spec/apps/application.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import { ofBytes, toBytes } from '../../framework/byteStrings.ts';
-import { type Call, checkHistory } from '../../framework/linearizability.ts';
+import { checkHistory, type HistoryCall } from '../../framework/linearizability.ts';
 import { readContent, writeContent } from '../wire.ts';
 import { HashTableCalls } from './hashTable.ts';
 
@@ -35,7 +35,7 @@ const check = (rows: readonly CallRow[]) =>
   checkHistory(
     new HashTableCalls(),
     rows.map(
-      ([client, invoked, to, request, reply]): Call => ({
+      ([client, invoked, to, request, reply]): HistoryCall => ({
         client,
         invoked,
         request,

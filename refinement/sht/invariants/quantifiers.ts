@@ -17,14 +17,19 @@ import type { Content, Message, SingleMessage } from '../../../protocol/sht/mess
 import type { Peer } from '../../../protocol/sht/singleDelivery.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { forAll, type Verdict } from '../../../spec/framework/verdict.ts';
-import { type Invariants, quantifiers, SENT, type Statement } from '../../framework/quantifiers.ts';
+import {
+  type Invariants,
+  type QuantifiedStatement,
+  quantifiers,
+  SENT,
+} from '../../framework/quantifiers.ts';
 import type { SystemStep } from '../../framework/systemRefinement.ts';
 import { contains, lastSent, peerOf } from '../definitions.ts';
 import { type Ghost, servedIn } from '../ghost.ts';
 import { claimsKey, type HostKeys } from '../keyLocations.ts';
 import { singlesIn } from '../sentMessages.ts';
 
-type ShtStatement = Statement<Host, Message, Ghost>;
+type ShtStatement = QuantifiedStatement<Host, Message, Ghost>;
 export type ShtInvariants = Invariants<Host, Message, Ghost>;
 type ContentOf<Type extends Content['type']> = Extract<Content, { readonly type: Type }>;
 
