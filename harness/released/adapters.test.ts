@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DEFAULT, PARAMETERS } from '../../impl/rsl/parameters.ts';
 import { TICK } from '../../protocol/framework/described/discreteTime.ts';
-import type { HostState } from '../../protocol/framework/described/handlerRunner.ts';
+import type { HandlerHostState } from '../../protocol/framework/described/handlerRunner.ts';
 import { forEveryChoice, isItsTurn } from './describedHosts.ts';
 import { commonHelp, inColumns, respHelp, withDefaults } from './optionHelp.ts';
 import * as bounds from './parameterBounds.ts';
@@ -55,7 +55,9 @@ test('help texts are laid out in columns, with defaults', () => {
 
 test('hosts tick one after the other, and step only between ticks', () => {
   const turns = (ticks: readonly number[], action: string) => {
-    const hosts = ticks.map((count) => ({ ticks: count }) as Partial<HostState> as HostState);
+    const hosts = ticks.map(
+      (count) => ({ ticks: count }) as Partial<HandlerHostState> as HandlerHostState,
+    );
     return hosts.map((_, host) => isItsTurn(hosts, host, action));
   };
   expect(turns([1, 1], TICK)).toEqual([true, false]);

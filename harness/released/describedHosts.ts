@@ -1,10 +1,14 @@
 /** # Released functions on described hosts, whose signatures have changed */
 import { forEveryChoice as boundedChoices } from '../../protocol/framework/described/choices.ts';
 import { nextTick, TICK } from '../../protocol/framework/described/discreteTime.ts';
-import type { HostState } from '../../protocol/framework/described/handlerRunner.ts';
+import type { HandlerHostState } from '../../protocol/framework/described/handlerRunner.ts';
 
 /** Whether a host may take this action now. */
-export function isItsTurn(hosts: readonly HostState[], host: number, action: string): boolean {
+export function isItsTurn(
+  hosts: readonly HandlerHostState[],
+  host: number,
+  action: string,
+): boolean {
   const { place, isUrgent } = nextTick(hosts);
   return action === TICK ? host === place : !isUrgent;
 }

@@ -4,7 +4,7 @@
  * A description does not declare which hosts communicate, and network faults generally need a packet on the right kind
  * of link. If a behaviour has no such packet, the fault cannot occur and is not required for coverage.
  */
-import type { Channels } from '../../protocol/framework/described/network.ts';
+import type { ChannelGuarantees } from '../../protocol/framework/described/network.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { FaultCounts } from './faults.ts';
 
@@ -27,7 +27,7 @@ interface UsedLink {
 interface Hosts {
   readonly names: readonly string[];
   /** The delivery guarantees between hosts, if any. */
-  readonly inFlight: Channels | undefined;
+  readonly inFlight: ChannelGuarantees | undefined;
   readonly machines?: { hasWritten(host: number): boolean } | undefined;
   mayRestart(host: number): boolean;
 }

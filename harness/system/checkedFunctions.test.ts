@@ -40,7 +40,7 @@ test('functions that do their work are left alone', () => {
 describe('what clients ask is no message:', () => {
   test.each([
     ['it throws', () => null.x, /it throws TypeError: .*, at .*checkedFunctions.test.ts:\d+/],
-    ['`async`', async () => null.x, 'it gives a promise, and must do all its work at once'],
+    ['`async`', async () => null.x, 'it returns a promise, and must do all its work at once'],
     ['nothing', () => {}, 'it gives nothing, which has no `type`'],
     ['no such type', () => ({ type: 'gte' }), 'it gives `gte`, and `messages` has only get, got'],
     ['a field is missing', () => ({ type: 'get' }), 'it gives `get` without `id`'],
@@ -54,7 +54,7 @@ describe('what clients ask is no message:', () => {
 
 test('what the machine answers is looked at', () => {
   const told = (handle) => said({ clients: { machine: { initial: 0, handle } } });
-  expect(told(async () => {})).toContain('`clients.machine.handle`: it gives a promise');
+  expect(told(async () => {})).toContain('`clients.machine.handle`: it returns a promise');
   expect(told(() => 0)).toContain('it gives 0, and must give { state, reply }');
   expect(() => answering({ clients: { machine: { initial: 0 } } })).toThrow(
     '`clients.machine` lacks `handle`',
@@ -71,7 +71,7 @@ test('`answers` is also asked about late answers', () => {
 
 test.each([
   ['no text', () => {}, 'gives nothing, and must give a text'],
-  ['a promise', async () => 'one', 'gives a promise'],
+  ['a promise', async () => 'one', 'returns a promise'],
   ['an error', () => null.x, 'it throws TypeError'],
 ])('a refusal is told where `spec.show` gives %s', (_, show, words) => {
   const spec = {
@@ -86,5 +86,5 @@ test.each([
 
 test('a view is no promise', () => {
   const spec = { view: async () => 0, next: {} };
-  expect(said({ spec })).toContain('it gives a promise, and must give a view at once');
+  expect(said({ spec })).toContain('it returns a promise, and must give a view at once');
 });

@@ -100,7 +100,7 @@ describe('only true and false are answers:', () => {
       { spec: { view, next: {}, initial: here } },
       { spec: { view, next: {}, packets: here } },
     ]) {
-      expect(refusalOf(changes)).toMatch(/here.*it gives .*, and must give true or false/s);
+      expect(refusalOf(changes)).toMatch(/here.*it gives .*, and must return true or false/s);
     }
   });
 
@@ -111,7 +111,7 @@ describe('only true and false are answers:', () => {
     };
     const list = () => [];
     await expect(explored({ exploreWhile: list })).rejects.toThrow(
-      'counting cannot be explored: `exploreWhile`: it gives [], and must give true or false',
+      'counting cannot be explored: `exploreWhile`: it gives [], and must return true or false',
     );
     await expect(explored({ sometimes: { here: list } })).rejects.toThrow('here: it gives []');
   });

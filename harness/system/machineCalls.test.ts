@@ -68,7 +68,7 @@ test.each([
     { machine: { initial: 0, handle: () => null.x } },
     'it throws TypeError',
   ],
-  ['`async` answers', { answers: async () => true }, '`clients.answers`: it gives a promise'],
+  ['`async` answers', { answers: async () => true }, '`clients.answers`: it returns a promise'],
 ])('%s is told its author', (_, wrong, words) => {
   const right = { machine: { initial: 0, handle: (state) => ({ state, reply: {} }) } };
   const conversation = { ...right, answers: () => true, ...wrong };

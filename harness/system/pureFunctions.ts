@@ -1,11 +1,14 @@
 /**
  * # A description whose functions cannot change their arguments, and are checked to be pure
  *
- * Handlers are called by the `Runner`, which freezes what they get. All other functions are wrapped here. Their
+ * Handlers are called by the `HandlerRunner`, which freezes what they get. All other functions are wrapped here. Their
  * arguments are frozen, too, except for the outer lists of a snapshot: each call gets its own copy of those, because V8
  * is slow with frozen arrays.
  */
-import type { HandlerOptions, Outcome } from '../../protocol/framework/described/handlerRunner.ts';
+import type {
+  HandlerOptions,
+  HandlerOutcome,
+} from '../../protocol/framework/described/handlerRunner.ts';
 import type { Chooser } from '../../protocol/framework/described/handlers.ts';
 import { type AnySnapshot, snapshotOf } from '../../refinement/framework/viewRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
@@ -158,5 +161,5 @@ export const checkHandlers =
     });
   };
 
-const effectOf = ({ isBlocked, error, state, sends, timers, timeouts, options }: Outcome) =>
+const effectOf = ({ isBlocked, error, state, sends, timers, timeouts, options }: HandlerOutcome) =>
   isBlocked ? 'the step is not possible' : (error ?? { state, sends, timers, timeouts, options });

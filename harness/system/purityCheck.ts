@@ -11,7 +11,7 @@
  * This is a test and not a proof: state that changes no result in these calls is not found.
  */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
-import { tellThrown } from '../../protocol/framework/described/handlerRunner.ts';
+import { formatThrown } from '../../protocol/framework/described/handlerRunner.ts';
 import { difference, show, showBoth } from '../../spec/framework/difference.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import { fingerprint } from '../../spec/framework/support/fingerprint.ts';
@@ -135,7 +135,7 @@ function resultOf(repeat: () => unknown): unknown {
   try {
     return repeat();
   } catch (thrown) {
-    return tellThrown(thrown);
+    return formatThrown(thrown);
   }
 }
 

@@ -108,17 +108,20 @@ test.each([
     "`messages.vote` is an object with the message's fields, and not",
   ],
   [{ messages: { vote: { type: 'string' } } }, '`messages.vote` has a field `type`'],
-  [field('bool'), '`messages.vote.yes`: "bool" is no kind of field; did you mean \'boolean\'?'],
+  [
+    field('bool'),
+    '`messages.vote.yes`: "bool" is not a valid field kind; did you mean \'boolean\'?',
+  ],
   [field('nubmer'), "did you mean 'number'?"],
   [field(String), "did you mean 'string'?"],
-  [field('date'), /is no kind of field$/],
+  [field('date'), /is not a valid field kind$/],
   [
     field(['string']),
     '`messages.vote.yes` is the word "string" and nothing else; a list is `{ list: \'string\' }`',
   ],
   [
     field({ list: { deep: { optional: 'int' } } }),
-    '`messages.vote.yes.list.deep`: "int" is no kind of field; did you mean \'number\'?',
+    '`messages.vote.yes.list.deep`: "int" is not a valid field kind; did you mean \'number\'?',
   ],
   [field({ map: ['string', { set: 'str' }] }), '`messages.vote.yes.map[1].set`: "str" is no kind'],
   [field({ map: 'string' }), '`messages.vote.yes`: a map has two kinds'],

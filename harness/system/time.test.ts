@@ -107,7 +107,7 @@ describe('clocks', () => {
 
   test('are read only if the description says how wrong they can be', () => {
     expect(holds('it ticks', () => true, { clocks: undefined })).toThrow(
-      'it reads `now`, and the description does not say how wrong clocks can be',
+      'it reads `now`, and the description does not bound the clock error',
     );
   });
 

@@ -1,10 +1,10 @@
 /**
  * # Hosts and their actions
  *
- * A host is a state machine whose steps are called *actions*. An action is a pure function. From the state of the
- * host and an *input* it computes the next state and the packets to send. The input is everything else that the step
- * depends on: the packet that it receives, the reading of the clock, and a *choice*, if the protocol leaves something
- * open. So the same state and the same input always lead to the same step.
+ * A host is a state machine whose steps are called *actions*. An action is a pure function. From the state of the host
+ * and an *input* it computes the next state and the packets to send. The input is everything else that the step depends
+ * on: the received packet, the clock reading, and a *choice* if the action is nondeterministic. So the same state and
+ * the same input always lead to the same step.
  *
  * This definition is used in two ways:
  *
@@ -22,7 +22,7 @@ export interface LocalInput<Choice = unknown> {
    * read the clock.
    */
   readonly now: number;
-  /** What is chosen, by an action that leaves something open. */
+  /** Resolves the action's nondeterminism, if it has any. */
   readonly choice: Choice;
 }
 
@@ -35,34 +35,34 @@ export interface PacketInput<Message, Choice = unknown> extends LocalInput<Choic
 export interface Step<State, Message> {
   readonly state: State;
   readonly sends: readonly Packet<Message>[];
-  /** The values that were chosen, for a reader, where the choice only says which ones of several. */
+  /** The chosen values, for display, if the choice itself holds only indices. */
   readonly chose?: readonly unknown[];
-  /** The collected messages without which the step is not possible, if there are any. */
+  /** The collected messages that the step depends on, if any. */
   readonly used?: readonly unknown[];
 }
 
-/** An action that the host takes on its own, at any time that its guard allows. */
+/** A spontaneous action: the host may take it whenever its guard holds. */
 export interface LocalAction<State, Message, Choice = unknown> {
   readonly name: string;
   readonly takes: 'nothing';
   readonly readsClock: boolean;
-  /** Whether campaigns delay it at times; by default those that read no clock. */
+  /** Whether campaigns sometimes delay the action. Defaults to true for actions that do not read the clock. */
   readonly mayWait?: boolean;
   /**
-   * Whether the protocol makes progress without it. A host takes such a step for reasons that the protocol does not
-   * know, for example because it is told to stop. Campaigns take it seldom, and never where progress is promised.
+   * True if the protocol makes progress without this action. A host takes it for reasons outside the protocol, such as
+   * a shutdown request. Campaigns take it seldom, and never while they check liveness.
    */
   readonly optional?: boolean;
   /**
-   * Whether the step changes what a restart keeps. A durable host takes such a step only once the
-   * change is on disk. If one action of a protocol declares this, all must.
+   * True if the step changes durable state. A durable host completes such a step only once the change is on disk. If
+   * one action of a protocol declares this, all must.
    */
   readonly persists?: boolean;
-  /** The possible choices; absent if nothing is left open. The guard may refuse some of them. */
+  /** The possible choices; absent for a deterministic action. The guard may rule out some of them. */
   choices?(state: State, now: number): Iterable<Choice>;
-  /** When the action may be taken. */
+  /** The enabling condition. */
   guard(state: State, input: LocalInput<Choice>): Verdict;
-  /** The step. It is computed only if the guard allows it. */
+  /** Computes the step. Called only if the guard holds. */
   step(state: State, input: LocalInput<Choice>): Step<State, Message>;
 }
 
@@ -89,20 +89,23 @@ export interface Protocol<State, Message> {
   readonly actions: readonly Action<State, Message>[];
   init(me: EndPoint): State;
   /**
-   * The state of a host that has stopped without warning and starts again; absent if hosts must not
-   * start again. The actions that change what it keeps declare `persists`.
+   * The state of a host after a crash and restart; absent if hosts must not restart. Actions that change the surviving
+   * state declare `persists`.
    */
   readonly restart?: (state: State) => State;
   /** Whether this host may restart; by default all may. */
   readonly mayRestart?: (me: EndPoint) => boolean;
-  /** A short text for a message. Different messages may have the same. */
+  /** A short description of a message, not necessarily unique. */
   describe(msg: Message): string;
 }
 
-/** The name of the step in which nothing happens. Every host may take it. */
+/** The name of the stuttering step, which every host may take. */
 export const IDLE = 'idle';
 
-const NOTHING: readonly never[] = [];
+const NO_PACKETS: readonly never[] = [];
 
 /** The step that changes nothing and sends nothing. */
-export const unchanged = <State>(state: State): Step<State, never> => ({ state, sends: NOTHING });
+export const unchanged = <State>(state: State): Step<State, never> => ({
+  state,
+  sends: NO_PACKETS,
+});

@@ -12,10 +12,10 @@ import { choicesOf, guardOf, stepOf, stepsOf } from './steps.ts';
 
 const HOST: PingHost = { me: 'a', pingsSent: 0, highestReceived: 3, lastReceivedAt: 0 };
 const PACKET: Packet<number> = { src: 'b', dst: 'a', msg: 3 };
-const NOTHING = { packet: undefined, now: 10 };
-const RECEIVED = { packet: PACKET, now: 10 };
+const NO_PACKET = { packet: undefined, now: 10 };
+const WITH_PACKET = { packet: PACKET, now: 10 };
 
-/** Greets so many times at once, at most as many as the clock says. */
+/** Increases the host's counter by a chosen amount, at most the clock reading. */
 const shout: LocalAction<PingHost, number, number> = {
   ...sendPing,
   name: 'shout',
@@ -24,28 +24,28 @@ const shout: LocalAction<PingHost, number, number> = {
   step: (h, { choice }) => ({ state: { ...h, pingsSent: h.pingsSent + choice }, sends: [] }),
 };
 
-describe('the choices in an action', () => {
-  test('are one, of nothing, where nothing is open', () => {
-    expect([...choicesOf(sendPing, HOST, NOTHING)]).toEqual([undefined]);
-    expect([...choicesOf(receivePing, HOST, RECEIVED)]).toEqual([undefined]);
+describe('the choices of an action', () => {
+  test('are just undefined for a deterministic action', () => {
+    expect([...choicesOf(sendPing, HOST, NO_PACKET)]).toEqual([undefined]);
+    expect([...choicesOf(receivePing, HOST, WITH_PACKET)]).toEqual([undefined]);
   });
 
-  test('are those that the action offers for this state, time and packet', () => {
-    expect([...choicesOf(shout, HOST, NOTHING)]).toEqual([1, 11, 10]);
-    expect([...choicesOf(echoEarlier, HOST, RECEIVED)]).toEqual([2, 1, 3]);
+  test('depend on the state, the time and the packet', () => {
+    expect([...choicesOf(shout, HOST, NO_PACKET)]).toEqual([1, 11, 10]);
+    expect([...choicesOf(echoEarlier, HOST, WITH_PACKET)]).toEqual([2, 1, 3]);
   });
 
-  test('are none where the action receives a packet and there is none', () => {
-    expect([...choicesOf(echoEarlier, HOST, NOTHING)]).toEqual([]);
+  test('are empty for a packet action without a packet', () => {
+    expect([...choicesOf(echoEarlier, HOST, NO_PACKET)]).toEqual([]);
   });
 });
 
 describe('the guard of an action', () => {
-  test('is asked with the time, the packet and the choice', () => {
-    expect(guardOf(shout, HOST, NOTHING, 10)).toBeUndefined();
-    expect(guardOf(shout, HOST, NOTHING, 11)).toEqual({ failed: 'it is time' });
-    expect(guardOf(echoEarlier, HOST, RECEIVED, 2)).toBeUndefined();
-    expect(guardOf(echoEarlier, HOST, RECEIVED, 3)).toEqual({ failed: 'it came before' });
+  test('is called with the time, the packet and the choice', () => {
+    expect(guardOf(shout, HOST, NO_PACKET, 10)).toBeUndefined();
+    expect(guardOf(shout, HOST, NO_PACKET, 11)).toEqual({ failed: 'it is time' });
+    expect(guardOf(echoEarlier, HOST, WITH_PACKET, 2)).toBeUndefined();
+    expect(guardOf(echoEarlier, HOST, WITH_PACKET, 3)).toEqual({ failed: 'it came before' });
     expect(
       guardOf(receivePing, { ...HOST, highestReceived: 2 }, { packet: PACKET, now: -1 }, undefined),
     ).toEqual({
@@ -53,11 +53,11 @@ describe('the guard of an action', () => {
     });
   });
 
-  test('does not hold without a packet that the action receives, or with one that it does not', () => {
-    expect(guardOf(sendPing, HOST, RECEIVED, undefined)).toEqual({
+  test('fails for a missing or unexpected packet', () => {
+    expect(guardOf(sendPing, HOST, WITH_PACKET, undefined)).toEqual({
       failed: 'the action receives nothing',
     });
-    expect(guardOf(receivePing, HOST, NOTHING, undefined)).toEqual({
+    expect(guardOf(receivePing, HOST, NO_PACKET, undefined)).toEqual({
       failed: 'the action receives a packet',
     });
   });
@@ -65,26 +65,26 @@ describe('the guard of an action', () => {
 
 describe('the steps of an action', () => {
   test('are one for each choice that the guard allows, in the order of the choices', () => {
-    const greeted = [...stepsOf(shout, HOST, NOTHING)].map(({ state }) => state.pingsSent);
-    expect(greeted).toEqual([1, 10]);
-    const said = [...stepsOf(echoEarlier, HOST, RECEIVED)].flatMap(({ sends }) => sends);
-    expect(said).toEqual([2, 1].map((msg) => ({ src: 'a', dst: 'b', msg })));
+    const counts = [...stepsOf(shout, HOST, NO_PACKET)].map(({ state }) => state.pingsSent);
+    expect(counts).toEqual([1, 10]);
+    const sent = [...stepsOf(echoEarlier, HOST, WITH_PACKET)].flatMap(({ sends }) => sends);
+    expect(sent).toEqual([2, 1].map((msg) => ({ src: 'a', dst: 'b', msg })));
   });
 
-  test('do what the action does with the packet and the time', () => {
-    expect([...stepsOf(receivePing, { ...HOST, highestReceived: 2 }, RECEIVED)]).toEqual([
+  test('are computed from the packet and the time', () => {
+    expect([...stepsOf(receivePing, { ...HOST, highestReceived: 2 }, WITH_PACKET)]).toEqual([
       { state: { ...HOST, highestReceived: 3, lastReceivedAt: 10 }, sends: [] },
     ]);
-    expect(stepOf(receivePing, HOST, RECEIVED, undefined).state.lastReceivedAt).toBe(10);
+    expect(stepOf(receivePing, HOST, WITH_PACKET, undefined).state.lastReceivedAt).toBe(10);
   });
 
-  test('are none where the guard refuses, or the packet is missing', () => {
-    expect([...stepsOf(receivePing, HOST, RECEIVED)]).toEqual([]);
-    expect([...stepsOf(receivePing, HOST, NOTHING)]).toEqual([]);
-    expect([...stepsOf(sendPing, HOST, RECEIVED)]).toEqual([]);
+  test('are empty if the action is disabled or the packet is missing', () => {
+    expect([...stepsOf(receivePing, HOST, WITH_PACKET)]).toEqual([]);
+    expect([...stepsOf(receivePing, HOST, NO_PACKET)]).toEqual([]);
+    expect([...stepsOf(sendPing, HOST, WITH_PACKET)]).toEqual([]);
   });
 
-  test('an action that receives a packet is not to be taken without one', () => {
-    expect(() => stepOf(receivePing, HOST, NOTHING, undefined)).toThrow('hear without a packet');
+  test('cannot be computed for a packet action without a packet', () => {
+    expect(() => stepOf(receivePing, HOST, NO_PACKET, undefined)).toThrow('hear without a packet');
   });
 });

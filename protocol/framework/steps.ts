@@ -9,7 +9,7 @@ import type { Verdict } from '../../spec/framework/verdict.ts';
 import type { Action, Step } from './action.ts';
 
 /** The input of an action, except for the choice. */
-export interface Given<Message> {
+export interface StepInput<Message> {
   /** The packet, for an action that receives one. */
   readonly packet: Packet<Message> | undefined;
   readonly now: number;
@@ -17,22 +17,22 @@ export interface Given<Message> {
 
 const NO_CHOICE: readonly undefined[] = [undefined];
 
-/** All choices of an action. If nothing is left open, there is one, `undefined`. */
+/** All choices of an action. A deterministic action has one, `undefined`. */
 export function choicesOf<State, Message>(
   action: Action<State, Message>,
   state: State,
-  { packet, now }: Given<Message>,
+  { packet, now }: StepInput<Message>,
 ): Iterable<unknown> {
   if (action.choices === undefined) return NO_CHOICE;
   if (action.takes === 'nothing') return action.choices(state, now);
   return packet === undefined ? [] : action.choices(state, now, packet);
 }
 
-/** Why an action cannot be taken with this input; nothing if it can. */
+/** Evaluates the guard. Returns the failed clause, or `undefined` if the action is enabled. */
 export function guardOf<State, Message>(
   action: Action<State, Message>,
   state: State,
-  { packet, now }: Given<Message>,
+  { packet, now }: StepInput<Message>,
   choice: unknown,
 ): Verdict {
   if (action.takes === 'nothing') {
@@ -49,7 +49,7 @@ export function guardOf<State, Message>(
 export function stepOf<State, Message>(
   action: Action<State, Message>,
   state: State,
-  { packet, now }: Given<Message>,
+  { packet, now }: StepInput<Message>,
   choice: unknown,
 ): Step<State, Message> {
   if (action.takes === 'nothing') return action.step(state, { now, choice });
@@ -61,11 +61,11 @@ export function stepOf<State, Message>(
 export function* stepsOf<State, Message>(
   action: Action<State, Message>,
   state: State,
-  given: Given<Message>,
+  input: StepInput<Message>,
 ): Iterable<Step<State, Message>> {
-  for (const choice of choicesOf(action, state, given)) {
-    if (guardOf(action, state, given, choice) === undefined) {
-      yield stepOf(action, state, given, choice);
+  for (const choice of choicesOf(action, state, input)) {
+    if (guardOf(action, state, input, choice) === undefined) {
+      yield stepOf(action, state, input, choice);
     }
   }
 }

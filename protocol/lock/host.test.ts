@@ -18,15 +18,15 @@ const RING = ['a', 'b', 'c'];
 const PARAMETERS: Parameters = { maxEpoch: 9, retryPeriod: 100, compatible: false };
 const COMPATIBLE: Parameters = { ...PARAMETERS, compatible: true };
 
-type Part = Partial<Omit<Host, 'constants'>>;
+type Overrides = Partial<Omit<Host, 'constants'>>;
 
-/** Host b of the ring, which is no special one, unless `me` says otherwise. */
-const host = (part: Part = {}, me = 'b', parameters = PARAMETERS): Host => ({
+/** A host of the ring; by default b, which is neither first nor last. */
+const host = (overrides: Overrides = {}, me = 'b', parameters = PARAMETERS): Host => ({
   constants: { me, ring: RING, parameters },
   held: false,
   epoch: 0,
   offeredAt: undefined,
-  ...part,
+  ...overrides,
 });
 
 const transfer = (epoch: number, src = 'a', dst = 'b'): Packet<Message> => ({
@@ -41,10 +41,10 @@ const locked = (epoch: number, src = 'c', dst = 'b'): Packet<Message> => ({
   msg: { type: 'locked', epoch },
 });
 
-const at = (now: number) => ({ now, choice: undefined });
+const inputAt = (now: number) => ({ now, choice: undefined });
 
 /** Packet actions read no clock. */
-const taking = (packet: Packet<Message>) => ({ ...at(Number.NaN), packet });
+const packetInput = (packet: Packet<Message>) => ({ ...inputAt(Number.NaN), packet });
 
 const INVALID: Packet<Message> = { src: 'a', dst: 'b', msg: { type: 'invalid' } };
 
@@ -54,25 +54,22 @@ describe('a ring', () => {
   });
 });
 
-/**
- * A row for each clause of an action's guard: there it fails while the others, as far as they can,
- * hold.
- */
+/** Each row makes one clause of a guard fail, while the others hold as far as possible. */
 type LocalRow = readonly [because: string, h: Host, now: number];
 type PacketRow = readonly [because: string, h: Host, packet: Packet<Message>];
 
-const GRANT_REFUSES: readonly LocalRow[] = [
+const GRANT_DISABLED: readonly LocalRow[] = [
   ['the host holds the lock', host({ epoch: 4 }), 0],
   ['there is a next epoch', host({ held: true, epoch: 9 }), 0],
 ];
 
 describe('lock: grant', () => {
-  test.each(GRANT_REFUSES)('refuses, because ✗ %s', (because, h, now) => {
-    expect(grant.guard(h, at(now))).toEqual({ failed: because });
+  test.each(GRANT_DISABLED)('is disabled unless %s', (because, h, now) => {
+    expect(grant.guard(h, inputAt(now))).toEqual({ failed: because });
   });
 });
 
-const OFFER_REFUSES: readonly LocalRow[] = [
+const OFFER_DISABLED: readonly LocalRow[] = [
   ['an offer is unanswered', host({ epoch: 1 }), 1_000],
   ['a retry period has passed', host({ epoch: 1, offeredAt: 500 }), 599],
   ['a retry period has passed', host({ epoch: 1, offeredAt: 500 }), 500],
@@ -80,14 +77,14 @@ const OFFER_REFUSES: readonly LocalRow[] = [
 ];
 
 describe('lock: offer', () => {
-  test.each(OFFER_REFUSES)('refuses, because ✗ %s', (because, h, now) => {
-    expect(offer.guard(h, at(now))).toEqual({ failed: because });
+  test.each(OFFER_DISABLED)('is disabled unless %s', (because, h, now) => {
+    expect(offer.guard(h, inputAt(now))).toEqual({ failed: because });
   });
 });
 
-// A packet that is no transfer names no epoch to accept, so the first clause of the three packet
-// actions also makes the last one fail.
-const ACCEPT_REFUSES: readonly PacketRow[] = [
+// A packet of the wrong type has no matching epoch, so in the three packet actions the epoch clause fails whenever the
+// type clause does.
+const ACCEPT_DISABLED: readonly PacketRow[] = [
   ['the packet is a transfer', host(), locked(2, 'a')],
   ['the packet is a transfer', host(), INVALID],
   ['the sender is a host', host(), transfer(2, 'mallory')],
@@ -97,12 +94,12 @@ const ACCEPT_REFUSES: readonly PacketRow[] = [
 ];
 
 describe('lock: accept', () => {
-  test.each(ACCEPT_REFUSES)('refuses, because ✗ %s', (because, h, packet) => {
-    expect(accept.guard(h, taking(packet))).toEqual({ failed: because });
+  test.each(ACCEPT_DISABLED)('is disabled unless %s', (because, h, packet) => {
+    expect(accept.guard(h, packetInput(packet))).toEqual({ failed: because });
   });
 });
 
-const ANSWER_REFUSES: readonly PacketRow[] = [
+const ANSWER_DISABLED: readonly PacketRow[] = [
   ['offers are repeated', host({ epoch: 2 }, 'b', COMPATIBLE), transfer(2)],
   ['the packet is a transfer', host({ epoch: 2 }), locked(2, 'a')],
   ['the sender is a host', host({ epoch: 2 }), transfer(2, 'mallory')],
@@ -111,12 +108,12 @@ const ANSWER_REFUSES: readonly PacketRow[] = [
 ];
 
 describe('lock: answer', () => {
-  test.each(ANSWER_REFUSES)('refuses, because ✗ %s', (because, h, packet) => {
-    expect(answer.guard(h, taking(packet))).toEqual({ failed: because });
+  test.each(ANSWER_DISABLED)('is disabled unless %s', (because, h, packet) => {
+    expect(answer.guard(h, packetInput(packet))).toEqual({ failed: because });
   });
 });
 
-const CONFIRM_REFUSES: readonly PacketRow[] = [
+const CONFIRM_DISABLED: readonly PacketRow[] = [
   ['the packet is a locked message', host({ epoch: 1, offeredAt: 7 }), transfer(2, 'c')],
   ['the packet is a locked message', host({ epoch: 1, offeredAt: 7 }), { ...INVALID, src: 'c' }],
   ['the sender is the successor', host({ epoch: 1, offeredAt: 7 }), locked(2, 'a')],
@@ -127,31 +124,31 @@ const CONFIRM_REFUSES: readonly PacketRow[] = [
 ];
 
 describe('lock: confirm', () => {
-  test.each(CONFIRM_REFUSES)('refuses, because ✗ %s', (because, h, packet) => {
-    expect(confirm.guard(h, taking(packet))).toEqual({ failed: because });
+  test.each(CONFIRM_DISABLED)('is disabled unless %s', (because, h, packet) => {
+    expect(confirm.guard(h, packetInput(packet))).toEqual({ failed: because });
   });
 });
 
-const IGNORE_REFUSES: readonly PacketRow[] = [
+const IGNORE_DISABLED: readonly PacketRow[] = [
   ['accept does not take the packet', host(), transfer(2)],
   ['answer does not take the packet', host({ epoch: 2 }), transfer(2)],
   ['confirm does not take the packet', host({ epoch: 1, offeredAt: 7 }), locked(2)],
 ];
 
 describe('lock: ignore', () => {
-  test.each(IGNORE_REFUSES)('refuses, because ✗ %s', (because, h, packet) => {
-    expect(ignore.guard(h, taking(packet))).toEqual({ failed: because });
+  test.each(IGNORE_DISABLED)('is disabled unless %s', (because, h, packet) => {
+    expect(ignore.guard(h, packetInput(packet))).toEqual({ failed: because });
   });
 });
 
 test('every clause of the lock host has a row in which it fails', () => {
   const rows = [
-    ...GRANT_REFUSES,
-    ...OFFER_REFUSES,
-    ...ACCEPT_REFUSES,
-    ...ANSWER_REFUSES,
-    ...CONFIRM_REFUSES,
-    ...IGNORE_REFUSES,
+    ...GRANT_DISABLED,
+    ...OFFER_DISABLED,
+    ...ACCEPT_DISABLED,
+    ...ANSWER_DISABLED,
+    ...CONFIRM_DISABLED,
+    ...IGNORE_DISABLED,
   ].map(([name]) => name);
   expect(untestedClauses(clausesOf(new URL('./host.ts', import.meta.url)), rows)).toEqual([]);
 });

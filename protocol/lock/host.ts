@@ -8,7 +8,7 @@
  * until it receives `locked` from its successor. A host that has already accepted this epoch answers with `locked`
  * again. This is safe: a repeated transfer names the same epoch, and an epoch can be accepted only once.
  *
- * Durable hosts may stop without warning and start again; `restart` says what they keep.
+ * Durable hosts may crash and restart; `restart` defines which state survives.
  *
  * ## Departures from IronFleet
  *
@@ -31,9 +31,9 @@ export interface Parameters {
   readonly maxEpoch: number;
   /** How long a host waits for `locked` before it offers the lock again, in milliseconds. */
   readonly retryPeriod: number;
-  /** Whether to do only what IronFleet's hosts do: grant once, and never repeat it. */
+  /** Restricts hosts to IronFleet's behaviour: a transfer is sent once and never repeated. */
   readonly compatible: boolean;
-  /** Whether hosts may stop without warning and start again. */
+  /** Whether hosts may crash and restart. */
   readonly durable?: boolean;
 }
 
@@ -50,10 +50,7 @@ export interface Host {
   readonly held: boolean;
   /** The latest epoch in which this host held the lock; 0 before the first. */
   readonly epoch: number;
-  /**
-   * When this host last sent the offer that is still unanswered, by its clock; nothing if none is
-   * unanswered.
-   */
+  /** When this host last sent its unanswered offer, by its clock; `undefined` if there is none. */
   readonly offeredAt: number | undefined;
 }
 
@@ -66,7 +63,7 @@ export const successor = ({ me, ring }: Constants): EndPoint =>
   ring[(ring.indexOf(me) + 1) % ring.length] ?? me;
 
 /**
- * A host that starts again knows whether it holds the lock, and its latest epoch. It does not know whether its last
+ * A restarted host knows whether it holds the lock, and its latest epoch. It does not know whether its last
  * offer was answered. So it counts the offer as unanswered since time 0, which is long ago, and repeats it.
  */
 export const restart = ({ constants, held, epoch }: Host): Host => ({
@@ -85,7 +82,7 @@ const send = (h: Host, dst: EndPoint, msg: Message): Packet<Message> => ({
 const transfer = (h: Host): Packet<Message> =>
   send(h, successor(h.constants), { type: 'transfer', epoch: h.epoch + 1 });
 
-/** The holder lets go of the lock and offers the next epoch to its successor. */
+/** The holder releases the lock and offers the next epoch to its successor. */
 export const grant: LocalAction<Host, Message> = {
   name: 'grant',
   takes: 'nothing',
@@ -106,8 +103,8 @@ export const grant: LocalAction<Host, Message> = {
 };
 
 /**
- * Repeats an offer that has been unanswered for a retry period. The absolute difference of the clock readings counts,
- * so a clock that was set back does not stop this.
+ * Repeats an offer that has been unanswered for a retry period. Uses the absolute difference of the clock readings, so
+ * that a clock that was set back does not stall the host.
  */
 export const offer: LocalAction<Host, Message> = {
   name: 'offer',
@@ -160,7 +157,7 @@ export const answer: PacketAction<Host, Message> = {
   }),
 };
 
-/** A host that hears from its successor that its offer was accepted stops offering. */
+/** A host stops offering the lock when its successor confirms that it has accepted. */
 export const confirm: PacketAction<Host, Message> = {
   name: 'confirm',
   takes: 'packet',

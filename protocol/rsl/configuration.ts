@@ -10,7 +10,7 @@
  * of replies, the retry period, `durable`, `compatible` and `members`.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { objectionsTo } from '../../spec/framework/parameter.ts';
+import { parameterErrors } from '../../spec/framework/parameter.ts';
 import * as preset from '../../spec/rsl/parameters.ts';
 
 export interface Parameters extends preset.Parameters {
@@ -75,7 +75,7 @@ export function objections(
   for (const [index, replica] of replicas.entries()) {
     if (replicas.indexOf(replica) < index) found.push(`${replica} is a replica twice`);
   }
-  found.push(...objectionsTo(preset.PARAMETERS, parameters));
+  found.push(...parameterErrors(preset.PARAMETERS, parameters));
   const { maxBatchSize, compatible, durable } = parameters;
   if (maxBatchSize > preset.MAX_BATCH_ON_WIRE) {
     found.push(`maxBatchSize must be at most ${preset.MAX_BATCH_ON_WIRE}, not ${maxBatchSize}`);

@@ -10,7 +10,7 @@
  * limits, administrators, and `durable`.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { objectionsTo } from '../../spec/framework/parameter.ts';
+import { parameterErrors } from '../../spec/framework/parameter.ts';
 import { PARAMETERS, type Parameters } from '../../spec/sht/parameters.ts';
 
 export { COMPATIBLE, DEFAULT, type Parameters } from '../../spec/sht/parameters.ts';
@@ -68,7 +68,7 @@ export function objections({ hosts }: Configuration, parameters: Parameters): st
   for (const [index, host] of hosts.entries()) {
     if (hosts.indexOf(host) < index) found.push(`${host} is a host twice`);
   }
-  found.push(...objectionsTo(PARAMETERS, parameters));
+  found.push(...parameterErrors(PARAMETERS, parameters));
   const { maxPeers } = parameters;
   if (maxPeers < hosts.length) {
     found.push(`maxPeers must leave room for all ${hosts.length} hosts, not ${maxPeers}`);

@@ -14,7 +14,7 @@
  * cause; the other violations are listed with it.
  */
 import type { Step } from '../../protocol/framework/action.ts';
-import { Persistence } from '../../protocol/framework/persistence.ts';
+import { PersistenceCheck } from '../../protocol/framework/persistenceCheck.ts';
 import { difference, showBoth } from '../../spec/framework/difference.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { clause, type Verdict, type Violation } from '../../spec/framework/verdict.ts';
@@ -60,7 +60,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   readonly #indexOf: ReadonlyMap<EndPoint, number>;
   readonly #states: State[];
   readonly #globalState: { readonly states: readonly State[]; ghost: Ghost };
-  readonly #persistence: Persistence<State>;
+  readonly #persistence: PersistenceCheck<State>;
   readonly #keys = new PacketKeys();
   readonly #sent = new PacketSet();
   #spec: Spec;
@@ -98,7 +98,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     this.#restartInvariants = invariantCheck(refinement.restartInvariants ?? {});
     this.#systemInvariants = invariantCheck(refinement.systemInvariants);
     this.#sampledInvariants = invariantCheck(refinement.sampledInvariants);
-    this.#persistence = new Persistence(protocol);
+    this.#persistence = new PersistenceCheck(protocol);
     const names = protocol.actions.map(({ name }) => name);
     if (protocol.restart) names.push(RESTART);
     const actions = Object.fromEntries(names.map((name) => [name, 0]));

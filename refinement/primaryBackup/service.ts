@@ -22,7 +22,7 @@ function view<S>(
   const { app, executed, last } = primaries.reduce((a, b) => (b.executed > a.executed ? b : a));
   const { servers, executed: log } = before ?? {
     servers: new Set(hosts.map(({ name }) => name)),
-    executed: Log.of<service.Executed>(),
+    executed: Log.of<service.ExecutedRequest>(),
   };
   if (last === undefined || executed <= log.length)
     return before ?? { servers, app, executed: log };

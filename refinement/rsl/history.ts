@@ -14,7 +14,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import { Log } from '../../spec/framework/log.ts';
 import { clause, forAll, type Verdict } from '../../spec/framework/verdict.ts';
-import type { Executed, ToldReply } from '../../spec/replication/service.ts';
+import type { ExecutedRequest, ReplyOrLength } from '../../spec/replication/service.ts';
 import * as service from '../../spec/replication/service.ts';
 import { beginningWith, type Changes, mayBeAccepted, obeyed, orderOf } from './members.ts';
 import { highest, LOWEST } from './values.ts';
@@ -23,7 +23,7 @@ import { highest, LOWEST } from './values.ts';
 const RECENT = 256;
 const SELDOM = 1024;
 
-type Row = service.Executed;
+type Row = service.ExecutedRequest;
 
 export class History {
   readonly #execution: Execution;
@@ -45,7 +45,7 @@ export class History {
   #previous: Log<number>;
   #last: Map<EndPoint, number>;
   /** Replies to administrators. They are not in the log. */
-  #answers: Log<service.Executed>;
+  #answers: Log<service.ExecutedRequest>;
   /** All configurations of members; empty if replicas are fixed. */
   #configurations: readonly Configuration[];
 
@@ -200,26 +200,28 @@ export class History {
   }
 
   /** The index in the log of a reply to a client; nothing if it is not there. */
-  positionOf(client: EndPoint, seqno: number, told: service.ToldReply): number | undefined {
+  positionOf(client: EndPoint, seqno: number, told: service.ReplyOrLength): number | undefined {
     const { executed } = this.#state;
     let position = this.#last.get(client) ?? -1;
     while (position >= 0) {
       const row = executed.at(position);
-      if (row?.seqno === seqno && service.tellsOf(told, row.reply)) return position;
+      if (row?.seqno === seqno && service.matchesReply(told, row.reply)) return position;
       position = this.#previous.at(position) ?? -1;
     }
     return undefined;
   }
 
   /** Whether an administrator got this reply. */
-  hasAnswered(client: EndPoint, seqno: number, told: service.ToldReply): boolean {
-    const isThis = (answer: service.Executed): boolean =>
-      answer.client === client && answer.seqno === seqno && service.tellsOf(told, answer.reply);
+  hasAnswered(client: EndPoint, seqno: number, told: service.ReplyOrLength): boolean {
+    const isThis = (answer: service.ExecutedRequest): boolean =>
+      answer.client === client
+      && answer.seqno === seqno
+      && service.matchesReply(told, answer.reply);
     return this.#answers.findLast(isThis) !== undefined;
   }
 
   /** Whether a client or an administrator got this reply. */
-  hasReplied(client: EndPoint, seqno: number, told: service.ToldReply): boolean {
+  hasReplied(client: EndPoint, seqno: number, told: service.ReplyOrLength): boolean {
     return (
       this.positionOf(client, seqno, told) !== undefined || this.hasAnswered(client, seqno, told)
     );
@@ -232,7 +234,7 @@ export class History {
     return this.#configurations.findLast(({ from }) => from <= operation);
   }
 
-  #execute(rows: readonly service.Executed[]): void {
+  #execute(rows: readonly service.ExecutedRequest[]): void {
     let { executed } = this.#state;
     for (const row of rows) {
       this.#previous = this.#previous.append(this.#last.get(row.client) ?? -1);
@@ -258,7 +260,7 @@ export class History {
 /** The latest reply to a client, and the number of its request. */
 interface Latest {
   readonly seqno: number;
-  readonly reply: ToldReply;
+  readonly reply: ReplyOrLength;
 }
 
 /** The state after some batches. */
@@ -276,9 +278,9 @@ export interface Fold {
 /** The state after one more batch, and which of its requests took effect. */
 export interface Folded {
   readonly fold: Fold;
-  readonly rows: readonly Executed[];
+  readonly rows: readonly ExecutedRequest[];
   /** Replies to administrators whose orders took effect. They are not in the service's log. */
-  readonly answers: readonly Executed[];
+  readonly answers: readonly ExecutedRequest[];
 }
 
 /** How batches take effect. */
@@ -309,15 +311,15 @@ export function executeBatch(
 ): Folded {
   const { application, changes, sessions } = execution;
   const latest = sessions === undefined ? undefined : new Map(fold.latest);
-  const rows: Executed[] = [];
-  const answers: Executed[] = [];
+  const rows: ExecutedRequest[] = [];
+  const answers: ExecutedRequest[] = [];
   let { app, configurations } = fold;
   for (const asked of batch) {
     const { client, seqno, request } = asked;
     const last = latest?.get(client);
     if (last !== undefined && last.seqno >= seqno) continue;
     const order = changes && orderOf(asked, changes);
-    let row: Executed;
+    let row: ExecutedRequest;
     if (changes === undefined || configurations === undefined || order === undefined) {
       const handled = application.handle(app, request);
       app = handled.state;
@@ -338,7 +340,7 @@ export function executeBatch(
 
 function remember(
   latest: Map<EndPoint, Latest>,
-  { client, seqno, reply }: Executed,
+  { client, seqno, reply }: ExecutedRequest,
   { sessions = 0, replyBytes }: Execution,
 ): void {
   latest.delete(client);

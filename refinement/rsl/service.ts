@@ -52,7 +52,7 @@ export function corresponds({ src, dst, msg }: Packet<Message>, ghost: Ghost): V
   if (!VOTES.has(msg.type)) return undefined;
   const { executed } = state;
   for (let position = ghost.executedBefore; position < executed.length; position++) {
-    const refusal = wasRequested(executed.at(position) as service.Executed, ghost);
+    const refusal = wasRequested(executed.at(position) as service.ExecutedRequest, ghost);
     if (refusal !== undefined) return refusal;
   }
   return undefined;
@@ -71,7 +71,7 @@ const firstNeeded = ({ acceptor, executor, learner }: Replica): Operation =>
   );
 
 /** B4 for one row of the log: its client has sent the request. */
-function wasRequested(row: service.Executed, ghost: Ghost): Verdict {
+function wasRequested(row: service.ExecutedRequest, ghost: Ghost): Verdict {
   const asked = ghost.requestFor(row);
   return service.requestWasSent(row, asked === undefined ? [] : [asked], ghost.history.state);
 }

@@ -20,7 +20,7 @@ import type { Peer } from '../../protocol/sht/singleDelivery.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { differingKeys } from '../../spec/framework/insertionOrderMap.ts';
 import type { OrderedMap } from '../../spec/framework/orderedMap.ts';
-import type { Executed, RequestMessage } from '../../spec/sht/service.ts';
+import type { ExecutedRequest, RequestMessage } from '../../spec/sht/service.ts';
 import type { SystemStep } from '../framework/systemRefinement.ts';
 import { lastSent, peerOf } from './definitions.ts';
 import { ShtHistory } from './history.ts';
@@ -132,7 +132,7 @@ export class Ghost {
   }
 
   /** Returns the sent requests that match a log row's client, server and sequence number. */
-  requestsFor({ client, server, seqno }: Executed): readonly Packet<RequestMessage>[] {
+  requestsFor({ client, server, seqno }: ExecutedRequest): readonly Packet<RequestMessage>[] {
     return this.#sent.withSeqno(client, server, seqno).flatMap(({ content }) => {
       if (content.type !== 'get' && content.type !== 'set') return [];
       return [{ src: client, dst: server, msg: { type: 'request', seqno, request: content } }];
@@ -265,7 +265,7 @@ export function servedIn({ before, packet, step }: HostStep): readonly ServedReq
 }
 
 /** Returns the log rows of the requests that the host processed and replied to in a step. */
-export function rowsOf(systemStep: HostStep): readonly Executed[] {
+export function rowsOf(systemStep: HostStep): readonly ExecutedRequest[] {
   const { before, packet, step } = systemStep;
   const { received: waiting } = before;
   const server = before.constants.me;
@@ -285,9 +285,9 @@ export function rowsOf(systemStep: HostStep): readonly Executed[] {
 
 /** Returns the log row of a request if `answer` is a reply. `done` stands for a reply with the value that was set. */
 function rowOf(
-  row: Omit<Executed, 'reply' | 'replySeqno'>,
+  row: Omit<ExecutedRequest, 'reply' | 'replySeqno'>,
   answer: Message | undefined,
-): readonly Executed[] {
+): readonly ExecutedRequest[] {
   if (answer === undefined || !isReply(answer)) return EMPTY;
   const { seqno: replySeqno, content } = answer;
   const source = content.type === 'done' ? row.request : content;

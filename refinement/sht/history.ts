@@ -37,7 +37,7 @@ export class ShtHistory {
   }
 
   /** Sets the table, and adds the requests that took effect. */
-  advance(map: OrderedMap<Value>, rows: readonly service.Executed[]): void {
+  advance(map: OrderedMap<Value>, rows: readonly service.ExecutedRequest[]): void {
     const { servers, map: before } = this.#state;
     let { executed } = this.#state;
     if (rows.length === 0 && map === before) return;

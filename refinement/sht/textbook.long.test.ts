@@ -10,7 +10,7 @@ import type { Host } from '../../protocol/sht/host.ts';
 import type { Message } from '../../protocol/sht/messages.ts';
 import { difference } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
-import type { Executed } from '../../spec/sht/service.ts';
+import type { ExecutedRequest } from '../../spec/sht/service.ts';
 import { BoundaryViolation } from '../framework/violation.ts';
 import { rowsOf } from './ghost.ts';
 import { abstractState, corresponds } from './textbook.ts';
@@ -31,7 +31,7 @@ function findsViolation(
   const protocol = change(service.refinement.protocol);
   const hosts = protocol.hosts.map((me) => protocol.init(me));
   const packets: Packet<Message>[] = [];
-  const executed: Executed[] = [];
+  const executed: ExecutedRequest[] = [];
   const { constants } = hosts[0] as Host;
   const setting = { configuration: constants, parameters: config.parameters };
   const behaviour = { setting, packets, hosts, executed };

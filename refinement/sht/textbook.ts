@@ -29,7 +29,7 @@ export interface BehaviourPrefix {
   readonly setting: ShtSetting;
   readonly packets: readonly Packet<Message>[];
   readonly hosts: readonly Host[];
-  readonly executed: readonly service.Executed[];
+  readonly executed: readonly service.ExecutedRequest[];
 }
 
 /** The single messages that hosts have sent. */

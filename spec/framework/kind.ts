@@ -9,7 +9,7 @@ import { InsertionOrderMap } from './insertionOrderMap.ts';
 import { Log } from './log.ts';
 import { OrderedMap } from './orderedMap.ts';
 
-export type ValueKind =
+export type DataKind =
   | 'undefined'
   | 'null'
   | 'boolean'
@@ -25,14 +25,14 @@ export type ValueKind =
   | 'orderedMap';
 
 /** Returns the kind of a value, or `undefined` for a function, a symbol, or an object of an unknown class. */
-export function kindOf(value: unknown): ValueKind | undefined {
+export function kindOf(value: unknown): DataKind | undefined {
   if (value === null) return 'null';
   const type = typeof value;
   if (type === 'object') return kindOfObject(value as object);
   return type === 'function' || type === 'symbol' ? undefined : type;
 }
 
-function kindOfObject(value: object): ValueKind | undefined {
+function kindOfObject(value: object): DataKind | undefined {
   switch (Object.getPrototypeOf(value)) {
     case Object.prototype:
     case null:

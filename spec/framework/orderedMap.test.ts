@@ -2,20 +2,20 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { OrderedMap } from './orderedMap.ts';
 
-const HIGHEST = (1n << 64n) - 1n;
+const MAX_KEY = (1n << 64n) - 1n;
 
-/** Keys from a small domain, so that they meet; some are neighbours, some far apart. */
+/** Keys from a small domain, so that they collide; some are adjacent, some far apart. */
 const key = fc.oneof(
   fc.bigInt({ min: 0n, max: 12n }),
-  fc.constantFrom(0xffff_ffffn, 1n << 32n, (1n << 32n) + 1n, 1n << 63n, HIGHEST - 1n, HIGHEST),
+  fc.constantFrom(0xffff_ffffn, 1n << 32n, (1n << 32n) + 1n, 1n << 63n, MAX_KEY - 1n, MAX_KEY),
 );
-const bound = fc.oneof(key, fc.constantFrom(-(1n << 70n), -1n, HIGHEST + 1n, 1n << 70n));
+const bound = fc.oneof(key, fc.constantFrom(-(1n << 70n), -1n, MAX_KEY + 1n, 1n << 70n));
 const value = fc.constantFrom<string[]>('a', 'b', '');
 const entries = fc.array(fc.tuple(key, value), { maxLength: 14 });
 
 type Entries = readonly (readonly [bigint, string])[];
 
-/** What a map should be: the entries of the platform's, in order. */
+/** The expected contents: the entries of a plain `Map`, sorted. */
 const sorted = (map: ReadonlyMap<bigint, string>): Entries =>
   [...map].sort(([a], [b]) => (a < b ? -1 : 1));
 
@@ -27,54 +27,54 @@ const distinct = (all: Entries): Entries => sorted(new Map(all));
 const runs = { numRuns: 2_000 };
 
 describe('OrderedMap', () => {
-  test('has what was put into it last and not taken out again, in ascending order', () => {
+  test('matches a sorted Map under insertions and removals', () => {
     const changes = fc.array(fc.tuple(key, fc.constantFrom('a', 'b', undefined)), {
       maxLength: 30,
     });
     fc.assert(
       fc.property(changes, (all) => {
-        const twin = new Map<bigint, string>();
+        const model = new Map<bigint, string>();
         let map = OrderedMap.empty<string>();
         for (const [k, value] of all) {
           const before = [...map];
           const next = value === undefined ? map.without(k) : map.with(k, value);
           expect([...map]).toEqual(before);
-          expect(next === map).toBe(twin.get(k) === value);
-          if (value === undefined) twin.delete(k);
-          else twin.set(k, value);
+          expect(next === map).toBe(model.get(k) === value);
+          if (value === undefined) model.delete(k);
+          else model.set(k, value);
           map = next;
-          expect([...map]).toEqual(sorted(twin));
-          expect(map.size).toBe(twin.size);
-          expect([map.get(k), map.has(k)]).toEqual([twin.get(k), twin.has(k)]);
+          expect([...map]).toEqual(sorted(model));
+          expect(map.size).toBe(model.size);
+          expect([map.get(k), map.has(k)]).toEqual([model.get(k), model.has(k)]);
         }
       }),
     );
   });
 
-  test('of several entries with one key, the last counts', () => {
+  test('keeps the last value of a duplicate key', () => {
     expect([...OrderedMap.of([7n, 'a'], [3n, 'b'], [7n, 'c'])]).toEqual([
       [3n, 'b'],
       [7n, 'c'],
     ]);
   });
 
-  test('has nothing under what is no key, and takes no such key', () => {
-    const map = OrderedMap.of([0n, 'a'], [HIGHEST, 'b']);
-    for (const none of [-1n, HIGHEST + 1n, 1n << 64n, -(1n << 64n)]) {
-      expect([map.get(none), map.has(none)]).toEqual([undefined, false]);
-      expect(map.without(none)).toBe(map);
-      expect(() => map.with(none, 'c')).toThrow(RangeError);
-      expect(() => OrderedMap.of([none, 'c'])).toThrow('a key has 64 bits');
+  test('treats out-of-range keys as absent, and rejects inserting them', () => {
+    const map = OrderedMap.of([0n, 'a'], [MAX_KEY, 'b']);
+    for (const invalid of [-1n, MAX_KEY + 1n, 1n << 64n, -(1n << 64n)]) {
+      expect([map.get(invalid), map.has(invalid)]).toEqual([undefined, false]);
+      expect(map.without(invalid)).toBe(map);
+      expect(() => map.with(invalid, 'c')).toThrow(RangeError);
+      expect(() => OrderedMap.of([invalid, 'c'])).toThrow('does not fit in 64 bits');
     }
   });
 
-  test('a key can be there without a value', () => {
+  test('can store undefined as a value', () => {
     const map = OrderedMap.of([1n, undefined]);
     expect([map.has(1n), map.get(1n), map.has(2n)]).toEqual([true, undefined, false]);
     expect(OrderedMap.empty().with(1n, undefined).size).toBe(1);
   });
 
-  test('a range has the keys from its lower bound up to its higher one; the rest is outside', () => {
+  test('within and outside partition the map by a half-open range', () => {
     fc.assert(
       fc.property(entries, bound, bound, (all, low, high) => {
         const map = OrderedMap.from(all);
@@ -87,18 +87,18 @@ describe('OrderedMap', () => {
     );
   });
 
-  test('a merge has the entries of both, and those of the other where both have a key', () => {
+  test('merge returns the union, and the second map wins on shared keys', () => {
     fc.assert(
       fc.property(entries, entries, (all, others) => {
         const [a, b] = [OrderedMap.from(all), OrderedMap.from(others)];
         expect([...a.merge(b)]).toEqual(distinct([...all, ...others]));
-        expect(a.merge(a.merge(b).outside(HIGHEST, 0n)).equals(a.merge(b))).toBe(true);
+        expect(a.merge(a.merge(b).outside(MAX_KEY, 0n)).equals(a.merge(b))).toBe(true);
       }),
       runs,
     );
   });
 
-  test('what changes nothing gives the same map', () => {
+  test('returns the same map if an operation has no effect', () => {
     fc.assert(
       fc.property(entries, bound, bound, (all, low, high) => {
         const map = OrderedMap.from(all);
@@ -111,23 +111,24 @@ describe('OrderedMap', () => {
     );
   });
 
-  test('an entry stands at the rank of its key: as many are lower', () => {
+  test('at and rank are inverses, and rank counts the lower keys', () => {
     fc.assert(
-      fc.property(entries, bound, (all, any) => {
+      fc.property(entries, bound, (all, probe) => {
         const map = OrderedMap.from(all);
         const list = distinct(all);
         for (const [rank, entry] of list.entries()) {
           expect(map.at(rank)).toEqual(entry);
           expect(map.rank(entry[0])).toBe(rank);
         }
-        for (const none of [-1, list.length, Number.NaN]) expect(map.at(none)).toBeUndefined();
-        expect(map.rank(any)).toBe(list.filter(([k]) => k < any).length);
+        for (const invalid of [-1, list.length, Number.NaN])
+          expect(map.at(invalid)).toBeUndefined();
+        expect(map.rank(probe)).toBe(list.filter(([k]) => k < probe).length);
       }),
       runs,
     );
   });
 
-  test('maps are equal when their entries are, however they came about', () => {
+  test('equality depends on the entries, not on insertion order', () => {
     fc.assert(
       fc.property(entries, entries, fc.boolean(), (all, others, shuffled) => {
         const a = OrderedMap.from(all);
@@ -140,22 +141,22 @@ describe('OrderedMap', () => {
     );
   });
 
-  test('differs from another where only one has the key, or both with other values', () => {
+  test('differences lists the keys that are missing from one map or have different values', () => {
     fc.assert(
       fc.property(entries, entries, bound, (all, others, from) => {
         const a = OrderedMap.from(all);
-        // Alike up to a key, so that there is something to pass over.
-        const b = a.outside(from, HIGHEST + 1n).merge(OrderedMap.from(others));
+        // The maps share structure below `from`, so there are subtrees to skip.
+        const b = a.outside(from, MAX_KEY + 1n).merge(OrderedMap.from(others));
         const keys = [...distinct([...a, ...b])].map(([k]) => k);
-        const differ = keys.filter((k) => a.has(k) !== b.has(k) || a.get(k) !== b.get(k));
-        expect([...a.differences(b)]).toEqual(differ);
-        expect([...b.differences(a)]).toEqual(differ);
+        const differing = keys.filter((k) => a.has(k) !== b.has(k) || a.get(k) !== b.get(k));
+        expect([...a.differences(b)]).toEqual(differing);
+        expect([...b.differences(a)]).toEqual(differing);
       }),
       runs,
     );
   });
 
-  test('values are the same by identity, unless told what is the same', () => {
+  test('compares values by identity, unless given a comparator', () => {
     const [a, b] = [OrderedMap.of([1n, { x: 1 }]), OrderedMap.of([1n, { x: 1 }])];
     const same = (v: { x: number }, w: { x: number }): boolean => v.x === w.x;
     expect([a.equals(b), a.equals(b, same)]).toEqual([false, true]);
@@ -164,13 +165,13 @@ describe('OrderedMap', () => {
     expect(OrderedMap.of([1n, 0]).equals(OrderedMap.of([1n, -0]))).toBe(false);
   });
 
-  test('looks only at what two maps do not share', () => {
+  test('skips the subtrees that two maps share', () => {
     const all = Array.from({ length: 10_000 }, (_, k): [bigint, string] => [BigInt(k) ** 3n, 'v']);
     const map = OrderedMap.from(all);
     const [key] = all[5_000] as [bigint, string];
-    let looked = 0;
+    let comparisons = 0;
     const same = (a: string, b: string): boolean => {
-      looked++;
+      comparisons++;
       return a === b;
     };
     expect(map.with(key, 'w').with(key, 'v').equals(map, same)).toBe(true);
@@ -181,11 +182,11 @@ describe('OrderedMap', () => {
         .merge(map.within(key, key + 1n))
         .equals(map, same),
     ).toBe(true);
-    expect(looked).toBeLessThan(10);
+    expect(comparisons).toBeLessThan(10);
   });
 
   test('no choice of keys makes it slow or deep', () => {
-    // Every key but one parts from its neighbours in the last bit that it can.
+    // Powers of two produce the deepest possible tree.
     const comb = Array.from({ length: 64 }, (_, bit): [bigint, number] => [1n << BigInt(bit), bit]);
     const map = OrderedMap.of(...comb);
     expect([...map].map(([, bit]) => bit)).toEqual(comb.map(([, bit]) => bit));

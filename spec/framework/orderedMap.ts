@@ -9,18 +9,18 @@
  */
 import {
   bitsOf,
+  candidateLeaf,
   countLower,
+  differingLeaves,
   leaf,
   leafAt,
-  leafNear,
   leaves,
-  part,
   remove,
-  type Same,
   sameTrees,
+  split,
   type Tree,
   union,
-  unlike,
+  type ValueEquality,
 } from './orderedMapTree.ts';
 
 const KEY_LIMIT = 1n << 64n;
@@ -55,12 +55,12 @@ export class OrderedMap<V> implements Iterable<readonly [key: bigint, value: V]>
   }
 
   get(key: bigint): V | undefined {
-    const nearest = leafNear(this.#tree, bitsOf(key));
+    const nearest = candidateLeaf(this.#tree, bitsOf(key));
     return nearest !== undefined && nearest.key === key ? nearest.value : undefined;
   }
 
   has(key: bigint): boolean {
-    return leafNear(this.#tree, bitsOf(key))?.key === key;
+    return candidateLeaf(this.#tree, bitsOf(key))?.key === key;
   }
 
   /**
@@ -108,13 +108,13 @@ export class OrderedMap<V> implements Iterable<readonly [key: bigint, value: V]>
   }
 
   /** True if `other` has the same entries. */
-  equals(other: OrderedMap<V>, same: Same<V> = Object.is): boolean {
+  equals(other: OrderedMap<V>, same: ValueEquality<V> = Object.is): boolean {
     return sameTrees(this.#tree, other.#tree, same);
   }
 
   /** Yields, in ascending order, the keys whose values differ or that are in only one of the maps. */
-  *differences(other: OrderedMap<V>, same: Same<V> = Object.is): Generator<bigint, void> {
-    for (const { key } of unlike(this.#tree, other.#tree, same)) yield key;
+  *differences(other: OrderedMap<V>, same: ValueEquality<V> = Object.is): Generator<bigint, void> {
+    for (const { key } of differingLeaves(this.#tree, other.#tree, same)) yield key;
   }
 
   /** The entries, in ascending order of their keys. */
@@ -134,10 +134,10 @@ function leafOf<V>(key: bigint, value: V): Tree<V> {
 
 const below = <V>(tree: Tree<V>, bound: bigint): Tree<V> => {
   if (bound < 0n) return undefined;
-  return bound < KEY_LIMIT ? part(tree, bitsOf(bound), true) : tree;
+  return bound < KEY_LIMIT ? split(tree, bitsOf(bound), true) : tree;
 };
 
 const from = <V>(tree: Tree<V>, bound: bigint): Tree<V> => {
   if (bound < 0n) return tree;
-  return bound < KEY_LIMIT ? part(tree, bitsOf(bound), false) : undefined;
+  return bound < KEY_LIMIT ? split(tree, bitsOf(bound), false) : undefined;
 };

@@ -1,17 +1,17 @@
 /**
  * # The tree of an ordered map
  *
- * A binary trie over the 64 bits of the keys, beginning with the highest bit, in which nodes with one child are left
- * out (a PATRICIA tree). Each branch has a bit: the keys on its left have 0 there, and those on its right 1. In all
- * higher bits they agree, so the keys on the left are lower.
+ * A binary trie over the 64 bits of the keys, highest bit first, that omits nodes with one child (a PATRICIA tree).
+ * Each branch tests one bit: it is 0 in the keys on the left, and 1 in the keys on the right. They agree in all higher
+ * bits, so the keys on the left are lower.
  *
  * The tree depends only on its keys, not on the order in which they were added, and it is never deeper than 64.
  *
- * Trees are never changed. Each function gives a new tree that shares what it can with the old ones, or an old tree
- * if that is the result. `undefined` is the empty tree.
+ * Trees are immutable. Each function returns a new tree that shares as much as possible with its arguments, or an
+ * argument itself if that is the result. `undefined` is the empty tree.
  */
 
-/** The bit of a leaf: after the last one, because it has only one key. */
+/** The `bit` of a leaf: one past the last bit, because a leaf has only one key. */
 const LEAF = 64;
 
 /** The higher and the lower 32 bits of a key, as signed integers. */
@@ -40,7 +40,7 @@ interface Branch<V> extends Bits {
 type Node<V> = Leaf<V> | Branch<V>;
 export type Tree<V> = Node<V> | undefined;
 
-/** The bits of a key of 64 bits. */
+/** Splits a 64-bit key into its halves. */
 export const bitsOf = (key: bigint): Bits => ({
   hi: Number(BigInt.asUintN(32, key >> 32n)) | 0,
   lo: Number(BigInt.asUintN(32, key)) | 0,
@@ -54,7 +54,7 @@ export const leaf = <V>(key: bigint, value: V): Leaf<V> => {
 };
 
 /** The first bit in which two keys differ; 64 if there is none. */
-function parting(a: Bits, b: Bits): number {
+function firstDifferingBit(a: Bits, b: Bits): number {
   const hi = a.hi ^ b.hi;
   return hi === 0 ? 32 + Math.clz32(a.lo ^ b.lo) : Math.clz32(hi);
 }
@@ -71,7 +71,7 @@ const branch = <V>(bit: number, left: Node<V>, right: Node<V>): Branch<V> => {
 const fork = <V>(bit: number, a: Node<V>, b: Node<V>): Branch<V> =>
   isRight(b, bit) ? branch(bit, a, b) : branch(bit, b, a);
 
-/** The branch with other children, which may be empty. */
+/** Replaces the children of a branch, and collapses it if one is empty. */
 function withChildren<V>(node: Branch<V>, left: Tree<V>, right: Tree<V>): Tree<V> {
   if (left === undefined) return right;
   if (right === undefined) return left;
@@ -79,14 +79,14 @@ function withChildren<V>(node: Branch<V>, left: Tree<V>, right: Tree<V>): Tree<V
 }
 
 /** The only leaf that may have this key, if there is one. */
-export function leafNear<V>(tree: Tree<V>, bits: Bits): Leaf<V> | undefined {
+export function candidateLeaf<V>(tree: Tree<V>, bits: Bits): Leaf<V> | undefined {
   if (tree === undefined) return undefined;
   let node = tree;
   while (!isLeaf(node)) node = isRight(bits, node.bit) ? node.right : node.left;
   return node;
 }
 
-/** The entries of both trees. If both have a key, the value of the second counts. */
+/** The union of two trees. If both have a key, the second wins. */
 export function union<V>(a: Tree<V>, b: Tree<V>): Tree<V> {
   if (a === undefined || a === b) return b;
   return b === undefined ? a : unionOf(a, b);
@@ -94,8 +94,8 @@ export function union<V>(a: Tree<V>, b: Tree<V>): Tree<V> {
 
 function unionOf<V>(a: Node<V>, b: Node<V>): Node<V> {
   if (a === b) return a;
-  const at = parting(a, b);
-  if (at < a.bit && at < b.bit) return fork(at, a, b);
+  const splitBit = firstDifferingBit(a, b);
+  if (splitBit < a.bit && splitBit < b.bit) return fork(splitBit, a, b);
   if (isLeaf(a)) {
     if (isLeaf(b)) return Object.is(a.value, b.value) ? a : b;
     return unionBelow(b, a, true);
@@ -109,13 +109,14 @@ function unionOf<V>(a: Node<V>, b: Node<V>): Node<V> {
 }
 
 /**
- * The union of a branch with a tree whose keys are all on one side of it. `first` says whether that tree is the first
- * of the two.
+ * The union of a branch with a subtree whose keys are all on one side of it. `isSubtreeFirst` is true if the subtree is
+ * the first operand of the union.
  */
-function unionBelow<V>(node: Branch<V>, part: Node<V>, first: boolean): Branch<V> {
+function unionBelow<V>(node: Branch<V>, subtree: Node<V>, isSubtreeFirst: boolean): Branch<V> {
   const { bit, left, right } = node;
-  const join = (child: Node<V>): Node<V> => (first ? unionOf(part, child) : unionOf(child, part));
-  if (isRight(part, bit)) {
+  const join = (child: Node<V>): Node<V> =>
+    isSubtreeFirst ? unionOf(subtree, child) : unionOf(child, subtree);
+  if (isRight(subtree, bit)) {
     const joined = join(right);
     return joined === right ? node : branch(bit, left, joined);
   }
@@ -125,25 +126,25 @@ function unionBelow<V>(node: Branch<V>, part: Node<V>, first: boolean): Branch<V
 
 /** The tree without a key. */
 export function remove<V>(node: Node<V>, bits: Bits): Tree<V> {
-  if (isLeaf(node)) return parting(node, bits) === LEAF ? undefined : node;
+  if (isLeaf(node)) return firstDifferingBit(node, bits) === LEAF ? undefined : node;
   return isRight(bits, node.bit)
     ? withChildren(node, node.left, remove(node.right, bits))
     : withChildren(node, remove(node.left, bits), node.right);
 }
 
-/** The entries whose keys are lower than a key, or all others. */
-export function part<V>(tree: Tree<V>, bits: Bits, lower: boolean): Tree<V> {
+/** Returns the entries below a key if `lower` is true, and otherwise the rest. */
+export function split<V>(tree: Tree<V>, bits: Bits, lower: boolean): Tree<V> {
   if (tree === undefined) return undefined;
-  const at = parting(tree, bits);
-  // The key is lower or higher than the whole tree.
-  if (at < tree.bit) return isRight(bits, at) === lower ? tree : undefined;
+  const splitBit = firstDifferingBit(tree, bits);
+  // The key is below or above all keys of the tree.
+  if (splitBit < tree.bit) return isRight(bits, splitBit) === lower ? tree : undefined;
   if (isLeaf(tree)) return lower ? undefined : tree;
   const { bit, left, right } = tree;
   if (isRight(bits, bit)) {
-    const rest = part(right, bits, lower);
+    const rest = split(right, bits, lower);
     return lower ? withChildren(tree, left, rest) : rest;
   }
-  const rest = part(left, bits, lower);
+  const rest = split(left, bits, lower);
   return lower ? rest : withChildren(tree, rest, right);
 }
 
@@ -152,8 +153,8 @@ export function countLower<V>(tree: Tree<V>, bits: Bits): number {
   let count = 0;
   let node = tree;
   while (node !== undefined) {
-    const at = parting(node, bits);
-    if (at < node.bit) return isRight(bits, at) ? count + node.size : count;
+    const splitBit = firstDifferingBit(node, bits);
+    if (splitBit < node.bit) return isRight(bits, splitBit) ? count + node.size : count;
     if (isLeaf(node)) return count;
     const right = isRight(bits, node.bit);
     if (right) count += node.left.size;
@@ -162,7 +163,7 @@ export function countLower<V>(tree: Tree<V>, bits: Bits): number {
   return count;
 }
 
-/** The leaf at an index, counting from 0; nothing if there is none. */
+/** Returns the leaf at an index in key order, or `undefined` if it is out of range. */
 export function leafAt<V>(tree: Tree<V>, rank: number): Leaf<V> | undefined {
   if (tree === undefined || !(rank >= 0 && rank < tree.size)) return undefined;
   let [node, rest] = [tree, rank];
@@ -175,26 +176,30 @@ export function leafAt<V>(tree: Tree<V>, rank: number): Leaf<V> | undefined {
   return node;
 }
 
-export type Same<V> = (a: V, b: V) => boolean;
+export type ValueEquality<V> = (a: V, b: V) => boolean;
 
 /** Whether two trees have the same entries. Shared parts are skipped. */
-export function sameTrees<V>(a: Tree<V>, b: Tree<V>, same: Same<V>): boolean {
+export function sameTrees<V>(a: Tree<V>, b: Tree<V>, same: ValueEquality<V>): boolean {
   if (a === b) return true;
   if (a === undefined || b === undefined || a.bit !== b.bit || a.size !== b.size) return false;
-  if (isLeaf(a)) return isLeaf(b) && parting(a, b) === LEAF && same(a.value, b.value);
+  if (isLeaf(a)) return isLeaf(b) && firstDifferingBit(a, b) === LEAF && same(a.value, b.value);
   return !isLeaf(b) && sameTrees(a.left, b.left, same) && sameTrees(a.right, b.right, same);
 }
 
 /**
- * The leaves that only one of two trees has, in ascending order. If both have different leaves with the same key,
- * that of the first.
+ * Yields the leaves that differ between two trees, in ascending order. For a key with different values, yields the leaf
+ * of `a`.
  */
-export function* unlike<V>(a: Tree<V>, b: Tree<V>, same: Same<V>): Generator<Leaf<V>, void> {
+export function* differingLeaves<V>(
+  a: Tree<V>,
+  b: Tree<V>,
+  same: ValueEquality<V>,
+): Generator<Leaf<V>, void> {
   if (a === b) return;
   if (a === undefined || b === undefined) return yield* leaves(a ?? b);
-  const at = parting(a, b);
-  if (at < a.bit && at < b.bit) {
-    const [low, high] = isRight(b, at) ? [a, b] : [b, a];
+  const splitBit = firstDifferingBit(a, b);
+  if (splitBit < a.bit && splitBit < b.bit) {
+    const [low, high] = isRight(b, splitBit) ? [a, b] : [b, a];
     yield* leaves(low);
     return yield* leaves(high);
   }
@@ -205,8 +210,8 @@ export function* unlike<V>(a: Tree<V>, b: Tree<V>, same: Same<V>): Generator<Lea
   const bit = Math.min(a.bit, b.bit);
   const [left, right] = children(a, bit);
   const [otherLeft, otherRight] = children(b, bit);
-  yield* unlike(left, otherLeft, same);
-  yield* unlike(right, otherRight, same);
+  yield* differingLeaves(left, otherLeft, same);
+  yield* differingLeaves(right, otherRight, same);
 }
 
 /** The parts of a tree on both sides of a bit. */
@@ -217,10 +222,10 @@ function children<V>(node: Node<V>, bit: number): [Tree<V>, Tree<V>] {
 
 /** All leaves, in ascending order of their keys. */
 export function* leaves<V>(tree: Tree<V>): Generator<Leaf<V>, void> {
-  const ahead: Node<V>[] = tree === undefined ? [] : [tree];
-  for (let node = ahead.pop(); node !== undefined; node = ahead.pop()) {
+  const stack: Node<V>[] = tree === undefined ? [] : [tree];
+  for (let node = stack.pop(); node !== undefined; node = stack.pop()) {
     while (!isLeaf(node)) {
-      ahead.push(node.right);
+      stack.push(node.right);
       node = node.left;
     }
     yield node;

@@ -1,84 +1,89 @@
 /**
  * # Parameters
  *
- * The numbers by which all hosts of a service go. Each service has a table of them, with one row for each. From a row
- * follow the option of servers that sets it, its part of their help, what servers compare when they connect, the
- * setting of campaigns, and how files carry it.
+ * The numeric settings that all hosts of a service share. Each service has a table with one row per parameter. A row
+ * determines the server option, its help text, the comparison between servers when they connect, the campaign setting,
+ * and the representation in files.
  */
 export interface Parameter {
-  /** What it counts. */
+  /** The unit. */
   readonly takes: 'count' | 'ms' | 'bytes';
-  /** What it is, in a few words for those who set it. A new line begins one in a help text. */
+  /** A short description for help texts. Line breaks are preserved. */
   readonly about: string;
   readonly default: number;
-  /** The name by which people set it, if not its own: `batchBytes` for `batchbytes=` and `--batch-bytes`. */
+  /** The user-facing name, if it differs from the key: `batchBytes` for `batchbytes=` and `--batch-bytes`. */
   readonly name?: string;
-  /** The lowest valid value, if not 1. */
+  /** The minimum value. Defaults to 1. */
   readonly least?: number;
-  /** The highest value that a server takes. */
+  /** The maximum value that a server accepts. */
   readonly most?: number;
-  /** IronFleet's own value, if it is another. */
+  /** IronFleet's value, if it differs from the default. */
   readonly original?: number;
-  /** Why IronFleet's hosts can have no higher value than that, or no limit at all where theirs is {@link NO_LIMIT}. */
+  /** The error in compatible mode for a value above `original`, or for any limit if that is {@link NO_LIMIT}. */
   readonly originalRule?: string;
-  /** What help texts say instead of IronFleet's value. */
+  /** Text that the help shows instead of IronFleet's value. */
   readonly originalWords?: string;
   /**
-   * The first release that has it, if it is later than 0.2, the first whose servers compare parameters. Servers tell
-   * others such a parameter only if it has not its default value, which must stand for what earlier releases do.
+   * The release that introduced the parameter, if later than 0.2, the first whose servers compare parameters. Servers
+   * announce such a parameter only if it differs from its default, so the default must match the behaviour of earlier
+   * releases.
    */
   readonly since?: string;
   /** Whether only campaigns set it. */
   readonly isForTests?: true;
 }
 
-const row =
-  <Takes extends Parameter['takes']>(takes: Takes) =>
-  <const Others extends Partial<Parameter>>(about: string, usual: number, others?: Others) =>
-    ({ takes, about, default: usual, ...others }) as {
-      readonly takes: Takes;
+const parameterFactory =
+  <Unit extends Parameter['takes']>(unit: Unit) =>
+  <const Options extends Partial<Parameter>>(
+    about: string,
+    defaultValue: number,
+    options?: Options,
+  ) =>
+    ({ takes: unit, about, default: defaultValue, ...options }) as {
+      readonly takes: Unit;
       readonly about: string;
       readonly default: number;
-    } & Others;
+    } & Options;
 
-/** A row of the table: what the parameter is, its default, and what else there is to say. */
-export const count = row('count');
-export const ms = row('ms');
-export const bytes = row('bytes');
+/** Each of these creates a table row from a description, a default value and further options. */
+export const count = parameterFactory('count');
+export const ms = parameterFactory('ms');
+export const bytes = parameterFactory('bytes');
 
 export type ParameterTable<Name extends string = string> = Readonly<Record<Name, Parameter>>;
 
-/** The value of something that has no limit. */
+/** The value that means "unlimited". */
 export const NO_LIMIT = Number.MAX_SAFE_INTEGER;
 
-type Numbers<Table> = { readonly [Name in keyof Table]: number };
+type ParameterValues<Table> = { readonly [Name in keyof Table]: number };
 
-/** The values in clusters in which all hosts are of this project. */
-export const defaultsOf = <Table extends ParameterTable>(table: Table): Numbers<Table> =>
-  numbersOf(table, (row) => row.default);
+/** The values for clusters that run only this implementation. */
+export const defaultsOf = <Table extends ParameterTable>(table: Table): ParameterValues<Table> =>
+  valuesOf(table, (row) => row.default);
 
-/** The values in clusters in which some hosts are IronFleet's own. */
-export const originalsOf = <Table extends ParameterTable>(table: Table): Numbers<Table> =>
-  numbersOf(table, (row) => row.original ?? row.default);
+/** The values for clusters that include IronFleet's hosts. */
+export const originalsOf = <Table extends ParameterTable>(table: Table): ParameterValues<Table> =>
+  valuesOf(table, (row) => row.original ?? row.default);
 
-const numbersOf = <Table extends ParameterTable>(table: Table, value: (row: Parameter) => number) =>
+const valuesOf = <Table extends ParameterTable>(table: Table, value: (row: Parameter) => number) =>
   Object.fromEntries(
     Object.entries(table).map(([name, row]) => [name, value(row)]),
-  ) as Numbers<Table>;
+  ) as ParameterValues<Table>;
 
-/** Whether IronFleet's hosts have nothing like it. */
+/** True if IronFleet has no such parameter. */
 export const isNew = ({ original, originalRule, originalWords }: Parameter): boolean =>
   original === NO_LIMIT || (originalWords !== undefined && originalRule === undefined);
 
-/** Why no service can run with these values, each as a sentence. */
-export const objectionsTo = (
+/** Validates parameter values. Returns one message per error. */
+export const parameterErrors = (
   table: ParameterTable,
   values: { readonly compatible: boolean },
 ): string[] =>
-  Object.entries(table).flatMap(([name, { least = 1, original = 0, originalRule }]) => {
+  Object.entries(table).flatMap(([name, { least: min = 1, original = 0, originalRule }]) => {
     const value = Number((values as Readonly<Record<string, unknown>>)[name]);
-    if (!Number.isSafeInteger(value) || value < least) {
-      return [`${name} must be a whole number of at least ${least}, not ${value}`];
+    if (!Number.isSafeInteger(value) || value < min) {
+      return [`${name} must be a whole number of at least ${min}, not ${value}`];
     }
     const isOriginal = original === NO_LIMIT ? value === original : value <= original;
     return values.compatible && !isOriginal && originalRule !== undefined ? [originalRule] : [];

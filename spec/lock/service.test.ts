@@ -12,7 +12,10 @@ const heldBy = (...history: readonly EndPoint[]): State => ({
   history: Log.of(...history),
 });
 
-const among = (hosts: readonly EndPoint[], s: State): State => ({ ...s, hosts: new Set(hosts) });
+const withHosts = (hosts: readonly EndPoint[], s: State): State => ({
+  ...s,
+  hosts: new Set(hosts),
+});
 
 const locked = (src: EndPoint, epoch: number, dst = 'a'): Packet<Locked> => ({
   src,
@@ -20,10 +23,10 @@ const locked = (src: EndPoint, epoch: number, dst = 'a'): Packet<Locked> => ({
   msg: { type: 'locked', epoch },
 });
 
-const INIT_REFUSES: readonly [because: string, s: State][] = [
-  ['the hosts are the configured ones', among(['a', 'b'], heldBy('a'))],
-  ['the hosts are the configured ones', among(['a', 'b', 'c', 'd'], heldBy('a'))],
-  ['the hosts are the configured ones', among(['a', 'b', 'd'], heldBy('a'))],
+const INIT_VIOLATIONS: readonly [because: string, s: State][] = [
+  ['the hosts are the configured ones', withHosts(['a', 'b'], heldBy('a'))],
+  ['the hosts are the configured ones', withHosts(['a', 'b', 'c', 'd'], heldBy('a'))],
+  ['the hosts are the configured ones', withHosts(['a', 'b', 'd'], heldBy('a'))],
   ['there has been exactly one holder', heldBy()],
   ['there has been exactly one holder', heldBy('a', 'b')],
   ['the first holder is a host', heldBy('mallory')],
@@ -32,18 +35,18 @@ const INIT_REFUSES: readonly [because: string, s: State][] = [
 describe('lock: init', () => {
   test.each(['a', 'b', 'c'])('allows %s to be the first holder', (first) => {
     expect(init(heldBy(first), HOSTS)).toBeUndefined();
-    expect(init(among(['c', 'b', 'a'], heldBy(first)), HOSTS)).toBeUndefined();
+    expect(init(withHosts(['c', 'b', 'a'], heldBy(first)), HOSTS)).toBeUndefined();
   });
 
-  test.each(INIT_REFUSES)('refuses, because ✗ %s', (because, s) => {
+  test.each(INIT_VIOLATIONS)('reports the violation: %s', (because, s) => {
     expect(init(s, HOSTS)).toEqual({ failed: because });
   });
 });
 
-const NEXT_REFUSES: readonly [because: string, s: State, t: State][] = [
-  ['the hosts never change', heldBy('a'), among(['a', 'b'], heldBy('a', 'b'))],
-  ['the hosts never change', heldBy('a'), among(['a', 'b', 'c', 'd'], heldBy('a', 'd'))],
-  ['the hosts never change', heldBy('a'), among(['a', 'b', 'd'], heldBy('a', 'b'))],
+const NEXT_VIOLATIONS: readonly [because: string, s: State, t: State][] = [
+  ['the hosts never change', heldBy('a'), withHosts(['a', 'b'], heldBy('a', 'b'))],
+  ['the hosts never change', heldBy('a'), withHosts(['a', 'b', 'c', 'd'], heldBy('a', 'd'))],
+  ['the hosts never change', heldBy('a'), withHosts(['a', 'b', 'd'], heldBy('a', 'b'))],
   ['history is never rewritten', heldBy('a'), heldBy('b', 'c')],
   ['history is never rewritten', heldBy('a', 'b', 'c'), heldBy('a', 'c', 'c', 'a')],
   ['history is never rewritten', heldBy('a', 'b'), heldBy('a')],
@@ -55,15 +58,15 @@ const NEXT_REFUSES: readonly [because: string, s: State, t: State][] = [
 describe('lock: next', () => {
   test.each<[string, State, State]>([
     ['the lock to go to another host', heldBy('a'), heldBy('a', 'b')],
-    ['it to go to the same host again', heldBy('a'), heldBy('a', 'a')],
-    ['it to come back', heldBy('a', 'b'), heldBy('a', 'b', 'a')],
-    ['it to leave out a host', heldBy('a', 'b'), heldBy('a', 'b', 'b')],
-    ['equal sets of hosts', heldBy('a'), among(['c', 'b', 'a'], heldBy('a', 'c'))],
+    ['the same host to get the lock again', heldBy('a'), heldBy('a', 'a')],
+    ['the lock to return to an earlier holder', heldBy('a', 'b'), heldBy('a', 'b', 'a')],
+    ['a host to be skipped', heldBy('a', 'b'), heldBy('a', 'b', 'b')],
+    ['equal sets of hosts', heldBy('a'), withHosts(['c', 'b', 'a'], heldBy('a', 'c'))],
   ])('allows %s', (_, s, t) => {
     expect(next(s, t)).toBeUndefined();
   });
 
-  test.each(NEXT_REFUSES)('refuses, because ✗ %s', (because, s, t) => {
+  test.each(NEXT_VIOLATIONS)('reports the violation: %s', (because, s, t) => {
     expect(next(s, t)).toEqual({ failed: because });
   });
 
@@ -97,9 +100,9 @@ describe('lock: next', () => {
   });
 });
 
-// A history is nothing outside its length, so the last clause implies the first two: they cannot
-// fail alone, and are there for the reader of a refusal.
-const CORRESPONDENCE_REFUSES: readonly [because: string, packet: Packet<Locked>, s: State][] = [
+// An out-of-range epoch has no holder, so the last clause implies the first two. They cannot fail alone, and exist only
+// to make violations easier to read.
+const CORRESPONDENCE_VIOLATIONS: readonly [because: string, packet: Packet<Locked>, s: State][] = [
   ['epochs count from one', locked('a', 0), heldBy('a', 'b')],
   ['epochs count from one', locked('b', -1), heldBy('a', 'b')],
   ['the epoch has begun', locked('a', 3), heldBy('a', 'b')],
@@ -110,22 +113,26 @@ const CORRESPONDENCE_REFUSES: readonly [because: string, packet: Packet<Locked>,
 
 describe('lock: correspondence', () => {
   test.each<[string, Packet<Locked>[], State]>([
-    ['silence', [], heldBy('a')],
-    ['the holder to say so', [locked('b', 2)], heldBy('a', 'b')],
-    ['the first holder to say so', [locked('a', 1)], heldBy('a')],
-    ['earlier holders to say so later', [locked('a', 1), locked('b', 2)], heldBy('a', 'b', 'c')],
-    ['a host to say so to itself', [locked('a', 1, 'a')], heldBy('a')],
-    ['strangers to say what they like', [locked('mallory', 9)], heldBy('a')],
-    ['hosts to say what they like to strangers', [locked('b', 9, 'mallory')], heldBy('a')],
+    ['an empty network', [], heldBy('a')],
+    ['an announcement by the holder', [locked('b', 2)], heldBy('a', 'b')],
+    ['an announcement by the first holder', [locked('a', 1)], heldBy('a')],
+    [
+      'late announcements by earlier holders',
+      [locked('a', 1), locked('b', 2)],
+      heldBy('a', 'b', 'c'),
+    ],
+    ['an announcement from a host to itself', [locked('a', 1, 'a')], heldBy('a')],
+    ['any message from a stranger', [locked('mallory', 9)], heldBy('a')],
+    ['any message to a stranger', [locked('b', 9, 'mallory')], heldBy('a')],
   ])('allows %s', (_, sent, s) => {
     expect(correspondence(sent, s)).toBeUndefined();
   });
 
-  test.each(CORRESPONDENCE_REFUSES)('refuses, because ✗ %s', (because, packet, s) => {
+  test.each(CORRESPONDENCE_VIOLATIONS)('reports the violation: %s', (because, packet, s) => {
     expect(correspondence([packet], s)).toEqual({ failed: because });
   });
 
-  test('looks at every packet', () => {
+  test('checks every packet', () => {
     const sent = [locked('mallory', 9), locked('a', 1), locked('c', 2)];
     expect(correspondence(sent, heldBy('a', 'b'))).toBeDefined();
     expect(correspondence(sent, heldBy('a', 'c'))).toBeUndefined();
@@ -133,6 +140,8 @@ describe('lock: correspondence', () => {
 });
 
 test('every clause of the lock service has a row in which it fails', () => {
-  const rows = [...INIT_REFUSES, ...NEXT_REFUSES, ...CORRESPONDENCE_REFUSES].map(([name]) => name);
+  const rows = [...INIT_VIOLATIONS, ...NEXT_VIOLATIONS, ...CORRESPONDENCE_VIOLATIONS].map(
+    ([name]) => name,
+  );
   expect(untestedClauses(clausesOf(new URL('./service.ts', import.meta.url)), rows)).toEqual([]);
 });

@@ -34,7 +34,7 @@ export const next = (s: State, t: State): Verdict =>
   ?? clause('the lock changes hands exactly once', t.history.length === s.history.length + 1)
   ?? clause('the new holder is a host', isHost(t.history.last, t));
 
-/** The message by which a host says that it has received the lock. */
+/** Announces that a host has received the lock. */
 export interface Locked {
   readonly type: 'locked';
   readonly epoch: number;

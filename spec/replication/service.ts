@@ -13,7 +13,7 @@
  *     Next        ≜  ∃ n ≥ 0, r₁ … rₙ : Execute(r₁) · … · Execute(rₙ), as one step
  *
  * **Why this is linearizability.** The log is a total order of the requests, and each reply is the one that a single
- * machine gives when it handles them in that order. The correspondence ties the log to the network: the log has only
+ * machine returns when it handles them in that order. The correspondence ties the log to the network: the log has only
  * requests that clients have sent, and servers send only replies that are in the log. So each request with a reply
  * took effect at one instant between its sending and its reply. If a client has a reply and another request is sent
  * after that, the log has them in this order, whichever clients and servers they belong to.
@@ -26,7 +26,7 @@
  * sessions, a client is forgotten once requests of 100 other clients have taken effect; then an old copy of its request
  * counts as new. The price: a request that is overtaken by a later one of its client never takes effect.
  *
- * **Reads.** A client may say of a request that it only reads. Then a server may answer it without a place in the log:
+ * **Reads.** A client may mark a request as read-only. Then a server may answer it without a log entry:
  *
  *     Read(r)     ≜  handle(app, r.request).state = app
  *                    ∧ reply = handle(app, r.request).reply, for app at one instant between the sending and the reply
@@ -45,7 +45,7 @@
  *
  * ## Departures from IronFleet
  *
- * Follows `Services/RSL/AbstractService.s.dfy`, which has two sets in place of the log: the requests executed and the
+ * Follows `Services/RSL/AbstractService.s.dfy`, which has two sets instead of the log: the requests executed and the
  * replies given. It has no `nextAtMostOnce`, which replicas with `compatible` do not satisfy either, and no
  * reads.
  */
@@ -64,7 +64,7 @@ export interface Request {
 }
 
 /** A request that took effect, with the application's reply. */
-export interface Executed extends Request {
+export interface ExecutedRequest extends Request {
   readonly reply: Bytes;
 }
 
@@ -72,7 +72,7 @@ export interface State {
   readonly servers: ReadonlySet<EndPoint>;
   readonly app: AppState;
   /** Every request that has taken effect, oldest first. */
-  readonly executed: Log<Executed>;
+  readonly executed: Log<ExecutedRequest>;
 }
 
 /** Initially the application is in its initial state, and no request has taken effect. */
@@ -87,17 +87,17 @@ export const next = (s: State, t: State, application: Application): Verdict =>
   ?? clause('what was executed is never rewritten', s.executed.isPrefixOf(t.executed, equal))
   ?? batchIsExecuted(s, t, application);
 
-/** The application, run from its state in `s` on the new requests, gives their replies and `t`. */
+/** Running the application from `s` on the new requests produces their replies and the state of `t`. */
 function batchIsExecuted(s: State, t: State, application: Application): Verdict {
   let app = s.app;
-  const refusal = forAll(t.executed.from(s.executed.length), ({ request, reply }) => {
+  const violation = forAll(t.executed.from(s.executed.length), ({ request, reply }) => {
     const tooLong = clause('no request exceeds 128 MiB', request.length <= MAX_REQUEST_BYTES);
     if (tooLong) return tooLong;
     const handled = application.handle(app, request);
     app = handled.state;
     return clause('the application gives this reply', handled.reply === reply);
   });
-  return refusal ?? clause('the batch leads to the new application state', equal(app, t.app));
+  return violation ?? clause('the batch leads to the new application state', equal(app, t.app));
 }
 
 /** The stronger next-state relation: a request of one of the last `sessions` clients takes effect at most once. */
@@ -106,33 +106,33 @@ export const nextAtMostOnce = (
   t: State,
   application: Application,
   sessions: number,
-): Verdict => next(s, t, application) ?? numbersRise(s, t, sessions);
+): Verdict => next(s, t, application) ?? seqnosIncrease(s, t, sessions);
 
-function numbersRise(s: State, t: State, sessions: number): Verdict {
+function seqnosIncrease(s: State, t: State, sessions: number): Verdict {
   for (let index = s.executed.length; index < t.executed.length; index++) {
     const last = lastOfSameClient(t.executed, index, sessions);
-    const refusal = clause(
+    const violation = clause(
       'sequence numbers of a remembered client rise',
-      last === undefined || last.seqno < (t.executed.at(index) as Executed).seqno,
+      last === undefined || last.seqno < (t.executed.at(index) as ExecutedRequest).seqno,
     );
-    if (refusal) return refusal;
+    if (violation) return violation;
   }
   return undefined;
 }
 
 /**
- * The last request of the same client before the one at `index`; nothing if the client is forgotten, because requests
- * of `sessions` other clients have taken effect in between.
+ * Returns the same client's last request before `index`, or `undefined` if the client is forgotten because requests of
+ * `sessions` other clients have taken effect in between.
  */
 function lastOfSameClient(
-  executed: Log<Executed>,
+  executed: Log<ExecutedRequest>,
   index: number,
   sessions: number,
-): Executed | undefined {
+): ExecutedRequest | undefined {
   const client = executed.at(index)?.client;
   const others = new Set<EndPoint>();
   for (let earlier = index - 1; earlier >= 0 && others.size < sessions; earlier--) {
-    const row = executed.at(earlier) as Executed;
+    const row = executed.at(earlier) as ExecutedRequest;
     if (row.client === client) return row;
     others.add(row.client);
   }
@@ -144,7 +144,7 @@ export interface RequestMessage {
   readonly type: 'request';
   readonly seqno: number;
   readonly request: Bytes;
-  /** Whether the client says that the request only reads. */
+  /** Set if the client marks the request as read-only. */
   readonly isRead?: true;
 }
 
@@ -152,19 +152,19 @@ export interface RequestMessage {
 export interface ReplyMessage {
   readonly type: 'reply';
   readonly seqno: number;
-  readonly reply: ToldReply;
+  readonly reply: ReplyOrLength;
 }
 
 /**
- * A reply as a client receives it: its bytes, or only their number. A server may send the number alone if the reply
- * is too long for a message, or if the client asks again and the server no longer has the reply. In both cases the
- * client learns that its request took effect.
+ * A reply as a client receives it: its bytes, or only its length. A server may send just the length if the reply is too
+ * long for a message, or if the client retries and the server no longer has the reply. In both cases the client learns
+ * that its request took effect.
  */
-export type ToldReply = Bytes | number;
+export type ReplyOrLength = Bytes | number;
 
-/** Whether a client may receive `told` for this reply. */
-export const tellsOf = (told: ToldReply, reply: Bytes): boolean =>
-  typeof told === 'number' ? told === reply.length : told === reply;
+/** True if `received` is this reply or its length. */
+export const matchesReply = (received: ReplyOrLength, reply: Bytes): boolean =>
+  typeof received === 'number' ? received === reply.length : received === reply;
 
 /**
  * Every reply that a server sent is in the log, as the reply to a request of that client; and every
@@ -213,7 +213,7 @@ export const readIsCurrent = (
             && seqno === msg.seqno
             && exists(states, (app) => {
               const { state, reply } = application.handle(app, request);
-              return tellsOf(msg.reply, reply) && equal(state, app);
+              return matchesReply(msg.reply, reply) && equal(state, app);
             }),
         ),
       )
@@ -221,7 +221,7 @@ export const readIsCurrent = (
 
 /** The correspondence of one request in the log. */
 export const requestWasSent = (
-  row: Executed,
+  row: ExecutedRequest,
   sent: Iterable<Packet<RequestMessage>>,
   s: State,
 ): Verdict =>
@@ -237,8 +237,8 @@ export const requestWasSent = (
     ),
   );
 
-const isReplyTo = (row: Executed, { dst, msg }: Packet<ReplyMessage>): boolean =>
-  row.client === dst && row.seqno === msg.seqno && tellsOf(msg.reply, row.reply);
+const isReplyTo = (row: ExecutedRequest, { dst, msg }: Packet<ReplyMessage>): boolean =>
+  row.client === dst && row.seqno === msg.seqno && matchesReply(msg.reply, row.reply);
 
 const isRequest = (
   packet: Packet<RequestMessage | ReplyMessage>,

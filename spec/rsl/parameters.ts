@@ -6,8 +6,8 @@
  *
  * ## Departures from IronFleet
  *
- * Follows `Impl/RSL/ParametersState.i.dfy`. `COMPATIBLE` has its values, for clusters in which some replicas are
- * IronFleet's own. The parameter `compatible` makes a replica do only what those do. Limits on bytes are new.
+ * Follows `Impl/RSL/ParametersState.i.dfy`. `COMPATIBLE` has its values, for clusters that include IronFleet's
+ * replicas. The parameter `compatible` restricts a replica to their behaviour. Byte limits are new.
  */
 import {
   bytes,
@@ -19,15 +19,12 @@ import {
   type ParameterTable,
 } from '../framework/parameter.ts';
 
-/** The most requests that a batch may have on the wire. */
+/** The maximum number of requests in a batch on the wire. */
 export const MAX_BATCH_ON_WIRE = 100;
 
 export const PARAMETERS = {
-  /**
-   * The window: how many operations may be proposed beyond those that a quorum has executed for
-   * good.
-   */
-  maxLogLength: count('operations that may be under way at once', 256, {
+  /** The window: how many operations may be proposed beyond those that a quorum has durably executed. */
+  maxLogLength: count('maximum number of operations in flight', 256, {
     name: 'window',
     most: 65_536,
     original: 7,
@@ -40,14 +37,14 @@ export const PARAMETERS = {
     most: MAX_BATCH_ON_WIRE,
     original: 32,
   }),
-  /** The most bytes of requests in a batch, unless a single request has more. */
+  /** The maximum total size of the requests in a batch. A single request may exceed it. */
   maxBatchBytes: bytes('bytes of requests in one operation, if it has several', 1024 * 1024, {
     name: 'batchBytes',
     most: 64 * 1024 * 1024,
     original: NO_LIMIT,
     originalRule: 'the original does not count the bytes of a batch',
   }),
-  maxBatchDelay: ms('how long a request waits for others while some are under way', 10, {
+  maxBatchDelay: ms('how long a batch waits to fill while others are in flight', 10, {
     name: 'batchDelay',
     least: 0,
   }),
@@ -55,41 +52,37 @@ export const PARAMETERS = {
    * About how long a request may wait before a replica suspects the leader, in milliseconds. It
    * doubles with each new leader.
    */
-  baselineViewTimeout: ms('how long a leader may leave a request alone', 1_000, {
+  baselineViewTimeout: ms('timeout for a leader to execute a request', 1_000, {
     name: 'viewTimeout',
   }),
-  heartbeatPeriod: ms('how often a replica says that it is alive', 100, { name: 'heartbeat' }),
-  /** After how long without progress a replica repeats messages, in milliseconds. */
-  retryPeriod: ms('after how long without progress something is repeated', 100, {
+  heartbeatPeriod: ms('interval between heartbeats', 100, { name: 'heartbeat' }),
+  retryPeriod: ms('time without progress before messages are resent', 100, {
     name: 'retry',
     originalWords: 'never',
   }),
-  maxInteger: count('beyond which no counter grows', NO_LIMIT, { isForTests: true }),
+  maxInteger: count('upper bound of all counters', NO_LIMIT, { isForTests: true }),
   maxCachedReplies: count('clients whose latest reply is kept', 1_024, {
     name: 'cachedReplies',
     most: 1_000_000,
     original: 255,
   }),
-  /**
-   * The most bytes of replies that a replica remembers. Of further replies it remembers only the
-   * lengths.
-   */
+  /** The maximum total size of cached replies. Beyond it, only their lengths are cached. */
   maxCachedBytes: bytes(
-    'bytes of replies that are kept; who asks again for another\nis told that the request was executed',
+    'bytes of cached replies; after eviction, a retry reports\nonly that the request was executed',
     128 * 1024 * 1024,
     { name: 'cachedBytes', most: 256 * 1024 * 1024, original: NO_LIMIT },
   ),
 } satisfies ParameterTable;
 
-type Numbers = { readonly [Name in keyof typeof PARAMETERS]: number };
+type NumericParameters = { readonly [Name in keyof typeof PARAMETERS]: number };
 
-export interface Parameters extends Numbers {
-  /** Whether to do only what IronFleet's replicas do. */
+export interface Parameters extends NumericParameters {
+  /** Restricts replicas to IronFleet's behaviour. */
   readonly compatible: boolean;
 }
 
-/** For clusters in which some replicas are IronFleet's own. */
+/** For clusters that include IronFleet's replicas. */
 export const COMPATIBLE: Parameters = { ...originalsOf(PARAMETERS), compatible: true };
 
-/** The default, for clusters in which all replicas are of this project. */
+/** The default, for clusters that run only this implementation. */
 export const DEFAULT: Parameters = { ...defaultsOf(PARAMETERS), compatible: false };

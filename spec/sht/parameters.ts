@@ -6,8 +6,8 @@
  *
  * ## Departures from IronFleet
  *
- * Follows `Impl/SHT/Parameters.i.dfy`. `COMPATIBLE` has its limits, for services in which some hosts are IronFleet's
- * own. The parameter `compatible` makes a host do only what those do. All other limits are new.
+ * Follows `Impl/SHT/Parameters.i.dfy`. `COMPATIBLE` has its limits, for services that include IronFleet's hosts. The
+ * parameter `compatible` restricts a host to their behaviour. All other limits are new.
  */
 import {
   bytes,
@@ -29,39 +29,38 @@ export const PARAMETERS = {
     original: 1_023,
     originalRule: "the original's values have at most 1023 bytes",
   }),
-  /** The size of a table, in bytes, beyond which a host refuses to store more. */
   maxStoreBytes: bytes(
-    "bytes that a host's table may take; a full one refuses what does not\nfit, and goes on with everything else",
+    "maximum bytes of a host's table; a full host rejects values that do\nnot fit, and serves all other requests",
     256 * MEBIBYTE,
     { name: 'storeBytes', most: 2 ** 40 },
   ),
-  /** The most keys in one delegation, which is a message that moves keys to another host. */
+  /** The maximum number of keys in a delegation, the message that moves keys to another host. */
   maxDelegationKeys: count('keys in one message when a range moves', 1_000, {
     name: 'delegationKeys',
     most: 1_000_000,
     original: 61,
     originalRule: 'the original moves at most 61 keys at a time',
   }),
-  /** The most bytes of values in one delegation, unless a single value has more. */
+  /** The maximum total size of the values in a delegation. A single value may exceed it. */
   maxDelegationBytes: bytes('bytes of values in it, unless one value has more', 256 * 1024, {
     name: 'delegationBytes',
     most: 64 * MEBIBYTE,
     original: NO_LIMIT,
   }),
   /** How many delegations to one host may be unacknowledged before the next must wait. */
-  maxDelegationsUnderWay: count('such messages on their way to one host at once', 4, {
+  maxDelegationsUnderWay: count('such messages in flight to one host', 4, {
     name: 'underWay',
     most: 1_000_000,
     original: NO_LIMIT,
   }),
-  /** The most orders to move a range that a host accepts before they are done. */
-  maxOrders: count('ranges that may be on the move at once', 64, {
+  /** The maximum number of unfinished shard commands at a host. */
+  maxOrders: count('ranges that may be moving concurrently', 64, {
     name: 'orders',
     most: 1_000_000,
     original: 1,
-    originalWords: 'moves them whole',
+    originalWords: 'in one message',
   }),
-  /** The number of ranges in a host's delegation map beyond which it accepts no more orders. */
+  /** A host whose delegation map has this many ranges accepts no more shard commands. */
   maxRanges: count('ranges in the map, beyond which none are moved', 65_536, {
     name: 'ranges',
     most: 1_000_000,
@@ -72,52 +71,51 @@ export const PARAMETERS = {
     name: 'unacked',
     most: 1_000_000,
   }),
-  maxUnackedBytes: bytes('bytes of values in those', 8 * MEBIBYTE, {
+  maxUnackedBytes: bytes('bytes of values in these answers', 8 * MEBIBYTE, {
     name: 'unackedBytes',
     most: 64 * MEBIBYTE,
   }),
   maxPeers: count(
-    'clients and hosts that are remembered, at most; then a new client makes\n'
-      + 'the host forget the others, who go on unless their programs are older\n'
-      + 'than release 0.2: those are refused from then on',
+    'maximum number of remembered clients and hosts; then a new client makes\n'
+      + 'the host forget the other clients, which recover unless they are older\n'
+      + 'than release 0.2: those are rejected from then on',
     1_000_000,
     { name: 'peers', most: 1_000_000 },
   ),
-  resendPeriod: ms('how long another host may leave something unacknowledged', 1_000, {
+  resendPeriod: ms('time before unacknowledged messages to a host are resent', 1_000, {
     name: 'resend',
   }),
   maxResent: count('messages that are sent again to one peer at a time', 64, {
     name: 'resent',
     most: 1_000_000,
   }),
-  maxSeqno: count('the highest number that a message may have', NO_LIMIT, { isForTests: true }),
+  maxSeqno: count('the maximum sequence number', NO_LIMIT, { isForTests: true }),
   /** A host stops moving keys two delegations before this number. By default it is out of reach. */
   maxDelegations: count('how many delegations a host takes part in, at most', NO_LIMIT, {
     isForTests: true,
   }),
 } satisfies ParameterTable;
 
-type Numbers = { readonly [Name in keyof typeof PARAMETERS]: number };
+type NumericParameters = { readonly [Name in keyof typeof PARAMETERS]: number };
 
-export interface Parameters extends Numbers {
+export interface Parameters extends NumericParameters {
   /**
-   * Whether a host that remembers `maxPeers` peers forgets its clients when a new one comes.
-   * Otherwise it refuses the new one, as IronFleet and the first release do. The traces of that
-   * release do not have this parameter.
+   * If true, a host with `maxPeers` peers forgets its clients when a new one arrives. Otherwise it rejects the new one,
+   * as IronFleet and the first release do. The traces of that release do not have this parameter.
    */
   readonly forgetsClients: boolean;
-  /** Whether to do only what IronFleet's hosts do. */
+  /** Restricts hosts to IronFleet's behaviour. */
   readonly compatible: boolean;
 }
 
-/** For services in which some hosts are IronFleet's own. */
+/** For services that include IronFleet's hosts. */
 export const COMPATIBLE: Parameters = {
   ...originalsOf(PARAMETERS),
   forgetsClients: false,
   compatible: true,
 };
 
-/** The default, for services in which all hosts are of this project. */
+/** The default, for services that run only this implementation. */
 export const DEFAULT: Parameters = {
   ...defaultsOf(PARAMETERS),
   forgetsClients: true,

@@ -1,21 +1,21 @@
 /**
  * # The hash table
  *
- * A set of servers keeps one table and looks to its clients like a single table. Its keys are the numbers of 64 bits;
- * each has a value or none. A client asks a server for the value of a key, or to set it; setting a key to nothing
- * deletes it. At one instant the request *takes effect*. After that the server may reply: a get is answered with the
- * value in the table, a set with the value set.
+ * A set of servers keeps one table and looks to its clients like a single table. Its keys are 64-bit integers; each has
+ * a value or none. A client sends a server a request to get or set a key; a set without a value deletes the key. At one
+ * instant the request *takes effect*. After that the server may reply: a get is answered with the value in the table, a
+ * set with the value set.
  *
  * The servers divide the keys among themselves and move them at any time. None of that is visible here.
  *
  *     Init        ≜  map = ∅ ∧ executed = ⟨⟩
  *     Get(k)      ≜  map′ = map
- *     Set(k, v)   ≜  map′ = map with k ↦ v, or without k if v is nothing
+ *     Set(k, v)   ≜  map′ = map with k ↦ v, or without k if v is absent
  *     Execute(r)  ≜  (r = Get(k) ∨ r = Set(k, v)) ∧ reply = map′[k] ∧ executed′ = executed ∘ ⟨r with its reply⟩
  *     Next        ≜  ∃ n ≥ 1, r₁ … rₙ : Execute(r₁) · … · Execute(rₙ), as one step
  *
  * **Why this is linearizability.** The log is a total order of the requests, and each reply is the one that a single
- * table gives in that order. The correspondence ties the log to the network: the log has only requests that their
+ * table returns in that order. The correspondence ties the log to the network: the log has only requests that their
  * clients have sent to that server, and servers send only replies that are in the log.
  *
  * **At most once.** A client numbers its messages to a server, and a server its messages to a client. In the log
@@ -23,7 +23,7 @@
  *
  * **What is not guaranteed.**
  *
- * - Progress: a server may refuse a request, for example if it has no room for a value. Then the request never takes
+ * - Progress: a server may reject a request, for example if its table is full. Then the request never takes
  *   effect.
  * - That the requests of one client to different servers take effect in the order in which it sent them, unless it
  *   waits for each reply.
@@ -41,17 +41,17 @@ import type { Log } from '../framework/log.ts';
 import type { OrderedMap } from '../framework/orderedMap.ts';
 import { clause, exists, forAll, type Verdict } from '../framework/verdict.ts';
 
-/** A number of 64 bits: 0n … 2⁶⁴−1. */
+/** An unsigned 64-bit integer. */
 export type Key = bigint;
 export type Value = Bytes;
 
-/** Asks for the value of a key, or sets it. To set a key to nothing deletes it. */
+/** Gets or sets a key. Setting it to `undefined` deletes it. */
 export type Request =
   | { readonly type: 'get'; readonly key: Key }
   | { readonly type: 'set'; readonly key: Key; readonly value: Value | undefined };
 
 /** A request that took effect, with its reply. */
-export interface Executed {
+export interface ExecutedRequest {
   readonly client: EndPoint;
   readonly server: EndPoint;
   /** The request's number among the client's messages to this server. */
@@ -66,7 +66,7 @@ export interface State {
   readonly servers: ReadonlySet<EndPoint>;
   readonly map: OrderedMap<Value>;
   /** Every request that has taken effect, oldest first. */
-  readonly executed: Log<Executed>;
+  readonly executed: Log<ExecutedRequest>;
 }
 
 /** Initially the table is empty, and no request has taken effect. */
@@ -82,17 +82,17 @@ export const next = (s: State, t: State): Verdict =>
   ?? clause('a request takes effect', t.executed.length > s.executed.length)
   ?? requestsAreExecuted(s, t);
 
-/** The new requests, executed one after the other on the table in `s`, give their replies and the table in `t`. */
+/** Executing the new requests in order on the table of `s` produces their replies and the table of `t`. */
 function requestsAreExecuted({ servers, map: before, executed }: State, t: State): Verdict {
   let map = before;
   for (let index = executed.length; index < t.executed.length; index++) {
-    const { server, request, reply } = t.executed.at(index) as Executed;
+    const { server, request, reply } = t.executed.at(index) as ExecutedRequest;
     map = tableAfter(map, request);
-    const refusal =
+    const violation =
       clause('the request is served by a server', servers.has(server))
       ?? clause('the reply is the value that the key then has', reply === map.get(request.key))
-      ?? numbersRise(t.executed, index);
-    if (refusal) return refusal;
+      ?? seqnosIncrease(t.executed, index);
+    if (violation) return violation;
   }
   return clause('only sets change the table, each only its key', t.map.equals(map));
 }
@@ -104,10 +104,10 @@ function tableAfter(map: State['map'], request: Request): State['map'] {
 }
 
 /** Between the same client and server, each request and each reply has a higher number than the one before. */
-function numbersRise(executed: Log<Executed>, index: number): Verdict {
-  const { client, server, seqno, replySeqno } = executed.at(index) as Executed;
+function seqnosIncrease(executed: Log<ExecutedRequest>, index: number): Verdict {
+  const { client, server, seqno, replySeqno } = executed.at(index) as ExecutedRequest;
   for (let earlier = index - 1; earlier >= 0; earlier--) {
-    const last = executed.at(earlier) as Executed;
+    const last = executed.at(earlier) as ExecutedRequest;
     if (last.client !== client || last.server !== server) continue;
     return (
       clause('a request takes effect once', last.seqno < seqno)
@@ -158,7 +158,10 @@ export const replyWasExecuted = (packet: Packet<ReplyMessage>, s: State): Verdic
     : undefined;
 
 /** The correspondence of one request in the log. */
-export const requestWasSent = (row: Executed, sent: Iterable<Packet<RequestMessage>>): Verdict =>
+export const requestWasSent = (
+  row: ExecutedRequest,
+  sent: Iterable<Packet<RequestMessage>>,
+): Verdict =>
   clause(
     'what was executed was sent by its client to that server',
     exists(
@@ -171,7 +174,7 @@ export const requestWasSent = (row: Executed, sent: Iterable<Packet<RequestMessa
     ),
   );
 
-const isReplyTo = (row: Executed, { src, dst, msg }: Packet<ReplyMessage>): boolean =>
+const isReplyTo = (row: ExecutedRequest, { src, dst, msg }: Packet<ReplyMessage>): boolean =>
   row.server === src
   && row.client === dst
   && row.replySeqno === msg.seqno

@@ -10,7 +10,7 @@ import {
   type Step,
   unchanged,
 } from '../../../protocol/framework/action.ts';
-import { Persistence } from '../../../protocol/framework/persistence.ts';
+import { PersistenceCheck } from '../../../protocol/framework/persistenceCheck.ts';
 import { choicesOf, guardOf, stepOf } from '../../../protocol/framework/steps.ts';
 import {
   type InvariantCheck,
@@ -114,7 +114,7 @@ export class HostSteps<State, Message, Ghost> {
   readonly #packetActions: readonly Action<State, Message>[];
   readonly #stepInvariants: InvariantCheck<[before: State, after: State]>;
   readonly #restartInvariants: InvariantCheck<[before: State, after: State]>;
-  readonly #persistence: Persistence<State>;
+  readonly #persistence: PersistenceCheck<State>;
   readonly #clockReadings: readonly number[];
   readonly #allows: (step: PossibleStep<State, Message>) => boolean;
   readonly #normalise: (state: State) => State;
@@ -143,7 +143,7 @@ export class HostSteps<State, Message, Ghost> {
     this.#packetActions = actions.filter(({ takes }) => takes === 'packet');
     this.#stepInvariants = invariantCheck(refinement.stepInvariants);
     this.#restartInvariants = invariantCheck(refinement.restartInvariants ?? {});
-    this.#persistence = new Persistence(refinement.protocol);
+    this.#persistence = new PersistenceCheck(refinement.protocol);
     this.#clockReadings = clockReadings;
     this.#allows = allows;
     this.#normalise = normal;

@@ -5,7 +5,7 @@
  * restart. In addition, a stranger may send a packet.
  */
 import type { Action, Protocol } from '../../../protocol/framework/action.ts';
-import { choicesOf, type Given, guardOf, stepOf } from '../../../protocol/framework/steps.ts';
+import { choicesOf, guardOf, type StepInput, stepOf } from '../../../protocol/framework/steps.ts';
 import { RESTART, type SystemStep } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { Random } from '../../simulation/random.ts';
@@ -88,7 +88,7 @@ export function tryAction<State, Message>(
   { hosts }: InductionState<State, Message>,
   host: number,
   action: Action<State, Message>,
-  input: Given<Message>,
+  input: StepInput<Message>,
   choice: unknown,
 ): SystemStep<State, Message> | undefined {
   const before = hosts[host] as State;

@@ -57,7 +57,7 @@ const SHT_SETTINGS = {
     maxOrders: 'orders that a host keeps in mind, at most',
     maxRanges: 'ranges in a map, above which no more orders are taken',
     maxUnacked: 'messages that a client may leave unacknowledged, at most',
-    maxUnackedBytes: 'bytes of values in those, at most',
+    maxUnackedBytes: 'bytes of values in these answers, at most',
     maxPeers: 'with how many others a host converses, at most',
     resendPeriod: 'after how long something unacknowledged is sent again',
     maxResent: 'messages that are sent again to one peer at a time, at most',

@@ -9,7 +9,7 @@
  * a protocol has, the one is taken that the model's next state shows.
  */
 import { type Action, IDLE } from '../../../protocol/framework/action.ts';
-import { choicesOf, type Given, guardOf, stepOf } from '../../../protocol/framework/steps.ts';
+import { choicesOf, guardOf, type StepInput, stepOf } from '../../../protocol/framework/steps.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { Difference } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
@@ -146,7 +146,7 @@ export class ModelFollower<Said, P extends SimPacket<Said>> {
   #choose(
     action: AnyAction,
     host: number,
-    given: Given<unknown>,
+    given: StepInput<unknown>,
     { spec: _, ...next }: Fields,
   ): ActionChoice | undefined {
     const { names, spec } = this.#world;

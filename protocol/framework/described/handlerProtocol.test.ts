@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { handlerProtocol } from './handlerProtocol.ts';
 
-/** Host `a`, which hears `ask` and `copy` from host `b` and from a client. */
-function heardFrom(accepts) {
+/** Returns the message types that host `a` accepts from host `b`, from a client and from a stranger. */
+function acceptedTypes(accepts) {
   const handler = ({ state, update }) => update({ n: state.n + 1 });
   const hosts = {
-    messages: { ask: {}, copy: {} },
+    messages: { request: {}, copy: {} },
     initial: () => ({ n: 0 }),
-    on: { ask: handler, copy: handler },
+    on: { request: handler, copy: handler },
   };
   const configuration = { hosts: ['a', 'b'], settings: {} };
   const options = { timed: false, senders: ['client'], accepts };
@@ -25,7 +25,7 @@ function heardFrom(accepts) {
   );
 }
 
-test('hosts hear each other, and from clients what clients may send', () => {
-  expect(heardFrom(undefined)).toEqual([['ask', 'copy'], ['ask', 'copy'], []]);
-  expect(heardFrom(['ask'])).toEqual([['ask', 'copy'], ['ask'], []]);
+test('hosts accept all messages from hosts, and only the listed types from clients', () => {
+  expect(acceptedTypes(undefined)).toEqual([['request', 'copy'], ['request', 'copy'], []]);
+  expect(acceptedTypes(['request'])).toEqual([['request', 'copy'], ['request'], []]);
 });

@@ -1,8 +1,8 @@
 /**
- * # What a network promises
+ * # Network guarantees
  *
- * By default nothing: a message may arrive late, several times, or never. Papers often assume more of the channels
- * between hosts. Messages of clients and strangers never have a promise.
+ * By default there are none: a message may arrive late, several times, or never. Papers often assume more of the
+ * channels between hosts. The guarantees never apply to messages of clients and strangers.
  *
  * | network | a message arrives | in the order of its channel |
  * | --- | --- | --- |
@@ -12,27 +12,27 @@
  * | reliable and in order | exactly once | yes |
  */
 
-export const NETWORK_WORDS = ['lossy', 'reliable', 'in order'] as const;
+export const NETWORK_KINDS = ['lossy', 'reliable', 'in order'] as const;
 
-/** As a description says it. */
-export type Network =
-  | (typeof NETWORK_WORDS)[number]
+/** The `network` option of a system description. */
+export type NetworkModel =
+  | (typeof NETWORK_KINDS)[number]
   | readonly ['reliable', 'in order']
   | readonly ['in order', 'reliable'];
 
-/** A network that repeats no message. */
-export interface Channels {
+/** The guarantees of a network that never duplicates messages. */
+export interface ChannelGuarantees {
   readonly isReliable: boolean;
   readonly isInOrder: boolean;
 }
 
-/** Nothing for a lossy network. */
-export function channelsOf(network: Network = 'lossy'): Channels | undefined {
-  const words: readonly string[] = [network].flat();
+/** Returns `undefined` for a lossy network. */
+export function channelsOf(network: NetworkModel = 'lossy'): ChannelGuarantees | undefined {
+  const kinds: readonly string[] = [network].flat();
   if (network === 'lossy') return undefined;
-  return { isReliable: words.includes('reliable'), isInOrder: words.includes('in order') };
+  return { isReliable: kinds.includes('reliable'), isInOrder: kinds.includes('in order') };
 }
 
-/** A sentence for a reader. */
-export const tellChannels = ({ isReliable, isInOrder }: Channels): string =>
+/** Describes the guarantees in one sentence. */
+export const formatChannels = ({ isReliable, isInOrder }: ChannelGuarantees): string =>
   `Between hosts, each message arrives ${isReliable ? 'exactly' : 'at most'} once, in ${isInOrder ? 'the order in which it was sent' : 'any order'}.`;

@@ -13,8 +13,8 @@
  */
 import { DEFAULT_LIMITS } from '../../../spec/apps/store.ts';
 import type {
+  KeyChange,
   OperationReply,
-  StoreChange,
   StoreOperation,
 } from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
@@ -96,7 +96,7 @@ export class Revisions {
       if (write.effect !== anyValue(write.key)) this.#know({ ...write, revision: before + at + 1 });
   }
 
-  #addSpan(span: Span, changes: readonly StoreChange[]): void {
+  #addSpan(span: Span, changes: readonly KeyChange[]): void {
     const { call, prefix, since, until } = span;
     const isInOrder = changes.every(
       ({ key, revision }, at) =>
@@ -295,7 +295,7 @@ const setTo = (key: Bytes, value: Bytes): Effect =>
     ? `setLong ${key}`
     : `set ${key.length} ${key}${value}`;
 
-const effectIn = (change: StoreChange): Effect =>
+const effectIn = (change: KeyChange): Effect =>
   change.type === 'set' ? setTo(change.key, change.value) : `${change.type} ${change.key}`;
 
 function effectOf(

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { deepFreeze } from './deepFreeze.ts';
 
-test('nothing in a frozen value can be changed, however deep', () => {
+test('freezes nested arrays, records, maps and sets', () => {
   const value = deepFreeze({
     list: [{ n: 1 }],
     map: new Map([['k', { n: 2 }]]),

@@ -4,7 +4,7 @@
  * Freezes a value and everything in it, so that a function that should be pure cannot change its arguments unnoticed.
  */
 
-/** The same value, which can no longer be changed, except for the contents of byte arrays. */
+/** Freezes `value` recursively and returns it. The contents of byte arrays stay mutable. */
 export function deepFreeze<T>(value: T): T {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
   if (Array.isArray(value)) {
@@ -19,7 +19,7 @@ export function deepFreeze<T>(value: T): T {
   if (ArrayBuffer.isView(value)) return value;
   if (value instanceof Map || value instanceof Set) {
     for (const name of ['set', 'add', 'delete', 'clear']) {
-      if (name in value) Object.defineProperty(value, name, { value: refuseToChange });
+      if (name in value) Object.defineProperty(value, name, { value: throwFrozen });
     }
     value.forEach((item: unknown, key: unknown) => {
       deepFreeze(key);
@@ -34,6 +34,6 @@ export function deepFreeze<T>(value: T): T {
   return value;
 }
 
-function refuseToChange(): never {
-  throw new TypeError('this map or set is frozen; make a new one that is different');
+function throwFrozen(): never {
+  throw new TypeError('this map or set is frozen; change a copy instead');
 }

@@ -10,7 +10,7 @@ describe('fingerprint', () => {
     expect(fingerprint(value)).toEqual({ hi: 322971366, lo: 698046767 });
   });
 
-  test('keeps apart 200,000 states that differ little', () => {
+  test('has no collisions among 200,000 similar states', () => {
     const seen = new Set<number>();
     let states = 0;
     for (let a = 0; a < 100; a++) {
@@ -29,7 +29,7 @@ describe('fingerprint', () => {
     expect(seen.size).toBe(states);
   });
 
-  test('keeps apart sets and records with swapped parts', () => {
+  test('distinguishes sets and records with swapped parts', () => {
     const values = [
       [[1], [2, 3]],
       [[1, 2], [3]],
@@ -54,8 +54,8 @@ describe('fingerprint', () => {
     expect(new Set(values.map((value) => key(fingerprint(value)))).size).toBe(values.length);
   });
 
-  test('moves about half of its bits when one bit moves, each bit about half of the time', () => {
-    const moved = new Array<number>(64).fill(0);
+  test('flips each output bit about half of the time when one input bit flips', () => {
+    const flipCounts = new Array<number>(64).fill(0);
     let flips = 0;
     for (let value = 0; value < 200; value++) {
       for (let bit = 0; bit < 31; bit++) {
@@ -63,18 +63,19 @@ describe('fingerprint', () => {
         const b = fingerprint({ host: (value * 7919) ^ (1 << bit), held: true });
         flips++;
         for (let position = 0; position < 32; position++) {
-          moved[position] = (moved[position] ?? 0) + (((a.hi ^ b.hi) >>> position) & 1);
-          moved[position + 32] = (moved[position + 32] ?? 0) + (((a.lo ^ b.lo) >>> position) & 1);
+          flipCounts[position] = (flipCounts[position] ?? 0) + (((a.hi ^ b.hi) >>> position) & 1);
+          flipCounts[position + 32] =
+            (flipCounts[position + 32] ?? 0) + (((a.lo ^ b.lo) >>> position) & 1);
         }
       }
     }
-    for (const times of moved) {
-      expect(times / flips).toBeGreaterThan(0.45);
-      expect(times / flips).toBeLessThan(0.55);
+    for (const count of flipCounts) {
+      expect(count / flips).toBeGreaterThan(0.45);
+      expect(count / flips).toBeLessThan(0.55);
     }
   });
 
-  test('fills any range of the table evenly', () => {
+  test('distributes values evenly over buckets', () => {
     const buckets = new Array<number>(256).fill(0);
     for (let value = 0; value < 256 * 100; value++) {
       const { lo } = fingerprint([value, 'x']);
@@ -86,14 +87,23 @@ describe('fingerprint', () => {
 });
 
 describe('Hasher', () => {
-  test('hears every word, in its order', () => {
-    const of = (...words: number[]) => {
+  test('depends on every word and on their order', () => {
+    const digestOf = (...words: number[]) => {
       const hasher = new Hasher();
       for (const word of words) hasher.word(word);
       return key(hasher.digest());
     };
-    const digests = [of(), of(0), of(0, 0), of(1), of(1, 2), of(2, 1), of(-1), of(2 ** 31)];
+    const digests = [
+      digestOf(),
+      digestOf(0),
+      digestOf(0, 0),
+      digestOf(1),
+      digestOf(1, 2),
+      digestOf(2, 1),
+      digestOf(-1),
+      digestOf(2 ** 31),
+    ];
     expect(new Set(digests).size).toBe(digests.length);
-    expect(of(1, 2)).toBe(of(1, 2));
+    expect(digestOf(1, 2)).toBe(digestOf(1, 2));
   });
 });

@@ -1,12 +1,12 @@
 /**
  * # Fingerprints
  *
- * A fingerprint is a hash of a value, with 64 bits. Equal values have equal fingerprints, whatever the order of their
- * keys. Two different values have the same one with a probability of about 2⁻⁶⁴. It is the same on every machine. It
- * is not made to resist attacks.
+ * A fingerprint is a 64-bit hash of a value. Equal values have equal fingerprints, whatever the order of their keys.
+ * Two different values collide with a probability of about 2⁻⁶⁴. The hash is the same on every machine. It is not
+ * cryptographic.
  *
- * It is kept as two halves of 32 bits, which machines multiply quickly. Both are mixed as in MurmurHash3, with
- * different constants. Elements without an order are hashed one by one and added up.
+ * It is computed in two 32-bit lanes, because 32-bit multiplication is fast. Both are mixed as in MurmurHash3, with
+ * different constants. The elements of unordered collections are hashed separately and summed.
  */
 import { kindOf, MAX_DEPTH, notDataError, tooDeepError } from '../kind.ts';
 import type { Log } from '../log.ts';
@@ -26,14 +26,14 @@ export interface Fingerprint {
  */
 export const fingerprint = (value: unknown): Fingerprint => new Hasher().add(value).digest();
 
-/** Where the lanes begin. */
-const START_A = 0x9e3779b9;
-const START_B = 0x243f6a88;
+/** The initial values of the two lanes. */
+const SEED_A = 0x9e3779b9;
+const SEED_B = 0x243f6a88;
 
 /** Computes the fingerprint of words and values, which are added in order. */
 export class Hasher {
-  #a = START_A;
-  #b = START_B;
+  #a = SEED_A;
+  #b = SEED_B;
   #words = 0;
 
   /** Adds 32 bits. */
@@ -94,7 +94,7 @@ export class Hasher {
 
   #number(value: number): this {
     if (Object.is(value | 0, value)) return this.word(TAGS.integer).word(value);
-    // A machine has many forms of NaN, which count as one.
+    // NaN has many bit patterns, which must all hash alike.
     FLOAT.setFloat64(0, Number.isNaN(value) ? Number.NaN : value);
     return this.word(TAGS.float).word(FLOAT.getInt32(0)).word(FLOAT.getInt32(4));
   }
@@ -110,10 +110,10 @@ export class Hasher {
 
   #bytes(bytes: Uint8Array): this {
     this.word(TAGS.bytes).word(bytes.length);
-    const at = (index: number) => bytes[index] ?? 0;
+    const byteAt = (index: number) => bytes[index] ?? 0;
     for (let index = 0; index < bytes.length; index += 4) {
-      const upper = (at(index) << 8) | at(index + 1);
-      this.word((upper << 16) | (at(index + 2) << 8) | at(index + 3));
+      const upper = (byteAt(index) << 8) | byteAt(index + 1);
+      this.word((upper << 16) | (byteAt(index + 2) << 8) | byteAt(index + 3));
     }
     return this;
   }
@@ -133,22 +133,22 @@ export class Hasher {
     return this;
   }
 
-  // Elements without an order are each hashed from the initial state, and added up. Then the state
-  // of this hasher is restored. Records are so frequent that they have a loop of their own.
+  // The elements of unordered collections are each hashed from the initial state, and summed. Then the state of this
+  // hasher is restored. Records are so frequent that they have a specialised loop.
 
   #record(depth: number, record: Readonly<Record<string, unknown>>): this {
     const [a, b, words] = [this.#a, this.#b, this.#words];
     const keys = Object.keys(record);
     let [hi, lo] = [0, 0];
     for (const key of keys) {
-      const digest = this.#restart(START_A, START_B, 0)
+      const digest = this.#setState(SEED_A, SEED_B, 0)
         .#string(TAGS.string, key)
         .#add(depth, record[key])
         .digest();
       hi = (hi + digest.hi) | 0;
       lo = (lo + digest.lo) | 0;
     }
-    return this.#restart(a, b, words).word(TAGS.record).word(keys.length).word(hi).word(lo);
+    return this.#setState(a, b, words).word(TAGS.record).word(keys.length).word(hi).word(lo);
   }
 
   #set(depth: number, set: ReadonlySet<unknown>): this {
@@ -165,17 +165,17 @@ export class Hasher {
     const [a, b, words] = [this.#a, this.#b, this.#words];
     let [count, hi, lo] = [0, 0, 0];
     for (const item of items) {
-      this.#restart(START_A, START_B, 0);
+      this.#setState(SEED_A, SEED_B, 0);
       add(item);
       const digest = this.digest();
       hi = (hi + digest.hi) | 0;
       lo = (lo + digest.lo) | 0;
       count++;
     }
-    return this.#restart(a, b, words).word(tag).word(count).word(hi).word(lo);
+    return this.#setState(a, b, words).word(tag).word(count).word(hi).word(lo);
   }
 
-  #restart(a: number, b: number, words: number): this {
+  #setState(a: number, b: number, words: number): this {
     this.#a = a;
     this.#b = b;
     this.#words = words;

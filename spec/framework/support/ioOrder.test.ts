@@ -3,11 +3,13 @@ import { afterOperation, FIRST_STAGE, type IoOperation, isLegalOrder } from './i
 
 const OPERATIONS: readonly IoOperation[] = ['R', 'C', 'T', 'S'];
 
-/** Every word of the given length. */
-const words = (length: number): IoOperation[][] =>
+/** All operation sequences of the given length. */
+const sequences = (length: number): IoOperation[][] =>
   length === 0
     ? [[]]
-    : words(length - 1).flatMap((word) => OPERATIONS.map((operation) => [...word, operation]));
+    : sequences(length - 1).flatMap((sequence) =>
+        OPERATIONS.map((operation) => [...sequence, operation]),
+      );
 
 describe('the order of a step’s IO', () => {
   test.each([
@@ -18,24 +20,24 @@ describe('the order of a step’s IO', () => {
     [4, 13],
     [5, 16],
     [6, 19],
-  ])('of the words of length %i it accepts %i', (length, accepted) => {
-    expect(words(length)).toHaveLength(4 ** length);
-    expect(words(length).filter(isLegalOrder)).toHaveLength(accepted);
+  ])('of the sequences of length %i, accepts %i', (length, accepted) => {
+    expect(sequences(length)).toHaveLength(4 ** length);
+    expect(sequences(length).filter(isLegalOrder)).toHaveLength(accepted);
   });
 
-  test('it accepts exactly R* (C|T)? S*', () => {
+  test('accepts exactly R* (C|T)? S*', () => {
     for (let length = 0; length <= 6; length++) {
-      for (const word of words(length)) {
-        expect(isLegalOrder(word)).toBe(/^R*[CT]?S*$/.test(word.join('')));
+      for (const sequence of sequences(length)) {
+        expect(isLegalOrder(sequence)).toBe(/^R*[CT]?S*$/.test(sequence.join('')));
       }
     }
   });
 
-  test('whoever goes on from a stage ends where the whole word ends', () => {
-    for (const word of words(5)) {
+  test('stepping with afterOperation agrees with isLegalOrder', () => {
+    for (const sequence of sequences(5)) {
       let stage: ReturnType<typeof afterOperation> = FIRST_STAGE;
-      for (const operation of word) stage = stage && afterOperation(stage, operation);
-      expect(stage !== undefined).toBe(isLegalOrder(word));
+      for (const operation of sequence) stage = stage && afterOperation(stage, operation);
+      expect(stage !== undefined).toBe(isLegalOrder(sequence));
     }
   });
 });

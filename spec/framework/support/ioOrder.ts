@@ -1,15 +1,15 @@
 /**
  * # The order of a step's IO
  *
- * A host does several operations in one step: it receives, reads its clock, and sends. The step still counts as
- * atomic, because the operations come in this order: first it receives packets, then it reads the clock at most once,
- * then it sends. In this order, each operation can be moved past the operations of other hosts, until those of one
- * step stand together.
+ * A host performs several operations in one step: it receives, reads its clock, and sends. The step still counts as
+ * atomic, because the operations occur in this order: first it receives packets, then it reads the clock at most once,
+ * then it sends. In this order, each operation can be moved past the operations of other hosts, until the operations of
+ * one step are contiguous.
  *
  *     Legal  ≜  R* (C | T)? S*
  *
- * A receive that finds nothing (T) tells the host something about the present moment, just as a clock does, so it
- * counts like reading the clock (C).
+ * A receive that finds no packet (T) depends on the current time, just as a clock does, so it counts as a clock read
+ * (C).
  *
  * Follows `LIoOpSeqCompatibleWithReduction` in `Common/Framework/Environment.s.dfy` of IronFleet.
  */
@@ -22,7 +22,7 @@ export type IoStage = 'receiving' | 'timed' | 'sending';
 
 export const FIRST_STAGE: IoStage = 'receiving';
 
-/** The stage after one more operation, or nothing if the operation comes too late. */
+/** Returns the stage after an operation, or `undefined` if the operation is out of order. */
 export function afterOperation(stage: IoStage, operation: IoOperation): IoStage | undefined {
   switch (operation) {
     case 'R':

@@ -13,7 +13,7 @@ const check = messageCheck({
   },
 });
 
-test('a message of any table is whole', () => {
+test('accepts any generated message of any table', () => {
   const messages = anyTable.chain((table) => fc.tuple(fc.constant(table), anyMessageOf(table)));
   fc.assert(
     fc.property(messages, ([table, message]) => {
@@ -22,7 +22,7 @@ test('a message of any table is whole', () => {
   );
 });
 
-test('the order of fields and absent values make no difference', () => {
+test('ignores field order and undefined optional fields', () => {
   expect(check({ yes: true, term: 1, type: 'vote' })).toBeUndefined();
   expect(check({ type: 'vote', term: 1, yes: true, why: undefined })).toBeUndefined();
 });

@@ -1,13 +1,13 @@
 /**
  * # Messages as a table
  *
- * Defines messages as a table: for each type its fields. The types of TypeScript, the functions with which a running
- * host writes and reads messages, and the checker's own reading of the bytes all follow from it.
+ * Declares messages as a table from each message type to its fields. The TypeScript types, the codec of a running host,
+ * and the checker's independent decoder are all derived from it.
  */
 
 /**
- * Kinds of values that sets and maps find by their contents. They find others only by identity, so no message that
- * was read would have them.
+ * The kinds allowed as set elements and map keys, because they are compared by value. Other kinds are compared by
+ * identity, so a lookup in a decoded message would never find them.
  */
 export type KeyField = 'number' | 'boolean' | 'string' | readonly [string, ...string[]];
 
@@ -21,20 +21,20 @@ export type Field =
   | { readonly list: Field; readonly max?: number }
   | { readonly set: KeyField; readonly max?: number }
   | { readonly map: readonly [key: KeyField, value: Field]; readonly max?: number }
-  | Fields;
+  | MessageFields;
 
 /** The fields of a message or a record. One that is `{ optional: … }` may be left out. */
-export interface Fields {
+export interface MessageFields {
   readonly [name: string]: Field | { readonly optional: Field };
 }
 
-/** For each type of message its fields: `{ vote: { round: 'number', yes: 'boolean' } }`. */
-export type Messages = Readonly<Record<string, Fields>>;
+/** The fields of each message type: `{ vote: { round: 'number', yes: 'boolean' } }`. */
+export type Messages = Readonly<Record<string, MessageFields>>;
 
-/** The keys that say what an object is. `max` may stand beside them. */
-type Only<F> = Exclude<keyof F, 'max'>;
+/** The keys that determine the kind of a declaration: all except `max`. */
+type ShapeKeys<F> = Exclude<keyof F, 'max'>;
 
-export type ValueOf<F> = F extends 'number'
+export type FieldValue<F> = F extends 'number'
   ? number
   : F extends 'boolean'
     ? boolean
@@ -44,24 +44,27 @@ export type ValueOf<F> = F extends 'number'
         ? Uint8Array
         : F extends readonly (infer Word)[]
           ? Word
-          : [Only<F>, F] extends ['list', { readonly list: infer Item }]
-            ? readonly ValueOf<Item>[]
-            : [Only<F>, F] extends ['set', { readonly set: infer Element }]
-              ? ReadonlySet<ValueOf<Element>>
-              : [Only<F>, F] extends ['map', { readonly map: readonly [infer Key, infer Value] }]
-                ? ReadonlyMap<ValueOf<Key>, ValueOf<Value>>
+          : [ShapeKeys<F>, F] extends ['list', { readonly list: infer Item }]
+            ? readonly FieldValue<Item>[]
+            : [ShapeKeys<F>, F] extends ['set', { readonly set: infer Element }]
+              ? ReadonlySet<FieldValue<Element>>
+              : [ShapeKeys<F>, F] extends [
+                    'map',
+                    { readonly map: readonly [infer Key, infer Value] },
+                  ]
+                ? ReadonlyMap<FieldValue<Key>, FieldValue<Value>>
                 : RecordOf<F>;
 
 /** The names of the fields that may be left out. */
-type OptionalIn<F> = {
+type OptionalKeys<F> = {
   [Name in keyof F]: [keyof F[Name], F[Name]] extends ['optional', { readonly optional: unknown }]
     ? Name
     : never;
 }[keyof F];
 
-type RecordOf<F> = { readonly [Name in Exclude<keyof F, OptionalIn<F>>]: ValueOf<F[Name]> } & {
-  readonly [Name in OptionalIn<F>]?:
-    | (F[Name] extends { readonly optional: infer Kind } ? ValueOf<Kind> : never)
+type RecordOf<F> = { readonly [Name in Exclude<keyof F, OptionalKeys<F>>]: FieldValue<F[Name]> } & {
+  readonly [Name in OptionalKeys<F>]?:
+    | (F[Name] extends { readonly optional: infer Kind } ? FieldValue<Kind> : never)
     | undefined;
 };
 

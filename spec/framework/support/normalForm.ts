@@ -1,78 +1,78 @@
 /**
  * # The normal form of messages
  *
- * An optional field without a value may be `undefined` in a message, or have no key. These are different values, but
- * the same bytes. In the normal form it has no key, as in each message that was read. Messages are compared in this
- * form only.
+ * An unset optional field may be `undefined` or absent. These are different values with the same encoding. In the
+ * normal form the field is absent, as in every decoded message. Messages are compared in this form only.
  */
 import { fieldKind, type NamedField, namedFields } from './fieldKind.ts';
 import type { AnyMessage, Field, Messages } from './messages.ts';
 
-/** Gives a value its normal form: the same object if it has it. */
+/** Returns the normal form of a value: the same object if it is already normal. */
 type Normalize = (value: unknown) => unknown;
 
 /**
- * A function that gives messages of this table their normal form. Nothing if the table has no optional fields, because
- * each message has this form then.
+ * Returns a function that normalises the messages of a table, or `undefined` if the table has no optional fields and so
+ * needs none.
  */
 export function normalForm(messages: Messages): ((message: AnyMessage) => AnyMessage) | undefined {
-  const types = new Map(
+  const normalizers = new Map(
     Object.entries(messages).flatMap(([type, fields]) => {
-      const normalize = inRecord(namedFields(fields));
+      const normalize = recordNormalizer(namedFields(fields));
       return normalize === undefined ? [] : [[type, normalize]];
     }),
   );
-  if (types.size === 0) return undefined;
-  return (message) => (types.get(message.type)?.(message) as AnyMessage | undefined) ?? message;
+  if (normalizers.size === 0) return undefined;
+  return (message) =>
+    (normalizers.get(message.type)?.(message) as AnyMessage | undefined) ?? message;
 }
 
-function inField(field: Field): Normalize | undefined {
+function fieldNormalizer(field: Field): Normalize | undefined {
   const kind = fieldKind(field);
   switch (kind.kind) {
     case 'list':
-      return ifAny(inField(kind.of), (normalize) => (value) => {
+      return wrapIfDefined(fieldNormalizer(kind.of), (normalize) => (value) => {
         const items = value as readonly unknown[];
         const normal = items.map((item) => normalize(item));
         return normal.some((item, index) => item !== items[index]) ? normal : items;
       });
     case 'map':
-      return ifAny(inField(kind.of), (normalize) => (value) => {
+      return wrapIfDefined(fieldNormalizer(kind.of), (normalize) => (value) => {
         const map = value as ReadonlyMap<unknown, unknown>;
         const normal = Array.from(map, ([key, item]) => [key, normalize(item)] as const);
         return normal.some(([key, item]) => item !== map.get(key)) ? new Map(normal) : map;
       });
     case 'record':
-      return inRecord(kind.fields);
+      return recordNormalizer(kind.fields);
     default:
       return undefined;
   }
 }
 
-const ifAny = (
+const wrapIfDefined = (
   normalize: Normalize | undefined,
-  within: (normalize: Normalize) => Normalize,
-): Normalize | undefined => normalize && within(normalize);
+  wrap: (normalize: Normalize) => Normalize,
+): Normalize | undefined => normalize && wrap(normalize);
 
-function inRecord(fields: readonly NamedField[]): Normalize | undefined {
-  const concerned = fields.flatMap(({ name, field, isOptional }) => {
-    const normalize = inField(field);
+function recordNormalizer(fields: readonly NamedField[]): Normalize | undefined {
+  const relevantFields = fields.flatMap(({ name, field, isOptional }) => {
+    const normalize = fieldNormalizer(field);
     return isOptional || normalize !== undefined ? [{ name, normalize }] : [];
   });
-  if (concerned.length === 0) return undefined;
+  if (relevantFields.length === 0) return undefined;
   return (value) => {
     const record = value as Readonly<Record<string, unknown>>;
     let normal: Record<string, unknown> | undefined;
-    for (const { name, normalize } of concerned) {
+    for (const { name, normalize } of relevantFields) {
       const content = record[name];
       if (content === undefined) {
         if (!(name in record)) continue;
         normal ??= { ...record };
         delete normal[name];
       } else if (normalize !== undefined) {
-        const found = normalize(content);
-        if (found === content) continue;
+        const normalized = normalize(content);
+        if (normalized === content) continue;
         normal ??= { ...record };
-        normal[name] = found;
+        normal[name] = normalized;
       }
     }
     return normal ?? record;

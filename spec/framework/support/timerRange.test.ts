@@ -1,22 +1,22 @@
 import { expect, test } from 'vitest';
-import { drawnFrom, leastOf } from './timerRange.ts';
+import { minDuration, sampleRange } from './timerRange.ts';
 
-const times = (host: string) =>
-  Array.from({ length: 1_000 }, (_, now) => drawnFrom([150, 159], host, 'election', now));
+const durations = (host: string) =>
+  Array.from({ length: 1_000 }, (_, now) => sampleRange([150, 159], host, 'election', now));
 
-test('every time of the range comes up about equally often', () => {
+test('durations are roughly uniform over the range', () => {
   const counts = new Map<number, number>();
-  for (const time of times('a')) counts.set(time, (counts.get(time) ?? 0) + 1);
-  expect([...counts.keys()].sort()).toEqual(Array.from({ length: 10 }, (_, at) => 150 + at));
+  for (const duration of durations('a')) counts.set(duration, (counts.get(duration) ?? 0) + 1);
+  expect([...counts.keys()].sort()).toEqual(Array.from({ length: 10 }, (_, index) => 150 + index));
   expect(Math.min(...counts.values())).toBeGreaterThan(60);
 });
 
-test('two hosts that set a timer at the same time seldom draw the same', () => {
-  const [a, b] = [times('a'), times('b')];
-  expect(a.filter((time, at) => time === b[at]).length).toBeLessThan(150);
+test('two hosts that set a timer at the same time seldom get the same duration', () => {
+  const [a, b] = [durations('a'), durations('b')];
+  expect(a.filter((duration, index) => duration === b[index]).length).toBeLessThan(150);
 });
 
-test('a time that is no range stays as it is', () => {
-  expect(drawnFrom(50, 'a', 'heartbeat', 7)).toBe(50);
-  expect([leastOf(50), leastOf([150, 300])]).toEqual([50, 150]);
+test('a fixed duration is returned unchanged', () => {
+  expect(sampleRange(50, 'a', 'heartbeat', 7)).toBe(50);
+  expect([minDuration(50), minDuration([150, 300])]).toEqual([50, 150]);
 });

@@ -6,7 +6,7 @@ import type { SystemRefinement } from '../../../../refinement/framework/systemRe
 import { rowsOf } from '../../../../refinement/sht/ghost.ts';
 import { inFlight, rangesOf, waitingAt } from '../../../../refinement/sht/keyLocations.ts';
 import type { OrderedMap } from '../../../../spec/framework/orderedMap.ts';
-import type { Executed } from '../../../../spec/sht/service.ts';
+import type { ExecutedRequest } from '../../../../spec/sht/service.ts';
 import { type Exploration, explore } from '../../../search/explorer/breadthFirst.ts';
 import { textbookModel } from '../../../search/explorer/textbookModel.ts';
 import { conversation, get, type Instance, set, shard, together } from './instance.ts';
@@ -69,7 +69,7 @@ const SMALL: readonly Instance[] = [
 interface Past {
   readonly hosts: readonly Host[];
   readonly table: readonly string[];
-  readonly executed: readonly Executed[];
+  readonly executed: readonly ExecutedRequest[];
 }
 
 /** What every place has that a key may be in. */
@@ -85,8 +85,8 @@ const tableOf = (hosts: readonly Host[]): readonly string[] => {
   ]);
 };
 
-const inOrder = (executed: readonly Executed[]): readonly Executed[] => {
-  const name = ({ client, server }: Executed): string => `${client} ${server}`;
+const inOrder = (executed: readonly ExecutedRequest[]): readonly ExecutedRequest[] => {
+  const name = ({ client, server }: ExecutedRequest): string => `${client} ${server}`;
   return executed.toSorted((a, b) => name(a).localeCompare(name(b)));
 };
 

@@ -1,33 +1,33 @@
 /**
- * # Which steps must be saved
+ * # Checking `persists` declarations
  *
- * A protocol says once, by its `restart`, what a host keeps when it stops without warning. Which actions change that
- * follows from it. Still, each of them declares it with `persists`, so that a reader sees which steps wait for the
- * disk. This compares the declarations with what the steps do.
+ * A protocol's `restart` defines which state survives a crash, and so implies which actions change durable state. Each
+ * such action still declares `persists`, so that a reader sees which steps wait for the disk. This module checks the
+ * declarations against actual steps.
  */
 import { equal } from '../../spec/framework/equal.ts';
 import { clause, type Verdict } from '../../spec/framework/verdict.ts';
 import type { LocalAction, Protocol } from './action.ts';
 
 /** The parts of a protocol that are about restarts. */
-type Declared<State> = Pick<Protocol<State, never>, 'restart'> & {
+type RestartDeclarations<State> = Pick<Protocol<State, never>, 'restart'> & {
   readonly actions: readonly Pick<LocalAction<never, never>, 'name' | 'persists'>[];
 };
 
-export class Persistence<State> {
-  /** For each action that declares a change: whether a step was seen that makes one. */
+export class PersistenceCheck<State> {
+  /** For each action that declares `persists`: whether one of its steps has changed durable state. */
   readonly seen: Record<string, boolean> = {};
-  /** Absent if no action declares anything. */
+  /** Absent if no action declares `persists`. */
   readonly #restart: ((state: State) => State) | undefined;
 
-  constructor({ actions, restart }: Declared<State>) {
+  constructor({ actions, restart }: RestartDeclarations<State>) {
     const persisting = actions.filter(({ persists }) => persists);
     if (restart === undefined || persisting.length === 0) return;
     this.#restart = restart;
     for (const { name } of persisting) this.seen[name] = false;
   }
 
-  /** Refuses a step that changes what a restart keeps, although its action does not declare it. */
+  /** Reports a violation if a step changes durable state and its action does not declare `persists`. */
   check(action: string, before: State, after: State): Verdict {
     const restart = this.#restart;
     if (restart === undefined || before === after || this.seen[action]) return undefined;
