@@ -39,7 +39,7 @@ export class LocalStore implements StoreFeatures {
     const keys: KeyspaceOwner = { store, connect: () => ({ execute }), close() {} };
     const settings = { address: { host: '127.0.0.1', port: store.port }, password, tls: undefined };
     store.#server = await RespServer.open(settings, keys, () => {});
-    store.#server.serves();
+    store.#server.startServing();
     return store;
   }
 

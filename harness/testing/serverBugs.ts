@@ -32,7 +32,7 @@ export const SERVER_BUGS = {
     replace: 'after(last)',
   },
   'a Redis command is submitted again when its reply is late': {
-    file: 'impl/resp/storeKeys.ts',
+    file: 'impl/resp/storeKeyspace.ts',
     find: 'client.request(encodeRequest(request), settlement, {',
     replace: `const again = () => queueMicrotask(() => client.request(encodeRequest(request), settlement));
       client.request(encodeRequest(request), { ...settlement, reject: again }, { timeout: 1000,`,

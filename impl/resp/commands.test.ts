@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { argumentsIn, arityOf, keysOf } from './commands.ts';
+import { arityOf, keyPositions, parseSyntax } from './commands.ts';
 
 test.each([
   ['', 1, [0, 0, 0]],
@@ -12,13 +12,13 @@ test.each([
   ['[protocol] [AUTH username password]', -1, [0, 0, 0]],
   ['(ID|SETNAME name)', -2, [0, 0, 0]],
   ['(ON|OFF) MATCH pattern', 4, [0, 0, 0]],
-])('of %j, the number of words and the keys are known', (syntax, arity, keys) => {
-  const given = argumentsIn(syntax);
-  expect([arityOf(given), keysOf(given)]).toEqual([arity, keys]);
+])('derives arity and key positions from %j', (syntax, arity, keys) => {
+  const args = parseSyntax(syntax);
+  expect([arityOf(args), keyPositions(args)]).toEqual([arity, keys]);
 });
 
-test('arguments are told as people write them', () => {
-  expect(argumentsIn('key [COUNT count] (ON|OFF)...')).toMatchObject([
+test('parses optional, repeated and alternative arguments', () => {
+  expect(parseSyntax('key [COUNT count] (ON|OFF)...')).toMatchObject([
     { name: 'key', type: 'key', isOptional: false, isRepeated: false },
     { name: 'count', type: 'string', token: 'COUNT', isOptional: true },
     { type: 'oneof', isRepeated: true, parts: [{ token: 'ON' }, { token: 'OFF' }] },

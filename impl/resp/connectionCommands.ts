@@ -1,148 +1,152 @@
 /**
- * # Commands that concern the connection
+ * # Connection commands
  *
- * They are answered by the server itself.
+ * The server answers these itself, without involving the service.
  */
 import type { Logins } from './logins.ts';
 import type { Notifications } from './notifications.ts';
 import type { Password } from './password.ts';
-import type { Execute, Question } from './questions.ts';
 import {
-  Failure,
-  MOST_TOLD,
+  ErrorReply,
+  MAX_ECHOED_BYTES,
   OK,
-  type Protocol,
-  type Reply,
-  Status,
-  SYNTAX,
+  type RespReply,
+  type RespVersion,
+  StatusReply,
+  SYNTAX_ERROR,
   unknownSubcommand,
   wrongArity,
 } from './replies.ts';
-import type { Scans } from './scans.ts';
+import type { Execute, RequestPlan } from './requestPlan.ts';
+import type { ScanCursors } from './scanCursors.ts';
 import { Subscriptions } from './subscriptions.ts';
-import { Transaction } from './transactions.ts';
-import { tokenIn } from './words.ts';
+import { RedisTransaction } from './transactions.ts';
+import { toToken } from './words.ts';
 
-/** What a client has set for its later commands. */
-export class Session {
+/** The per-connection state that a client's commands set. */
+export class RespSession {
   name = '';
-  protocol: Protocol = 2;
+  protocol: RespVersion = 2;
   isAuthenticated: boolean;
-  /** In a service with users, the one that has logged in. */
+  /** The logged-in user, if the service has users. */
   user: { readonly name: string; readonly key: string } | undefined;
-  /** Whether the client has asked for a database that there is not, so that its later commands are not meant for this one. */
+  /** True if the client selected a database that does not exist. Its later commands must not affect database 0. */
   isElsewhere = false;
-  transaction = new Transaction();
+  transaction = new RedisTransaction();
   readonly subscriptions = new Subscriptions();
-  /** How many of the next replies the client does not want. */
+  /** The number of upcoming replies to suppress; see `CLIENT REPLY`. */
   unwanted = 0;
 
   constructor({ password, logins }: ServerState) {
     this.isAuthenticated = password === undefined && logins === undefined;
   }
 
-  /** In protocol 2, replies look like messages. So a subscriber may send only a few commands. */
-  get isOnlySubscriber(): boolean {
+  /**
+   * In protocol 2, replies cannot be distinguished from pushed messages, so a subscriber may send only a few commands.
+   */
+  get isInSubscriberMode(): boolean {
     return this.protocol === 2 && this.subscriptions.count > 0;
   }
 }
 
-/** Lines of `name:value`, by the section that they are in. */
-export type Info = Readonly<Record<string, Readonly<Record<string, string | number>>>>;
+/** The `name:value` lines of `INFO`, by section. */
+export type InfoSections = Readonly<Record<string, Readonly<Record<string, string | number>>>>;
 
-/** What such commands use of the server. */
+/** The part of the server that connection commands use. */
 export interface ServerState {
   readonly password: Password | undefined;
   /** Present if the service has users. */
   readonly logins: Logins | undefined;
   /** Present if the service is a store. */
   readonly notifications: Notifications | undefined;
-  readonly scans: Scans;
+  readonly scans: ScanCursors;
   readonly clients: readonly ClientState[];
-  /** How the server is doing. */
-  info(): Info;
+  info(): InfoSections;
 }
 
-/** What such commands read and change of a connection. */
+/** The part of a connection that connection commands use. */
 export interface ClientState {
   readonly id: number;
   readonly server: ServerState;
   readonly peer: { readonly host: string; readonly port: number; readonly connectedAtMs: number };
-  session: Session;
-  /** Whether it ends after the next reply. */
+  session: RespSession;
+  /** True if the connection closes after the next reply. */
   isEnding: boolean;
   readonly isClosed: boolean;
   /** The request takes effect after the client's earlier ones, and has the rights of its user. */
   readonly execute: Execute;
   /** Sends messages about a key, if the user may read it. `cost` is their size in bytes. */
-  notify(key: Buffer, messages: readonly (readonly Reply[])[], cost: number): void;
-  /** Ends the connection after the replies that are pending. */
+  notify(key: Buffer, messages: readonly (readonly RespReply[])[], cost: number): void;
+  /** Closes the connection after the pending replies. */
   close(): void;
 }
 
 export interface ConnectionCommand {
-  /** As `commands.ts` reads it. */
+  /** In the notation of `commands.ts`. */
   readonly syntax: string;
   readonly summary: string;
-  /** Whether it is answered before the client has given the password. */
+  /** True if the command is allowed before authentication. */
   readonly isOpen?: boolean;
-  /** Whether it is executed at once in a transaction. */
+  /** True if the command runs immediately inside a transaction. */
   readonly isImmediate?: boolean;
-  /** Whether it is queued in a transaction. Then it gives a reply, and has no effect. Other commands are refused there. */
+  /**
+   * True if the command is queued inside a transaction. It must then return a plain reply and have no side effect.
+   * Commands that are neither queued nor immediate are rejected there.
+   */
   readonly isQueued?: boolean;
   /** Whether a subscriber may send it in protocol 2. */
   readonly isForSubscribers?: boolean;
-  /** The client's later commands wait for a promise, but not for a question. */
-  run(state: ClientState, words: readonly Buffer[]): Reply | Promise<Reply> | Question;
+  /** Returning a promise blocks the client's later commands; returning a plan does not. */
+  run(state: ClientState, words: readonly Buffer[]): RespReply | Promise<RespReply> | RequestPlan;
 }
 
-/** The release of Redis whose replies these are. Some clients decide by it what they use. */
+/** The Redis version that this server emulates. Some clients use it to select features. */
 export const REDIS_VERSION = '7.0.0';
 
 export const CONNECTION_COMMANDS: Readonly<Record<string, ConnectionCommand>> = {
   PING: {
     syntax: '[message]',
-    summary: 'Answers PONG, or the message',
+    summary: 'Returns PONG, or the message',
     isQueued: true,
     isForSubscribers: true,
     run({ session }, [text, ...more]) {
       if (more.length > 0) return wrongArity('ping');
-      return session.isOnlySubscriber ? ['pong', text ?? ''] : (text ?? new Status('PONG'));
+      return session.isInSubscriberMode ? ['pong', text ?? ''] : (text ?? new StatusReply('PONG'));
     },
   },
   ECHO: {
     syntax: 'message',
-    summary: 'Answers the message',
+    summary: 'Returns the message',
     isQueued: true,
     run: (_, [text]) => text,
   },
-  // Some clients go on when it is refused. What they ask then must not change the database that there is.
+  // Some clients continue after SELECT fails. Their later commands must not modify database 0.
   SELECT: {
     syntax: 'index',
-    summary: 'Chooses a database. There is only number 0',
+    summary: 'Selects a database. Only database 0 exists',
     run({ session }, [index]) {
       session.isElsewhere = index?.toString() !== '0';
-      return session.isElsewhere ? new Failure('ERR DB index is out of range') : OK;
+      return session.isElsewhere ? new ErrorReply('ERR DB index is out of range') : OK;
     },
   },
   RESET: {
     syntax: '',
-    summary: 'Takes back all that the client has set for the connection',
+    summary: 'Resets the state of the connection',
     isOpen: true,
     isImmediate: true,
     isForSubscribers: true,
     run(state) {
-      const { unwanted } = state.session;
+      const { unwanted: repliesToSkip } = state.session;
       state.server.notifications?.remove(state);
-      state.session = new Session(state.server);
-      // Its own reply may be one to skip.
-      if (unwanted === 1) state.session.unwanted = 1;
-      return new Status('RESET');
+      state.session = new RespSession(state.server);
+      // The reply to RESET itself may have to be skipped.
+      if (repliesToSkip === 1) state.session.unwanted = 1;
+      return new StatusReply('RESET');
     },
   },
   QUIT: {
     syntax: '[word]...',
-    summary: 'Ends the connection',
+    summary: 'Closes the connection',
     isOpen: true,
     isImmediate: true,
     isForSubscribers: true,
@@ -153,11 +157,11 @@ export const CONNECTION_COMMANDS: Readonly<Record<string, ConnectionCommand>> = 
   },
   AUTH: {
     syntax: '[username] password',
-    summary: 'Logs in as a user, or gives the password of the server',
+    summary: 'Authenticates as a user, or with the server password',
     isOpen: true,
     run: (state, words) =>
       words.length > 2
-        ? SYNTAX
+        ? SYNTAX_ERROR
         : authenticate(state, words.at(-1) as Buffer, words[1] && words[0], () => OK),
   },
   HELLO: {
@@ -169,28 +173,30 @@ export const CONNECTION_COMMANDS: Readonly<Record<string, ConnectionCommand>> = 
   CLIENT: {
     syntax: '(ID|INFO|LIST|GETNAME|SETNAME name|SETINFO attribute value|REPLY mode)',
     summary: 'Lists connections, names this one, or chooses which replies it gets: ON, OFF or SKIP',
-    run: (state, [name, ...words]) => client(state, name, words),
+    run: (state, [name, ...words]) => clientCommand(state, name, words),
   },
 };
 
-/** The only one in a service without users. */
+/** The only user name accepted by a service without users. */
 const DEFAULT_USER = Buffer.from('default');
 
-const WRONG_PASSWORD = new Failure('WRONGPASS invalid username-password pair or user is disabled.');
+const WRONG_PASSWORD = new ErrorReply(
+  'WRONGPASS invalid username-password pair or user is disabled.',
+);
 
-/** Some clients go on when they read this. */
-const NO_PASSWORD = new Failure(
+/** Some clients recognise this text and continue. */
+const NO_PASSWORD = new ErrorReply(
   'ERR AUTH <password> called without any password configured for the default user. Are you sure your '
     + 'configuration is correct?',
 );
 
-/** Gives `accepted()` if the client is let in. One that was already in stays so if it is refused, as with Redis. */
+/** Returns `onSuccess()` if the credentials are valid. As in Redis, a failed attempt does not log the client out. */
 function authenticate(
   state: ClientState,
   password: Buffer,
   user: Buffer | undefined,
-  accepted: () => Reply,
-): Reply | Promise<Reply> {
+  onSuccess: () => RespReply,
+): RespReply | Promise<RespReply> {
   const { session, server } = state;
   const name = user ?? DEFAULT_USER;
   if (server.logins !== undefined) {
@@ -198,54 +204,59 @@ function authenticate(
       if (key === undefined) return WRONG_PASSWORD;
       session.user = { name: `${name}`, key };
       session.isAuthenticated = true;
-      return accepted();
+      return onSuccess();
     });
   }
   if (server.password === undefined && user === undefined) return NO_PASSWORD;
-  if (server.password?.is(password) === false || !name.equals(DEFAULT_USER)) return WRONG_PASSWORD;
+  if (server.password?.matches(password) === false || !name.equals(DEFAULT_USER))
+    return WRONG_PASSWORD;
   session.isAuthenticated = true;
-  return accepted();
+  return onSuccess();
 }
 
-/** `HELLO [2|3 [AUTH user password] [SETNAME name]]`. If it is refused, it changes nothing. */
+/** `HELLO [2|3 [AUTH user password] [SETNAME name]]`. Changes nothing if it fails. */
 function hello(
   state: ClientState,
   [version, ...options]: readonly Buffer[],
-): Reply | Promise<Reply> {
+): RespReply | Promise<RespReply> {
   const { session } = state;
-  const protocol = version === undefined ? session.protocol : protocolIn(version);
-  if (protocol instanceof Failure) return protocol;
+  const protocol = version === undefined ? session.protocol : parseProtocol(version);
+  if (protocol instanceof ErrorReply) return protocol;
   let name = session.name;
   let login: readonly [user: Buffer, password: Buffer] | undefined;
-  for (let at = 0; at < options.length; ) {
-    const [option, first, second] = options.slice(at, at + 3);
+  for (let i = 0; i < options.length; ) {
+    const [option, first, second] = options.slice(i, i + 3);
     const word = `${option}`.toUpperCase();
     if (word === 'AUTH' && first !== undefined && second !== undefined) {
       login = [first, second];
-      at += 3;
+      i += 3;
     } else if (word === 'SETNAME' && first !== undefined) {
-      const given = nameIn(first);
-      if (given instanceof Failure) return given;
-      name = given;
-      at += 2;
+      const parsed = parseClientName(first);
+      if (parsed instanceof ErrorReply) return parsed;
+      name = parsed;
+      i += 2;
     } else {
-      return new Failure(`ERR Syntax error in HELLO option '${option}'`);
+      return new ErrorReply(`ERR Syntax error in HELLO option '${option}'`);
     }
   }
-  const accepted = (): Reply => greet(state, name, protocol);
-  return login ? authenticate(state, login[1], login[0], accepted) : accepted();
+  const onSuccess = (): RespReply => completeHello(state, name, protocol);
+  return login ? authenticate(state, login[1], login[0], onSuccess) : onSuccess();
 }
 
-function greet({ id, session }: ClientState, name: string, protocol: Protocol): Reply {
+function completeHello(
+  { id, session }: ClientState,
+  name: string,
+  protocol: RespVersion,
+): RespReply {
   if (!session.isAuthenticated) {
-    return new Failure(
+    return new ErrorReply(
       'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH '
         + '<user> <pass> option can be used to authenticate the client and select the RESP protocol version '
         + 'at the same time',
     );
   }
   Object.assign(session, { name, protocol });
-  return new Map<string, Reply>([
+  return new Map<string, RespReply>([
     ['server', 'redis'],
     ['version', REDIS_VERSION],
     ['proto', protocol],
@@ -256,45 +267,45 @@ function greet({ id, session }: ClientState, name: string, protocol: Protocol): 
   ]);
 }
 
-function protocolIn(word: Buffer): Protocol | Failure {
+function parseProtocol(word: Buffer): RespVersion | ErrorReply {
   const text = word.toString('latin1');
   if (text === '2' || text === '3') return text === '2' ? 2 : 3;
   return /^(?:0|-?[1-9]\d*)$/.test(text)
-    ? new Failure('NOPROTO unsupported protocol version')
-    : new Failure('ERR Protocol version is not an integer or out of range');
+    ? new ErrorReply('NOPROTO unsupported protocol version')
+    : new ErrorReply('ERR Protocol version is not an integer or out of range');
 }
 
-function client(
+function clientCommand(
   state: ClientState,
   subcommand: Buffer | undefined,
   words: readonly Buffer[],
-): Reply {
+): RespReply {
   const { id, session, server } = state;
   const [word = Buffer.alloc(0)] = words;
-  switch (`${tokenIn(subcommand)} ${words.length}`) {
+  switch (`${toToken(subcommand)} ${words.length}`) {
     case 'ID 0':
       return id;
     case 'INFO 0':
-      return describe(state);
+      return describeClient(state);
     case 'LIST 0':
       return server.clients
         .filter((other) => other.session.user?.key === session.user?.key)
-        .map(describe)
+        .map(describeClient)
         .join('');
     case 'GETNAME 0':
       return session.name === '' ? undefined : session.name;
     case 'SETNAME 1': {
-      const name = nameIn(word);
-      if (name instanceof Failure) return name;
+      const name = parseClientName(word);
+      if (name instanceof ErrorReply) return name;
       session.name = name;
       return OK;
     }
-    case 'SETINFO 2': // What library the client uses.
+    case 'SETINFO 2': // The name or version of the client library.
       return /^lib-(?:name|ver)$/i.test(`${word}`)
         ? OK
-        : new Failure(`ERR Unrecognized option '${word.toString('utf8', 0, MOST_TOLD)}'`);
+        : new ErrorReply(`ERR Unrecognized option '${word.toString('utf8', 0, MAX_ECHOED_BYTES)}'`);
     case 'REPLY 1':
-      return setReplies(session, `${word}`.toUpperCase());
+      return setReplyMode(session, `${word}`.toUpperCase());
     default:
       return unknownSubcommand(subcommand, 'ID, INFO, LIST, GETNAME, SETNAME, SETINFO or REPLY');
   }
@@ -303,7 +314,7 @@ function client(
 /** Libraries fail if these fields are missing. This server does not measure them. */
 const UNMEASURED = 'idle=0 qbuf=0 qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=0 tot-mem=0';
 
-function describe({ id, peer, session }: ClientState): string {
+function describeClient({ id, peer, session }: ClientState): string {
   const { name, protocol, user, transaction, subscriptions } = session;
   const fields = {
     ...{ id, addr: `${peer.host}:${peer.port}`, name },
@@ -317,20 +328,20 @@ function describe({ id, peer, session }: ClientState): string {
   return `${texts.join(' ')} ${UNMEASURED}\n`;
 }
 
-/** The client does not expect a reply to this one either, unless it wants all from now on. */
-function setReplies(session: Session, mode: string): Reply {
+/** Except in mode ON, the reply to this command is suppressed too. */
+function setReplyMode(session: RespSession, mode: string): RespReply {
   if (mode === 'ON') session.unwanted = 0;
   else if (mode === 'OFF') session.unwanted = Number.POSITIVE_INFINITY;
   else if (mode === 'SKIP') session.unwanted = Math.max(session.unwanted, 2);
-  else return SYNTAX;
+  else return SYNTAX_ERROR;
   return OK;
 }
 
-const LONGEST_NAME = 1024;
+const MAX_NAME_LENGTH = 1024;
 
-function nameIn(word: Buffer): string | Failure {
+function parseClientName(word: Buffer): string | ErrorReply {
   const name = word.toString('latin1');
-  return /^[!-~]*$/.test(name) && name.length <= LONGEST_NAME
+  return /^[!-~]*$/.test(name) && name.length <= MAX_NAME_LENGTH
     ? name
-    : new Failure('ERR Client names cannot contain spaces, newlines or special characters.');
+    : new ErrorReply('ERR Client names cannot contain spaces, newlines or special characters.');
 }

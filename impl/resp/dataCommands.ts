@@ -1,50 +1,58 @@
 /**
- * # Commands that concern keys
+ * # Data commands
  *
- * Each becomes one request of the service, which takes effect at one moment. Only `KEYS` and one script need several.
+ * Each command is translated into one atomic request to the service. Only `KEYS` and one script need several.
  */
 import { ENTRY_BYTES } from '../apps/entryMap.ts';
 import type { Condition, StoreOperation } from '../apps/storeMessages.ts';
-import { EXPIRY_SYNTAX, expire, expiring, optionsIn, timeLeft, UNITS } from './expiry.ts';
+import {
+  EXPIRY_SYNTAX,
+  expire,
+  expireOperation,
+  parseSetOptions,
+  timeLeft,
+  UNITS,
+} from './expiry.ts';
 import { listKeys, scan } from './listing.ts';
 import {
-  all,
-  count,
-  numberIn,
-  one,
-  provided,
-  type Question,
-  STATUS,
-  type Steps,
-  statusIn,
-  valueIn,
-} from './questions.ts';
-import {
-  Failure,
-  NO_INTEGER,
+  ErrorReply,
+  NOT_AN_INTEGER,
   OK,
-  Status,
-  SYNTAX,
+  StatusReply,
+  SYNTAX_ERROR,
   unknownSubcommand,
   wrongArity,
 } from './replies.ts';
-import type { Scans } from './scans.ts';
+import {
+  count,
+  expectNumber,
+  expectStatus,
+  expectValue,
+  type MultiStepCommand,
+  planAll,
+  planOne,
+  planTransaction,
+  type RequestPlan,
+  STATUS,
+} from './requestPlan.ts';
+import type { ScanCursors } from './scanCursors.ts';
 import { evaluate, hashOf } from './scripts.ts';
-import { type GivenWords, integerIn, tokenIn } from './words.ts';
+import { type CommandWords, parseInteger, toToken } from './words.ts';
 
 export interface DataCommand {
-  /** As `commands.ts` reads it. */
+  /** In the notation of `commands.ts`. */
   readonly syntax: string;
   readonly summary: string;
   readonly isWriting: boolean;
   /** Whether it may be in a transaction. */
   readonly isQueued: boolean;
-  ask(words: GivenWords, scans: Scans): Question | Steps | Failure;
+  /** Translates the command into a plan for the service, or returns an error. */
+  ask(words: CommandWords, scans: ScanCursors): RequestPlan | MultiStepCommand | ErrorReply;
 }
 
 type Definition = readonly [syntax: string, summary: string, ask: DataCommand['ask']];
 
-/** A command for each way to give a time, such as `EXPIRE` for `EX`. */
+/** Defines one command per time unit, such as `EXPIRE` for `EX`. */
 const forUnits = (
   names: Partial<Record<keyof typeof UNITS, string>>,
   define: (unit: (typeof UNITS)[keyof typeof UNITS], token: Buffer) => Definition,
@@ -56,82 +64,86 @@ const forUnits = (
     ]),
   );
 
-const READING: Readonly<Record<string, Definition>> = {
-  GET: ['key', 'Gives the value of a key', ([, key]) => one({ type: 'get', key }, valueIn)],
+const READ_COMMANDS: Readonly<Record<string, Definition>> = {
+  GET: [
+    'key',
+    'Returns the value of a key',
+    ([, key]) => planOne({ type: 'get', key }, expectValue),
+  ],
   MGET: [
     'key...',
-    'Gives the values of keys',
+    'Returns the values of keys',
     ([, ...keys]) =>
-      all(
+      planAll(
         keys.map((key) => ({ type: 'get', key })),
-        (replies) => replies.map(valueIn),
+        (replies) => replies.map(expectValue),
       ),
   ],
   STRLEN: [
     'key',
-    'Gives the length of the value of a key, in bytes',
-    ([, key]) => one({ type: 'length', key }, (reply) => numberIn(reply) ?? 0),
+    'Returns the length of the value of a key, in bytes',
+    ([, key]) => planOne({ type: 'length', key }, (reply) => expectNumber(reply) ?? 0),
   ],
   EXISTS: [
     'key...',
-    'Tells how many of the keys exist',
+    'Returns how many of the keys exist',
     ([, ...keys]) =>
-      all(
+      planAll(
         keys.map((key) => ({ type: 'length', key })),
-        (replies) => count(replies, (reply) => numberIn(reply) !== undefined),
+        (replies) => count(replies, (reply) => expectNumber(reply) !== undefined),
       ),
   ],
   GETRANGE: [
     'key start end',
-    'Gives a part of the value of a key',
-    ([, key, start, end]) => getRange(key, integerIn(start), integerIn(end)),
+    'Returns a substring of the value of a key',
+    ([, key, start, end]) => getRange(key, parseInteger(start), parseInteger(end)),
   ],
   TYPE: [
     'key',
-    'Gives the type of a key: string, or none',
+    'Returns the type of a key: string, or none',
     ([, key]) =>
-      one(
+      planOne(
         { type: 'length', key },
-        (reply) => new Status(numberIn(reply) === undefined ? 'none' : 'string'),
+        (reply) => new StatusReply(expectNumber(reply) === undefined ? 'none' : 'string'),
       ),
   ],
   MEMORY: [
     'USAGE [key] [SAMPLES count]',
-    "Tells how many bytes of the store's budget a key and its value take",
+    "Returns how many bytes of the store's budget a key and its value take",
     ([, word, ...[key, ...options]]) => memoryUsage(word, key, options),
   ],
   DBSIZE: [
     '',
-    'Tells how many keys there are',
-    () => ({ request: STATUS, answer: (reply) => statusIn(reply).keys }),
+    'Returns the number of keys',
+    () => ({ request: STATUS, answer: (reply) => expectStatus(reply).keys }),
   ],
   ...forUnits({ EX: 'TTL', PX: 'PTTL', EXAT: 'EXPIRETIME', PXAT: 'PEXPIRETIME' }, (unit) => [
     'key',
-    `Tells when a key expires, in ${unit.name}; -1 if it does not, and -2 if it is missing`,
+    `Returns when a key expires, in ${unit.name}; -1 if it does not, and -2 if it is missing`,
     ([, key]) => timeLeft(key, unit),
   ]),
 };
 
-/** They read ranges, which cannot be in a batch. */
-const LISTING: Readonly<Record<string, Definition>> = {
+/** These commands read ranges, which are not allowed in a batch. */
+const LIST_COMMANDS: Readonly<Record<string, Definition>> = {
   SCAN: [
     'cursor [MATCH pattern] [COUNT count] [TYPE type]',
-    'Lists the keys, a part at a time. Begin with cursor 0, and end when you get 0',
+    'Lists the keys incrementally. Start with cursor 0, and stop when 0 is returned',
     ([, cursor, ...options], scans) => scan(cursor, options, scans),
   ],
   KEYS: ['pattern', 'Lists the keys that match a pattern', ([, pattern]) => listKeys(pattern)],
 };
 
 const remove: DataCommand['ask'] = ([, ...keys]) =>
-  all(
+  planAll(
     keys.map((key) => ({ type: 'delete', key })),
     (replies) => count(replies, ({ type }) => type === 'deleted'),
   );
 
-const WRITING: Readonly<Record<string, Definition>> = {
+const WRITE_COMMANDS: Readonly<Record<string, Definition>> = {
   SET: [
     `key value [NX|XX] [GET] [${EXPIRY_SYNTAX}|KEEPTTL]`,
-    'Sets a key; with NX only if it is missing, with XX only if it exists. GET gives the value before',
+    'Sets a key; with NX only if it is missing, with XX only if it exists. GET returns the old value',
     ([name, key, value, ...options]) => set(name, key, value, options),
   ],
   ...forUnits({ EX: 'SETEX', PX: 'PSETEX' }, (unit, token) => [
@@ -147,28 +159,28 @@ const WRITING: Readonly<Record<string, Definition>> = {
   PERSIST: [
     'key',
     'Removes the time to live of a key',
-    ([, key]) => one({ type: 'persist', key }, ({ type }) => (type === 'deleted' ? 1 : 0)),
+    ([, key]) => planOne({ type: 'persist', key }, ({ type }) => (type === 'deleted' ? 1 : 0)),
   ],
   GETEX: [
     `key [${EXPIRY_SYNTAX}|PERSIST]`,
-    'Gives the value of a key, and sets or removes its time to live',
+    'Returns the value of a key, and sets or removes its time to live',
     ([name, key, ...options]) => getEx(name, key, options),
   ],
   GETSET: [
     'key value',
-    'Sets a key, and gives the value before',
+    'Sets a key, and returns its old value',
     ([name, key, value]) => set(name, key, value, [Buffer.from('GET')]),
   ],
   GETDEL: [
     'key',
-    'Deletes a key, and gives its value',
+    'Deletes a key, and returns its value',
     ([, key]) =>
-      all(
+      planAll(
         [
           { type: 'get', key },
           { type: 'delete', key },
         ],
-        ([old]) => old && valueIn(old),
+        ([old]) => old && expectValue(old),
       ),
   ],
   SETNX: ['key value', 'Sets a key if it is missing', ([, ...pair]) => setMissing('setnx', pair)],
@@ -181,60 +193,60 @@ const WRITING: Readonly<Record<string, Definition>> = {
     '(key value)...',
     'Sets keys',
     ([, ...pairs]) => {
-      const operations = setsOf(pairs);
-      return operations === undefined ? wrongArity('mset') : all(operations, () => OK);
+      const operations = toSetOperations(pairs);
+      return operations === undefined ? wrongArity('mset') : planAll(operations, () => OK);
     },
   ],
-  DEL: ['key...', 'Deletes keys, and tells how many there were', remove],
+  DEL: ['key...', 'Deletes keys, and returns how many existed', remove],
   UNLINK: ['key...', 'Deletes keys, as DEL does', remove],
   APPEND: [
     'key value',
-    'Appends to the value of a key, and gives the new length',
-    ([, key, value]) => one({ type: 'append', key, value }, numberIn),
+    'Appends to the value of a key, and returns the new length',
+    ([, key, value]) => planOne({ type: 'append', key, value }, expectNumber),
   ],
   INCR: [
     'key',
-    'Adds 1 to the number that a key has',
-    ([, key]) => one({ type: 'add', key, amount: 1n }, numberIn),
+    'Increments the integer value of a key by 1',
+    ([, key]) => planOne({ type: 'add', key, amount: 1n }, expectNumber),
   ],
   DECR: [
     'key',
-    'Subtracts 1 from the number that a key has',
-    ([, key]) => one({ type: 'add', key, amount: -1n }, numberIn),
+    'Decrements the integer value of a key by 1',
+    ([, key]) => planOne({ type: 'add', key, amount: -1n }, expectNumber),
   ],
   INCRBY: [
     'key increment',
-    'Adds to the number that a key has',
-    ([, key, text]) => add(key, integerIn(text)),
+    'Increments the integer value of a key',
+    ([, key, text]) => add(key, parseInteger(text)),
   ],
   DECRBY: [
     'key decrement',
-    'Subtracts from the number that a key has',
-    ([, key, text]) => subtract(key, integerIn(text)),
+    'Decrements the integer value of a key',
+    ([, key, text]) => subtract(key, parseInteger(text)),
   ],
   EVAL: [
     'script numkeys [key]... [arg]...',
-    "Does what one of the scripts of redis-py's lock does. There is no Lua",
+    "Emulates one of redis-py's lock scripts. Lua is not supported",
     ([, script, ...words]) => evaluate(hashOf(script), words, 'text'),
   ],
   EVALSHA: [
     'sha1 numkeys [key]... [arg]...',
-    'Does what EVAL does, for the script with this hash',
-    ([, hash, ...words]) => evaluate(tokenIn(hash).toLowerCase(), words, 'hash'),
+    'Like EVAL, for the script with this hash',
+    ([, hash, ...words]) => evaluate(toToken(hash).toLowerCase(), words, 'hash'),
   ],
 };
 
-/** By name, in capitals. */
+/** All data commands, by upper-case name. */
 export const DATA_COMMANDS: Readonly<Record<string, DataCommand>> = Object.fromEntries(
-  [READING, LISTING, WRITING].flatMap((definitions) =>
+  [READ_COMMANDS, LIST_COMMANDS, WRITE_COMMANDS].flatMap((definitions) =>
     Object.entries(definitions).map(([name, [syntax, summary, ask]]) => [
       name,
       {
         syntax,
         summary,
         ask,
-        isWriting: definitions === WRITING,
-        isQueued: definitions !== LISTING,
+        isWriting: definitions === WRITE_COMMANDS,
+        isQueued: definitions !== LIST_COMMANDS,
       },
     ]),
   ),
@@ -245,27 +257,32 @@ function set(
   key: Buffer,
   value: Buffer,
   words: readonly Buffer[],
-): Question | Failure {
+): RequestPlan | ErrorReply {
   const plain: StoreOperation = { type: 'set', key, value };
-  if (words.length === 0) return one(plain, () => OK);
-  const options = optionsIn(name, words, ['NX', 'XX', 'GET'], 'KEEPTTL');
-  if (options === undefined || (options.flags.has('NX') && options.flags.has('XX'))) return SYNTAX;
+  if (words.length === 0) return planOne(plain, () => OK);
+  const options = parseSetOptions(name, words, ['NX', 'XX', 'GET'], 'KEEPTTL');
+  if (options === undefined || (options.flags.has('NX') && options.flags.has('XX')))
+    return SYNTAX_ERROR;
   const { flags, ttl } = options;
-  if (ttl instanceof Failure) return ttl;
+  if (ttl instanceof ErrorReply) return ttl;
   if (flags.has('KEEPTTL')) {
     const { request: fallback } = setIf(flags, key, [plain]);
     return { ...setIf(flags, key, [{ type: 'replace', key, value }]), fallback };
   }
   if (ttl === undefined) return setIf(flags, key, [plain]);
-  return setIf(flags, key, ttl > 0 ? [plain, expiring(key, ttl)] : [expiring(key, ttl)]);
+  return setIf(
+    flags,
+    key,
+    ttl > 0 ? [plain, expireOperation(key, ttl)] : [expireOperation(key, ttl)],
+  );
 }
 
-/** Executes the writes of a `SET` as its flags `NX`, `XX` and `GET` say. */
+/** Plans the writes of a `SET` according to its flags `NX`, `XX` and `GET`. */
 function setIf(
   flags: ReadonlySet<string>,
   key: Buffer,
   writes: readonly StoreOperation[],
-): Question {
+): RequestPlan {
   const [nx, xx, get] = ['NX', 'XX', 'GET'].map((flag) => flags.has(flag));
   const conditions: Condition[] = nx
     ? [{ type: 'missing', key }]
@@ -275,39 +292,42 @@ function setIf(
   if (get) {
     const read: StoreOperation = { type: 'get', key };
     const branches = { conditions, operations: [read, ...writes], otherwise: [read] };
-    return provided(branches, ([old]) => old && valueIn(old));
+    return planTransaction(branches, ([old]) => old && expectValue(old));
   }
-  if (conditions.length === 0) return all(writes, () => OK);
-  return provided({ conditions, operations: writes }, (_, holds) => (holds ? OK : undefined));
+  if (conditions.length === 0) return planAll(writes, () => OK);
+  return planTransaction({ conditions, operations: writes }, (_, holds) =>
+    holds ? OK : undefined,
+  );
 }
 
-function getEx(name: Buffer, key: Buffer, words: readonly Buffer[]): Question | Failure {
-  const options = optionsIn(name, words, [], 'PERSIST');
-  if (options === undefined) return SYNTAX;
+function getEx(name: Buffer, key: Buffer, words: readonly Buffer[]): RequestPlan | ErrorReply {
+  const options = parseSetOptions(name, words, [], 'PERSIST');
+  if (options === undefined) return SYNTAX_ERROR;
   const { flags, ttl } = options;
   // Redis looks for the key before it checks the time.
-  if (ttl instanceof Failure) {
-    return one({ type: 'length', key }, (reply) =>
-      numberIn(reply) === undefined ? undefined : ttl,
+  if (ttl instanceof ErrorReply) {
+    return planOne({ type: 'length', key }, (reply) =>
+      expectNumber(reply) === undefined ? undefined : ttl,
     );
   }
   const operations: StoreOperation[] = [{ type: 'get', key }];
-  if (ttl !== undefined) operations.push(expiring(key, ttl));
+  if (ttl !== undefined) operations.push(expireOperation(key, ttl));
   if (flags.has('PERSIST')) operations.push({ type: 'persist', key });
-  return all(operations, ([old]) => old && valueIn(old));
+  return planAll(operations, ([old]) => old && expectValue(old));
 }
 
-/** Both ends are included. Negative ones count from the end of the value. */
+/** Both offsets are inclusive. Negative ones count from the end of the value. */
 function getRange(
   key: Buffer,
   start: bigint | undefined,
   end: bigint | undefined,
-): Question | Failure {
-  if (start === undefined || end === undefined) return NO_INTEGER;
-  return one({ type: 'get', key }, (reply) => {
-    const value = valueIn(reply);
+): RequestPlan | ErrorReply {
+  if (start === undefined || end === undefined) return NOT_AN_INTEGER;
+  return planOne({ type: 'get', key }, (reply) => {
+    const value = expectValue(reply);
     if (value === undefined || (start < 0 && start > end && end < 0)) return '';
-    const index = (at: bigint): number => Math.max(0, Number(at) + (at < 0 ? value.length : 0));
+    const index = (position: bigint): number =>
+      Math.max(0, Number(position) + (position < 0 ? value.length : 0));
     return value.subarray(index(start), index(end) + 1);
   });
 }
@@ -316,39 +336,39 @@ function memoryUsage(
   word: Buffer,
   key: Buffer | undefined,
   options: readonly Buffer[],
-): Question | Failure {
-  if (tokenIn(word) !== 'USAGE' || key === undefined) return unknownSubcommand(word, 'USAGE');
-  if (options.length > 0 && (options.length !== 2 || tokenIn(options[0]) !== 'SAMPLES'))
-    return SYNTAX;
-  return one({ type: 'length', key }, (reply) => {
-    const length = numberIn(reply);
+): RequestPlan | ErrorReply {
+  if (toToken(word) !== 'USAGE' || key === undefined) return unknownSubcommand(word, 'USAGE');
+  if (options.length > 0 && (options.length !== 2 || toToken(options[0]) !== 'SAMPLES'))
+    return SYNTAX_ERROR;
+  return planOne({ type: 'length', key }, (reply) => {
+    const length = expectNumber(reply);
     return length === undefined ? undefined : Number(length) + key.length + ENTRY_BYTES;
   });
 }
 
 /** Sets all keys, or none if one of them exists. */
-function setMissing(name: string, pairs: readonly Buffer[]): Question | Failure {
-  const operations = setsOf(pairs);
+function setMissing(name: string, pairs: readonly Buffer[]): RequestPlan | ErrorReply {
+  const operations = toSetOperations(pairs);
   if (operations === undefined) return wrongArity(name);
   const conditions = operations.map(({ key }) => ({ type: 'missing', key }) as const);
-  return provided({ conditions, operations }, (_, holds) => (holds ? 1 : 0));
+  return planTransaction({ conditions, operations }, (_, holds) => (holds ? 1 : 0));
 }
 
-/** Keys and values in turn; nothing if the last value is missing. */
-function setsOf(pairs: readonly Buffer[]): readonly StoreOperation[] | undefined {
+/** Pairs up alternating keys and values. Returns `undefined` if the last value is missing. */
+function toSetOperations(pairs: readonly Buffer[]): readonly StoreOperation[] | undefined {
   if (pairs.length % 2 === 1) return undefined;
-  return pairs.flatMap((key, at) => {
-    const value = at % 2 === 0 ? pairs[at + 1] : undefined;
+  return pairs.flatMap((key, position) => {
+    const value = position % 2 === 0 ? pairs[position + 1] : undefined;
     return value === undefined ? [] : [{ type: 'set', key, value } as const];
   });
 }
 
-const add = (key: Buffer, amount: bigint | undefined): Question | Failure =>
-  amount === undefined ? NO_INTEGER : one({ type: 'add', key, amount }, numberIn);
+const add = (key: Buffer, amount: bigint | undefined): RequestPlan | ErrorReply =>
+  amount === undefined ? NOT_AN_INTEGER : planOne({ type: 'add', key, amount }, expectNumber);
 
-const LEAST = -(2n ** 63n);
+const MIN_INT64 = -(2n ** 63n);
 
-const subtract = (key: Buffer, amount: bigint | undefined): Question | Failure =>
-  amount === LEAST
-    ? new Failure('ERR decrement would overflow')
+const subtract = (key: Buffer, amount: bigint | undefined): RequestPlan | ErrorReply =>
+  amount === MIN_INT64
+    ? new ErrorReply('ERR decrement would overflow')
     : add(key, amount === undefined ? undefined : -amount);

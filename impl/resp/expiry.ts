@@ -1,28 +1,28 @@
 /**
  * # Times to live
  *
- * The store knows only how long a key has left. A point in time is converted by this server's wall clock, when the
+ * The store only tracks a key's remaining time. Absolute times are converted with this server's wall clock when the
  * command is executed.
  */
 import { MAX_TTL } from '../../spec/apps/storeMessages.ts';
 import type { Condition, StoreOperation } from '../apps/storeMessages.ts';
-import { numberIn, one, provided, type Question } from './questions.ts';
-import { Failure, MOST_TOLD, NO_INTEGER } from './replies.ts';
-import { type GivenWords, integerIn, tokenIn } from './words.ts';
+import { ErrorReply, MAX_ECHOED_BYTES, NOT_AN_INTEGER } from './replies.ts';
+import { expectNumber, planOne, planTransaction, type RequestPlan } from './requestPlan.ts';
+import { type CommandWords, parseInteger, toToken } from './words.ts';
 
-interface Unit {
+interface TimeUnit {
   readonly name: string;
   readonly ms: number;
   readonly isAbsolute: boolean;
 }
 
-/** The ways to give a time, by their options of `SET`. */
+/** The time units, by their `SET` option. */
 export const UNITS = {
   EX: { name: 'seconds', ms: 1000, isAbsolute: false },
   PX: { name: 'milliseconds', ms: 1, isAbsolute: false },
   EXAT: { name: 'unix-time-seconds', ms: 1000, isAbsolute: true },
   PXAT: { name: 'unix-time-milliseconds', ms: 1, isAbsolute: true },
-} as const satisfies Readonly<Record<string, Unit>>;
+} as const satisfies Readonly<Record<string, TimeUnit>>;
 
 export const EXPIRY_SYNTAX = Object.entries(UNITS)
   .map(([token, { name }]) => `${token} ${name}`)
@@ -31,16 +31,16 @@ export const EXPIRY_SYNTAX = Object.entries(UNITS)
 /** Longer than every time to live. */
 export const FOREVER = MAX_TTL + 1;
 
-const invalidTime = (command: Buffer | string, reason = ''): Failure =>
-  new Failure(`ERR invalid expire time in '${`${command}`.toLowerCase()}' command${reason}`);
+const invalidTime = (command: Buffer | string, reason = ''): ErrorReply =>
+  new ErrorReply(`ERR invalid expire time in '${`${command}`.toLowerCase()}' command${reason}`);
 
-/** A time as milliseconds from now. It is 0 or less if the time has passed. */
+/** Converts a time to milliseconds from now. The result is 0 or less if the time has passed. */
 export function ttlOf(
   command: Buffer | string,
   time: bigint | undefined,
-  unit: Unit,
-): number | Failure {
-  if (time === undefined) return NO_INTEGER;
+  unit: TimeUnit,
+): number | ErrorReply {
+  if (time === undefined) return NOT_AN_INTEGER;
   const [ms, now] = [time * BigInt(unit.ms), BigInt(Date.now())];
   const deadline = unit.isAbsolute ? ms : ms + now;
   if ([ms, deadline].some((each) => each !== BigInt.asIntN(64, each))) return invalidTime(command);
@@ -49,35 +49,37 @@ export function ttlOf(
 }
 
 /** A time that has passed deletes the key. */
-export const expiring = (key: Buffer, ttl: number): StoreOperation =>
+export const expireOperation = (key: Buffer, ttl: number): StoreOperation =>
   ttl > 0 ? { type: 'expire', key, ttl } : { type: 'delete', key };
 
 /**
- * The options of `SET` and `GETEX`: flags, and either a time or the flag `instead`. Gives nothing for a syntax error.
- * An option may be repeated; the last time counts.
+ * Parses the options of `SET` and `GETEX`: flags, and either a time or `alternativeFlag`. Returns `undefined` on a
+ * syntax error. If an option is repeated, the last one wins.
  */
-export function optionsIn(
+export function parseSetOptions(
   command: Buffer,
   words: readonly Buffer[],
-  known: readonly string[],
-  instead: string,
-): { readonly flags: ReadonlySet<string>; readonly ttl: number | Failure | undefined } | undefined {
+  knownFlags: readonly string[],
+  alternativeFlag: string,
+):
+  | { readonly flags: ReadonlySet<string>; readonly ttl: number | ErrorReply | undefined }
+  | undefined {
   const flags = new Set<string>();
-  let ttl: number | Failure | undefined;
-  for (let at = 0; at < words.length; at++) {
-    const token = tokenIn(words[at]);
+  let ttl: number | ErrorReply | undefined;
+  for (let i = 0; i < words.length; i++) {
+    const token = toToken(words[i]);
     flags.add(token);
-    if (token === instead || known.includes(token)) continue;
-    if (!Object.hasOwn(UNITS, token) || ++at === words.length) return undefined;
-    const time = integerIn(words[at]);
+    if (token === alternativeFlag || knownFlags.includes(token)) continue;
+    if (!Object.hasOwn(UNITS, token) || ++i === words.length) return undefined;
+    const time = parseInteger(words[i]);
     const unit = UNITS[token as keyof typeof UNITS];
     ttl = time !== undefined && time <= 0n ? invalidTime(command) : ttlOf(command, time, unit);
   }
-  const times = [...flags].filter((flag) => !known.includes(flag));
+  const times = [...flags].filter((flag) => !knownFlags.includes(flag));
   return times.length > 1 ? undefined : { flags, ttl };
 }
 
-/** The options of `EXPIRE`, as conditions on the present time to live. A key without one counts as lasting for ever. */
+/** The options of `EXPIRE`, as conditions on the current time to live. A key without one never expires. */
 const CONDITIONS: Readonly<Record<string, (key: Buffer, ttl: number) => Condition>> = {
   NX: (key) => ({ type: 'outlasts', key, ttl: FOREVER }),
   XX: (key) => ({ type: 'expiresWithin', key, ttl: FOREVER }),
@@ -85,27 +87,32 @@ const CONDITIONS: Readonly<Record<string, (key: Buffer, ttl: number) => Conditio
   LT: (key, ttl) => ({ type: 'outlasts', key, ttl: Math.max(0, ttl + 1) }),
 };
 
-export function expire([command, key, time, ...words]: GivenWords, unit: Unit): Question | Failure {
-  const unknown = words.find((word) => !Object.hasOwn(CONDITIONS, tokenIn(word)));
+export function expire(
+  [command, key, time, ...words]: CommandWords,
+  unit: TimeUnit,
+): RequestPlan | ErrorReply {
+  const unknown = words.find((word) => !Object.hasOwn(CONDITIONS, toToken(word)));
   if (unknown !== undefined) {
-    return new Failure(`ERR Unsupported option ${unknown.toString('utf8', 0, MOST_TOLD)}`);
+    return new ErrorReply(
+      `ERR Unsupported option ${unknown.toString('utf8', 0, MAX_ECHOED_BYTES)}`,
+    );
   }
-  const flags = new Set(words.map(tokenIn));
+  const flags = new Set(words.map(toToken));
   if (flags.has('NX') && flags.size > 1) return incompatible('NX and XX, GT or LT');
   if (flags.has('GT') && flags.has('LT')) return incompatible('GT and LT');
-  const ttl = ttlOf(command, integerIn(time), unit);
-  if (ttl instanceof Failure) return ttl;
+  const ttl = ttlOf(command, parseInteger(time), unit);
+  if (ttl instanceof ErrorReply) return ttl;
   const conditions = [...flags].flatMap((flag) => CONDITIONS[flag]?.(key, ttl) ?? []);
-  return provided({ conditions, operations: [expiring(key, ttl)] }, ([reply]) =>
+  return planTransaction({ conditions, operations: [expireOperation(key, ttl)] }, ([reply]) =>
     reply?.type === 'stored' || reply?.type === 'deleted' ? 1 : 0,
   );
 }
 
-const incompatible = (options: string): Failure =>
-  new Failure(`ERR ${options} options at the same time are not compatible`);
+const incompatible = (options: string): ErrorReply =>
+  new ErrorReply(`ERR ${options} options at the same time are not compatible`);
 
-export const timeLeft = (key: Buffer, { ms, isAbsolute }: Unit): Question =>
-  one({ type: 'ttl', key }, (reply) => {
-    const left = Number(numberIn(reply) ?? -2);
-    return left < 0 ? left : Math.round((left + (isAbsolute ? Date.now() : 0)) / ms);
+export const timeLeft = (key: Buffer, { ms, isAbsolute }: TimeUnit): RequestPlan =>
+  planOne({ type: 'ttl', key }, (reply) => {
+    const remaining = Number(expectNumber(reply) ?? -2);
+    return remaining < 0 ? remaining : Math.round((remaining + (isAbsolute ? Date.now() : 0)) / ms);
   });

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { matcherOf } from './glob.ts';
+import { compileGlob } from './glob.ts';
 
 const matches = (pattern: string, key: string): boolean =>
-  matcherOf(Buffer.from(pattern, 'latin1'))(Buffer.from(key, 'latin1'));
+  compileGlob(Buffer.from(pattern, 'latin1'))(Buffer.from(key, 'latin1'));
 
-test('stars and question marks are those of regular expressions', () => {
+test('* and ? match like the equivalent regular expression', () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '*', '?'), maxLength: 10 });
   fc.assert(
     fc.property(text, text, (pattern, key) => {
@@ -28,7 +28,7 @@ test.each([
   ['?', '\xff', true],
 ])('%s, %s', (pattern, key, isMatch) => expect(matches(pattern, key)).toBe(isMatch));
 
-test('no pattern takes long', () => {
+test('matching time is bounded', () => {
   const pattern = `${'*a'.repeat(10)}${'a'.repeat(200)}b`;
   expect(matches(pattern, 'a'.repeat(1000))).toBe(false);
   expect(() => matches(pattern, 'a'.repeat(1_000_000))).toThrow('takes too long');

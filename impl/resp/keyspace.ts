@@ -1,28 +1,32 @@
 /**
- * # What Redis commands need of a service
+ * # The service behind Redis commands
  *
- * Each command becomes one request of the replicated store, which takes effect at one moment. Other services do
- * what they can of that, and refuse the rest.
+ * Each command becomes one atomic request of the replicated store. Other services support a subset of these requests
+ * and reject the rest.
  */
 import { FAILURES, isFailure, type StoreReply, type StoreRequest } from '../apps/storeMessages.ts';
 import { ClientClosedError } from '../client/errors.ts';
-import { Failure } from './replies.ts';
+import { ErrorReply } from './replies.ts';
 
-/** A service as one connection sees it: requests for the same key take effect in the order in which they are made. */
+/** One connection's view of a service. Requests for the same key take effect in the order of submission. */
 export interface Keyspace {
   /**
-   * Calls back once, perhaps from within the client of the service, which must not be used then. With `user`, the key of
-   * a user, the request has only that user's rights.
+   * Calls `done` once. The call may come from inside the service's client, which is not re-entrant. If `user`, a user's
+   * key, is given, the request has only that user's rights.
    */
-  execute(request: StoreRequest, done: (reply: StoreReply | Failure) => void, user?: string): void;
+  execute(
+    request: StoreRequest,
+    done: (reply: StoreReply | ErrorReply) => void,
+    user?: string,
+  ): void;
 }
 
-/** A service. */
+/** A service, shared by all connections. */
 export interface KeyspaceOwner {
   readonly store?: StoreFeatures | undefined;
-  /** For a new connection. */
+  /** Returns the keyspace for a new connection. */
   connect(): Keyspace;
-  /** Requests that are under way fail. */
+  /** Fails all requests in flight. */
   close(): void;
 }
 
@@ -40,59 +44,62 @@ export interface KeyEvent {
  */
 export type ForgottenEvents = (since: number) => readonly KeyEvent[] | undefined;
 
-/** What only a service of type `IronRSLStore` has. */
+/** Features specific to a service of type `IronRSLStore`. */
 export interface StoreFeatures {
   /** Whether the store is known to execute the requests of version 2. */
   readonly isReady: boolean;
-  /** Resolves once that is so. Rejects after a few seconds if it is not. */
+  /** Resolves once `isReady` is true. Rejects after a few seconds otherwise. */
   ready(): Promise<void>;
   /** The changes of all keys after a revision. */
   watch(since: number, signal: AbortSignal): AsyncIterable<KeyEvent>;
-  /** Gives the key of the user with this name and password. Absent if the service has no users. */
+  /** Returns the key of the user with this name and password. Absent if the service has no users. */
   readonly login?: ((name: Buffer, password: Buffer) => Promise<string | undefined>) | undefined;
 }
 
-/** Ends a command of several steps with this reply. */
+/** Aborts a multi-step command with an error reply. */
 export class CommandError extends Error {
-  readonly failure: Failure;
+  readonly failure: ErrorReply;
 
-  constructor(failure: Failure) {
+  constructor(failure: ErrorReply) {
     super(failure.text);
     this.failure = failure;
   }
 }
 
-export const NO_PERMISSION = new Failure(
+export const NO_PERMISSION = new ErrorReply(
   'NOPERM this user has no permissions to access one of the keys used as arguments, or has been removed',
 );
 
-/** What Redis says where the store says this. */
-const TEXTS: Partial<Record<keyof typeof FAILURES, string>> = {
+/** The Redis error text for each failure of the store. */
+const REDIS_ERRORS: Partial<Record<keyof typeof FAILURES, string>> = {
   full: "OOM command not allowed when used memory > 'maxmemory'.",
-  invalid: 'ERR the store refuses the request: a key or a value is too long, or there are too many',
+  invalid:
+    'ERR the store rejected the request: a key or a value is too long, or there are too many',
   notNumber: 'ERR value is not an integer or out of range',
   overflow: 'ERR increment or decrement would overflow',
 };
 
-/** Why the store did nothing, if that is so. */
-export function failureIn(reply: StoreReply): Failure | undefined {
+/** Returns the Redis error for a store reply, or `undefined` if the request succeeded. */
+export function errorFromReply(reply: StoreReply): ErrorReply | undefined {
   const { type } = reply.type === 'aborted' ? reply.reply : reply;
   if (type === 'denied') return NO_PERMISSION;
-  return isFailure(type) ? new Failure(TEXTS[type] ?? `ERR ${FAILURES[type].text}`) : undefined;
+  return isFailure(type)
+    ? new ErrorReply(REDIS_ERRORS[type] ?? `ERR ${FAILURES[type].text}`)
+    : undefined;
 }
 
-/** What Redis clients are told of an error of the client library. */
-export function failureOf(error: Error): Failure {
+/** Converts an error of the client library into a Redis error. */
+export function errorFromException(error: Error): ErrorReply {
   if (error instanceof CommandError) return error.failure;
-  if (!(error instanceof ClientClosedError)) return new Failure(`ERR ${error.message}`);
-  const fate = error.fate === 'unknown' ? 'may have been executed' : 'was not executed';
-  return new Failure(`ERR this server is stopping: the request ${fate}`);
+  if (!(error instanceof ClientClosedError)) return new ErrorReply(`ERR ${error.message}`);
+  const outcome = error.fate === 'unknown' ? 'may have been executed' : 'was not executed';
+  return new ErrorReply(`ERR this server is stopping: the request ${outcome}`);
 }
 
-/** Why a service that has only the simple operations does not execute this. */
-export const tooMuch = ({ type }: StoreRequest): Failure | undefined =>
+/** Returns an error unless the request is one of the simple operations that every service supports. */
+export const rejectUnsupported = ({ type }: StoreRequest): ErrorReply | undefined =>
   type === 'get' || type === 'set' || type === 'delete' || type === 'length'
     ? undefined
-    : new Failure(
+    : new ErrorReply(
         'ERR this service can only get, set and delete one key at a time; one of type IronRSLStore can do more',
       );

@@ -10,9 +10,9 @@
  * A subscriber gets every change after its subscription's reply, in order, or it is disconnected.
  */
 import type { ClientState } from './connectionCommands.ts';
-import { prefixOf } from './glob.ts';
+import { literalPrefix } from './glob.ts';
 import type { KeyEvent, StoreFeatures } from './keyspace.ts';
-import type { Reply } from './replies.ts';
+import type { RespReply } from './replies.ts';
 import { WORD_COST } from './requestReader.ts';
 
 const EVENTS = { set: 'set', deleted: 'del', expired: 'expired' } as const;
@@ -20,7 +20,7 @@ const EVENTS = { set: 'set', deleted: 'del', expired: 'expired' } as const;
 export class Notifications {
   readonly #store: StoreFeatures;
   readonly #subscribers = new Set<ClientState>();
-  #watching: AbortController | undefined;
+  #watchController: AbortController | undefined;
 
   constructor(store: StoreFeatures) {
     this.#store = store;
@@ -29,15 +29,15 @@ export class Notifications {
   /** A watch that is running may be past `revision`, but only by changes that precede the subscription's reply. */
   add(subscriber: ClientState, revision: number): void {
     this.#subscribers.add(subscriber);
-    if (this.#watching !== undefined) return;
-    this.#watching = new AbortController();
-    void this.#watch(revision, this.#watching.signal);
+    if (this.#watchController !== undefined) return;
+    this.#watchController = new AbortController();
+    void this.#watch(revision, this.#watchController.signal);
   }
 
   remove(subscriber: ClientState): void {
     if (!this.#subscribers.delete(subscriber) || this.#subscribers.size > 0) return;
-    this.#watching?.abort();
-    this.#watching = undefined;
+    this.#watchController?.abort();
+    this.#watchController = undefined;
   }
 
   async #watch(since: number, signal: AbortSignal): Promise<void> {
@@ -53,9 +53,9 @@ export class Notifications {
     }
   }
 
-  #publish({ type, revision, key: given }: KeyEvent): void {
+  #publish({ type, revision, key: keyView }: KeyEvent): void {
     // A copy, so that pending messages do not keep the values of the changes in memory.
-    const key = Buffer.from(given);
+    const key = Buffer.from(keyView);
     const event = EVENTS[type];
     const published = [
       { text: `__keyspace@0__:${key.toString('latin1')}`, payload: event },
@@ -63,7 +63,7 @@ export class Notifications {
     ].map((each) => ({ ...each, channel: Buffer.from(each.text, 'latin1') }));
     for (const subscriber of this.#subscribers) {
       const { channels, patterns } = subscriber.session.subscriptions;
-      const messages: Reply[][] = [];
+      const messages: RespReply[][] = [];
       try {
         for (const { text, channel, payload } of published) {
           if (revision > (channels.get(text)?.since ?? revision))
@@ -89,7 +89,7 @@ export class Notifications {
       const { channels, patterns } = subscriber.session.subscriptions;
       const isAffected = [...channels.values(), ...patterns.values()].some(
         ({ since, name, matches }) => {
-          const start = Buffer.from(matches ? prefixOf(name) : name).toString('latin1');
+          const start = Buffer.from(matches ? literalPrefix(name) : name).toString('latin1');
           const mayMatch = [keyspace, keyevent].some((channel) => channel.startsWith(start));
           return revision > since && (mayMatch || start.startsWith(keyspace));
         },
@@ -98,7 +98,9 @@ export class Notifications {
     }
   }
 
-  /** It would miss a change. It gets no error, since libraries fail on a reply that they have not asked for. */
+  /**
+   * Disconnects a subscriber that would miss a change. No error is sent, since libraries fail on unsolicited replies.
+   */
   #drop(subscriber: ClientState): void {
     this.remove(subscriber);
     subscriber.close();

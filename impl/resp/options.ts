@@ -8,11 +8,11 @@ import { option } from '../server/optionHelp.ts';
 import type { CertificateFiles } from './certificate.ts';
 
 export const RESP_OPTIONS = {
-  resp: option(portAddress(6379), '[ADDR:]PORT', 'serve Redis clients there'),
+  resp: option(portAddress(6379), '[ADDR:]PORT', 'serve Redis clients at this address'),
   resppassword: option(
     text,
     'TEXT',
-    'the password that they must give. It protects the port of resp= only. At\n'
+    'the password that they must send. It protects the port of resp= only. At\n'
       + "the server's own port, every client gets in without it.\n"
       + 'Other users can read it on a command line, so put it into the environment\n'
       + 'or the file of config=',
@@ -28,7 +28,7 @@ export interface RespSettings {
   readonly tls: CertificateFiles | undefined;
 }
 
-/** What the options say; nothing without `resp=`. Throws a {@link UsageError} if they do not fit together. */
+/** Returns `undefined` without `resp=`. Throws a {@link UsageError} if the options are inconsistent. */
 export function respSettings({
   resp: address,
   resppassword: password,
@@ -36,7 +36,7 @@ export function respSettings({
   respkey: key,
 }: OptionValues<typeof RESP_OPTIONS>): RespSettings | undefined {
   if ((cert === undefined) !== (key === undefined)) {
-    throw new UsageError('respcert= and respkey= are only of use together');
+    throw new UsageError('respcert= and respkey= must be used together');
   }
   const tls = cert === undefined || key === undefined ? undefined : { cert, key };
   return address && { address, password, tls };

@@ -5,16 +5,16 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { stripBomAndNewline } from '../commandLine/typedPassword.ts';
 
 export class Password {
-  /** A password that came from a file counts with its byte-order mark and line end, and without them. */
+  /** A password read from a file is accepted both with and without its byte-order mark and line ending. */
   readonly #hashes: readonly Uint8Array[];
 
   constructor(password: string) {
     this.#hashes = [password, stripBomAndNewline(password) || password].map(hashOf);
   }
 
-  /** Takes as long whatever is given. */
-  is(given: Uint8Array): boolean {
-    const hash = hashOf(given);
+  /** Compares in constant time. */
+  matches(candidate: Uint8Array): boolean {
+    const hash = hashOf(candidate);
     return this.#hashes.map((each) => timingSafeEqual(hash, each)).includes(true);
   }
 }

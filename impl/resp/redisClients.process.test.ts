@@ -22,7 +22,7 @@ afterAll(() => {
   for (const client of clients) client.disconnect();
 });
 
-/** Starts a service with these options; gives the port of each server for Redis clients. */
+/** Starts a service with these options, and returns each server's Redis port. */
 async function serve(type: ServiceType, options: readonly string[] = []) {
   const folder = mkdtempSync(join(directory, type));
   const service = await TestService.create(type, folder);
@@ -33,7 +33,7 @@ async function serve(type: ServiceType, options: readonly string[] = []) {
     ...(number === 1 ? [`http=${http}`] : []),
     ...options,
   ]);
-  /** What the first server counts. */
+  /** Fetches the first server's metrics. */
   const metrics = async () => (await fetch(`http://127.0.0.1:${http}/metrics`)).text();
   return { service, ports, metrics };
 }
@@ -48,32 +48,41 @@ function connect(
 }
 
 describe('the key-value store', () => {
-  test('is used with redis-cli, at every server, over TLS and with a password', async () => {
+  test('works with redis-cli at every server, over TLS and with a password', async () => {
     const file = await selfSignedFile(directory);
     const options = [`respcert=${file}`, `respkey=${file}`, 'resppassword=secret'];
     const { service, ports } = await serve('IronRSLKV', options);
-    const ask = async (server: number, ...words: readonly string[]): Promise<string> => {
-      const how = ['-p', `${ports[server]}`, '--tls', '--cacert', file, '--sni', 'redis', '--raw'];
+    const redisCli = async (server: number, ...words: readonly string[]): Promise<string> => {
+      const flags = [
+        '-p',
+        `${ports[server]}`,
+        '--tls',
+        '--cacert',
+        file,
+        '--sni',
+        'redis',
+        '--raw',
+      ];
       const env = { ...process.env, REDISCLI_AUTH: 'secret' };
-      return (await promisify(execFile)('redis-cli', [...how, ...words], { env })).stdout.trim();
+      return (await promisify(execFile)('redis-cli', [...flags, ...words], { env })).stdout.trim();
     };
-    expect(await ask(0, 'set', 'colour', 'blau und grün')).toBe('OK');
-    expect(await ask(1, 'get', 'colour')).toBe('blau und grün');
-    expect(await ask(2, 'strlen', 'colour')).toBe('14');
+    expect(await redisCli(0, 'set', 'colour', 'blau und grün')).toBe('OK');
+    expect(await redisCli(1, 'get', 'colour')).toBe('blau und grün');
+    expect(await redisCli(2, 'strlen', 'colour')).toBe('14');
     const client = await KvClient.connect(service.identity);
     expect(await client.get('colour')).toBe('blau und grün');
     client.close();
-    expect(await ask(1, 'del', 'colour')).toBe('1');
-    expect(await ask(0, 'exists', 'colour')).toBe('0');
-    expect(await ask(0, 'incr', 'n')).toMatch(/^ERR .*IronRSLStore/);
-    expect(await ask(0, 'expire', 'n', '1')).toMatch(/^ERR .*IronRSLStore/);
-    expect(await ask(0, 'set', 'n', '1', 'keepttl')).toBe('OK');
-    expect(await ask(0, 'help', 'set')).toContain('key value [NX|XX] [GET] [EX seconds|');
+    expect(await redisCli(1, 'del', 'colour')).toBe('1');
+    expect(await redisCli(0, 'exists', 'colour')).toBe('0');
+    expect(await redisCli(0, 'incr', 'n')).toMatch(/^ERR .*IronRSLStore/);
+    expect(await redisCli(0, 'expire', 'n', '1')).toMatch(/^ERR .*IronRSLStore/);
+    expect(await redisCli(0, 'set', 'n', '1', 'keepttl')).toBe('OK');
+    expect(await redisCli(0, 'help', 'set')).toContain('key value [NX|XX] [GET] [EX seconds|');
   });
 });
 
 describe('the store', () => {
-  test('answers as Redis does, whatever the command', async () => {
+  test('replies like Redis to random commands', async () => {
     const { ports } = await serve('IronRSLStore');
     const redis = await RedisServer.start();
     const keys = ['a', 'b', 'c'];
@@ -111,10 +120,10 @@ describe('the store', () => {
       }),
       { numRuns: 50 },
     );
-    const own = connect(ports[1]);
-    const names = ((await own.command()) as unknown[][]).map(([name]) => `${name}`);
+    const ourClient = connect(ports[1]);
+    const names = ((await ourClient.command()) as unknown[][]).map(([name]) => `${name}`);
     const [theirs, ours] = await Promise.all(
-      [redis.client, own].map(async (client) =>
+      [redis.client, ourClient].map(async (client) =>
         ((await client.command('INFO', ...names)) as unknown[][]).map(
           ([name, arity, , ...keys]) => [name, arity, keys.slice(0, 3)],
         ),
@@ -124,12 +133,12 @@ describe('the store', () => {
     await redis.stop();
     const subscriber = connect(ports[2]);
     await subscriber.subscribe('__keyevent@0__:expired');
-    const heard = once(subscriber, 'message');
-    await own.multi().set('brief', 1, 'PX', 1).exec();
-    expect(await heard).toEqual(['__keyevent@0__:expired', 'brief']);
+    const notification = once(subscriber, 'message');
+    await ourClient.multi().set('brief', 1, 'PX', 1).exec();
+    expect(await notification).toEqual(['__keyevent@0__:expired', 'brief']);
   });
 
-  test('that has users admits them by their passwords, with their rights', async () => {
+  test('authenticates users by password and enforces their rights', async () => {
     const options = { count: 1, administrators: 1, users: ['ann'] };
     const service = await TestService.create(
       'IronRSLStore',
@@ -154,7 +163,7 @@ describe('the store', () => {
     await expect(ann.get('secret/a')).rejects.toThrow(/^NOPERM/);
   });
 
-  test('can be scanned, and takes and gives large requests', async () => {
+  test('supports SCAN, large requests and large replies', async () => {
     const { ports } = await serve('IronRSLStore');
     const client = connect(ports[2]);
     const keys = Array.from(
@@ -162,16 +171,18 @@ describe('the store', () => {
       (_, number) => `${number % 2 === 0 ? 'even' : 'odd'}:${number}`,
     );
     await client.mset(...keys.flatMap((key) => [key, key]));
-    const scanned = async (pattern: string): Promise<number> => {
+    const countMatches = async (pattern: string): Promise<number> => {
       const found = new Set<string>();
-      for await (const some of client.scanStream({ match: pattern, count: 700 })) {
-        for (const key of some) found.add(key);
+      for await (const page of client.scanStream({ match: pattern, count: 700 })) {
+        for (const key of page) found.add(key);
       }
       return found.size;
     };
-    expect([await scanned('*'), await scanned('even:*'), await scanned('*:1?')]).toEqual([
-      10_000, 5000, 10,
-    ]);
+    expect([
+      await countMatches('*'),
+      await countMatches('even:*'),
+      await countMatches('*:1?'),
+    ]).toEqual([10_000, 5000, 10]);
     expect((await client.scan(0, 'TYPE', 'string'))[1]).toHaveLength(10);
     expect((await client.scan(0, 'TYPE', 'hash'))[1]).toEqual([]);
     await expect(client.scan(5)).rejects.toThrow('begin again with SCAN 0');
@@ -183,11 +194,11 @@ describe('the store', () => {
   });
 });
 
-/** A command as it is sent, whatever its name. */
+/** A pipeline entry that sends an arbitrary command verbatim. */
 const call = (words: readonly string[]) => ['call', ...words];
 
 describe('the hash table', () => {
-  test('is used with ioredis, by numbers', async () => {
+  test('works with ioredis and numeric keys', async () => {
     const { ports, metrics } = await serve('IronSHT');
     const [first, second] = [connect(ports[0]), connect(ports[1])];
     const key = '18446744073709551615';
@@ -201,8 +212,8 @@ describe('the hash table', () => {
       Array.from({ length: 100 }, (_, number) => number),
     );
     expect([await first.del(key), await first.del(key), await first.strlen(7)]).toEqual([1, 0, 2]);
-    for (const no of ['a', '07', '-1', '18446744073709551616']) {
-      await expect(first.get(no)).rejects.toThrow('keys of this service are whole numbers');
+    for (const invalidKey of ['a', '07', '-1', '18446744073709551616']) {
+      await expect(first.get(invalidKey)).rejects.toThrow('keys of this service are whole numbers');
     }
     expect(await metrics()).toMatch(/^ironfleet_redis_clients 1$/m);
     const before = Number(/^ironfleet_redis_commands_total (\d+)$/m.exec(await metrics())?.[1]);

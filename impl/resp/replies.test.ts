@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { Failure, OK, type Protocol, type Reply, ReplyWriter } from './replies.ts';
+import { ErrorReply, OK, ReplyWriter, type RespReply, type RespVersion } from './replies.ts';
 
-function written(reply: Reply, protocol: Protocol): string {
+function encode(reply: RespReply, protocol: RespVersion): string {
   let text = '';
   const writer = new ReplyWriter({
-    write(piece: string | Uint8Array) {
-      text += typeof piece === 'string' ? piece : Buffer.from(piece).toString('latin1');
+    write(chunk: string | Uint8Array) {
+      text += typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString('latin1');
     },
   });
   writer.protocol = protocol;
@@ -17,9 +17,9 @@ function written(reply: Reply, protocol: Protocol): string {
 
 const long = 'x'.repeat(100_000);
 
-test.each<readonly [Reply, string, string?]>([
+test.each<readonly [RespReply, string, string?]>([
   [OK, '+OK\r\n'],
-  [new Failure('ERR no\r\n+OK'), '-ERR no  +OK\r\n'],
+  [new ErrorReply('ERR no\r\n+OK'), '-ERR no  +OK\r\n'],
   [-5n, ':-5\r\n'],
   [5, ':5\r\n'],
   ['é', '$2\r\n\xc3\xa9\r\n'],
@@ -29,6 +29,6 @@ test.each<readonly [Reply, string, string?]>([
   [[1, [undefined]], '*2\r\n:1\r\n*1\r\n$-1\r\n', '*2\r\n:1\r\n*1\r\n_\r\n'],
   [new Map([['a', 1]]), '*2\r\n$1\r\na\r\n:1\r\n', '%1\r\n$1\r\na\r\n:1\r\n'],
 ])('reply %#', (reply, text, inProtocol3 = text) => {
-  expect(written(reply, 2)).toBe(text);
-  expect(written(reply, 3)).toBe(inProtocol3);
+  expect(encode(reply, 2)).toBe(text);
+  expect(encode(reply, 3)).toBe(inProtocol3);
 });

@@ -1,29 +1,28 @@
 /**
  * # Replies to Redis clients
  *
- * A reply is a value of JavaScript: a number is an integer, a string or bytes are a string, `undefined` is the null
- * reply, and an array is an array. A client of protocol 2 gets a map as an array of its keys and values, and `null` as
- * the null array.
+ * Replies are represented as JavaScript values: a number is an integer, a string or bytes are a bulk string,
+ * `undefined` is the null reply, and an array is an array. In protocol 2, a map is sent as an array of its keys and
+ * values, and `null` as the null array.
  */
 
-/** The protocol that a client speaks. */
-export type Protocol = 2 | 3;
+export type RespVersion = 2 | 3;
 
-export type Reply =
+export type RespReply =
   | number
   | bigint
   | string
   | Uint8Array
   | undefined
   | null
-  | Pushes
-  | Status
-  | Failure
-  | readonly Reply[]
-  | ReadonlyMap<string, Reply>;
+  | PushMessages
+  | StatusReply
+  | ErrorReply
+  | readonly RespReply[]
+  | ReadonlyMap<string, RespReply>;
 
-/** A word that says that all is well. */
-export class Status {
+/** A simple string reply, such as `OK`. */
+export class StatusReply {
   readonly text: string;
 
   constructor(text: string) {
@@ -31,8 +30,8 @@ export class Status {
   }
 }
 
-/** Why a request failed. The text begins with a word in capitals that says of which kind the error is. */
-export class Failure {
+/** An error reply. The text begins with an upper-case error code. */
+export class ErrorReply {
   readonly text: string;
 
   constructor(text: string) {
@@ -41,62 +40,62 @@ export class Failure {
 }
 
 /** Any number of messages to a subscriber. A client of protocol 2 gets each as an array. */
-export class Pushes {
-  readonly messages: readonly (readonly Reply[])[];
+export class PushMessages {
+  readonly messages: readonly (readonly RespReply[])[];
 
-  constructor(messages: readonly (readonly Reply[])[]) {
+  constructor(messages: readonly (readonly RespReply[])[]) {
     this.messages = messages;
   }
 }
 
-export const OK = new Status('OK');
-export const SYNTAX = new Failure('ERR syntax error');
-export const NO_INTEGER = new Failure('ERR value is not an integer or out of range');
+export const OK = new StatusReply('OK');
+export const SYNTAX_ERROR = new ErrorReply('ERR syntax error');
+export const NOT_AN_INTEGER = new ErrorReply('ERR value is not an integer or out of range');
 
-/** How many bytes of a client's word an error repeats. */
-export const MOST_TOLD = 128;
+/** The maximum number of bytes of a client's argument that an error message echoes. */
+export const MAX_ECHOED_BYTES = 128;
 
-export const unknownSubcommand = (word: Buffer | undefined, known: string): Failure =>
-  new Failure(
-    `ERR unknown subcommand or wrong number of arguments for '${word?.toString('utf8', 0, MOST_TOLD)}'. Try ${known}.`,
+export const unknownSubcommand = (word: Buffer | undefined, known: string): ErrorReply =>
+  new ErrorReply(
+    `ERR unknown subcommand or wrong number of arguments for '${word?.toString('utf8', 0, MAX_ECHOED_BYTES)}'. Try ${known}.`,
   );
 
-export const wrongArity = (command: string): Failure =>
-  new Failure(`ERR wrong number of arguments for '${command.toLowerCase()}' command`);
+export const wrongArity = (command: string): ErrorReply =>
+  new ErrorReply(`ERR wrong number of arguments for '${command.toLowerCase()}' command`);
 
-/** What takes the bytes of replies. */
-export interface Output {
+/** The destination of encoded replies. */
+export interface ReplySink {
   write(text: string, encoding: 'latin1'): unknown;
   write(bytes: Uint8Array): unknown;
 }
 
-/** Longer strings are written as they are. To copy shorter ones together costs less than a write. */
-const WORTH_COPYING = 16 * 1024;
+/** Longer strings are written directly. Shorter ones are buffered, since copying them is cheaper than a write. */
+const MAX_COPY_BYTES = 16 * 1024;
 
-/** So much text is written at once, in bytes. */
-const PIECE = 64 * 1024;
+/** The buffer is flushed when it reaches this size. */
+const FLUSH_BYTES = 64 * 1024;
 
-/** Writes replies. Text has one character for each byte. */
+/** Encodes replies, buffering them in a string with one character per byte. */
 export class ReplyWriter {
-  protocol: Protocol = 2;
-  readonly #output: Output;
+  protocol: RespVersion = 2;
+  readonly #output: ReplySink;
   #text = '';
-  /** How many bytes the output has got. */
+  /** The number of bytes passed to the output. */
   #flushed = 0;
 
-  constructor(output: Output) {
+  constructor(output: ReplySink) {
     this.#output = output;
   }
 
-  /** How many bytes have been written. */
+  /** The number of bytes written, including those still buffered. */
   get written(): number {
     return this.#flushed + this.#text.length;
   }
 
-  /** {@link flush} hands the rest to the output. */
-  write(reply: Reply): void {
+  /** Part of the reply may stay buffered until {@link flush}. */
+  write(reply: RespReply): void {
     this.#add(reply);
-    if (this.#text.length >= PIECE) this.flush();
+    if (this.#text.length >= FLUSH_BYTES) this.flush();
   }
 
   flush(): void {
@@ -106,44 +105,44 @@ export class ReplyWriter {
     this.#text = '';
   }
 
-  #add(reply: Reply): void {
+  #add(reply: RespReply): void {
     if (reply instanceof Uint8Array) this.#addBytes(reply);
     else if (reply === undefined) this.#text += this.protocol === 3 ? '_\r\n' : '$-1\r\n';
     else if (typeof reply === 'string') this.#addBytes(Buffer.from(reply));
     else if (typeof reply === 'number' || typeof reply === 'bigint') this.#text += `:${reply}\r\n`;
-    else if (reply instanceof Status) this.#text += `+${reply.text}\r\n`;
-    else if (reply instanceof Failure) this.#text += `-${inOneLine(reply.text)}\r\n`;
+    else if (reply instanceof StatusReply) this.#text += `+${reply.text}\r\n`;
+    else if (reply instanceof ErrorReply) this.#text += `-${toSingleLine(reply.text)}\r\n`;
     else if (reply === null) this.#text += this.protocol === 3 ? '_\r\n' : '*-1\r\n';
-    else if (reply instanceof Pushes) this.#addPushes(reply);
+    else if (reply instanceof PushMessages) this.#addPushes(reply);
     else if (reply instanceof Map) this.#addMap(reply);
-    else this.#addArray(reply as readonly Reply[]);
+    else this.#addArray(reply as readonly RespReply[]);
   }
 
   #addBytes(bytes: Uint8Array): void {
     this.#text += `$${bytes.length}\r\n`;
-    if (bytes.length < WORTH_COPYING) {
+    if (bytes.length < MAX_COPY_BYTES) {
       const { buffer, byteOffset, length } = bytes;
       this.#text += `${Buffer.from(buffer, byteOffset, length).toString('latin1')}\r\n`;
       return;
     }
     this.flush();
-    // A small part must not keep a large buffer in memory until the client has taken it.
-    const isMost = 4 * bytes.length >= bytes.buffer.byteLength;
-    this.#output.write(isMost ? bytes : Buffer.from(bytes));
+    // A small view must not retain a large buffer until the client has read it.
+    const canShareBuffer = 4 * bytes.length >= bytes.buffer.byteLength;
+    this.#output.write(canShareBuffer ? bytes : Buffer.from(bytes));
     this.#flushed += bytes.length;
     this.#text = '\r\n';
   }
 
-  #addPushes({ messages }: Pushes): void {
+  #addPushes({ messages }: PushMessages): void {
     for (const message of messages) this.#addArray(message, this.protocol === 3 ? '>' : '*');
   }
 
-  #addArray(replies: readonly Reply[], mark = '*'): void {
+  #addArray(replies: readonly RespReply[], mark = '*'): void {
     this.#text += `${mark}${replies.length}\r\n`;
     for (const each of replies) this.write(each);
   }
 
-  #addMap(map: ReadonlyMap<string, Reply>): void {
+  #addMap(map: ReadonlyMap<string, RespReply>): void {
     this.#text += this.protocol === 3 ? `%${map.size}\r\n` : `*${2 * map.size}\r\n`;
     for (const [key, value] of map) {
       this.write(key);
@@ -152,6 +151,6 @@ export class ReplyWriter {
   }
 }
 
-/** What a client sent may be in the text, and must not look like another reply. */
-const inOneLine = (text: string): string =>
+/** The text may contain client input, which must not be able to inject another reply. */
+const toSingleLine = (text: string): string =>
   Buffer.from(text.replace(/[\r\n]/g, ' ')).toString('latin1');

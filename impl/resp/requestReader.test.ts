@@ -10,7 +10,7 @@ const encode = (words: readonly Uint8Array[]): Buffer =>
     ...words.flatMap((word) => [Buffer.from(`$${word.length}\r\n`), word, Buffer.from('\r\n')]),
   ]);
 
-/** Reads a stream in chunks that end at these places; checks how much is held in between. */
+/** Reads a stream in chunks that end at these offsets, and checks the memory use after each. */
 function read(stream: Buffer, ends: readonly number[], limits = LIMITS): string[][] {
   const reader = new RequestReader(limits);
   const requests: string[][] = [];
@@ -20,7 +20,7 @@ function read(stream: Buffer, ends: readonly number[], limits = LIMITS): string[
     for (let words = reader.next(); words; words = reader.next()) {
       requests.push(words.map((word) => word.toString('latin1')));
     }
-    expect(reader.held).toBeLessThanOrEqual(2 * end + limits.words * WORD_COST);
+    expect(reader.bufferedBytes).toBeLessThanOrEqual(2 * end + limits.words * WORD_COST);
     start = end;
   }
   return requests;
@@ -30,7 +30,7 @@ describe('requests', () => {
   const word = fc.uint8Array({ maxLength: 300 });
   const request = fc.array(word, { minLength: 1, maxLength: LIMITS.words });
 
-  test('are read however they are cut', () => {
+  test('are parsed regardless of chunk boundaries', () => {
     fc.assert(
       fc.property(fc.array(request), fc.array(fc.nat(5000)), (requests, cuts) => {
         const stream = Buffer.concat(requests.map(encode));
@@ -65,14 +65,14 @@ describe('requests', () => {
     ['*1\r\n$2001\r\n', 'invalid bulk length'],
     ['*1\r\n$-1\r\n', 'invalid bulk length'],
     ['*1\r\n:1\r\n', "expected '$', got ':'"],
-    ['*1\r\n$1\r\nabc', 'a string is longer than it was said to be'],
+    ['*1\r\n$1\r\nabc', 'a string is longer than its declared length'],
     ['PING '.repeat(21).concat('\n'), 'too many words in a line'],
     ['GET "a\r\n', 'unbalanced quotes in request'],
     ['GET "a"b\r\n', 'unbalanced quotes in request'],
     [`*20\r\n${`$2000\r\n${'x'.repeat(2000)}\r\n`.repeat(20)}`, 'too big request'],
     ['x'.repeat(70_000), 'too big inline request'],
     [`*1\r\n${'$'.repeat(70_000)}`, 'too big bulk count string'],
-  ])('are not %j', (text, message) => {
+  ])('are rejected if malformed: %j', (text, message) => {
     const stream = Buffer.from(text);
     for (const ends of [[], [1, 2, 3, 4, 5], [3, stream.length - 1]]) {
       expect(() => read(stream, ends)).toThrow(new ProtocolError(message));

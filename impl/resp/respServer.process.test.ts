@@ -16,7 +16,7 @@ import type { RespSettings } from './options.ts';
 import { RespServer } from './respServer.ts';
 
 /** Keeps requests until the test answers them. */
-class HeldKeys implements KeyspaceOwner {
+class ManualKeyspace implements KeyspaceOwner {
   readonly held: { readonly request: StoreRequest; readonly done: (reply: StoreReply) => void }[] =
     [];
 
@@ -35,31 +35,31 @@ class HeldKeys implements KeyspaceOwner {
   close(): void {}
 }
 
-let keys: HeldKeys;
-const open: { close(): unknown }[] = [];
+let keys: ManualKeyspace;
+const resources: { close(): unknown }[] = [];
 const warnings: string[] = [];
 
 afterEach(() => {
-  for (const each of open.splice(0)) each.close();
+  for (const each of resources.splice(0)) each.close();
   warnings.length = 0;
 });
 
 async function serve(settings: Partial<RespSettings> = {}, lookMs?: number) {
-  keys = new HeldKeys();
+  keys = new ManualKeyspace();
   const [port = 0] = await vacantPorts(1);
-  const given = { address: { host: '127.0.0.1', port }, password: undefined, tls: undefined };
+  const defaults = { address: { host: '127.0.0.1', port }, password: undefined, tls: undefined };
   const warn = (line: string): void => void warnings.push(line);
-  const server = await RespServer.open({ ...given, ...settings }, keys, warn, lookMs);
-  server.serves();
-  open.push(server);
+  const server = await RespServer.open({ ...defaults, ...settings }, keys, warn, lookMs);
+  server.startServing();
+  resources.push(server);
   return { server, port };
 }
 
-/** A client, and all that it has been sent. */
+/** Connects a client that records everything it receives. */
 async function dial(port: number): Promise<{ socket: Socket; received(): string }> {
   const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
   socket.on('error', () => {});
-  open.push({ close: () => socket.destroy() });
+  resources.push({ close: () => socket.destroy() });
   let text = '';
   socket.on('data', (chunk: Buffer) => {
     text += chunk.toString('latin1');
@@ -68,8 +68,8 @@ async function dial(port: number): Promise<{ socket: Socket; received(): string 
   return { socket, received: () => text };
 }
 
-/** A thousand clients. They come in turns: the system drops connections where too many wait to be accepted. */
-async function crowd(server: RespServer, port: number) {
+/** Connects 1,000 clients in batches, because the kernel drops connections when the accept backlog is full. */
+async function fillWithClients(server: RespServer, port: number) {
   const clients = [];
   while (clients.length < 1000) {
     clients.push(...(await Promise.all(Array.from({ length: 100 }, () => dial(port)))));
@@ -79,7 +79,7 @@ async function crowd(server: RespServer, port: number) {
 }
 
 describe('a client', () => {
-  test('gets its replies in the order of its requests, also after it has ended', async () => {
+  test('gets its replies in request order, even after half-closing', async () => {
     const { port } = await serve();
     const { socket, received } = await dial(port);
     socket.end('GET a\r\nPING\r\nGET b\r\n');
@@ -103,7 +103,7 @@ describe('a client', () => {
     expect(received()).toMatch(/^\$-1\r\n%7\r\n.*_\r\n\+OK\r\n$/s);
   });
 
-  test('that is refused a transaction or a database changes nothing that it does not mean', async () => {
+  test('causes no unintended writes after a failed transaction or SELECT', async () => {
     const { port } = await serve();
     const { socket, received } = await dial(port);
     const transaction = 'MULTI\r\nSET a b\r\nNONE\r\nSELECT 0\r\nEXEC\r\n';
@@ -135,7 +135,7 @@ describe('a client', () => {
     ]);
   });
 
-  test('gets no replies that it does not want, and may take back all that it has set', async () => {
+  test('can suppress replies and reset its connection', async () => {
     const { port } = await serve({ password: 'secret' });
     const { socket, received } = await dial(port);
     socket.write('HELLO 3 AUTH default secret OTHER\r\nPING\r\nAUTH secret\r\nAUTH wrong\r\n');
@@ -152,12 +152,12 @@ describe('a client', () => {
     ]);
   });
 
-  test('that does not read is not read from, and costs no other', async () => {
+  test('that does not read is throttled without affecting others', async () => {
     const { server, port } = await serve();
     const { socket } = await dial(port);
     socket.pause();
-    const asked = 100_000;
-    socket.write('GET a\r\n'.repeat(asked));
+    const requestCount = 100_000;
+    socket.write('GET a\r\n'.repeat(requestCount));
     const value = Buffer.alloc(100_000);
     let answered = 0;
     for (let quiet = 0; quiet < 20; quiet++) {
@@ -167,15 +167,15 @@ describe('a client', () => {
       keys.answer(value);
     }
     expect(answered).toBeLessThan(1000);
-    expect(server.held).toBeLessThan(20_000_000);
+    expect(server.bufferedBytes).toBeLessThan(20_000_000);
     const other = await dial(port);
     other.socket.write('PING\r\n');
     await until(() => other.received() === '+PONG\r\n');
     socket.destroy();
-    await until(() => server.held === 0 && server.connected === 1);
+    await until(() => server.bufferedBytes === 0 && server.connected === 1);
   });
 
-  test('that sends what is no request is told why, after earlier replies', async () => {
+  test('that sends a malformed request gets an error after its earlier replies', async () => {
     const { port } = await serve();
     const { socket, received } = await dial(port);
     socket.write('PING\r\n*1\r\nPING\r\nPING\r\n');
@@ -183,27 +183,24 @@ describe('a client', () => {
     expect(received()).toBe("+PONG\r\n-ERR Protocol error: expected '$', got 'P'\r\n");
   });
 
-  test.runIf(process.platform === 'linux')(
-    'that is silent is asked whether it is there',
-    async () => {
-      const { port } = await serve();
-      const { socket, received } = await dial(port);
-      socket.write('PING\r\n');
-      await until(() => received() === '+PONG\r\n');
-      const ends = [port, socket.localPort ?? 0].map((end) =>
-        `0100007F:${end.toString(16).padStart(4, '0')}`.toUpperCase(),
-      );
-      // The timer of a connection that has nothing else to wait for.
-      const KEEP_ALIVE = ' 02:';
-      await until(() =>
-        readFileSync('/proc/net/tcp', 'utf8')
-          .split('\n')
-          .some((line) => line.includes(ends.join(' ')) && line.includes(KEEP_ALIVE)),
-      );
-    },
-  );
+  test.runIf(process.platform === 'linux')('that is idle gets TCP keep-alive probes', async () => {
+    const { port } = await serve();
+    const { socket, received } = await dial(port);
+    socket.write('PING\r\n');
+    await until(() => received() === '+PONG\r\n');
+    const ends = [port, socket.localPort ?? 0].map((end) =>
+      `0100007F:${end.toString(16).padStart(4, '0')}`.toUpperCase(),
+    );
+    // The timer type that /proc/net/tcp shows for keep-alive.
+    const KEEP_ALIVE = ' 02:';
+    await until(() =>
+      readFileSync('/proc/net/tcp', 'utf8')
+        .split('\n')
+        .some((line) => line.includes(ends.join(' ')) && line.includes(KEEP_ALIVE)),
+    );
+  });
 
-  test('that is a browser has no effect', async () => {
+  test('that sends HTTP cannot execute commands', async () => {
     const { port } = await serve();
     const { socket, received } = await dial(port);
     socket.write('PUT / HTTP/1.1\r\nHost: localhost\r\n\r\nSET a b\r\n');
@@ -212,9 +209,9 @@ describe('a client', () => {
     expect(keys.held).toEqual([]);
   });
 
-  test('is one of a thousand', async () => {
+  test('is rejected beyond the limit of 1,000', async () => {
     const { server, port } = await serve();
-    const clients = await crowd(server, port);
+    const clients = await fillWithClients(server, port);
     const last = await dial(port);
     await until(() => last.socket.readableEnded);
     expect(last.received()).toBe('-ERR max number of clients reached\r\n');
@@ -224,7 +221,7 @@ describe('a client', () => {
 });
 
 describe('a server that stops', () => {
-  test('answers what is under way, and nothing else', async () => {
+  test('answers requests in flight, but no new ones', async () => {
     const { server, port } = await serve();
     const { socket, received } = await dial(port);
     socket.write('GET a\r\n');
@@ -239,7 +236,7 @@ describe('a server that stops', () => {
     await closed;
   });
 
-  test('waits for nobody', async () => {
+  test('does not hang on an unanswered request', async () => {
     const { server, port } = await serve();
     const { socket } = await dial(port);
     socket.write('GET a\r\n');
@@ -250,7 +247,7 @@ describe('a server that stops', () => {
 });
 
 describe('a server with a password', () => {
-  test('tells nothing to those who do not know it', async () => {
+  test('rejects commands from unauthenticated clients', async () => {
     const { port } = await serve({ password: 'secret' });
     const { socket, received } = await dial(port);
     socket.write(
@@ -268,9 +265,9 @@ describe('a server with a password', () => {
     await until(() => stranger.received().includes('invalid bulk length'));
   });
 
-  test('has strangers make room for others', async () => {
+  test('evicts unauthenticated clients when it is full', async () => {
     const { server, port } = await serve({ password: 'secret' });
-    const strangers = await crowd(server, port);
+    const strangers = await fillWithClients(server, port);
     const { socket, received } = await dial(port);
     socket.write('AUTH secret\r\n');
     await until(() => received() === '+OK\r\n');
@@ -282,22 +279,22 @@ describe('a server with a password', () => {
 describe('a certificate that is renewed', () => {
   test('is used as soon as it has its private key', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ironfleet-'));
-    open.push({ close: () => rmSync(folder, { recursive: true }) });
+    resources.push({ close: () => rmSync(folder, { recursive: true }) });
     const files = [];
     for (const name of ['old', 'new']) {
       mkdirSync(join(folder, name));
       files.push(await selfSignedFile(join(folder, name)));
     }
-    /** Has a path lead to another file, at one moment. */
-    const lead = (name: string, file = ''): void => {
+    /** Atomically points a symbolic link at another file. */
+    const relink = (name: string, file = ''): void => {
       symlinkSync(file, join(folder, 'link'));
       renameSync(join(folder, 'link'), join(folder, name));
     };
     const [cert, key] = ['cert', 'key'].map((name) => join(folder, name)) as [string, string];
-    lead('cert', files[0]);
-    lead('key', files[0]);
+    relink('cert', files[0]);
+    relink('key', files[0]);
     const { port } = await serve({ tls: { cert, key } }, 20);
-    const served = async (): Promise<string> => {
+    const servedCertificate = async (): Promise<string> => {
       const socket = connectTls({ port, host: '127.0.0.1', rejectUnauthorized: false });
       await once(socket, 'secureConnect');
       const { raw } = socket.getPeerCertificate();
@@ -305,18 +302,18 @@ describe('a certificate that is renewed', () => {
       return new X509Certificate(raw).toString();
     };
     const [old, renewed] = files.map((file) => new X509Certificate(readFileSync(file)).toString());
-    lead('cert', files[1]);
+    relink('cert', files[1]);
     await until(() => warnings.length > 0);
     expect(warnings).toEqual([expect.stringMatching(/^WARNING - .* old certificate.* mismatch/)]);
-    expect(await served()).toBe(old);
-    lead('key', files[1]);
+    expect(await servedCertificate()).toBe(old);
+    relink('key', files[1]);
     await until(() => warnings.length > 1);
-    expect(await served()).toBe(renewed);
+    expect(await servedCertificate()).toBe(renewed);
   });
 });
 
-describe('a server that cannot serve as it should', () => {
-  test('says so', async () => {
+describe('a misconfigured server', () => {
+  test('reports a busy port, a bad certificate or a missing password', async () => {
     const { port } = await serve();
     await expect(serve({ address: { host: '127.0.0.1', port } })).rejects.toThrow(
       `Cannot answer Redis clients at 127.0.0.1:${port}: another program uses this port`,

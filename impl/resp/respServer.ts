@@ -1,8 +1,8 @@
 /**
  * # Serving Redis clients
  *
- * With `resp=` a server takes commands of Redis on a port of its own, and has its service execute them. Any server
- * does: it need not lead, or have the key.
+ * With `resp=`, a server accepts Redis commands on a separate port and submits them to its service. Any server can do
+ * so: it need not be the leader or own the key.
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
@@ -10,37 +10,37 @@ import { UsageError } from '../commandLine/usageError.ts';
 import { VERSION } from '../commandLine/version.ts';
 import { listenAt } from '../server/extraPort.ts';
 import {
+  CERTIFICATE_POLL_MS,
   type Certificate,
   type CertificateFiles,
-  certificateIn,
-  LOOK_MS,
-  type Renewals,
+  type RenewalOptions,
+  readCertificate,
   watchCertificate,
 } from './certificate.ts';
 import { type ConnectionOwner, RespConnection } from './connection.ts';
-import { type ClientState, type Info, REDIS_VERSION } from './connectionCommands.ts';
+import { type ClientState, type InfoSections, REDIS_VERSION } from './connectionCommands.ts';
 import type { KeyspaceOwner, StoreFeatures } from './keyspace.ts';
 import { Logins } from './logins.ts';
 import { Notifications } from './notifications.ts';
 import type { RespSettings } from './options.ts';
 import { Password } from './password.ts';
-import { Failure } from './replies.ts';
-import { Scans } from './scans.ts';
+import { ErrorReply } from './replies.ts';
+import { ScanCursors } from './scanCursors.ts';
 
 const LIMITS = {
   /** Connected clients. */
   clients: 1000,
   /** How long a handshake may take, in milliseconds. */
   handshakeMs: 10_000,
-  /** After how long a client that sends nothing is asked whether it is still there, in milliseconds. */
+  /** The idle time before TCP keep-alive probes start, in milliseconds. */
   silentMs: 300_000,
   /** How long requests may take to be answered once the server stops, in milliseconds. */
   closingMs: 1000,
-  /** What all connections together may hold, in bytes. The service has copies of some of it. */
+  /** The total bytes that all connections may buffer. The service has copies of some of them. */
   heldBytes: 256 * 1024 * 1024,
 };
 
-const LOADING = new Failure('LOADING Redis is loading the dataset in memory');
+const LOADING = new ErrorReply('LOADING Redis is loading the dataset in memory');
 
 const FULL = '-ERR max number of clients reached\r\n';
 
@@ -49,20 +49,20 @@ export class RespServer implements ConnectionOwner {
   readonly store: StoreFeatures | undefined;
   readonly logins: Logins | undefined;
   readonly notifications: Notifications | undefined;
-  readonly scans = new Scans();
+  readonly scans = new ScanCursors();
   readonly counters = { connections: 0, commands: 0 };
-  /** Until the server serves. */
-  unready: Failure | undefined = LOADING;
+  /** Cleared by {@link startServing}. */
+  unready: ErrorReply | undefined = LOADING;
   readonly #settings: RespSettings;
   readonly #keys: KeyspaceOwner;
   readonly #server: Server;
   /** Oldest first. */
   readonly #connections = new Map<Socket, RespConnection>();
-  /** Also those of handshakes that are not finished. */
+  /** Includes sockets whose handshake is unfinished. */
   readonly #sockets = new Set<Socket>();
-  #held = 0;
+  #bufferedBytes = 0;
 
-  private constructor(settings: RespSettings, keys: KeyspaceOwner, renewals: Renewals) {
+  private constructor(settings: RespSettings, keys: KeyspaceOwner, renewals: RenewalOptions) {
     const { password, tls } = settings;
     const { store } = keys;
     if (store?.login !== undefined && password !== undefined) {
@@ -76,8 +76,8 @@ export class RespServer implements ConnectionOwner {
     this.#settings = settings;
     this.#keys = keys;
     this.password = password === undefined ? undefined : new Password(password);
-    this.#server = listenerOf(tls, renewals, (socket) => this.#accept(socket));
-    // Those that have yet to finish a handshake count, too.
+    this.#server = createListener(tls, renewals, (socket) => this.#accept(socket));
+    // This limit also counts connections whose handshake is unfinished.
     this.#server.maxConnections = 2 * LIMITS.clients;
     this.#server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
@@ -90,14 +90,14 @@ export class RespServer implements ConnectionOwner {
     settings: RespSettings,
     keys: KeyspaceOwner,
     warn: (line: string) => void,
-    lookMs = LOOK_MS,
+    lookMs = CERTIFICATE_POLL_MS,
   ): Promise<RespServer> {
     const { address, password } = settings;
     try {
       const server = new RespServer(settings, keys, { warn, lookMs });
       await listenAt(server.#server, address, { option: 'resp', what: 'Redis clients' });
-      const isOpen = password === undefined && server.logins === undefined;
-      if (isOpen && !/^(?:127\.|::1$|localhost$)/.test(address.host)) {
+      const isUnprotected = password === undefined && server.logins === undefined;
+      if (isUnprotected && !/^(?:127\.|::1$|localhost$)/.test(address.host)) {
         warn(
           'WARNING - Everyone who reaches resp= can read and change all keys: set resppassword=',
         );
@@ -109,8 +109,7 @@ export class RespServer implements ConnectionOwner {
     }
   }
 
-  /** The server serves from now on. */
-  serves(): void {
+  startServing(): void {
     this.unready = undefined;
   }
 
@@ -123,17 +122,17 @@ export class RespServer implements ConnectionOwner {
     return [...this.#connections.values()];
   }
 
-  /** How many bytes all connections hold. */
-  get held(): number {
-    return this.#held;
+  /** The total bytes buffered by all connections. */
+  get bufferedBytes(): number {
+    return this.#bufferedBytes;
   }
 
   charge(bytes: number): boolean {
-    this.#held += bytes;
-    return this.#held <= LIMITS.heldBytes;
+    this.#bufferedBytes += bytes;
+    return this.#bufferedBytes <= LIMITS.heldBytes;
   }
 
-  info(): Info {
+  info(): InfoSections {
     return {
       Server: {
         redis_version: REDIS_VERSION,
@@ -154,7 +153,7 @@ export class RespServer implements ConnectionOwner {
     };
   }
 
-  /** Takes no more requests. Those that are under way may still be answered, if that takes but a moment. */
+  /** Stops accepting requests. Those in flight get a short grace period. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => void this.#server.close(() => resolve()));
     for (const connection of this.#connections.values()) connection.close();
@@ -170,7 +169,7 @@ export class RespServer implements ConnectionOwner {
   }
 
   #accept(socket: Socket): void {
-    if (this.connected >= LIMITS.clients && !this.#makeRoom()) {
+    if (this.connected >= LIMITS.clients && !this.#evictUnauthenticated()) {
       socket.on('error', () => {});
       socket.end(FULL, () => socket.destroy());
       return;
@@ -185,8 +184,8 @@ export class RespServer implements ConnectionOwner {
     socket.once('close', () => this.#connections.delete(socket));
   }
 
-  /** Closes the oldest connection whose client has not given the password; says whether there was one. */
-  #makeRoom(): boolean {
+  /** Closes the oldest unauthenticated connection. Returns false if there is none. */
+  #evictUnauthenticated(): boolean {
     for (const [socket, { session }] of this.#connections) {
       if (session.isAuthenticated) continue;
       this.#connections.delete(socket);
@@ -197,10 +196,10 @@ export class RespServer implements ConnectionOwner {
   }
 }
 
-/** Over TLS if there are files with a certificate. Throws a {@link UsageError} if that cannot be used. */
-function listenerOf(
+/** Uses TLS if certificate files are given. Throws a {@link UsageError} if they are unusable. */
+function createListener(
   files: CertificateFiles | undefined,
-  renewals: Renewals,
+  renewals: RenewalOptions,
   accept: (socket: Socket) => void,
 ): Server {
   const options = {
@@ -209,10 +208,10 @@ function listenerOf(
     keepAliveInitialDelay: LIMITS.silentMs,
   };
   if (files === undefined) return createServer(options, accept);
-  const used = certificateIn(files);
+  const initial = readCertificate(files);
   const { handshakeMs: handshakeTimeout } = LIMITS;
-  const server = createTlsServer({ ...options, ...used, handshakeTimeout }, accept);
-  const use = (certificate: Certificate): void => server.setSecureContext(certificate);
-  server.once('close', watchCertificate(files, used, use, renewals));
+  const server = createTlsServer({ ...options, ...initial, handshakeTimeout }, accept);
+  const onRenewed = (certificate: Certificate): void => server.setSecureContext(certificate);
+  server.once('close', watchCertificate(files, initial, onRenewed, renewals));
   return server;
 }

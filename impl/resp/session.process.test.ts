@@ -10,8 +10,8 @@ store.manage({ type: 'upgrade', version: 2 });
 
 afterAll(() => Promise.all([redis.stop(), store.close()]));
 
-/** Sends all commands at once, on a connection of their own, and gives all replies. */
-const ask = (port: number, commands: readonly string[]): Promise<string> =>
+/** Pipelines the commands on a new connection, and returns all replies. */
+const send = (port: number, commands: readonly string[]): Promise<string> =>
   new Promise((resolve, reject) => {
     let text = '';
     const socket = connect(port, '127.0.0.1');
@@ -23,13 +23,13 @@ const ask = (port: number, commands: readonly string[]): Promise<string> =>
     socket.end(`${commands.join('\r\n')}\r\n`);
   });
 
-const askBoth = (commands: readonly string[]): Promise<string[]> =>
-  Promise.all([Number(new URL(redis.url).port), store.port].map((port) => ask(port, commands)));
+const sendToBoth = (commands: readonly string[]): Promise<string[]> =>
+  Promise.all([Number(new URL(redis.url).port), store.port].map((port) => send(port, commands)));
 
 const TRANSACTION = ['MULTI', 'EXEC', 'DISCARD', 'RESET', 'WATCH', 'WATCH a'];
 
-/** Redis queues some commands that this server refuses in a transaction. */
-function withoutRefused(commands: readonly string[]): readonly string[] {
+/** Redis queues some commands that this server rejects in a transaction. */
+function withoutUnsupported(commands: readonly string[]): readonly string[] {
   let isInside = false;
   return commands.map((command) => {
     if (/^(?:MULTI|EXEC|DISCARD|RESET)$/.test(command)) isInside = command === 'MULTI';
@@ -39,7 +39,7 @@ function withoutRefused(commands: readonly string[]): readonly string[] {
   });
 }
 
-test('what a client sets for its connection has the same effect as with Redis', async () => {
+test('connection commands behave as in Redis', async () => {
   const command = fc.constantFrom(
     ...[...TRANSACTION, 'UNWATCH', 'SELECT 0', 'PING', 'ECHO "a b"', 'GET a', 'GET', 'NONE'],
     ...['ON', 'OFF', 'SKIP', 'SKIP', 'NONE', ''].map((mode) => `CLIENT REPLY ${mode}`),
@@ -51,7 +51,7 @@ test('what a client sets for its connection has the same effect as with Redis', 
   );
   await fc.assert(
     fc.asyncProperty(fc.array(command, { size: 'medium' }), async (commands) => {
-      const [theirs, ours] = (await askBoth(withoutRefused(commands))).map((text) =>
+      const [theirs, ours] = (await sendToBoth(withoutUnsupported(commands))).map((text) =>
         text
           .replaceAll(/^(-\w+) .*$/gm, '$1')
           .replaceAll(/(\$7\r\nversion\r\n)\$\d+\r\n.*/g, '$1')
@@ -63,7 +63,7 @@ test('what a client sets for its connection has the same effect as with Redis', 
   );
 });
 
-/** The words of a command: one of each list. */
+/** Generates a command with one word from each list. */
 const words = (...lists: readonly (readonly string[])[]): fc.Arbitrary<string> =>
   fc.tuple(...lists.map((list) => fc.constantFrom(...list))).map((chosen) => chosen.join(' '));
 
@@ -102,19 +102,19 @@ test('times to live and transactions have the replies and errors of Redis', asyn
     fc.asyncProperty(fc.array(command, { size: 'medium' }), async (commands) => {
       const sent = [
         'DEL a b',
-        ...withoutRefused(commands).map(withTimes),
+        ...withoutUnsupported(commands).map(withTimes),
         'EXEC',
         'TTL a',
         'TTL b',
       ];
-      const [theirs = '', ours = ''] = await askBoth([...sent, 'DEL a b']);
+      const [theirs = '', ours = ''] = await sendToBoth([...sent, 'DEL a b']);
       expect(ours.replaceAll(TIMES, '')).toBe(theirs.replaceAll(TIMES, ''));
-      const [expected = [], got = []] = [theirs, ours].map((text) =>
+      const [expected = [], actual = []] = [theirs, ours].map((text) =>
         [...text.matchAll(TIMES)].map(([line]) => Number(line.slice(1))),
       );
-      for (const [at, time] of expected.entries()) {
+      for (const [i, time] of expected.entries()) {
         const isSeconds = [6, 10].includes(`${time}`.length);
-        expect(Math.abs((got[at] ?? 0) - time)).toBeLessThan(isSeconds ? 200 : 200_000);
+        expect(Math.abs((actual[i] ?? 0) - time)).toBeLessThan(isSeconds ? 200 : 200_000);
       }
     }),
     { numRuns: 150 },

@@ -35,13 +35,13 @@ function client(options: RedisOptions = {}): Redis {
 
 /** Subscribes to a pattern. The array is filled with each message's channel and text. */
 async function listen(redis: Redis, pattern: string): Promise<string[]> {
-  const heard: string[] = [];
-  redis.on('pmessage', (_, channel, message) => heard.push(`${channel} ${message}`));
+  const messages: string[] = [];
+  redis.on('pmessage', (_, channel, message) => messages.push(`${channel} ${message}`));
   await redis.psubscribe(pattern);
-  return heard;
+  return messages;
 }
 
-test('before the upgrade, new commands say why they fail, and KEEPTTL works', async () => {
+test('before the upgrade, new commands fail with an explanation, and KEEPTTL works', async () => {
   store = await LocalStore.serve();
   const redis = client();
   await expect(redis.set('a', 1, 'EX', 5)).rejects.toThrow('upgrade or replace');
@@ -92,7 +92,7 @@ describe('a transaction', () => {
   });
 });
 
-test("the scripts of redis-py's lock act only for its holder, and others are refused", async () => {
+test('the lock scripts of redis-py act only for the holder, and other scripts are rejected', async () => {
   await serve();
   const redis = client();
   const [release, reacquire, extend] = [
@@ -122,13 +122,13 @@ describe('a subscriber', () => {
     await serve();
     const redis = client();
     await redis.set('old', 1);
-    const heard = await listen(client(), '__key*');
+    const messages = await listen(client(), '__key*');
     await redis.set('a', 1, 'PX', 10);
     const later = await listen(client(), '__keyevent@0__:*');
     await redis.del('old');
     store.advance(11);
-    await until(() => heard.length === 6 && later.length === 2);
-    expect(heard).toEqual([
+    await until(() => messages.length === 6 && later.length === 2);
+    expect(messages).toEqual([
       ...['__keyspace@0__:a set', '__keyevent@0__:set a'],
       ...['__keyspace@0__:old del', '__keyevent@0__:del old'],
       ...['__keyspace@0__:a expired', '__keyevent@0__:expired a'],
@@ -176,12 +176,12 @@ test('a user logs in, has only its rights, and none once it is removed', async (
   await expect(ann.multi().get('a').get('b').exec()).rejects.toThrow(/^NOPERM/);
   expect(await ann.client('LIST')).toMatch(/^id=.* user=ann .*\n$/);
   const subscriber = client({ username: 'ann', password: 'right' });
-  const heard = await listen(subscriber, '__keyevent*');
+  const messages = await listen(subscriber, '__keyevent*');
   await root.mset('b', 1, 'a', 1);
-  await until(() => heard.length > 0);
+  await until(() => messages.length > 0);
   store.manage({ type: 'removeUser', name: 'ann' });
   await expect(ann.get('a')).rejects.toThrow(/^NOPERM/);
   await root.set('a', 2);
   await until(() => subscriber.status === 'end');
-  expect(heard).toEqual(['__keyevent@0__:set a']);
+  expect(messages).toEqual(['__keyevent@0__:set a']);
 });

@@ -2,23 +2,23 @@
  * # The words of a command
  */
 
-/** The arity of a command has been checked before it is asked, so its first words are there. */
-export type GivenWords = readonly [
+/** A command's name and arguments. Its arity has been checked, so the required ones exist. */
+export type CommandWords = readonly [
   name: Buffer,
   first: Buffer,
   second: Buffer,
   ...others: Buffer[],
 ];
 
-/** An option or a subcommand, in capitals. */
-export const tokenIn = (word: Buffer | undefined): string =>
-  word?.toString('latin1', 0, LONGEST_TOKEN).toUpperCase() ?? '';
+/** Returns an option or subcommand in upper case. */
+export const toToken = (word: Buffer | undefined): string =>
+  word?.toString('latin1', 0, MAX_TOKEN_BYTES).toUpperCase() ?? '';
 
 /** Longer than every token. */
-const LONGEST_TOKEN = 64;
+const MAX_TOKEN_BYTES = 64;
 
-/** A whole number of 64 bits, as Redis writes it. */
-export function integerIn(word: Buffer | undefined): bigint | undefined {
+/** Parses a signed 64-bit integer in Redis's canonical form. */
+export function parseInteger(word: Buffer | undefined): bigint | undefined {
   const text = word === undefined || word.length > 20 ? '' : word.toString('latin1');
   if (!/^(?:0|-?[1-9]\d*)$/.test(text)) return undefined;
   const number = BigInt(text);

@@ -10,7 +10,7 @@ import { basename } from 'node:path';
 import type { ServiceClass } from '../apps/service.ts';
 import { environmentMessage } from '../commandLine/environmentError.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import { styleOfServer, usageErrorText } from '../server/errorLines.ts';
+import { serverLogStyle, usageErrorText } from '../server/errorLines.ts';
 import { isConfigured } from '../server/optionSources.ts';
 import { type ServerArguments, serverArguments } from '../server/serverArguments.ts';
 import { serveInProcess } from '../server/serverProcess.ts';
@@ -60,7 +60,7 @@ export async function defineServer(
   } catch (error) {
     const message = environmentMessage(error);
     if (message === undefined) throw error;
-    process.stderr.write(usageErrorText(styleOfServer(args), message));
+    process.stderr.write(usageErrorText(serverLogStyle(args), message));
     process.exitCode = 2;
   }
 }

@@ -1,8 +1,8 @@
 /**
- * # The admission of a new store
+ * # Admission of a new durable store
  *
- * A server that has a new store, and could not note so beside its private key, takes no step until enough
- * of the other servers know that store; see ../storage/peerStores.ts.
+ * If a server has a new durable store and could not record that next to its private key, it takes no step until enough
+ * other servers have recorded the store; see ../storage/peerStores.ts.
  */
 
 import { plural } from '../commandLine/counts.ts';
@@ -11,49 +11,49 @@ import { describe, type ServerIdentity } from '../identity/identity.ts';
 import { LOST_DATA } from '../storage/dataNote.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
 
-export interface Newcomer {
+export interface AdmissionContext {
   readonly stores: PeerStores;
-  /** Why nothing could be noted beside its private key. */
+  /** The reason why the marker file could not be written next to the private key. */
   readonly unnoted: string;
-  /** The other servers of the service, as they are now. */
+  /** Returns the service's other current servers. */
   others(): readonly ServerIdentity[];
-  /** Whether servers tell each other which stores they have. */
+  /** True if servers exchange hellos, which identify their durable stores. */
   readonly isGreeting: boolean;
 }
 
 const ADVICE = 'put the private key file into a folder that this user may write to';
 
 /**
- * Resolves when the host may take steps, or the server is told to stop. Throws a {@link UsageError} if the
- * server has had another store, or nothing could tell whether it has.
+ * Resolves when the host may take steps, or when `signal` aborts. Throws a {@link UsageError} if the server previously
+ * had another durable store, or if there is no way to check that.
  */
-export async function admission(
-  { stores, unnoted, others, isGreeting }: Newcomer,
+export async function awaitAdmission(
+  { stores, unnoted, others, isGreeting }: AdmissionContext,
   signal: AbortSignal,
   print: (line: string) => void,
 ): Promise<void> {
-  const cause = `could not be noted beside its private key file (${unnoted})`;
+  const cause = `could not be recorded beside its private key file (${unnoted})`;
   const count = others().length;
   if (count === 0) {
     print(
-      `WARNING - That this server has data ${cause}. If the data is ever lost, the server begins anew and does `
-        + `not say so; to prevent that, ${ADVICE}`,
+      `WARNING - The existence of this server's data ${cause}. If the data is ever lost, the server starts empty `
+        + `without a warning; to prevent that, ${ADVICE}`,
     );
     stores.admit();
     return;
   }
-  if (!isGreeting) throw new UsageError(`That this server has data ${cause}: ${ADVICE}`);
+  if (!isGreeting) throw new UsageError(`The existence of this server's data ${cause}: ${ADVICE}`);
   print(
     `The data of this server is new, which ${cause}. It begins once ${Math.floor(count / 2) + 1} of `
-      + `${plural(count, 'other server')} have written that down: start them all. This is needed only once`,
+      + `${plural(count, 'other server')} have recorded it: start them all. This is needed only once`,
   );
-  await new Promise<void>((done, refuse) => {
+  await new Promise<void>((resolve, reject) => {
     const check = (): void => {
       const servers = others();
-      const witness = servers.find(({ endPoint }) => stores.contradicting.includes(endPoint));
-      if (witness !== undefined) refuse(lostData(witness));
+      const peer = servers.find(({ endPoint }) => stores.contradicting.includes(endPoint));
+      if (peer !== undefined) reject(lostDataError(peer));
       else stores.admitBy(servers.map(({ endPoint }) => endPoint));
-      if (stores.isAdmitted || signal.aborted) done();
+      if (stores.isAdmitted || signal.aborted) resolve();
     };
     signal.addEventListener('abort', check, { once: true });
     stores.onHeard = check;
@@ -63,8 +63,8 @@ export async function admission(
   if (stores.isAdmitted) print('Enough other servers know the data of this one now');
 }
 
-const lostData = (witness: ServerIdentity): UsageError =>
+const lostDataError = (peer: ServerIdentity): UsageError =>
   new UsageError(
-    `${describe(witness)} remembers that this server has had other data. ${LOST_DATA}. To begin anew with `
-      + 'all servers, empty the data folders of all',
+    `${describe(peer)} remembers that this server has had other data. ${LOST_DATA}. To start again with `
+      + 'all servers, empty all their data folders',
   );

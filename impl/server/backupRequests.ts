@@ -1,7 +1,7 @@
 /**
- * # Asking a running server for a backup
+ * # Backup requests to a running server
  *
- * A durable server listens on a socket in its data folder. Only who may write there can ask, so no key is needed.
+ * A durable server listens on a socket in its data folder. Connecting requires write access there, so no key is needed.
  */
 import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -10,24 +10,24 @@ import { pipeline } from 'node:stream/promises';
 import type { Host } from '../framework/io.ts';
 import { type BackupHeader, encodeBackup } from '../storage/backup.ts';
 
-/** What is written to the socket. The answer is a backup, or a line of text that says why there is none. */
+/** The request. The reply is either a backup or a one-line error message. */
 export const BACKUP_REQUEST = 'backup\n';
 
-/** How long a process that has connected may take to ask, in milliseconds. */
-const ASK_MS = 5_000;
+/** How long a client may take to send its request after connecting. */
+const REQUEST_TIMEOUT_MS = 5_000;
 
-type Names = Pick<BackupHeader, 'service' | 'serviceType' | 'server'>;
+type BackupNames = Pick<BackupHeader, 'service' | 'serviceType' | 'server'>;
 
-/** Answers those who connect with the state of this host. */
-export function backupsOf(host: Host, names: Names): (socket: Socket) => void {
+/** Returns a connection handler that replies with a backup of the host's state. */
+export function createBackupHandler(host: Host, names: BackupNames): (socket: Socket) => void {
   let isBusy = false;
-  const answer = async (socket: Socket): Promise<void> => {
+  const sendBackup = async (socket: Socket): Promise<void> => {
     const state = isBusy ? undefined : host.backup?.();
     if (state === undefined) {
-      const why = isBusy
+      const reason = isBusy
         ? 'The server is making another backup; try again later'
-        : `Only replicated services can be backed up while they run, and ${names.service} is none`;
-      socket.end(`${why}\n`);
+        : `Only replicated services can be backed up while they run, and ${names.service} is not one`;
+      socket.end(`${reason}\n`);
       return;
     }
     isBusy = true;
@@ -43,17 +43,17 @@ export function backupsOf(host: Host, names: Names): (socket: Socket) => void {
     try {
       await pipeline(Readable.from(encodeBackup(header, pieces)), socket);
     } catch {
-      // Who asked is gone, and notices that the file is cut off.
+      // The client has disconnected, and will detect that its file is truncated.
     } finally {
       isBusy = false;
     }
   };
   return (socket) => {
     socket.on('error', () => socket.destroy());
-    socket.setTimeout(ASK_MS, () => socket.destroy());
+    socket.setTimeout(REQUEST_TIMEOUT_MS, () => socket.destroy());
     socket.once('data', (bytes) => {
       socket.setTimeout(0);
-      if (bytes.toString() === BACKUP_REQUEST) void answer(socket);
+      if (bytes.toString() === BACKUP_REQUEST) void sendBackup(socket);
       else socket.destroy();
     });
   };

@@ -1,7 +1,7 @@
 /**
  * # Options that all servers have
  *
- * This loads little, so that a help text is there at once.
+ * This module has few imports, so that help is printed quickly.
  */
 import { flag, type OptionValues, port, text } from '../commandLine/keyValue.ts';
 import { logStyle } from '../commandLine/logLine.ts';
@@ -10,21 +10,21 @@ import { hostAddress } from '../identity/hostAddress.ts';
 import { portAddress } from './extraPort.ts';
 import { option } from './optionHelp.ts';
 
-const IN_KEY_FILE = 'as the private key file says';
+const IN_KEY_FILE = 'from the private key file';
 
-/** Those of the original. */
+/** The options of the original IronFleet. */
 export const ORIGINAL_OPTIONS = {
   addr: option(hostAddress, 'HOST', 'where to listen', IN_KEY_FILE),
   port: option(port, 'PORT', 'on which port', IN_KEY_FILE),
-  verbose: option(flag, 'BOOL', 'tell of refused peers and unreachable servers', 'false'),
+  verbose: option(flag, 'BOOL', 'log rejected peers and unreachable servers', 'false'),
 };
 
-/** Another, which the original's lock does not have. */
+/** Also from the original, except for its lock server. */
 export const PROFILE = {
   profile: option(
     flag,
     'BOOL',
-    'tell how long actions take, after a million steps and at the end',
+    'print how long actions take, after a million steps and at the end',
     'false',
   ),
 };
@@ -40,22 +40,22 @@ export const COMMON_OPTIONS = {
   http: option(
     portAddress(4211),
     '[ADDR:]PORT',
-    'answer /metrics, /readyz, /livez and /status there, to everyone',
+    'serve /metrics, /readyz, /livez and /status, without authentication',
   ),
   startwait: option(
     milliseconds(0),
     'MS',
     'how long to wait at the start for a name, an address, a port, a file or\n'
-      + 'the data folder that is not there yet (for ever with data=, else 0)',
+      + 'the data folder to become available (for ever with data=, else 0)',
   ),
   /** See optionSources.ts. */
   config: option(
     text,
     'FILE',
-    'take options from this file, key=value each. The environment counts\n'
-      + 'before it, as in IRONFLEET_DATA=DIR, and the command line before both',
+    'read key=value options from this file. The environment overrides\n'
+      + 'it, as in IRONFLEET_DATA=DIR, and the command line overrides both',
   ),
 };
 
-/** What they say, where they are given. */
+/** The parsed values of the options that were given. */
 export type CommonOptions = OptionValues<typeof ORIGINAL_OPTIONS & typeof COMMON_OPTIONS>;

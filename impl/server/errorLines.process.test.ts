@@ -13,7 +13,7 @@ beforeAll(async () => {
   service = await TestService.create('IronRSLKV', directory, { count: 1 });
 });
 
-/** The messages of a log in which each line is an object, and there are errors. */
+/** Parses a JSON log and returns its error messages. */
 function errorsOf({ stdout, stderr }: Ended): readonly string[] {
   const lines = `${stdout}${stderr}`.trimEnd().split('\n');
   const entries = lines.map((line) => JSON.parse(line));
@@ -31,31 +31,31 @@ test.each<[string, () => readonly string[], NodeJS.ProcessEnv, RegExp]>([
   ['a wrong option, with the style in a file', () => [config(), 'port=0'], {}, /port=0 is not/],
   ['a wrong flag', () => ['--fast'], { IRONFLEET_LOG: 'json' }, /unknown option '--fast'/],
   ['a wrong style', () => ['log=xml'], { IRONFLEET_LOG: 'json' }, /log=xml is not valid/],
-])('a server that does not start says why in its log: %s', async (_, options, env, message) => {
+])('a start-up error is logged as JSON: %s', async (_, options, env, message) => {
   const files = service.commandLine(service.privateKeyFile(1), options());
-  const ended = await new ServerProcess(files, env).ended;
-  expect(ended.code).toBe(2);
-  expect(errorsOf(ended)[0]).toMatch(message);
+  const exit = await new ServerProcess(files, env).ended;
+  expect(exit.code).toBe(2);
+  expect(errorsOf(exit)[0]).toMatch(message);
 });
 
-test('so does one whose port is in use', async () => {
+test('a busy port is logged as JSON', async () => {
   const other = createServer();
   await new Promise<void>((done) => other.listen(0, '127.0.0.1', done));
   const { port } = other.address() as { port: number };
-  const ended = await service.start(1, [`port=${port}`], { env: { IRONFLEET_LOG: 'json' } }).ended;
+  const exit = await service.start(1, [`port=${port}`], { env: { IRONFLEET_LOG: 'json' } }).ended;
   other.close();
-  expect(errorsOf(ended)).toEqual([expect.stringContaining('the port is in use')]);
+  expect(errorsOf(exit)).toEqual([expect.stringContaining('the port is in use')]);
 });
 
-test('errors that nothing catches and warnings of Node are lines of the log, too', async () => {
+test('uncaught errors and Node warnings are logged as JSON', async () => {
   const module = new URL('../impl/server/errorLines.js', `file://${CLI}`).href;
   const program = `
     const { logErrorsOfProcess } = await import(${JSON.stringify(module)});
     logErrorsOfProcess('json');
     process.emitWarning('Much\\nis odd');
     setTimeout(() => Promise.reject(new RangeError('Too much')), 10);`;
-  const ended = await new ServerProcess(['--input-type=module', '-e', program]).ended;
-  expect(ended.code).toBe(1);
-  expect(ended.stderr).toContain('"level":"warning","message":"Much\\nis odd"');
-  expect(errorsOf(ended)).toEqual([expect.stringMatching(/^RangeError: Too much\n {4}at /)]);
+  const exit = await new ServerProcess(['--input-type=module', '-e', program]).ended;
+  expect(exit.code).toBe(1);
+  expect(exit.stderr).toContain('"level":"warning","message":"Much\\nis odd"');
+  expect(errorsOf(exit)).toEqual([expect.stringMatching(/^RangeError: Too much\n {4}at /)]);
 });

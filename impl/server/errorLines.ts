@@ -1,26 +1,26 @@
 /**
  * # Errors as lines of a server's log
  *
- * With `log=json` each line that a server prints is a JSON object, also the one that says why it does not start, or
- * why its process ends. So the style is looked for before the options are checked, and errors that Node would print
- * itself are printed here.
+ * With `log=json`, every line that a server prints is a JSON object, including start-up and fatal errors. The log style
+ * is therefore determined before the options are validated, and errors that Node would print itself are intercepted
+ * here.
  */
 import { findLogStyle, formatLogLine, type LogStyle } from '../commandLine/logLine.ts';
 import { terminalLine, terminalText } from '../commandLine/terminalText.ts';
-import { logStyleElsewhere } from './optionSources.ts';
+import { externalLogStyle } from './optionSources.ts';
 
-/** How a server with these arguments prints lines, wherever that is said. */
-export const styleOfServer = (args: readonly string[]): LogStyle =>
-  findLogStyle([...logStyleElsewhere(args), ...args]);
+/** Returns the log style from the arguments, the environment or the configuration file. */
+export const serverLogStyle = (args: readonly string[]): LogStyle =>
+  findLogStyle([...externalLogStyle(args), ...args]);
 
-/** An error as it is printed, with the end of its last line. Only in a plain log it may have several. */
+/** Formats an error, with a trailing newline. Only the plain style may use several lines. */
 export function errorText(style: LogStyle, text: string): string {
   if (style === 'plain') return terminalText(text);
   const message = text.trim().replace(/^(?:ERROR - |INTERNAL ERROR - |error: )/, '');
   return `${formatLogLine(style, `ERROR - ${message}`)}\n`;
 }
 
-/** The same of what a user can mend, which is one line. In a plain log, indented lines of detail may follow it. */
+/** Formats a usage error as one line. In the plain style, indented lines of detail may follow. */
 export function usageErrorText(style: LogStyle, message: string): string {
   if (style !== 'plain') return errorText(style, message);
   const lines = message.split(/\n(?= {2})/).map(terminalLine);
@@ -29,7 +29,7 @@ export function usageErrorText(style: LogStyle, message: string): string {
 
 let isLogging = false;
 
-/** Has errors that nothing catches, and warnings of Node, printed in this style from now on. */
+/** Installs handlers that print uncaught exceptions and Node's warnings in this style. */
 export function logErrorsOfProcess(style: LogStyle): void {
   if (style === 'plain' || isLogging) return;
   isLogging = true;

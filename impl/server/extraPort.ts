@@ -1,7 +1,8 @@
 /**
- * # Ports for others than servers and clients of the service
+ * # Extra ports
  *
- * A server opens one only if an option says so.
+ * Ports for other protocols than the service's own, such as HTTP and Redis. A server opens one only if an option
+ * enables it.
  */
 import type { Server } from 'node:net';
 import { port, type ValueKind } from '../commandLine/keyValue.ts';
@@ -14,15 +15,15 @@ export interface PortAddress {
   readonly port: number;
 }
 
-/** A port alone is one of this machine, which others cannot reach. */
+/** Parses `[ADDR:]PORT`. The address defaults to loopback. */
 export const portAddress = (example: number): ValueKind<PortAddress> => ({
   mustBe:
     `must be a port, such as ${example}, which only this machine reaches, or an address and a port, such as `
     + `0.0.0.0:${example}, or [::]:${example} with IPv6, which others reach as well`,
   read(value) {
     const [, address = '127.0.0.1', number = ''] = /^(?:(.+):)?(\d+)$/.exec(value.trim()) ?? [];
-    const [host, found] = [hostAddress.read(address), port.read(number)];
-    return host === undefined || found === undefined ? undefined : { host, port: found };
+    const [host, parsedPort] = [hostAddress.read(address), port.read(number)];
+    return host === undefined || parsedPort === undefined ? undefined : { host, port: parsedPort };
   },
 });
 
@@ -35,12 +36,12 @@ export async function listenAt(
   const { host, port } = address;
   await new Promise<void>((resolve, reject) => {
     server.once('error', ({ code, message }: NodeJS.ErrnoException) => {
-      const why = code === 'EADDRINUSE' ? 'another program uses this port' : message;
-      const text = `Cannot answer ${what} at ${hostAndPort(address)}: ${why}; give ${option}= another address`;
+      const reason = code === 'EADDRINUSE' ? 'another program uses this port' : message;
+      const text = `Cannot answer ${what} at ${hostAndPort(address)}: ${reason}; give ${option}= another address`;
       reject(isTransientListenError(code) ? new TransientUsageError(text) : new UsageError(text));
     });
     server.listen({ port, host: bindHost(host) }, resolve);
   });
-  // A connection that fails concerns only its peer.
+  // A failed connection affects only its peer.
   server.on('error', () => {});
 }

@@ -1,22 +1,20 @@
-/** # How a server is doing */
+/** # Health figures of a server */
 import { statfsSync } from 'node:fs';
 import type { Host } from '../framework/io.ts';
 import type { ServerSettings } from './serve.ts';
 
-/** Numbers by what they are of. */
+/** Values by metric name. */
 export type Health = Readonly<Record<string, number>>;
 
-/**
- * How much there is of what. `folder` is that of `data=`, if it keeps its data in one, as far as its size can be told.
- */
+/** Collects a server's resource usage. `folder` has the size of the `data=` folder, if there is one and it is known. */
 export function healthOf(
   host: Host | undefined,
   { data, sharedOptions }: Partial<Pick<ServerSettings, 'data' | 'sharedOptions'>> = {},
   folder?: { readonly bytes: number | undefined },
 ): Health {
   const diskBytes = folder?.bytes;
-  const diskFreeBytes = data && known(() => freeBytes(data.folder));
-  const memoryBytes = known(() => process.memoryUsage.rss());
+  const diskFreeBytes = data && tryRead(() => freeBytes(data.folder));
+  const memoryBytes = tryRead(() => process.memoryUsage.rss());
   // All servers of a service have the same budget, so it is among the options that they share.
   const { storebytes } = sharedOptions ?? {};
   const hasBudget = typeof storebytes === 'number' && storebytes < Number.MAX_SAFE_INTEGER;
@@ -33,16 +31,16 @@ export function healthOf(
   };
 }
 
-/** What is free on the disk of a folder. */
+/** Returns the free space on a folder's disk. */
 function freeBytes(folder: string): number {
   const { bavail, bsize } = statfsSync(folder);
   return bavail * bsize;
 }
 
-/** What the system tells; nothing if it does not, as when this process may open no more files. */
-function known(ask: () => number): number | undefined {
+/** Returns `undefined` if the system call fails, for example when the process is out of file descriptors. */
+function tryRead(read: () => number): number | undefined {
   try {
-    return ask();
+    return read();
   } catch {
     return undefined;
   }

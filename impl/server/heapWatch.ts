@@ -1,9 +1,8 @@
 /**
- * # A heap that is nearly full
+ * # Heap usage warnings
  *
- * Node ends a process whose heap is full, without another word. A server may keep more than fits:
- * one that replicates a service without a budget, or one like the original's. So it says early that
- * its heap is filling up, while clients can still save or delete what it keeps.
+ * Node aborts a process whose heap is full, without warning. A server can outgrow its heap if its service has no
+ * budget, or if it behaves like the original. So it warns early, while clients can still save or delete data.
  */
 import {
   constants,
@@ -17,32 +16,31 @@ import { memoryOfProcess } from './stateBudget.ts';
 const MEBIBYTE = 2 ** 20;
 
 /**
- * The share of the heap from which on a server warns, and how often it does, in milliseconds. V8 ends a
- * process from 80 % on, if it is busy collecting garbage.
+ * The fraction of the heap at which a server warns, and how often it warns. From 80%, V8 aborts a process that is busy
+ * collecting garbage.
  */
 const NEARLY_FULL = 0.7;
-const PERIOD = 10 * 60_000;
+const WARNING_INTERVAL_MS = 10 * 60_000;
 
-/** The warning, if one is due, after a garbage collection that left `used` of `room` bytes in use. */
-export function heapWarning(used: number, room: number): string | undefined {
-  if (used < NEARLY_FULL * room) return undefined;
-  const [held, most] = [used, room].map((bytes) => Math.round(bytes / MEBIBYTE));
+/** Returns a warning if a garbage collection left too much of the heap in use. Both sizes are in bytes. */
+export function heapWarning(used: number, limit: number): string | undefined {
+  if (used < NEARLY_FULL * limit) return undefined;
+  const [usedMiB, limitMiB] = [used, limit].map((bytes) => Math.round(bytes / MEBIBYTE));
   return (
-    `WARNING - This server keeps ${held} MiB in a heap of ${most} MiB. When that is full, the `
-    + 'server ends, and what it keeps is lost: have clients delete data, or save it'
+    `WARNING - This server keeps ${usedMiB} MiB in a heap of ${limitMiB} MiB. When that is full, the `
+    + 'server crashes and its data is lost: have clients delete data, or save it'
   );
 }
 
-/** What the platform tells of a collection of garbage. */
-type Collection = PerformanceEntry & { readonly detail?: NodeGCPerformanceDetail };
+type GcEntry = PerformanceEntry & { readonly detail?: NodeGCPerformanceDetail };
 
-/** The same of a server's process. */
 function serverWarning(used: number): string | undefined {
   return heapWarning(used, memoryOfProcess().heap);
 }
 
 /**
- * Warns when the heap is nearly full, of which `warningOf` judges by the bytes in use. Gives what ends that.
+ * After each major garbage collection, passes the bytes in use to `warningOf` and logs any warning. Returns a function
+ * that stops watching.
  */
 export function watchHeap(
   warn: (line: string) => void,
@@ -50,14 +48,14 @@ export function watchHeap(
 ): () => void {
   let silentUntil = Number.NEGATIVE_INFINITY;
   const observer = new PerformanceObserver((list) => {
-    const collections = list.getEntries() as readonly Collection[];
-    const isCollected = collections.some(
+    const collections = list.getEntries() as readonly GcEntry[];
+    const hadMajorGc = collections.some(
       ({ detail }) => detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR,
     );
-    if (!isCollected || performance.now() < silentUntil) return;
+    if (!hadMajorGc || performance.now() < silentUntil) return;
     const warning = warningOf(getHeapStatistics().used_heap_size);
     if (warning === undefined) return;
-    silentUntil = performance.now() + PERIOD;
+    silentUntil = performance.now() + WARNING_INTERVAL_MS;
     warn(warning);
   });
   observer.observe({ entryTypes: ['gc'] });

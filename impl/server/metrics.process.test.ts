@@ -10,7 +10,7 @@ import { ShtClient } from '../sht/client/client.ts';
 
 const directory = folderOfEachTest();
 
-const text = async (port: number, path: string): Promise<string> =>
+const fetchText = async (port: number, path: string): Promise<string> =>
   (await fetch(`http://127.0.0.1:${port}${path}`)).text();
 
 async function startAll(type: ServiceType, options: readonly string[] = []) {
@@ -21,21 +21,21 @@ async function startAll(type: ServiceType, options: readonly string[] = []) {
     `data=${join(directory, type, `${number}.data`)}`,
     ...options,
   ]);
-  const ask = (path: string) => Promise.all(ports.map((port) => text(port, path)));
+  const fetchAll = (path: string) => Promise.all(ports.map((port) => fetchText(port, path)));
   /** The sum of a metric over all servers. */
   const sum = async (metric: string): Promise<number> => {
-    const lines = (await ask('/metrics')).flatMap((text) => text.split('\n'));
-    const found = lines.filter((line) => line.startsWith(`${metric} `));
-    expect(found).toHaveLength(ports.length);
-    return found.reduce((total, line) => total + Number(line.slice(metric.length)), 0);
+    const lines = (await fetchAll('/metrics')).flatMap((text) => text.split('\n'));
+    const samples = lines.filter((line) => line.startsWith(`${metric} `));
+    expect(samples).toHaveLength(ports.length);
+    return samples.reduce((total, line) => total + Number(line.slice(metric.length)), 0);
   };
-  return { service, servers, ports, ask, sum };
+  return { service, servers, ports, ask: fetchAll, sum };
 }
 
-test('replicas count as many requests as clients, and say whether they can serve', async () => {
-  const { service, servers, ports, ask, sum } = await startAll('IronRSLKV');
+test('replicas count the requests of clients and report readiness', async () => {
+  const { service, servers, ports, ask: fetchAll, sum } = await startAll('IronRSLKV');
   const ready = ['ok\n', 'ok\n', 'ok\n'];
-  await expect.poll(() => ask('/readyz'), { timeout: 60_000 }).toEqual(ready);
+  await expect.poll(() => fetchAll('/readyz'), { timeout: 60_000 }).toEqual(ready);
   const client = await KvClient.connect(service.serviceFile);
   for (let count = 0; count < 100; count++) await client.set('key', `${count}`);
   client.close();
@@ -43,7 +43,9 @@ test('replicas count as many requests as clients, and say whether they can serve
   expect(await sum('ironfleet_leads')).toBe(1);
   await Promise.all(servers.slice(1).map((server) => server.stop('SIGKILL')));
   const [first = 0] = ports;
-  await expect.poll(() => text(first, '/readyz'), { timeout: 60_000 }).toMatch(/too few to serve/);
+  await expect
+    .poll(() => fetchText(first, '/readyz'), { timeout: 60_000 })
+    .toMatch(/too few to serve/);
 });
 
 test('hosts of a hash table count its keys', async () => {
@@ -54,7 +56,7 @@ test('hosts of a hash table count its keys', async () => {
   expect(await sum('ironfleet_keys')).toBe(50);
 });
 
-/** Sets this number of keys, of which some may be refused. */
+/** Sets `count` keys, ignoring rejected writes. */
 type Fill = (serviceFile: string, count: number, value: Uint8Array) => Promise<unknown>;
 
 const fillStore: Fill = async (serviceFile, count, value) => {
@@ -73,8 +75,8 @@ const fillTable: Fill = async (serviceFile, count, value) => {
 test.each<[ServiceType, Fill, number]>([
   ['IronRSLStore', fillStore, 3],
   ['IronSHT', fillTable, 1],
-])('a full store of type %s is seen at each server', async (type, fill, count) => {
-  const { service, servers, ask, sum } = await startAll(type, ['storebytes=100000']);
+])('each server reports a full store of type %s', async (type, fill, count) => {
+  const { service, servers, ask: fetchAll, sum } = await startAll(type, ['storebytes=100000']);
   await fill(service.serviceFile, 120, new Uint8Array(1_000));
   const warning = /The store refuses writes/;
   await expect
@@ -82,19 +84,21 @@ test.each<[ServiceType, Fill, number]>([
     .toBe(count);
   expect(await sum('ironfleet_store_budget_bytes')).toBe(300_000);
   expect(await sum('ironfleet_store_bytes')).toBeGreaterThan(90_000 * count);
-  const { storeBytes, writesRefused } = JSON.parse((await ask('/status'))[0] ?? '');
+  const { storeBytes, writesRefused } = JSON.parse((await fetchAll('/status'))[0] ?? '');
   expect(storeBytes).toBeGreaterThan(90_000);
   expect(writesRefused).toBeGreaterThan(10);
 });
 
-test('the dashboard shows metrics that there are', async () => {
+test('the dashboard uses only existing metrics', async () => {
   const replicas = await startAll('IronRSLKV');
   const hosts = await startAll('IronSHT');
-  const known = [...(await replicas.ask('/metrics')), ...(await hosts.ask('/metrics'))].join('\n');
-  // `promtool check metrics` objects to it.
-  expect(known).not.toMatch(/^# TYPE \w+_total gauge$/m);
+  const exported = [...(await replicas.ask('/metrics')), ...(await hosts.ask('/metrics'))].join(
+    '\n',
+  );
+  // `promtool check metrics` rejects such gauges.
+  expect(exported).not.toMatch(/^# TYPE \w+_total gauge$/m);
   const dashboard = new URL('../deployment/grafana-dashboard.json', import.meta.url);
   const shown = readFileSync(dashboard, 'utf8').match(/(?:ironfleet|process)_\w+(?=\{)/g) ?? [];
   expect(shown.length).toBeGreaterThan(10);
-  expect(shown.filter((name) => !new RegExp(`^${name}\\b`, 'm').test(known))).toEqual([]);
+  expect(shown.filter((name) => !new RegExp(`^${name}\\b`, 'm').test(exported))).toEqual([]);
 });

@@ -4,7 +4,7 @@ import { vacantPorts } from '../../harness/testing/serverProcess.ts';
 import { portAddress } from './extraPort.ts';
 import { type Answers, openMonitoring } from './serverMonitor.ts';
 
-describe('an address for HTTP', () => {
+describe('an HTTP address', () => {
   test.each([
     ['4211', { host: '127.0.0.1', port: 4211 }],
     ['0.0.0.0:4211', { host: '0.0.0.0', port: 4211 }],
@@ -13,12 +13,12 @@ describe('an address for HTTP', () => {
   ])('%s', (text, address) => expect(portAddress(4211).read(text)).toEqual(address));
 
   test.each(['', 'localhost', '0', '65536', ':4211', 'http://a:80', 'a b:80'])(
-    'is not %j',
+    'rejects %j',
     (text) => expect(portAddress(4211).read(text)).toBeUndefined(),
   );
 });
 
-describe('a server that is asked', () => {
+describe('the monitoring server', () => {
   const answers: Answers = {
     hasStarted: () => true,
     waitsFor: () => undefined,
@@ -31,13 +31,13 @@ describe('a server that is asked', () => {
     for (const { close } of open.splice(0)) close();
   });
 
-  async function serving(given: Partial<Answers> = {}): Promise<number> {
+  async function startServer(overrides: Partial<Answers> = {}): Promise<number> {
     const [port = 0] = await vacantPorts(1);
-    open.push(await openMonitoring({ host: '127.0.0.1', port }, { ...answers, ...given }));
+    open.push(await openMonitoring({ host: '127.0.0.1', port }, { ...answers, ...overrides }));
     return port;
   }
 
-  function ask(port: number, path: string, options = {}): Promise<readonly [number, string]> {
+  function fetchPath(port: number, path: string, options = {}): Promise<readonly [number, string]> {
     return new Promise((resolve, reject) => {
       request({ port, path, ...options }, async (response) => {
         const chunks = await response.toArray();
@@ -48,44 +48,47 @@ describe('a server that is asked', () => {
     });
   }
 
-  test('answers each question', async () => {
-    const port = await serving();
-    expect(await ask(port, '/livez')).toEqual([200, 'ok\n']);
-    expect(await ask(port, '/readyz?verbose')).toEqual([200, 'ok\n']);
-    expect(await ask(port, '/status')).toEqual([200, '{\n  "keys": 1\n}\n']);
-    expect(await ask(port, '/metrics')).toEqual([200, 'a 1\n']);
-    expect(await ask(port, '/metrics', { method: 'HEAD' })).toEqual([200, '']);
+  test('serves each endpoint', async () => {
+    const port = await startServer();
+    expect(await fetchPath(port, '/livez')).toEqual([200, 'ok\n']);
+    expect(await fetchPath(port, '/readyz?verbose')).toEqual([200, 'ok\n']);
+    expect(await fetchPath(port, '/status')).toEqual([200, '{\n  "keys": 1\n}\n']);
+    expect(await fetchPath(port, '/metrics')).toEqual([200, 'a 1\n']);
+    expect(await fetchPath(port, '/metrics', { method: 'HEAD' })).toEqual([200, '']);
   });
 
-  test('says why it is not ready', async () => {
-    const port = await serving({ waitsFor: () => 'This server is starting' });
-    expect(await ask(port, '/readyz')).toEqual([503, 'This server is starting\n']);
-    expect(await ask(port, '/livez')).toEqual([200, 'ok\n']);
+  test('reports why it is not ready', async () => {
+    const port = await startServer({ waitsFor: () => 'This server is starting' });
+    expect(await fetchPath(port, '/readyz')).toEqual([503, 'This server is starting\n']);
+    expect(await fetchPath(port, '/livez')).toEqual([200, 'ok\n']);
   });
 
   test('is not alive before it has read its data', async () => {
-    const port = await serving({ hasStarted: () => false });
-    expect(await ask(port, '/livez')).toEqual([503, 'This server is starting\n']);
+    const port = await startServer({ hasStarted: () => false });
+    expect(await fetchPath(port, '/livez')).toEqual([503, 'This server is starting\n']);
   });
 
-  test('goes on after what it does not answer', async () => {
-    const port = await serving({
+  test('survives bad requests and failing handlers', async () => {
+    const port = await startServer({
       metrics: () => Promise.reject(new Error('broken')),
       status: () => {
         throw new Error('broken');
       },
     });
-    expect(await ask(port, '/')).toEqual([404, expect.stringContaining('/metrics')]);
-    expect(await ask(port, '/metrics', { method: 'POST' })).toEqual([405, expect.any(String)]);
-    expect(await ask(port, '/metrics')).toEqual([500, 'Error: broken\n']);
-    expect(await ask(port, '/status')).toEqual([500, 'Error: broken\n']);
+    expect(await fetchPath(port, '/')).toEqual([404, expect.stringContaining('/metrics')]);
+    expect(await fetchPath(port, '/metrics', { method: 'POST' })).toEqual([
+      405,
+      expect.any(String),
+    ]);
+    expect(await fetchPath(port, '/metrics')).toEqual([500, 'Error: broken\n']);
+    expect(await fetchPath(port, '/status')).toEqual([500, 'Error: broken\n']);
     const headers = { long: 'x'.repeat(20_000) };
-    expect(await ask(port, '/livez', { headers })).toEqual([431, '']);
-    expect(await ask(port, '/livez')).toEqual([200, 'ok\n']);
+    expect(await fetchPath(port, '/livez', { headers })).toEqual([431, '']);
+    expect(await fetchPath(port, '/livez')).toEqual([200, 'ok\n']);
   });
 
-  test('says that its port is in use', async () => {
-    const port = await serving();
+  test('reports that its port is in use', async () => {
+    const port = await startServer();
     await expect(openMonitoring({ host: '127.0.0.1', port }, answers)).rejects.toThrow(
       `Cannot answer HTTP at 127.0.0.1:${port}: another program uses this port`,
     );

@@ -1,5 +1,5 @@
 /**
- * # Options of servers, and what help texts say of them
+ * # Server options and their help text
  *
  * An option is one row in a table: how its value is read, and what its help says. Parsers take such a table, and the
  * environment and the file of `config=` have the same options.
@@ -7,11 +7,11 @@
 import type { ValueKind } from '../commandLine/keyValue.ts';
 
 export interface ServerOption<T = unknown> extends ValueKind<T> {
-  /** How its value is called, such as FILE. */
+  /** The placeholder for the value, such as FILE. */
   readonly value: string;
-  /** What it is for. A new line begins one in the help text. */
+  /** The description. Line breaks are preserved in the help text. */
   readonly about: string;
-  /** What it is if not given. */
+  /** The default value, as shown in the help text. */
   readonly usual?: string;
 }
 
@@ -22,23 +22,23 @@ export const option = <T>(
   usual?: string,
 ): ServerOption<T> => ({ ...kind, value, about, ...(usual !== undefined && { usual }) });
 
-export type ServerOptions = Readonly<Record<string, ServerOption>>;
+export type ServerOptionTable = Readonly<Record<string, ServerOption>>;
 
 interface Layout {
-  /** Where explanations begin. */
+  /** The column where descriptions start. */
   readonly column: number;
-  /** Where lines end. */
+  /** The line width. */
   readonly width?: number;
-  /** Where the values of options that are not given begin, if they fit; otherwise they end with the line. */
+  /** The column where default values start. Those that do not fit are right-aligned. */
   readonly usualColumn?: number;
 }
 
-/** Where help texts are short, so that values stand near what they are of. */
+/** A layout for short descriptions, which keeps the defaults close to them. */
 export const NARROW: Layout = { column: 20, width: 95, usualColumn: 76 };
 
-/** The part of a help text that explains these options. */
+/** Formats the help text for these options. */
 export const optionHelp = (
-  options: ServerOptions,
+  options: ServerOptionTable,
   { column, width = 94, usualColumn = width }: Layout,
 ): string =>
   Object.entries(options)
@@ -47,7 +47,7 @@ export const optionHelp = (
       const text = `  ${key}=${value}`.padEnd(column) + lines;
       if (usual === undefined) return text;
       const end = text.length - text.lastIndexOf('\n') - 1;
-      const at = Math.min(usualColumn, width - usual.length - 2);
-      return `${text}${' '.repeat(Math.max(at - end, 1))}(${usual})`;
+      const startColumn = Math.min(usualColumn, width - usual.length - 2);
+      return `${text}${' '.repeat(Math.max(startColumn - end, 1))}(${usual})`;
     })
     .join('\n');

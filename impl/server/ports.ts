@@ -61,7 +61,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     }
     if (resp !== undefined) {
       // Servers without Redis clients need not load what serves them.
-      const { serveRedisClients } = await import('../resp/ownClient.ts');
+      const { serveRedisClients } = await import('../resp/serveRedisClients.ts');
       redis = await whenPossible(
         () => serveRedisClients(resp, transport, me, tell, extension?.forgottenEvents),
         wait,

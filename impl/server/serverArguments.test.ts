@@ -111,7 +111,7 @@ test('quotes in a file show that all of a password is meant', () => {
 
 test('a password counts with and without the marks of its file, and never as empty', () => {
   const accepts = (password: string, given: string) =>
-    new Password(password).is(Buffer.from(given));
+    new Password(password).matches(Buffer.from(given));
   const saved = '\ufeffsecret\r\n';
   expect([saved, 'secret', 'secre'].map((each) => accepts(saved, each))).toEqual([
     true,

@@ -1,7 +1,7 @@
 import { positionalsFirst } from '../commandLine/keyValue.ts';
 import { printWarning, type Warn } from '../commandLine/typedPath.ts';
-import { styleOfServer } from './errorLines.ts';
-import { optionsElsewhere } from './optionSources.ts';
+import { serverLogStyle } from './errorLines.ts';
+import { readExternalOptions } from './optionSources.ts';
 import { type TypedValue, valueMeant } from './optionValues.ts';
 
 /** What every server's program is given. */
@@ -21,7 +21,7 @@ export interface ServerArguments {
 export function serverArguments(
   args: readonly string[],
   keys: readonly string[],
-  warn: Warn = (message) => printWarning(message, styleOfServer(args)),
+  warn: Warn = (message) => printWarning(message, serverLogStyle(args)),
 ): ServerArguments {
   let literalData: string | undefined;
   const meant = (name: string, typed: TypedValue): string => {
@@ -41,7 +41,7 @@ export function serverArguments(
   const hasFiles = own.some((arg) => !arg.includes('='));
   const overridden = [...own.map(nameOf), ...(hasFiles ? FILES : [])];
   const elsewhere = new Map(
-    optionsElsewhere(config && argument('config', config), known, process.env, (name, typed) =>
+    readExternalOptions(config && argument('config', config), known, process.env, (name, typed) =>
       overridden.includes(name) ? typed.cleaned : meant(name, typed),
     ),
   );

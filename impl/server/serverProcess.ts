@@ -9,7 +9,7 @@ import { execFile } from 'node:child_process';
 import { formatLogLine } from '../commandLine/logLine.ts';
 import { bufferFileOutput, bufferTerminalOutput } from '../commandLine/processOutput.ts';
 import { watchOpenFiles } from '../network/openFiles.ts';
-import { logErrorsOfProcess, styleOfServer } from './errorLines.ts';
+import { logErrorsOfProcess, serverLogStyle } from './errorLines.ts';
 import type { Surroundings } from './serve.ts';
 import { stopSignal } from './stopSignals.ts';
 
@@ -26,7 +26,7 @@ export async function serveInProcess(
     bufferTerminalOutput(stream);
     bufferFileOutput(stream);
   }
-  const style = styleOfServer(options);
+  const style = serverLogStyle(options);
   logErrorsOfProcess(style);
   const warn = (line: string) => void stderr.write(`${formatLogLine(style, line)}\n`);
   const endWatch = watchOpenFiles(warn);

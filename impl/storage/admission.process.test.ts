@@ -101,7 +101,7 @@ describe('a server that cannot note beside its private key that it has data', ()
 
   test('is refused where servers do not tell each other about their data', async () => {
     await expect(run(0, { folder: 'original', compatible: true }).ended).rejects.toThrow(
-      /could not be noted beside its private key file .*: put the private key file into a folder/,
+      /could not be recorded beside its private key file .*: put the private key file into a folder/,
     );
   });
 });

@@ -11,7 +11,7 @@ import { Command, CommanderError } from 'commander';
 import { environmentMessage } from '../../../impl/commandLine/environmentError.ts';
 import type { LogStyle } from '../../../impl/commandLine/logLine.ts';
 import { VERSION } from '../../../impl/commandLine/version.ts';
-import { errorText, styleOfServer, usageErrorText } from '../../../impl/server/errorLines.ts';
+import { errorText, serverLogStyle, usageErrorText } from '../../../impl/server/errorLines.ts';
 import { register as backup } from './backup.ts';
 import { register as campaign } from './campaign.ts';
 import { register as checkHistory } from './checkHistory.ts';
@@ -68,7 +68,7 @@ const COMMANDS = {
 /** Servers print errors in the format of their log. */
 function errorLogStyle(): LogStyle {
   const [, , command = '', ...args] = process.argv;
-  return /^(?:.+-server|serve)$/.test(command) ? styleOfServer(args) : 'plain';
+  return /^(?:.+-server|serve)$/.test(command) ? serverLogStyle(args) : 'plain';
 }
 
 /** Prints an error. `text` must end with a newline. */

@@ -4,9 +4,9 @@ import { addKeyValueArguments } from './keyValueArguments.ts';
 
 const HELP = `
 Settings (keys in any case):
-  addr=HOST      where to listen           (as the private key file says)
-  port=PORT      on which port             (as the private key file says)
-  verbose=BOOL   tell of refused peers and unreachable servers (false)
+  addr=HOST      where to listen           (from the private key file)
+  port=PORT      on which port             (from the private key file)
+  verbose=BOOL   log rejected peers and unreachable servers (false)
 
 Start it once for each server of a service, with that server's private key file. Every second it
 sends a greeting to one of the servers, perhaps itself, and it prints what arrives and from whom.

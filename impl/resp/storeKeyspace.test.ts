@@ -13,11 +13,11 @@ import {
 } from '../apps/storeMessages.ts';
 import { RslClient } from '../rsl/client/client.ts';
 import type { Keyspace } from './keyspace.ts';
-import { Failure } from './replies.ts';
-import { StoreKeys } from './storeKeys.ts';
+import { ErrorReply } from './replies.ts';
+import { StoreKeyspace } from './storeKeyspace.ts';
 
-/** A store as its specification has it. */
-class Specified {
+/** A store backed by the specification. */
+class ModelStore {
   #state = store.initial;
 
   readonly answer = (request: string): string => {
@@ -32,13 +32,13 @@ class Specified {
   }
 }
 
-function scene({ answer } = new Specified()) {
+function setUp({ answer } = new ModelStore()) {
   const timers = new VirtualTimers();
   const replicas = new FakeReplicas({ servers: 2, allReply: false, delay: 5, answer }, timers, 1);
   const client = RslClient.over(replicas.network, timers);
-  const keys = new StoreKeys({ reader: client, singles: [client], writer: client });
+  const keys = new StoreKeyspace({ reader: client, singles: [client], writer: client });
   replicas.connect(0);
-  /** Lets what has been asked be sent, and so much time pass. */
+  /** Flushes pending requests and advances the clock. */
   const pass = async (ms: number): Promise<void> => {
     await turn();
     timers.pass(ms);
@@ -47,12 +47,12 @@ function scene({ answer } = new Specified()) {
   return { replicas, keys, pass };
 }
 
-/** Asks over a connection; the array is filled with the replies in the order in which they are told. */
-function ask(connection: Keyspace, requests: readonly StoreRequest[], replies: unknown[]): void {
+/** Submits requests, and appends their replies to `replies` in delivery order. */
+function submit(connection: Keyspace, requests: readonly StoreRequest[], replies: unknown[]): void {
   for (const request of requests) connection.execute(request, (reply) => replies.push(reply));
 }
 
-test('connections that ask together get what each would get alone', async () => {
+test('concurrent connections get the same replies as each would alone', async () => {
   const request = (key: string): fc.Arbitrary<StoreRequest> => {
     const value = fc.constantFrom('7', 'text', 'x'.repeat(5000));
     return fc.oneof(
@@ -84,16 +84,16 @@ test('connections that ask together get what each would get alone', async () => 
   const burst = fc.tuple(...names.map((key) => fc.array(request(key), { maxLength: 20 })));
   await fc.assert(
     fc.asyncProperty(fc.array(burst, { minLength: 1, maxLength: 5 }), async (bursts) => {
-      const { keys, pass } = scene();
+      const { keys, pass } = setUp();
       const clients = names.map(() => ({
         connection: keys.connect(),
-        alone: new Specified(),
+        alone: new ModelStore(),
         replies: [] as unknown[],
         expected: [] as unknown[],
       }));
       for (const requests of bursts) {
         for (const [index, { connection, alone, replies, expected }] of clients.entries()) {
-          ask(connection, requests[index] ?? [], replies);
+          submit(connection, requests[index] ?? [], replies);
           expected.push(...(requests[index] ?? []).map((each) => alone.execute(each)));
         }
         await pass(3);
@@ -105,11 +105,11 @@ test('connections that ask together get what each would get alone', async () => 
   );
 });
 
-test('what all ask at the same time is one request of the service', async () => {
-  const { replicas, keys, pass } = scene();
+test('concurrent requests are merged into one request to the service', async () => {
+  const { replicas, keys, pass } = setUp();
   const replies: unknown[] = [];
   for (let client = 0; client < 50; client++) {
-    ask(keys.connect(), [{ type: 'add', key: 'n', amount: 1n }], replies);
+    submit(keys.connect(), [{ type: 'add', key: 'n', amount: 1n }], replies);
   }
   await pass(20);
   expect(replicas.log.length).toBe(1);
@@ -118,9 +118,9 @@ test('what all ask at the same time is one request of the service', async () => 
   );
 });
 
-test("requests have their own user's rights, whatever is asked at the same time", async () => {
-  const specified = new Specified();
-  specified.answer(encodeManagement({ type: 'upgrade', version: 2 }));
+test('concurrent requests each run with the rights of their own user', async () => {
+  const model = new ModelStore();
+  model.answer(encodeManagement({ type: 'upgrade', version: 2 }));
   for (const name of ['a', 'b']) {
     const user = {
       type: 'user',
@@ -129,14 +129,14 @@ test("requests have their own user's rights, whatever is asked at the same time"
       password: '',
       rights: [{ type: 'write', prefix: name }],
     } as const;
-    specified.answer(encodeManagement({ type: 'addUser', user }));
+    model.answer(encodeManagement({ type: 'addUser', user }));
   }
-  const { keys, pass } = scene(specified);
+  const { keys, pass } = setUp(model);
   const replies: string[] = [];
   const shared = keys.connect();
   for (const connect of [() => keys.connect(), () => shared]) {
     for (const [user, key] of ['aa', 'ba', 'ab', 'bb']) {
-      const done = (reply: StoreReply | Failure) =>
+      const done = (reply: StoreReply | ErrorReply) =>
         replies.push(`${user}${key} ${'type' in reply && reply.type}`);
       connect().execute({ type: 'set', key: `${key}`, value: '' }, done, user);
     }
@@ -147,8 +147,8 @@ test("requests have their own user's rights, whatever is asked at the same time"
   );
 });
 
-test('reads whose replies are lost are asked again, and writes are not', async () => {
-  const { replicas, keys, pass } = scene();
+test('reads with lost replies are retried, but writes are not', async () => {
+  const { replicas, keys, pass } = setUp();
   const replies: unknown[][] = [[], [], []];
   const requests: readonly (readonly StoreRequest[])[] = [
     [
@@ -159,18 +159,18 @@ test('reads whose replies are lost are asked again, and writes are not', async (
     [{ type: 'get', key: 'n' }],
   ];
   replicas.pause(0, true);
-  for (const [client, asked] of requests.entries()) {
-    ask(keys.connect(), asked, replies[client] ?? []);
+  for (const [client, batch] of requests.entries()) {
+    submit(keys.connect(), batch, replies[client] ?? []);
     await pass(10);
   }
   replicas.pause(0, false);
-  // All has been executed, and the replies are on their way.
+  // All requests have been executed, and the replies are in flight.
   expect(replicas.log.length).toBe(3);
   replicas.disconnect(0);
   replicas.setLeader(1);
   replicas.connect(1);
   for (let times = 0; times < 300; times++) await pass(10);
-  const lost = new Failure(expect.stringContaining('may have been executed'));
+  const lost = new ErrorReply(expect.stringContaining('may have been executed'));
   expect(replies).toEqual([
     [{ type: 'notFound' }, { type: 'notFound' }],
     [lost],

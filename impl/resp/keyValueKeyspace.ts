@@ -1,25 +1,24 @@
 /**
  * # Redis commands on the key-value store
  *
- * Its keys and values are texts, and it has no transactions. Its messages are those of the ordered store, as far as it
- * has them.
+ * This service has UTF-8 keys and values, and no transactions. Its messages are a subset of the ordered store's.
  */
 import { isUtf8 } from 'node:buffer';
 import type { StoreReply, StoreRequest } from '../apps/storeMessages.ts';
-import { type Keyspace, tooMuch } from './keyspace.ts';
-import { Failure } from './replies.ts';
-import { StoreKeys } from './storeKeys.ts';
+import { type Keyspace, rejectUnsupported } from './keyspace.ts';
+import { ErrorReply } from './replies.ts';
+import { StoreKeyspace } from './storeKeyspace.ts';
 
 /** A service of type `IronRSLKV`. */
-export class TextKeys extends StoreKeys {
+export class KeyValueKeyspace extends StoreKeyspace {
   override readonly hasTransactions = false;
 
   override connect(): Keyspace {
     const store = super.connect();
     return {
       execute(request, done) {
-        const objection = tooMuch(request) ?? notText(request);
-        if (objection !== undefined) done(objection);
+        const rejection = rejectUnsupported(request) ?? rejectNonUtf8(request);
+        if (rejection !== undefined) done(rejection);
         else if (request.type !== 'length') store.execute(request, done);
         else store.execute({ type: 'get', key: request.key }, (reply) => done(lengthOf(reply)));
       },
@@ -27,15 +26,15 @@ export class TextKeys extends StoreKeys {
   }
 }
 
-const lengthOf = (reply: StoreReply | Failure): StoreReply | Failure =>
-  !(reply instanceof Failure) && reply.type === 'found'
+const lengthOf = (reply: StoreReply | ErrorReply): StoreReply | ErrorReply =>
+  !(reply instanceof ErrorReply) && reply.type === 'found'
     ? { type: 'number', number: BigInt(reply.value.length) }
     : reply;
 
-function notText(request: StoreRequest): Failure | undefined {
+function rejectNonUtf8(request: StoreRequest): ErrorReply | undefined {
   const words = ['key' in request ? request.key : '', 'value' in request ? request.value : ''];
   if (words.every((word) => typeof word === 'string' || isUtf8(word))) return undefined;
-  return new Failure(
-    'ERR keys and values of this service must be UTF-8; one of type IronRSLStore takes all bytes',
+  return new ErrorReply(
+    'ERR keys and values of this service must be UTF-8; one of type IronRSLStore accepts any bytes',
   );
 }

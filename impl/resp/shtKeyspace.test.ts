@@ -2,19 +2,19 @@ import { expect, test } from 'vitest';
 import { VirtualTimers } from '../../harness/simulation/virtualTimers.ts';
 import { HOST_NAMES, RunningShtHosts } from '../../harness/testing/runningShtHosts.ts';
 import { ShtClient } from '../sht/client/client.ts';
-import { NumberedKeys } from './numberedKeys.ts';
+import { ShtKeyspace } from './shtKeyspace.ts';
 
-test('commands that come at the same time are one message to the host', () => {
+test('concurrent commands are batched into one message to the host', () => {
   const timers = new VirtualTimers();
   const hosts = new RunningShtHosts(timers);
-  const keys = new NumberedKeys(ShtClient.over(HOST_NAMES, hosts.network('01'), timers));
+  const keys = new ShtKeyspace(ShtClient.over(HOST_NAMES, hosts.network('01'), timers));
   timers.pass(30);
-  const [one, other] = [keys.connect(), keys.connect()];
+  const [writer, reader] = [keys.connect(), keys.connect()];
   const replies: unknown[] = [];
-  const note = (reply: unknown): unknown => replies.push(reply);
+  const record = (reply: unknown): unknown => replies.push(reply);
   for (let key = 0; key < 50; key++) {
-    one.execute({ type: 'set', key: `${key}`, value: `${key}` }, note);
-    other.execute({ type: 'get', key: `${key + 50}` }, note);
+    writer.execute({ type: 'set', key: `${key}`, value: `${key}` }, record);
+    reader.execute({ type: 'get', key: `${key + 50}` }, record);
   }
   timers.pass(30);
   expect(hosts.sent).toMatchObject([{ message: { type: 'ask', seqno: 1 } }]);

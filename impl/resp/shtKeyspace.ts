@@ -1,19 +1,24 @@
 /**
  * # Redis commands on a sharded hash table
  *
- * Its keys are whole numbers of 64 bits, written in decimal. A key that is written in another way is refused,
- * since to Redis it would be another key.
+ * Keys are unsigned 64-bit integers in canonical decimal form. Any other spelling is rejected, since Redis would treat
+ * it as a different key.
  */
 import type { Text } from '../apps/messages.ts';
 import type { StoreReply, StoreRequest } from '../apps/storeMessages.ts';
 import type { ShtClient } from '../sht/client/client.ts';
 import { getRequest, setRequest } from '../sht/client/messages.ts';
-import { failureOf, type Keyspace, type KeyspaceOwner, tooMuch } from './keyspace.ts';
-import { Failure } from './replies.ts';
+import {
+  errorFromException,
+  type Keyspace,
+  type KeyspaceOwner,
+  rejectUnsupported,
+} from './keyspace.ts';
+import { ErrorReply } from './replies.ts';
 
-type Done = Parameters<Keyspace['execute']>[1];
+type ReplyCallback = Parameters<Keyspace['execute']>[1];
 
-export class NumberedKeys implements KeyspaceOwner {
+export class ShtKeyspace implements KeyspaceOwner {
   readonly #client: ShtClient;
 
   constructor(client: ShtClient) {
@@ -29,26 +34,26 @@ export class NumberedKeys implements KeyspaceOwner {
   }
 }
 
-/** Requests for different keys take effect in any order, as in a cluster of Redis. */
+/** Requests for different keys take effect in any order, as in Redis Cluster. */
 class TableConnection implements Keyspace {
   readonly #client: ShtClient;
-  /** The keys with a request under way, each with those that wait for it. */
+  /** The keys with a request in flight, each with its queue of waiting requests. */
   readonly #busy = new Map<bigint, (() => void)[]>();
 
   constructor(client: ShtClient) {
     this.#client = client;
   }
 
-  execute(request: StoreRequest, done: Done): void {
-    const key = 'key' in request ? keyIn(request.key) : undefined;
-    const objection = tooMuch(request) ?? (key === undefined ? NO_KEY : undefined);
-    if (key === undefined || objection !== undefined) {
-      done(objection ?? NO_KEY);
+  execute(request: StoreRequest, done: ReplyCallback): void {
+    const key = 'key' in request ? parseKey(request.key) : undefined;
+    const rejection = rejectUnsupported(request) ?? (key === undefined ? INVALID_KEY : undefined);
+    if (key === undefined || rejection !== undefined) {
+      done(rejection ?? INVALID_KEY);
       return;
     }
     const start = (): void =>
-      this.#ask(key, request, (reply) => {
-        this.#next(key);
+      this.#dispatch(key, request, (reply) => {
+        this.#startNext(key);
         done(reply);
       });
     const waiting = this.#busy.get(key);
@@ -60,13 +65,13 @@ class TableConnection implements Keyspace {
     start();
   }
 
-  #next(key: bigint): void {
+  #startNext(key: bigint): void {
     const next = this.#busy.get(key)?.shift();
     if (next === undefined) this.#busy.delete(key);
     else queueMicrotask(next);
   }
 
-  #ask(key: bigint, request: StoreRequest, done: Done): void {
+  #dispatch(key: bigint, request: StoreRequest, done: ReplyCallback): void {
     if (request.type === 'set') {
       this.#set(key, bytesOf(request.value), done, { type: 'stored' });
       return;
@@ -74,29 +79,33 @@ class TableConnection implements Keyspace {
     const isDelete = request.type === 'delete';
     this.#submit(getRequest(key), done, (value) => {
       if (value === undefined) done({ type: isDelete ? 'notDeleted' : 'notFound' });
-      // The table does not tell whether a key that it deletes had a value.
+      // A delete does not report whether the key existed, so the key is read first.
       else if (isDelete) queueMicrotask(() => this.#set(key, undefined, done, { type: 'deleted' }));
       else if (request.type === 'length') done({ type: 'number', number: BigInt(value.length) });
       else done({ type: 'found', value: bytesOf(value) });
     });
   }
 
-  #set(key: bigint, value: Uint8Array | undefined, done: Done, reply: StoreReply): void {
+  #set(key: bigint, value: Uint8Array | undefined, done: ReplyCallback, reply: StoreReply): void {
     this.#submit(setRequest(key, value), done, () => done(reply));
   }
 
-  #submit(request: Uint8Array, done: Done, replied: (value: Uint8Array | undefined) => void): void {
-    this.#client.requestValue(request, replied, (error) => done(failureOf(error)));
+  #submit(
+    request: Uint8Array,
+    done: ReplyCallback,
+    onValue: (value: Uint8Array | undefined) => void,
+  ): void {
+    this.#client.requestValue(request, onValue, (error) => done(errorFromException(error)));
   }
 }
 
 const MAX_KEY = (1n << 64n) - 1n;
 
-const NO_KEY = new Failure(
+const INVALID_KEY = new ErrorReply(
   'ERR keys of this service are whole numbers from 0 to 18446744073709551615',
 );
 
-function keyIn(text: Text): bigint | undefined {
+function parseKey(text: Text): bigint | undefined {
   const digits = bytesOf(text).toString('latin1');
   if (!/^(?:0|[1-9]\d{0,19})$/.test(digits)) return undefined;
   const key = BigInt(digits);

@@ -1,8 +1,8 @@
 /**
  * # The server as a client of its own service
  *
- * What it asks itself goes straight to its inbox; what it asks the others, the leader for instance, goes over
- * connections like those of any client.
+ * To execute Redis commands, a server acts as a client. Requests to itself go straight to its inbox. Requests to other
+ * servers, such as the leader, use ordinary client connections.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { InProcessLink } from '../client/inProcessLink.ts';
@@ -20,26 +20,26 @@ import { ChangesForgottenError } from '../rsl/client/storeWatch.ts';
 import { ShtClient } from '../sht/client/client.ts';
 import { StoreUsers } from '../store/users.ts';
 import type { ForgottenEvents, KeyEvent, KeyspaceOwner, StoreFeatures } from './keyspace.ts';
-import { NumberedKeys } from './numberedKeys.ts';
+import { KeyValueKeyspace } from './keyValueKeyspace.ts';
 import type { RespSettings } from './options.ts';
 import { RespServer } from './respServer.ts';
-import { type StoreClients, StoreKeys } from './storeKeys.ts';
-import { TextKeys } from './textKeys.ts';
+import { ShtKeyspace } from './shtKeyspace.ts';
+import { type StoreClients, StoreKeyspace } from './storeKeyspace.ts';
 
-type MakeNetwork = (listener: NetworkListener) => ClientNetwork;
+type NetworkFactory = (listener: NetworkListener) => ClientNetwork;
 
-/** A replica takes about as many at a time from one client, and others wait anyway. */
-const IN_FLIGHT = 1024;
+/** A replica accepts about this many concurrent requests per client; more would only wait. */
+const MAX_IN_FLIGHT = 1024;
 
-/** How many transactions of Redis clients are in flight at once. */
-const SINGLES = 2;
+/** The number of write transactions that may be in flight concurrently. */
+const TRANSACTION_CLIENTS = 2;
 
 /** How long subscribers wait for this server's replica to catch up with the leader, and how often they check; in milliseconds. */
 const CATCH_UP_MS = 10_000;
 const CHECK_MS = 50;
 
 type OpenKeyspace = (
-  connect: () => Promise<MakeNetwork>,
+  connect: () => Promise<NetworkFactory>,
   transport: Transport,
   forgottenEvents: ForgottenEvents | undefined,
 ) => Promise<KeyspaceOwner>;
@@ -48,20 +48,20 @@ const KEYSPACES: Readonly<Record<string, OpenKeyspace>> = {
   async IronRSLStore(connect, { service }, forgottenEvents) {
     const clients = await storeClients(connect);
     const hasUsers = service.clients !== undefined;
-    return new StoreKeys(clients, featuresOf(clients.reader, hasUsers, forgottenEvents));
+    return new StoreKeyspace(clients, featuresOf(clients.reader, hasUsers, forgottenEvents));
   },
-  IronRSLKV: async (connect) => new TextKeys(await storeClients(connect)),
+  IronRSLKV: async (connect) => new KeyValueKeyspace(await storeClients(connect)),
   async IronSHT(connect, { service }) {
     const endPoints = service.servers.map(({ endPoint }) => endPoint);
-    const options = { inFlight: IN_FLIGHT };
-    return new NumberedKeys(ShtClient.over(endPoints, await connect(), systemTimers, options));
+    const options = { inFlight: MAX_IN_FLIGHT };
+    return new ShtKeyspace(ShtClient.over(endPoints, await connect(), systemTimers, options));
   },
 };
 
-async function storeClients(connect: () => Promise<MakeNetwork>): Promise<StoreClients> {
+async function storeClients(connect: () => Promise<NetworkFactory>): Promise<StoreClients> {
   const client = async (): Promise<RslClient> =>
-    RslClient.over(await connect(), systemTimers, { inFlight: IN_FLIGHT });
-  const singles = Array.from({ length: SINGLES }, client);
+    RslClient.over(await connect(), systemTimers, { inFlight: MAX_IN_FLIGHT });
+  const singles = Array.from({ length: TRANSACTION_CLIENTS }, client);
   const [reader, writer, ...others] = await Promise.all([client(), client(), ...singles]);
   return { reader, writer, singles: others };
 }
@@ -72,7 +72,7 @@ function featuresOf(
   forgottenEvents: ForgottenEvents | undefined,
 ): StoreFeatures {
   const [store, users] = [new StoreClient(client), new StoreUsers(client)];
-  /** All commands that wait for the upgrade share one inquiry. */
+  /** All commands that wait for the upgrade share one check. */
   let pending: Promise<void> | undefined;
   let isReady = false;
   const ready = async (): Promise<void> => {
