@@ -19,12 +19,24 @@
  */
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import { firstIndex } from './firstIndex.ts';
-import { withoutNames } from './linearizing/anonymous.ts';
-import { type Contradiction, contradiction, type Effort } from './linearizing/contradiction.ts';
-import type { Machine, ShownMachine } from './linearizing/machine.ts';
-import { type Cause, refuse, type Stuck } from './linearizing/refuse.ts';
+import { anonymise } from './linearizing/anonymise.ts';
+import {
+  buildViolation,
+  type FailedPartition,
+  type ViolationCause,
+} from './linearizing/buildViolation.ts';
+import {
+  type Contradiction,
+  findContradiction,
+  type WorkBudget,
+} from './linearizing/contradiction.ts';
+import type { PrintableMachine, SequentialMachine } from './linearizing/machine.ts';
 import { findOrder, type SearchLimits } from './linearizing/search.ts';
-import { partUpTo, shortest, upTo } from './linearizing/shortest.ts';
+import {
+  prefixTable,
+  prefixTimeline,
+  shortestFailingPrefix,
+} from './linearizing/shortestFailingPrefix.ts';
 import { type SweepLimits, sweep } from './linearizing/sweep.ts';
 import { type CallTable, Timeline } from './linearizing/timeline.ts';
 import { HistoryViolation } from './violation.ts';
@@ -41,7 +53,7 @@ export interface HistoryCall {
 }
 
 /** The sequential model of an application. It represents states and operations as numbers. */
-export interface CallModel extends ShownMachine {
+export interface CallModel extends PrintableMachine {
   readonly service: string;
 
   /**
@@ -68,7 +80,7 @@ export interface CallModel extends ShownMachine {
    * Decides directly whether a partition is linearizable, and returns the violation if not. Replaces the search and has
    * the same result. Deducts its work from the budget, and returns `'undecided'` if that runs out.
    */
-  judge?(table: CallTable, budget?: Effort): OrderViolation | 'undecided' | undefined;
+  judge?(table: CallTable, budget?: WorkBudget): OrderViolation | 'undecided' | undefined;
 
   /**
    * Checks constraints across partitions that are each linearizable. It may miss violations, but never reports a false
@@ -367,7 +379,7 @@ export class CallHistory {
     const { limits = DEFAULT_LIMITS } = options;
     const isOver = isLast ? options.isOver : undefined;
     const model = this.#model;
-    const violationFor = (cause: Cause): HistoryViolation =>
+    const violationFor = (cause: ViolationCause): HistoryViolation =>
       this.#violation({ partition: name, table: partition, ...cause }, options);
     const directCheck = model.judge?.bind(model);
     if (directCheck !== undefined) {
@@ -376,7 +388,7 @@ export class CallHistory {
       if (orderViolation === undefined) return 'linearizable';
       return violationFor(earliestViolation(partition, model, directCheck, orderViolation));
     }
-    const table = withoutNames(partition, model);
+    const table = anonymise(partition, model);
     const timeline = new Timeline(table);
     const violationAt = (position: number, cause: Contradiction | undefined): HistoryViolation =>
       violationFor({ law: LINEARIZABLE, row: timeline.rowOfReply(position), ...cause });
@@ -385,15 +397,21 @@ export class CallHistory {
     if (searchResult.verdict === 'order') return 'linearizable';
     if (searchResult.verdict === 'unsure' && !isLast) return 'undecided';
     const minLimits = { ...searchLimits(limits.search, MIN_SHARE, timeline.calls), isOver };
-    const { place: position, verdict } = shortest(timeline, table, model, searchResult, minLimits);
+    const { place: position, verdict } = shortestFailingPrefix(
+      timeline,
+      table,
+      model,
+      searchResult,
+      minLimits,
+    );
     // A minimal explanation gets the full budget only if the history is certainly not linearizable.
     const visits = verdict === 'none' ? undefined : limits.sweep.looks * share;
-    const cause = contradiction(table, timeline, model, position, {
+    const cause = findContradiction(table, timeline, model, position, {
       ...(visits && { looks: visits }),
       isOver,
     });
     if (cause !== undefined || verdict === 'none') return violationAt(position, cause);
-    const prefix = upTo(timeline, table, model, position);
+    const prefix = prefixTimeline(timeline, table, model, position);
     const sweepLimits = { ...limits.sweep, looks: limits.sweep.looks * share, isOver };
     if (sweep(prefix, model, sweepLimits).verdict === 'none')
       return violationAt(position, undefined);
@@ -404,10 +422,14 @@ export class CallHistory {
   }
 
   #violation(
-    failure: Omit<Stuck, 'clients' | 'showTime'>,
+    failure: Omit<FailedPartition, 'clients' | 'showTime'>,
     { showTime = String }: HistoryOptions,
   ): HistoryViolation {
-    return refuse(this.#model, { ...failure, clients: [...this.#clients.keys()], showTime });
+    return buildViolation(this.#model, {
+      ...failure,
+      clients: [...this.#clients.keys()],
+      showTime,
+    });
   }
 }
 
@@ -453,15 +475,18 @@ export interface OrderViolation {
 }
 
 /** Decides linearizability without a search. Returns `'undecided'` if the budget runs out. */
-type DirectCheck = (table: CallTable, budget?: Effort) => OrderViolation | 'undecided' | undefined;
+type DirectCheck = (
+  table: CallTable,
+  budget?: WorkBudget,
+) => OrderViolation | 'undecided' | undefined;
 
 /** Finds the first reply that makes the history non-linearizable, and the fewest calls that demonstrate it. */
 export function earliestViolation(
   table: CallTable,
-  machine: Machine,
+  machine: SequentialMachine,
   directCheck: DirectCheck,
   reported: OrderViolation,
-): Cause {
+): ViolationCause {
   const timeline = new Timeline(table);
   const replies = [...timeline.events.keys()].filter(
     (position) => (timeline.events[position] as number) < 0,
@@ -470,15 +495,15 @@ export function earliestViolation(
   // The history up to the last reply is already known to fail.
   const index = firstIndex(replies.length - 1, (middle) => {
     const orderViolation = directCheck(
-      partUpTo(timeline, table, machine, replies[middle] as number),
+      prefixTable(timeline, table, machine, replies[middle] as number),
     );
     if (typeof orderViolation !== 'object') return false;
     first = orderViolation;
     return true;
   });
   const position = replies[index] as number;
-  const hasNoOrder = (part: CallTable, budget: Effort): boolean =>
+  const hasNoOrder = (part: CallTable, budget: WorkBudget): boolean =>
     typeof directCheck(part, budget) === 'object';
-  const cause = contradiction(table, timeline, machine, position, { isRefused: hasNoOrder });
+  const cause = findContradiction(table, timeline, machine, position, { isRefused: hasNoOrder });
   return { law: first.law, row: timeline.rowOfReply(position), rows: reported.rows, ...cause };
 }

@@ -1,87 +1,92 @@
 /**
- * # The next call of an order
+ * # Choosing the next call to linearize
  *
- * Among the calls that a search has not put in order yet, finds those that may come next, and which of them to try
- * first. Some need not be tried:
+ * Finds the calls that a search may linearize next, and decides which to try first. Six rules prune the choices:
  *
- * 1. *A call that only observes comes as soon as it is legal.* If it comes later in an order, it can be moved here,
- *    because it changes nothing.
- * 2. *Of calls with the same operation, the one with the earliest reply comes first.* In any other order the two can
- *    be exchanged.
- * 3. *A call without a reply is taken only if it is needed:* not if the next call would also be legal without it and
- *    lead to the same state.
- * 4. *The call with the earliest reply comes now, or after others that make it legal.* If it is not legal and no call
- *    that may come before it makes it so, there is nothing to try.
- * 5. *A state is not left* if another call still needs it, and no call can restore it in time.
- * 6. *A state is not entered* if a state that another call needs cannot be reached from it in time.
+ * 1. *A read-only call is linearized as soon as it is legal.* If an order has it later, it can be moved here, because
+ *    it changes nothing.
+ * 2. *Among calls with the same operation, the one with the earliest reply is first.* In any other order the two can be
+ *    swapped.
+ * 3. *An unanswered call is used only if it is needed:* not if the next call would also be legal without it and lead to
+ *    the same state.
+ * 4. *The call with the earliest reply is next, or follows calls that make it legal.* If it is illegal and no call that
+ *    may precede it makes it legal, there is nothing to try.
+ * 5. *A state is not left* if another call still requires it, and no call can restore it in time.
+ * 6. *A state is not entered* if a state that another call requires cannot be reached from it in time.
  */
-import { Goals } from './goals.ts';
-import { ILLEGAL, type Machine, NO_STATE } from './machine.ts';
-import { NEVER, type Needs } from './needs.ts';
+import { GoalStates } from './goalStates.ts';
+import { ILLEGAL, NO_STATE, type SequentialMachine } from './machine.ts';
+import { NEVER, type StateIndex } from './stateIndex.ts';
 import type { Timeline } from './timeline.ts';
-import type { Undecided } from './undecided.ts';
+import type { UnlinearizedCalls } from './unlinearizedCalls.ts';
 
-/** The last call was not one without a reply. */
-export const NOTHING_IDLE = -1;
+/** Marks that the last linearized call was not an unanswered one. */
+export const NO_UNANSWERED = -1;
 
 /** The current point of a search. */
-export interface Configuration {
+export interface SearchConfiguration {
   readonly state: number;
-  /** The state before the last call without a reply, while no other call has needed it. */
+  /** The state before the last unanswered call, as long as no later call has needed that call (rule 3). */
   readonly idle: number;
-  /** Calls that are not in the order yet, and were made before the first reply to any such call. */
+  /** The calls not yet linearized that were invoked before the earliest reply to any such call. */
   readonly pending: readonly number[];
-  /** The place of that reply on the timeline. */
+  /** The timeline position of that reply. */
   readonly limit: number;
 }
 
-/** Choices are calls, or `~kind` for a call without a reply of that kind. */
-export class Choices {
+/** A choice is a call's index, or `~kind` for an unanswered call of that kind. */
+export class CallChoices {
   readonly #timeline: Timeline;
-  readonly #machine: Machine;
-  readonly #needs: Needs;
-  readonly #rest: Undecided;
-  /** Only if not all calls overwrite. */
-  readonly #goals: Goals | undefined;
+  readonly #machine: SequentialMachine;
+  readonly #stateIndex: StateIndex;
+  readonly #remaining: UnlinearizedCalls;
+  /** Present only if some call neither overwrites nor is read-only. */
+  readonly #goals: GoalStates | undefined;
 
   #state = 0;
-  #idle = NOTHING_IDLE;
+  #stateBeforeUnanswered = NO_UNANSWERED;
   #pending: readonly number[] = [];
   #limit = 0;
-  /** The number of the current state among those that calls want or give. */
-  #place = NO_STATE;
-  /** Whether the current state must not be left; and the calls that may come next and want it. */
-  #isKept = false;
-  #wanting: number[] = [];
+  /** The id of the current state in the state index. */
+  #stateId = NO_STATE;
+  /** True if the current state must not be left. */
+  #mustKeepState = false;
+  /** The pending calls that require the current state. */
+  #requiringCalls: number[] = [];
 
-  constructor(timeline: Timeline, machine: Machine, needs: Needs, rest: Undecided) {
+  constructor(
+    timeline: Timeline,
+    machine: SequentialMachine,
+    stateIndex: StateIndex,
+    remaining: UnlinearizedCalls,
+  ) {
     this.#timeline = timeline;
     this.#machine = machine;
-    this.#needs = needs;
-    this.#rest = rest;
-    if (!needs.areComplete) this.#goals = new Goals(timeline, machine);
+    this.#stateIndex = stateIndex;
+    this.#remaining = remaining;
+    if (!stateIndex.areComplete) this.#goals = new GoalStates(timeline, machine);
   }
 
   /** Sets the current configuration. */
-  at({ state, idle, pending, limit }: Configuration): void {
+  moveTo({ state, idle, pending, limit }: SearchConfiguration): void {
     this.#state = state;
-    this.#idle = idle;
+    this.#stateBeforeUnanswered = idle;
     this.#pending = pending;
     this.#limit = limit;
-    this.#place = this.#needs.of(state);
+    this.#stateId = this.#stateIndex.idOf(state);
     this.#lookAhead();
   }
 
   /**
-   * The call with the earliest reply, or one that makes it legal, if it leads to a state that no
-   * call wants soon afterwards. Then there is little reason to try another one first.
+   * Returns the obvious first choice, if any: the call with the earliest reply, or one that makes it legal, provided
+   * that no call requires the resulting state soon afterwards.
    */
   best(): number | undefined {
     if (this.#goals !== undefined) return undefined;
     const { ops, events, completedAt } = this.#timeline;
     const first = ~(events[this.#limit] as number);
     const isGood = (call: number): boolean =>
-      this.#mayCome(call) && this.#isDone(this.#needs.gives[call] as number);
+      this.#canBeNext(call) && this.#canBeOverwritten(this.#stateIndex.gives[call] as number);
     if (this.#machine.step(this.#state, ops[first] as number) !== ILLEGAL) {
       return isGood(first) ? first : undefined;
     }
@@ -96,15 +101,15 @@ export class Choices {
     return best;
   }
 
-  /** All choices except `tried`. The one to try first comes last. */
+  /** Returns all choices except `tried`, best last. */
   all(tried?: number): readonly number[] {
     const { events, ops } = this.#timeline;
     const goal = ops[~(events[this.#limit] as number)] as number;
     const isLegal = this.#machine.step(this.#state, goal) !== ILLEGAL;
-    const usable = this.#rest.usable(this.#machine, this.#state, this.#pending, this.#limit);
-    if (!isLegal && !this.#isWithinReach(goal, usable)) return [];
+    const usable = this.#remaining.usable(this.#machine, this.#state, this.#pending, this.#limit);
+    if (!isLegal && !this.#canBeEnabled(goal, usable)) return [];
     const choices = this.#candidates().filter((call) => call !== tried);
-    for (const kind of usable) if (this.#mayCome(~kind)) choices.push(~kind);
+    for (const kind of usable) if (this.#canBeNext(~kind)) choices.push(~kind);
     if (this.#goals !== undefined) return this.#nearestLast(choices, this.#goals);
     if (choices.length < 2) return choices;
     const ranks = new Map(choices.map((choice) => [choice, this.#rank(choice, goal, isLegal)]));
@@ -112,27 +117,27 @@ export class Choices {
   }
 
   /**
-   * The choices with which no wanted state is lost. The one that is nearest to such a state comes
-   * last.
+   * Drops the choices that make a required state unreachable, and sorts the rest so that the one nearest to such a
+   * state is last.
    */
-  #nearestLast(choices: readonly number[], goals: Goals): readonly number[] {
-    const usedOf = (kind: number): number => this.#rest.usedOf(kind);
-    goals.at({ pending: this.#pending, place: this.#limit, usedOf });
+  #nearestLast(choices: readonly number[], goals: GoalStates): readonly number[] {
+    const usedOf = (kind: number): number => this.#remaining.usedOf(kind);
+    goals.moveTo({ pending: this.#pending, place: this.#limit, usedOf });
     const after = (choice: number): number => this.#machine.step(this.#state, this.#opOf(choice));
-    const left = choices.filter((choice) => !goals.isLost(choice, after(choice)));
-    if (left.length < 2) return left;
-    const near = new Map(
-      left.map((choice) => [choice, goals.nearness(after(choice), this.#state)]),
+    const viable = choices.filter((choice) => !goals.isLost(choice, after(choice)));
+    if (viable.length < 2) return viable;
+    const nearness = new Map(
+      viable.map((choice) => [choice, goals.nearness(after(choice), this.#state)]),
     );
-    return left.sort((a, b) => (near.get(a) as number) - (near.get(b) as number));
+    return viable.sort((a, b) => (nearness.get(a) as number) - (nearness.get(b) as number));
   }
 
-  /** The calls that may come next, with the latest reply first, and only one for each operation. */
+  /** The calls that can be next, one per operation, latest reply first. */
   #candidates(): number[] {
     const { ops, completedAt } = this.#timeline;
     const legal: number[] = [];
     for (const call of this.#pending) {
-      if (this.#mayCome(call)) legal.push(call);
+      if (this.#canBeNext(call)) legal.push(call);
     }
     if (legal.length < 2) return legal;
     legal.sort((a, b) => (completedAt[b] as number) - (completedAt[a] as number));
@@ -140,78 +145,82 @@ export class Choices {
   }
 
   /**
-   * The rank of a choice, with 0 to be tried first. The call with the earliest reply, or a call
-   * that makes it legal, comes first if it leads to a state that no call wants soon afterwards.
-   * Otherwise it comes after all others, because they must wait afterwards.
+   * Ranks a choice; 0 is tried first. The call with the earliest reply, or a call that makes it legal, is preferred if
+   * no call requires the resulting state soon afterwards. Otherwise it is deferred, because other calls would have to
+   * wait after it.
    */
   #rank(choice: number, goal: number, isLegal: boolean): number {
     const op = this.#opOf(choice);
     const isTarget = isLegal ? op === goal : this.#machine.enables(op, goal);
     if (choice < 0) return isTarget ? 3 : 5;
-    if (this.#isDone(this.#needs.gives[choice] as number)) return isTarget ? 0 : 1;
+    if (this.#canBeOverwritten(this.#stateIndex.gives[choice] as number)) return isTarget ? 0 : 1;
     return isTarget ? 2 : 4;
   }
 
-  /** Whether a state that a call gives now is not wanted later, or is given again before that. */
-  #isDone(state: number): boolean {
-    const needs = this.#needs;
-    const until = needs.wantedBy(state, this.#limit);
+  /** True if a state produced now is not required later, or is produced again before then. */
+  #canBeOverwritten(state: number): boolean {
+    const stateIndex = this.#stateIndex;
+    const until = stateIndex.requiredBy(state, this.#limit);
     return (
       until === NEVER
-      || this.#pending.filter((call) => needs.gives[call] === state).length > 1
-      || needs.givenAt(state, this.#limit) < until
-      || needs.mayBeGiven(state, until, (kind) => this.#rest.usedOf(kind))
+      || this.#pending.filter((call) => stateIndex.gives[call] === state).length > 1
+      || stateIndex.producedAt(state, this.#limit) < until
+      || stateIndex.mayBeProduced(state, until, (kind) => this.#remaining.usedOf(kind))
     );
   }
 
-  /** Finds out by when the current state is wanted again and could not be restored. */
+  /** Determines whether the current state is required again before it could be restored. */
   #lookAhead(): void {
-    const place = this.#place;
-    const { wants, gives } = this.#needs;
-    this.#wanting = [];
-    this.#isKept = false;
-    if (place === NO_STATE || !this.#needs.areComplete) return;
+    const stateId = this.#stateId;
+    const { wants: requires, gives: produces } = this.#stateIndex;
+    this.#requiringCalls = [];
+    this.#mustKeepState = false;
+    if (stateId === NO_STATE || !this.#stateIndex.areComplete) return;
     for (const call of this.#pending) {
-      if (gives[call] === place) {
-        this.#wanting = [];
+      if (produces[call] === stateId) {
+        this.#requiringCalls = [];
         return;
       }
-      if (wants[call] === place) this.#wanting.push(call);
+      if (requires[call] === stateId) this.#requiringCalls.push(call);
     }
-    this.#isKept = this.#isLostUntil(this.#needs.wantedBy(place, this.#limit));
+    this.#mustKeepState = this.#isLostUntil(this.#stateIndex.requiredBy(stateId, this.#limit));
   }
 
-  /** Whether no call can restore the current state before a place, once it is left. */
+  /** True if, once the current state is left, no call can restore it before position `until`. */
   #isLostUntil(until: number): boolean {
-    const needs = this.#needs;
+    const stateIndex = this.#stateIndex;
     return (
       until !== NEVER
-      && needs.givenAt(this.#place, this.#limit) > until
-      && !needs.mayBeGiven(this.#place, until, (kind) => this.#rest.usedOf(kind))
+      && stateIndex.producedAt(this.#stateId, this.#limit) > until
+      && !stateIndex.mayBeProduced(this.#stateId, until, (kind) => this.#remaining.usedOf(kind))
     );
   }
 
-  /** Whether a call must not come next, because it leaves the current state. */
-  #isStuck(choice: number): boolean {
-    if (this.#isKept) return true;
+  /** True if this call must not leave the current state yet (rule 5). */
+  #mustWait(choice: number): boolean {
+    if (this.#mustKeepState) return true;
     const { completedAt } = this.#timeline;
-    return this.#wanting.some(
+    return this.#requiringCalls.some(
       (call) => call !== choice && this.#isLostUntil(completedAt[call] as number),
     );
   }
 
-  /** Whether an operation is legal next, is needed, and loses no state. */
-  #mayCome(choice: number): boolean {
+  /** True if the operation is legal next, is needed, and loses no required state. */
+  #canBeNext(choice: number): boolean {
     const machine = this.#machine;
     const op = this.#opOf(choice);
     const after = machine.step(this.#state, op);
     if (after === ILLEGAL) return false;
-    if (this.#idle !== NOTHING_IDLE && machine.step(this.#idle, op) === after) return false;
-    return after === this.#state || !this.#isStuck(choice);
+    if (
+      this.#stateBeforeUnanswered !== NO_UNANSWERED
+      && machine.step(this.#stateBeforeUnanswered, op) === after
+    )
+      return false;
+    return after === this.#state || !this.#mustWait(choice);
   }
 
-  /** Whether any call that may come before an operation may make it legal. */
-  #isWithinReach(goal: number, usable: readonly number[]): boolean {
+  /** True if some call that may precede the operation could make it legal. */
+  #canBeEnabled(goal: number, usable: readonly number[]): boolean {
     const { ops } = this.#timeline;
     const machine = this.#machine;
     return (
@@ -221,8 +230,8 @@ export class Choices {
   }
 
   #opOf(choice: number): number {
-    const { ops, unknown } = this.#timeline;
-    return (choice >= 0 ? ops[choice] : unknown[~choice]?.op) as number;
+    const { ops, unknown: unanswered } = this.#timeline;
+    return (choice >= 0 ? ops[choice] : unanswered[~choice]?.op) as number;
   }
 }
 

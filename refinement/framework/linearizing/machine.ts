@@ -1,79 +1,77 @@
 /**
- * # The machine behind the calls
+ * # The sequential model
  *
- * What a search for an order of calls must know about the machine that handled them. States and operations are
- * numbers that a model assigns; equal ones have equal numbers. An *operation* is a request together with its reply,
- * or with the fact that there was none. An operation without a reply is legal in every state.
+ * The state machine against which calls are linearized. A model represents states and operations as numbers; equal ones
+ * have equal numbers. An *operation* is a request together with its reply, or with the fact that it was unanswered. An
+ * unanswered operation is legal in every state.
  */
 
-/** The result of `step` if the state gives another reply. */
+/** The result of `step` if the request would get a different reply in that state. */
 export const ILLEGAL = -1;
 
-/** Stands for no state. */
+/** Marks the absence of a state. */
 export const NO_STATE = -1;
 
-export interface Machine {
+export interface SequentialMachine {
   /** The initial state, at least 0. */
   readonly initial: number;
 
   /**
-   * States that stand for all states that no operation of a history wants: for each such state, one
-   * of these has the same legal operations with the same results. Empty if none are known.
+   * Representatives of all states that no operation of a history requires: for each such state, one of these has the
+   * same legal operations with the same results. Empty if none are known.
    */
   readonly others: readonly number[];
 
-  /** The state, at least 0, to which an operation leads from a state, or `ILLEGAL`. */
+  /** Applies an operation. Returns the next state, which is at least 0, or `ILLEGAL`. */
   step(state: number, op: number): number;
 
-  /** Whether the operation changes nothing in any state in which it is legal. */
+  /** True if the operation is read-only: it changes nothing in any state in which it is legal. */
   observes(op: number): boolean;
 
   /**
-   * Whether `op` may be legal only because `earlier` has taken effect at some time before. A wrong
-   * yes costs time; a wrong no is an error.
+   * Whether `op` may be legal only because `earlier` took effect at some time before. A false positive costs time; a
+   * false negative is a bug.
    */
   enables(earlier: number, op: number): boolean;
 
-  /** The only state in which the operation is legal, or `NO_STATE`. */
+  /** The state that the operation *requires*: the only one in which it is legal. Otherwise `NO_STATE`. */
   wants(op: number): number;
 
   /**
-   * The state to which the operation leads from every state in which it is legal; `NO_STATE` if
-   * that depends on the state before.
+   * The state that the operation *produces* from every state in which it is legal; `NO_STATE` if that depends on the
+   * previous state.
    */
   gives(op: number): number;
 
   /**
-   * Whether operations that give no state can lead from one state to another, in any number. For
-   * example, a list that only grows may become any list that begins with it. A wrong yes costs
-   * time; a wrong no is an error. Without this function, every state may become every other.
+   * Whether `other` is reachable from `state` by any number of operations that do not overwrite. For example, an
+   * append-only list may become any list of which it is a prefix. A false positive costs time; a false negative is a
+   * bug. Without this function, every state may become every other.
    */
   mayBecome?(state: number, other: number): boolean;
 
-  /** The operation with the same request and without a reply. */
+  /** Returns the unanswered operation with the same request. */
   forget(op: number): number;
 
   /**
-   * For an operation without a reply: another one that can replace it if no call wants the state
-   * that it gives. The more operations have the same replacement, the better. It is used only if
-   * all operations overwrite or observe.
+   * Returns a replacement for an unanswered operation whose resulting state no call requires. The more operations share
+   * a replacement, the better. Used only if all operations overwrite or are read-only.
    */
   anonymous(op: number): number;
 
-  /** A text for a state: for reports, and to guess which states are near each other. */
+  /** Formats a state, for reports and for estimating which states are close to each other. */
   showState?(state: number): string;
 }
 
 /**
- * Whether each of these operations either only observes or *overwrites*: it leads to the state that it gives, from
- * any state. An append does not overwrite, nor does a compare-and-set without a reply, because their results depend
- * on earlier calls.
+ * True if each operation is read-only or *overwrites*, that is, produces the same state from any state. An append does
+ * not overwrite, nor does an unanswered compare-and-set, because their results depend on earlier calls.
  */
-export const allOverwrite = (machine: Machine, ops: readonly number[]): boolean =>
+export const allOverwrite = (machine: SequentialMachine, ops: readonly number[]): boolean =>
   ops.every((op) => machine.observes(op) || machine.gives(op) !== NO_STATE);
 
-/** A machine whose requests, replies and states can be shown. */
-export interface ShownMachine extends Machine {
+/** A machine that can format its requests, replies and states. */
+export interface PrintableMachine extends SequentialMachine {
   showRequest(op: number): string;
   showReply(op: number): string;
   showState(state: number): string;

@@ -1,12 +1,12 @@
 /**
- * # An order of calls, for a reader
+ * # A linearization for reports
  *
- * A check needs to know only whether there is an order. This finds one, with the state after each call.
+ * A check only needs to know whether an order exists. This module returns one, with the state after each call.
  */
-import { withoutNames } from './anonymous.ts';
-import { ILLEGAL, type Machine } from './machine.ts';
+import { anonymise } from './anonymise.ts';
+import { ILLEGAL, type SequentialMachine } from './machine.ts';
 import { findOrder, type SearchLimits } from './search.ts';
-import { partUpTo } from './shortest.ts';
+import { prefixTable } from './shortestFailingPrefix.ts';
 import { type CallTable, Timeline } from './timeline.ts';
 
 /** A call by its row in the table, and the state after it. */
@@ -16,32 +16,34 @@ export interface OrderedCall {
 }
 
 /**
- * An order that explains every reply, or, if a reply is refused, every earlier one. Calls without a reply are in it
- * if they took effect. Nothing if no order is found within the limits.
+ * Returns an order that explains every reply, or every reply before that of `failingRow`. It includes the unanswered
+ * calls that took effect. Returns `undefined` if no order is found within the limits.
  */
 export function orderOf(
   table: CallTable,
-  machine: Machine,
+  machine: SequentialMachine,
   limits: SearchLimits,
-  refused?: number,
+  failingRow?: number,
 ): readonly OrderedCall[] | undefined {
-  const whole = new Timeline(table);
-  const call = refused === undefined ? -1 : whole.rows.indexOf(refused);
-  const end = call < 0 ? whole.events.length : (whole.completedAt[call] as number) - 1;
-  const part = partUpTo(whole, table, machine, end);
-  const timeline = new Timeline(withoutNames(part, machine));
-  const { rows, events, unknown } = timeline;
-  const found = findOrder(timeline, machine, limits);
-  if (found.verdict !== 'order') return undefined;
-  const used = new Int32Array(unknown.length);
+  const fullTimeline = new Timeline(table);
+  const call = failingRow === undefined ? -1 : fullTimeline.rows.indexOf(failingRow);
+  const end =
+    call < 0 ? fullTimeline.events.length : (fullTimeline.completedAt[call] as number) - 1;
+  const prefix = prefixTable(fullTimeline, table, machine, end);
+  const timeline = new Timeline(anonymise(prefix, machine));
+  const { rows, events, unknown: unanswered } = timeline;
+  const result = findOrder(timeline, machine, limits);
+  if (result.verdict !== 'order') return undefined;
+  const used = new Int32Array(unanswered.length);
   const order: OrderedCall[] = [];
   let state = machine.initial;
-  for (const choice of found.order) {
-    const place = choice < 0 ? unknown[~choice]?.since[(used[~choice] as number)++] : undefined;
-    const row = rows[place === undefined ? choice : (events[place] as number)] as number;
-    state = machine.step(state, part.op[row] as number);
+  for (const choice of result.order) {
+    const position =
+      choice < 0 ? unanswered[~choice]?.since[(used[~choice] as number)++] : undefined;
+    const row = rows[position === undefined ? choice : (events[position] as number)] as number;
+    state = machine.step(state, prefix.op[row] as number);
     if (state === ILLEGAL) throw new Error('an order has a call that is not legal');
-    order.push({ row: part.rows[row] as number, state });
+    order.push({ row: prefix.rows[row] as number, state });
   }
   return order;
 }

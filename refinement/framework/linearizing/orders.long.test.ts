@@ -18,28 +18,28 @@ import {
   SILENT_REGISTER_WORKLOAD,
 } from '../../../harness/testing/toyStateMachines.ts';
 import { type HistoryCall, ImpossibleReply } from '../linearizability.ts';
-import { contradiction } from './contradiction.ts';
-import { ILLEGAL, type Machine, NO_STATE } from './machine.ts';
+import { findContradiction } from './contradiction.ts';
+import { ILLEGAL, NO_STATE, type SequentialMachine } from './machine.ts';
 import { findOrder } from './search.ts';
-import { shortest, upTo } from './shortest.ts';
+import { prefixTimeline, shortestFailingPrefix } from './shortestFailingPrefix.ts';
 import { sweep } from './sweep.ts';
 import { type CallTable, Timeline } from './timeline.ts';
 
-const ENOUGH = { patience: 1e6, looks: 1e6 };
-const ALL = { configurations: 1e4, looks: 1e6 };
+const SEARCH_LIMITS = { patience: 1e6, looks: 1e6 };
+const SWEEP_LIMITS = { configurations: 1e4, looks: 1e6 };
 
-/** Histories of one partition, with what was answered wrongly now and then, as tables. */
+/** Applications whose histories have a single partition. The generated histories contain occasional wrong replies. */
 const SUBJECTS: readonly (readonly [string, HistoryWorkload])[] = [
   ['a counter', COUNTER_WORKLOAD],
   ['a key', keyValueWorkload('a')],
   ['a register with compare-and-set', REGISTER_WORKLOAD],
-  ['a register whose compare-and-set says nothing', SILENT_REGISTER_WORKLOAD],
+  ['a register whose compare-and-set returns no result', SILENT_REGISTER_WORKLOAD],
   ['a list', LIST_WORKLOAD],
   ['a list that is known to grow', GROWING_LIST_WORKLOAD],
   ['a queue', QUEUE_WORKLOAD],
 ];
 
-/** The table of a history; nothing if a reply is wrong in every state. */
+/** Converts a history to a table. Returns `undefined` if a reply is wrong in every state. */
 function tableIfPossible(...[model, calls]: Parameters<typeof tableOf>): CallTable | undefined {
   try {
     return tableOf(model, calls);
@@ -49,43 +49,53 @@ function tableIfPossible(...[model, calls]: Parameters<typeof tableOf>): CallTab
   }
 }
 
-describe.each(SUBJECTS)('orders of calls to %s', (_, asked) => {
-  const { application, model: newModel } = asked;
+describe.each(SUBJECTS)('orders of calls to %s', (_, subject) => {
+  const { application, model: newModel } = subject;
 
-  test('are found if and only if there are any; else the first reply without one is contradicted', () => {
+  test('are found if and only if they exist; otherwise the contradiction includes the first failing reply', () => {
     let checked = 0;
     fc.assert(
-      fc.property(possiblyWrongHistory(asked), (history) => {
+      fc.property(possiblyWrongHistory(subject), (history) => {
         const model = newModel();
         const table = tableIfPossible(model, history);
         fc.pre(table !== undefined);
         const timeline = new Timeline(table);
         const expected = hasLinearization(application, history) ? 'order' : 'none';
-        const found = findOrder(timeline, model, ENOUGH);
-        expect([found.verdict, sweep(timeline, model, ALL).verdict]).toEqual([expected, expected]);
-        if (found.verdict === 'order') return;
+        const result = findOrder(timeline, model, SEARCH_LIMITS);
+        expect([result.verdict, sweep(timeline, model, SWEEP_LIMITS).verdict]).toEqual([
+          expected,
+          expected,
+        ]);
+        if (result.verdict === 'order') return;
         checked++;
-        const { place, verdict } = shortest(timeline, table, model, found, ENOUGH);
+        const { place: position, verdict } = shortestFailingPrefix(
+          timeline,
+          table,
+          model,
+          result,
+          SEARCH_LIMITS,
+        );
         expect(verdict).toBe('none');
         const verdictAt = (end: number): string =>
-          sweep(upTo(timeline, table, model, end), model, ALL).verdict;
-        expect([verdictAt(place - 1), verdictAt(place)]).toEqual(['order', 'none']);
-        const cause = contradiction(table, timeline, model, place);
-        expect(cause?.rows ?? []).toContain(timeline.rowOfReply(place));
+          sweep(prefixTimeline(timeline, table, model, end), model, SWEEP_LIMITS).verdict;
+        expect([verdictAt(position - 1), verdictAt(position)]).toEqual(['order', 'none']);
+        const cause = findContradiction(table, timeline, model, position);
+        expect(cause?.rows ?? []).toContain(timeline.rowOfReply(position));
       }),
       { numRuns: 2_000 },
     );
     expect(checked).toBeGreaterThan(200);
   });
 
-  test('are never contradicted where there is one', () => {
+  test('yield no contradiction for a linearizable history', () => {
     fc.assert(
-      fc.property(fc.array(arbitraryCall(asked.request, 2), { maxLength: 12 }), (calls) => {
+      fc.property(fc.array(arbitraryCall(subject.request, 2), { maxLength: 12 }), (calls) => {
         const model = newModel();
         const table = tableOf(model, observedHistory(application, calls));
         const timeline = new Timeline(table);
-        for (const [place, event] of timeline.events.entries()) {
-          if (event < 0) expect(contradiction(table, timeline, model, place)).toBeUndefined();
+        for (const [position, event] of timeline.events.entries()) {
+          if (event < 0)
+            expect(findContradiction(table, timeline, model, position)).toBeUndefined();
         }
       }),
       { numRuns: 300 },
@@ -93,7 +103,7 @@ describe.each(SUBJECTS)('orders of calls to %s', (_, asked) => {
   });
 });
 
-test('calls are not contradicted where one before them may have led to any state', () => {
+test('no contradiction is found if an earlier call may have led to any state', () => {
   const model = REGISTER_WORKLOAD.model();
   const answered = (invoked: number, request: string, reply: string): HistoryCall => {
     return { client: 'a', invoked, completed: invoked + 1, request, reply };
@@ -106,12 +116,12 @@ test('calls are not contradicted where one before them may have led to any state
     answered(6, 'r', '2'),
   ]);
   const timeline = new Timeline(table);
-  expect(contradiction(table, timeline, model, timeline.events.length - 1)).toBeUndefined();
+  expect(findContradiction(table, timeline, model, timeline.events.length - 1)).toBeUndefined();
 });
 
 describe('a search and a sweep', () => {
-  /** A register of which nothing can be foreseen. Operations above 1000 read, others set. */
-  const register: Machine = {
+  /** A register that offers no hints for pruning. Operations from 1000 up are reads; the others are writes. */
+  const register: SequentialMachine = {
     initial: 0,
     others: [],
     step: (state, op) => (op < 1000 ? op : state === op - 1000 ? state : ILLEGAL),
@@ -123,7 +133,7 @@ describe('a search and a sweep', () => {
     anonymous: (op) => op,
   };
 
-  /** All at the same time, each of ten values is set, and one is read that is not. */
+  /** Ten concurrent writes of different values, and a concurrent read of a value that was never written. */
   const timeline = new Timeline({
     client: new Array<number>(11).fill(0),
     invoked: new Array<number>(11).fill(0),
@@ -131,7 +141,7 @@ describe('a search and a sweep', () => {
     op: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 1011],
   });
 
-  test('are unsure where it takes them more than they may do', () => {
+  test('return `unsure` when they exceed their limits or are aborted', () => {
     const search = (patience: number, looks: number): string =>
       findOrder(timeline, register, { patience, looks }).verdict;
     expect([search(1e3, 1e7), search(1e7, 1e3), search(1e7, 1e7)]).toEqual([

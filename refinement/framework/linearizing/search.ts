@@ -1,151 +1,158 @@
 /**
  * # Searching for an order
  *
- * Searches depth first for an order of calls that a machine can have handled, in which no call comes before another
- * whose reply came before it was made. This is the algorithm of Wing and Gong: the next call may be any that was made
- * before the first reply to a call that is not yet in the order. As Lowe does, it remembers configurations, which
- * consist of the calls in the order and the state of the machine, and does not search them twice. A configuration is
- * stored exactly: as a place on the timeline, and a list of the few earlier calls that are missing.
+ * Searches depth first for a legal order of calls that respects real time: no call precedes another that completed
+ * before it was invoked. This is the algorithm of Wing and Gong: the next call may be any that was invoked before the
+ * first reply to a call that is not yet linearized. Following Lowe, it memoises configurations, which consist of the
+ * linearized calls and the state of the machine, and does not search them twice. A configuration is stored exactly, as
+ * a timeline position and a list of the few earlier calls that are missing.
  *
  * Not every possible call needs to be tried next: see `choices.ts`.
  *
  * See Wing and Gong, "Testing and Verifying Concurrent Objects" (1993), and Lowe, "Testing for Linearizability"
  * (2017).
  */
-import { Choices, type Configuration, NOTHING_IDLE } from './choices.ts';
-import { ILLEGAL, type Machine } from './machine.ts';
-import { Needs } from './needs.ts';
+import { CallChoices, NO_UNANSWERED, type SearchConfiguration } from './choices.ts';
+import { ILLEGAL, type SequentialMachine } from './machine.ts';
+import { StateIndex } from './stateIndex.ts';
 import type { Timeline } from './timeline.ts';
-import { Undecided } from './undecided.ts';
+import { UnlinearizedCalls } from './unlinearizedCalls.ts';
 
 /** The result of a search. */
-export interface Found {
-  /** `unsure` if the search was given up. */
+export interface OrderSearchResult {
+  /** `unsure` if the search reached a limit or was aborted. */
   readonly verdict: 'order' | 'none' | 'unsure';
   /**
-   * The farthest place on the timeline that the search has reached. If there is no order, it is a
-   * reply that cannot be explained together with all calls before it.
+   * The farthest timeline position that the search reached. If there is no order, it is a reply that cannot be
+   * explained together with all calls before it.
    */
   readonly farthest: number;
-  /** The calls in the order that was found: a call, or `~kind` for a call without a reply. */
+  /** The linearization: call indices, or `~kind` for an unanswered call. */
   readonly order: readonly number[];
 }
 
-/** The limits of a search, in calls looked at. A call counts each time. */
+/** The limits of a search, in visits to calls. Repeated visits to a call all count. */
 export interface SearchLimits {
-  /** Without progress, and in total. */
+  /** The maximum number of visits without progress. */
   readonly patience: number;
+  /** The maximum number of visits in total. */
   readonly looks: number;
-  /** Called from time to time. If it returns true, the search is given up. */
+  /** Polled periodically. Returning true aborts the search. */
   readonly isOver?: (() => boolean) | undefined;
 }
 
-/** After how many configurations the limits are checked again. */
-const ASKED_AFTER = 1 << 10;
+/** The number of configurations between polls of `isOver`. */
+const POLL_INTERVAL = 1 << 10;
 
 /** Searches until it has found an order, has shown that there is none, or has reached its limits. */
-export const findOrder = (timeline: Timeline, machine: Machine, limits: SearchLimits): Found =>
-  new Search(timeline, machine).run(limits);
+export const findOrder = (
+  timeline: Timeline,
+  machine: SequentialMachine,
+  limits: SearchLimits,
+): OrderSearchResult => new Search(timeline, machine).run(limits);
 
 /**
- * A frame has the number of choices before it, the number of calls taken, the state, the state before an idle call,
- * and the choice that was tried before all others were listed.
+ * A stack frame holds the number of choices below it, the number of calls taken, the state, the state before the last
+ * unanswered call, and the choice that was tried before the others were listed.
  */
-const FRAME = 5;
-const NOTHING_LEFT = 0x7fff_ffff;
+const FRAME_SIZE = 5;
+const ALL_LISTED = 0x7fff_ffff;
 
-/** The number of configurations that are remembered. Then all are forgotten, which costs only time. */
-const MEMORY = 1 << 18;
+/** The set of visited configurations is cleared at this size, which costs only time. */
+const MAX_MEMOISED = 1 << 18;
 
 class Search {
   readonly #timeline: Timeline;
-  readonly #machine: Machine;
-  /** The calls that are not in the order, and those that may come next. */
-  readonly #rest: Undecided;
-  readonly #next: Choices;
+  readonly #machine: SequentialMachine;
+  readonly #remaining: UnlinearizedCalls;
+  readonly #chooser: CallChoices;
   #state: number;
-  /** The state before the last call without a reply, while no other call has needed it. */
-  #idle = NOTHING_IDLE;
+  /** The state before the last unanswered call, as long as no later call has needed that call. */
+  #stateBeforeUnanswered = NO_UNANSWERED;
 
-  /** The choices to try, of all frames. In each frame, the first one to try comes last. */
+  /** The untried choices of all frames. Within a frame, the best choice is last. */
   readonly #choices: number[] = [];
-  /** The frames, with `FRAME` numbers each. */
+  /** The stack, with `FRAME_SIZE` numbers per frame. */
   readonly #frames: number[] = [];
 
-  /** In the current configuration: the calls that may come next, and the first reply. */
+  /** The calls that can be next in the current configuration, and the position of the first reply. */
   #pending: number[] = [];
   #limit = 0;
 
   readonly #seen = new Set<string>();
   #farthest = 0;
 
-  constructor(timeline: Timeline, machine: Machine) {
+  constructor(timeline: Timeline, machine: SequentialMachine) {
     this.#timeline = timeline;
     this.#machine = machine;
-    const needs = new Needs(timeline, machine);
-    this.#rest = new Undecided(timeline, needs);
-    this.#next = new Choices(timeline, machine, needs, this.#rest);
+    const stateIndex = new StateIndex(timeline, machine);
+    this.#remaining = new UnlinearizedCalls(timeline, stateIndex);
+    this.#chooser = new CallChoices(timeline, machine, stateIndex, this.#remaining);
     this.#state = machine.initial;
   }
 
-  run({ patience, looks, isOver }: SearchLimits): Found {
-    let looked = 0;
+  run({ patience, looks: maxVisits, isOver }: SearchLimits): OrderSearchResult {
+    let visits = 0;
     let steps = 0;
     let lastProgress = 0;
     do {
-      this.#observe();
-      if (this.#limit === this.#rest.end) return this.#found('order');
-      looked += this.#pending.length + 1;
-      // No configuration as far as this was searched before.
+      this.#takeReads();
+      if (this.#limit === this.#remaining.end) return this.#result('order');
+      visits += this.#pending.length + 1;
+      // A configuration beyond the farthest position cannot have been visited before.
       const isFirst = this.#limit > this.#farthest;
       if (isFirst) {
         this.#farthest = this.#limit;
-        lastProgress = looked;
+        lastProgress = visits;
       }
-      if (looked > looks || looked - lastProgress > patience) return this.#found('unsure');
-      if (++steps % ASKED_AFTER === 0 && isOver?.()) return this.#found('unsure');
-      if (isFirst || this.#remember()) this.#branch();
+      if (visits > maxVisits || visits - lastProgress > patience) return this.#result('unsure');
+      if (++steps % POLL_INTERVAL === 0 && isOver?.()) return this.#result('unsure');
+      if (isFirst || this.#markVisited()) this.#branch();
     } while (this.#choose());
-    return this.#found('none');
+    return this.#result('none');
   }
 
-  #found(verdict: Found['verdict']): Found {
-    const order = verdict === 'order' ? this.#rest.trail : [];
+  #result(verdict: OrderSearchResult['verdict']): OrderSearchResult {
+    const order = verdict === 'order' ? this.#remaining.trail : [];
     return { verdict, farthest: this.#farthest, order };
   }
 
-  /** Takes every legal call that only observes, and lists the others that may come next. */
-  #observe(): void {
+  /** Linearizes every legal read-only call, and lists the other calls that can be next. */
+  #takeReads(): void {
     const { events, ops } = this.#timeline;
     const machine = this.#machine;
-    const rest = this.#rest;
+    const remaining = this.#remaining;
     const state = this.#state;
     const pending: number[] = [];
-    let place = rest.first;
-    for (; place !== rest.end; place = rest.after(place)) {
-      const call = events[place] as number;
+    let position = remaining.first;
+    for (; position !== remaining.end; position = remaining.after(position)) {
+      const call = events[position] as number;
       if (call < 0) break;
       const op = ops[call] as number;
       if (machine.observes(op) && machine.step(state, op) !== ILLEGAL) {
-        rest.take(call);
-        this.#idle = NOTHING_IDLE;
+        remaining.take(call);
+        this.#stateBeforeUnanswered = NO_UNANSWERED;
       } else {
         pending.push(call);
       }
     }
     this.#pending = pending;
-    this.#limit = place;
+    this.#limit = position;
   }
 
   /** Lists the choices to try from here: only the best one if that is clear, or else all. */
   #branch(): void {
     const start = this.#choices.length;
-    this.#next.at(this.#configuration());
-    const best = this.#next.best();
-    if (best === undefined) for (const choice of this.#next.all()) this.#choices.push(choice);
+    this.#chooser.moveTo(this.#configuration());
+    const best = this.#chooser.best();
+    if (best === undefined) for (const choice of this.#chooser.all()) this.#choices.push(choice);
     else this.#choices.push(best);
-    const [taken, state, idle] = [this.#rest.taken, this.#state, this.#idle];
-    this.#frames.push(start, taken, state, idle, best ?? NOTHING_LEFT);
+    const [taken, state, stateBeforeUnanswered] = [
+      this.#remaining.taken,
+      this.#state,
+      this.#stateBeforeUnanswered,
+    ];
+    this.#frames.push(start, taken, state, stateBeforeUnanswered, best ?? ALL_LISTED);
   }
 
   /** Continues with the next choice. Returns whether there was one. */
@@ -153,20 +160,20 @@ class Search {
     const frames = this.#frames;
     const choices = this.#choices;
     while (frames.length > 0) {
-      const top = frames.length - FRAME;
-      this.#rest.undo(frames[top + 1] as number);
+      const top = frames.length - FRAME_SIZE;
+      this.#remaining.undo(frames[top + 1] as number);
       this.#state = frames[top + 2] as number;
-      this.#idle = frames[top + 3] as number;
+      this.#stateBeforeUnanswered = frames[top + 3] as number;
       const best = frames[top + 4] as number;
-      if (choices.length === frames[top] && best !== NOTHING_LEFT) {
-        frames[top + 4] = NOTHING_LEFT;
-        this.#observe();
-        this.#remember();
-        this.#next.at(this.#configuration());
-        for (const choice of this.#next.all(best)) choices.push(choice);
+      if (choices.length === frames[top] && best !== ALL_LISTED) {
+        frames[top + 4] = ALL_LISTED;
+        this.#takeReads();
+        this.#markVisited();
+        this.#chooser.moveTo(this.#configuration());
+        for (const choice of this.#chooser.all(best)) choices.push(choice);
       }
       if (choices.length > (frames[top] as number)) {
-        this.#make(choices.pop() as number);
+        this.#apply(choices.pop() as number);
         return true;
       }
       frames.length = top;
@@ -174,22 +181,27 @@ class Search {
     return false;
   }
 
-  #configuration(): Configuration {
-    const [state, idle, pending, limit] = [this.#state, this.#idle, this.#pending, this.#limit];
+  #configuration(): SearchConfiguration {
+    const [state, idle, pending, limit] = [
+      this.#state,
+      this.#stateBeforeUnanswered,
+      this.#pending,
+      this.#limit,
+    ];
     return { state, idle, pending, limit };
   }
 
-  #make(choice: number): void {
+  #apply(choice: number): void {
     const before = this.#state;
-    this.#rest.take(choice);
-    const { ops, unknown } = this.#timeline;
-    const op = choice >= 0 ? ops[choice] : unknown[~choice]?.op;
+    this.#remaining.take(choice);
+    const { ops, unknown: unanswered } = this.#timeline;
+    const op = choice >= 0 ? ops[choice] : unanswered[~choice]?.op;
     this.#state = this.#machine.step(before, op as number);
-    this.#idle = choice >= 0 ? NOTHING_IDLE : before;
+    this.#stateBeforeUnanswered = choice >= 0 ? NO_UNANSWERED : before;
   }
 
-  /** Remembers the current configuration. Returns false if it was searched before. */
-  #remember(): boolean {
+  /** Marks the current configuration as visited. Returns false if it already was. */
+  #markVisited(): boolean {
     const codes: number[] = [];
     const write = (n: number): void => {
       codes.push(n & 0x7fff, (n >>> 15) & 0x7fff, Math.floor(n / 2 ** 30) & 0x7fff);
@@ -199,14 +211,14 @@ class Search {
     codes.push(Math.floor(this.#state / 2 ** 45));
     write(this.#pending.length);
     for (const call of this.#pending) write(call);
-    for (const kind of this.#rest.used) write(kind);
+    for (const kind of this.#remaining.used) write(kind);
     let key = '';
-    for (let at = 0; at < codes.length; at += 1024) {
-      key += String.fromCharCode(...codes.slice(at, at + 1024));
+    for (let offset = 0; offset < codes.length; offset += 1024) {
+      key += String.fromCharCode(...codes.slice(offset, offset + 1024));
     }
     const seen = this.#seen;
     if (seen.has(key)) return false;
-    if (seen.size === MEMORY) seen.clear();
+    if (seen.size === MAX_MEMOISED) seen.clear();
     seen.add(key);
     return true;
   }

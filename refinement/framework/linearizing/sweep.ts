@@ -1,112 +1,117 @@
 /**
- * # Following all orders at once
+ * # Tracking all orders simultaneously
  *
- * Follows the timeline once, event by event, with every configuration in which the calls so far can have left the
- * machine: its state, which of the calls that wait for their replies have taken effect, and which calls without a
- * reply have. A call takes effect as late as possible: when its reply comes, perhaps after others. If no
- * configuration is left, there is no order.
+ * Passes over the timeline once, event by event, and tracks every configuration that the calls so far can have led to.
+ * A configuration is the machine's state, and the pending and unanswered calls that have taken effect. A call takes
+ * effect as late as possible: when its reply arrives, perhaps after other calls. If no configuration is left, there is
+ * no order.
  *
- * The time and memory depend on the number of configurations at any moment, not on the length of the history. A lucky
- * search is much faster, and an unlucky one much slower. A sweep may also begin in one of several states.
+ * The cost depends on the number of simultaneous configurations, not on the length of the history. A depth-first search
+ * is much faster at best, and much slower at worst. A sweep can also start from several states.
  *
- * It skips what the search skips, for the same reasons, and configurations that allow less than another one. This is
- * the just-in-time linearization of Lowe, "Testing for Linearizability" (2017).
+ * It uses the same pruning rules as the search, and also drops dominated configurations. This is the just-in-time
+ * linearization of Lowe, "Testing for Linearizability" (2017).
  */
-import { Goals } from './goals.ts';
-import { ILLEGAL, type Machine, NO_STATE } from './machine.ts';
-import { NEVER, Needs } from './needs.ts';
+import { GoalStates } from './goalStates.ts';
+import { ILLEGAL, NO_STATE, type SequentialMachine } from './machine.ts';
+import { NEVER, StateIndex } from './stateIndex.ts';
 import type { Timeline } from './timeline.ts';
 
-/** The result of a sweep, and how many calls were looked at. A call counts each time. */
-export type Swept = { readonly looks: number } & SweepVerdict;
+/** The verdict of a sweep. `looks` is the number of visits to calls, including repeated ones. */
+export type SweepResult = { readonly looks: number } & SweepVerdict;
 
 type SweepVerdict =
   | { readonly verdict: 'order' }
-  /** There may be an order up to this place, but there is none of all calls. */
+  /** There may be an order up to this position, but there is none for all calls. */
   | { readonly verdict: 'none'; readonly place: number }
   /** There were too many configurations. */
   | { readonly verdict: 'unsure' };
 
 /** The limits of a sweep. */
 export interface SweepLimits {
-  /** Configurations at a time. */
+  /** The maximum number of simultaneous configurations. */
   readonly configurations: number;
-  /** Calls looked at in total. A call counts each time. */
+  /** The maximum number of visits to calls, including repeated ones. */
   readonly looks: number;
-  /** Called from time to time. If it returns true, the sweep is given up. */
+  /** Polled periodically. Returning true aborts the sweep. */
   readonly isOver?: (() => boolean) | undefined;
 }
 
-/** After how many calls the limits are checked again. */
-const ASKED_AFTER = 1 << 10;
+/** The number of calls tried between polls of `isOver`. */
+const POLL_INTERVAL = 1 << 10;
 
-/** The number of comparisons of configurations that count as one look at a call. */
-const COMPARISONS = 16;
+/** This many comparisons of configurations count as one visit to a call. */
+const COMPARISONS_PER_VISIT = 16;
 
-const NOTHING_IDLE = -1;
+const NO_UNANSWERED = -1;
 
 /** Sweeps a timeline, from any of these states. */
 export const sweep = (
   timeline: Timeline,
-  machine: Machine,
+  machine: SequentialMachine,
   limits: SweepLimits,
   states: Iterable<number> = [machine.initial],
-): Swept => new Sweep(timeline, machine, limits, states).run();
+): SweepResult => new Sweep(timeline, machine, limits, states).run();
 
-class TooMuch extends Error {}
+class LimitExceeded extends Error {}
 
 class Sweep {
   readonly #timeline: Timeline;
-  readonly #machine: Machine;
-  readonly #needs: Needs;
-  /** Only if not all calls overwrite. */
-  readonly #goals: Goals | undefined;
+  readonly #machine: SequentialMachine;
+  readonly #stateIndex: StateIndex;
+  /** Present only if some call neither overwrites nor is read-only. */
+  readonly #goals: GoalStates | undefined;
   readonly #limits: SweepLimits;
-  #configurations: readonly Configuration[];
-  #place = 0;
-  /** The calls that wait for their replies, in the order in which they were made. */
+  #configurations: readonly SweepConfiguration[];
+  #position = 0;
+  /** The calls that are waiting for their replies, in invocation order. */
   #pending: number[] = [];
-  /** How many calls of each kind without a reply were made. */
-  readonly #made: Int32Array;
-  #looks = 0;
+  /** How many unanswered calls of each kind have been invoked. */
+  readonly #invokedByKind: Int32Array;
+  #visits = 0;
   #tries = 0;
 
-  constructor(timeline: Timeline, machine: Machine, limits: SweepLimits, states: Iterable<number>) {
+  constructor(
+    timeline: Timeline,
+    machine: SequentialMachine,
+    limits: SweepLimits,
+    states: Iterable<number>,
+  ) {
     this.#timeline = timeline;
     this.#machine = machine;
-    this.#needs = new Needs(timeline, machine);
-    if (!this.#needs.areComplete) this.#goals = new Goals(timeline, machine);
+    this.#stateIndex = new StateIndex(timeline, machine);
+    if (!this.#stateIndex.areComplete) this.#goals = new GoalStates(timeline, machine);
     this.#limits = limits;
-    this.#made = new Int32Array(timeline.unknown.length);
+    this.#invokedByKind = new Int32Array(timeline.unknown.length);
     this.#configurations = Array.from(new Set(states), (state) => ({ state, done: [], used: [] }));
   }
 
-  run(): Swept {
-    const verdict = this.#judge();
-    return { ...verdict, looks: this.#looks };
+  run(): SweepResult {
+    const verdict = this.#processEvents();
+    return { ...verdict, looks: this.#visits };
   }
 
-  #judge(): SweepVerdict {
+  #processEvents(): SweepVerdict {
     const { events } = this.#timeline;
     try {
-      for (let place = 0; place < events.length; place++) {
-        const event = events[place] as number;
-        this.#place = place;
-        if (event >= 0) this.#call(event);
-        else this.#reply(~event);
-        if (this.#configurations.length === 0) return { verdict: 'none', place };
+      for (let position = 0; position < events.length; position++) {
+        const event = events[position] as number;
+        this.#position = position;
+        if (event >= 0) this.#onInvocation(event);
+        else this.#onReply(~event);
+        if (this.#configurations.length === 0) return { verdict: 'none', place: position };
       }
       return { verdict: 'order' };
     } catch (error) {
-      if (!(error instanceof TooMuch)) throw error;
+      if (!(error instanceof LimitExceeded)) throw error;
       return { verdict: 'unsure' };
     }
   }
 
-  #call(call: number): void {
+  #onInvocation(call: number): void {
     const kind = this.#timeline.kinds[call] as number;
     if (kind >= 0) {
-      (this.#made[kind] as number)++;
+      (this.#invokedByKind[kind] as number)++;
       return;
     }
     this.#pending.push(call);
@@ -120,63 +125,64 @@ class Sweep {
     });
   }
 
-  #reply(call: number): void {
-    const compares = (count: number): void => {
-      this.#looks += Math.floor(count / COMPARISONS);
-      if (this.#looks > this.#limits.looks) throw new TooMuch();
+  #onReply(call: number): void {
+    const onCompare = (count: number): void => {
+      this.#visits += Math.floor(count / COMPARISONS_PER_VISIT);
+      if (this.#visits > this.#limits.looks) throw new LimitExceeded();
     };
-    const reached = new Frontier(compares);
-    const seen = new Frontier(compares);
-    const reach = ({ state, done, used }: Configuration): void => {
-      reached.add({ state, done: done.filter((each) => each !== call), used });
-      if (reached.size > this.#limits.configurations) throw new TooMuch();
+    const frontier = new Frontier(onCompare);
+    const seen = new Frontier(onCompare);
+    const addToFrontier = ({ state, done, used }: SweepConfiguration): void => {
+      frontier.add({ state, done: done.filter((each) => each !== call), used });
+      if (frontier.size > this.#limits.configurations) throw new LimitExceeded();
     };
     for (const configuration of this.#configurations) {
-      if (configuration.done.includes(call)) reach(configuration);
-      else this.#reachReply(call, configuration, seen, reach);
+      if (configuration.done.includes(call)) addToFrontier(configuration);
+      else this.#reachReply(call, configuration, seen, addToFrontier);
     }
     this.#pending = this.#pending.filter((each) => each !== call);
-    this.#configurations = reached.configurations();
+    this.#configurations = frontier.configurations();
   }
 
-  /** All configurations in which `call` has just taken effect, after others or at once. */
+  /** Finds all configurations in which `call` has just taken effect, immediately or after other calls. */
   #reachReply(
     call: number,
-    from: Configuration,
+    from: SweepConfiguration,
     seen: Frontier,
-    reach: (configuration: Configuration) => void,
+    addToFrontier: (configuration: SweepConfiguration) => void,
   ): void {
     const goal = this.#timeline.ops[call] as number;
-    const stack: [Configuration, idle: number][] = [[from, NOTHING_IDLE]];
+    const stack: [SweepConfiguration, stateBeforeUnanswered: number][] = [[from, NO_UNANSWERED]];
     for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
-      const [configuration, idle] = top;
+      const [configuration, stateBeforeUnanswered] = top;
       const candidates = this.#candidates(configuration);
-      this.#looks += this.#pending.length;
+      this.#visits += this.#pending.length;
       const isLegal = this.#machine.step(configuration.state, goal) !== ILLEGAL;
-      if (!isLegal && !this.#isWithinReach(goal, configuration, candidates)) continue;
-      this.#aimFrom(configuration);
+      if (!isLegal && !this.#canBeEnabled(goal, configuration, candidates)) continue;
+      this.#updateGoals(configuration);
       for (const next of candidates) {
-        this.#looks += this.#pending.length;
-        if (this.#looks > this.#limits.looks) throw new TooMuch();
-        if (++this.#tries % ASKED_AFTER === 0 && this.#limits.isOver?.()) throw new TooMuch();
-        const after = this.#take(configuration, next, idle);
+        this.#visits += this.#pending.length;
+        if (this.#visits > this.#limits.looks) throw new LimitExceeded();
+        if (++this.#tries % POLL_INTERVAL === 0 && this.#limits.isOver?.())
+          throw new LimitExceeded();
+        const after = this.#take(configuration, next, stateBeforeUnanswered);
         if (after === undefined) continue;
-        if (after.done.includes(call)) reach(after);
+        if (after.done.includes(call)) addToFrontier(after);
         else if (seen.add(after)) {
           const wasUseful = next >= 0 || after.done.length > configuration.done.length;
-          stack.push([after, wasUseful ? NOTHING_IDLE : configuration.state]);
+          stack.push([after, wasUseful ? NO_UNANSWERED : configuration.state]);
         }
       }
     }
   }
 
   /** The calls, or `~kind`, that may take effect next and are needed. They need not be legal. */
-  #candidates({ state, done, used }: Configuration): readonly number[] {
-    const { ops, completedAt, unknown } = this.#timeline;
+  #candidates({ state, done, used }: SweepConfiguration): readonly number[] {
+    const { ops, completedAt, unknown: unanswered } = this.#timeline;
     const machine = this.#machine;
     const earliest = new Map<number, number>();
-    const { areComplete, wants } = this.#needs;
-    const usable = new Set<number>(areComplete ? [] : unknown.keys());
+    const { areComplete: allOverwrite, wants: requires } = this.#stateIndex;
+    const usable = new Set<number>(allOverwrite ? [] : unanswered.keys());
     for (const call of this.#pending) {
       if (done.includes(call)) continue;
       const op = ops[call] as number;
@@ -184,38 +190,47 @@ class Sweep {
       if (other === undefined || (completedAt[call] as number) < (completedAt[other] as number)) {
         earliest.set(op, call);
       }
-      if (!areComplete || machine.step(state, op) !== ILLEGAL) continue;
-      const wanted = wants[call] as number;
-      for (const kind of wanted === NO_STATE ? unknown.keys() : this.#giversOf(wanted)) {
-        const after = machine.step(state, unknown[kind]?.op as number);
+      if (!allOverwrite || machine.step(state, op) !== ILLEGAL) continue;
+      const required = requires[call] as number;
+      for (const kind of required === NO_STATE ? unanswered.keys() : this.#producersOf(required)) {
+        const after = machine.step(state, unanswered[kind]?.op as number);
         if (machine.step(after, op) !== ILLEGAL) usable.add(kind);
       }
     }
     const candidates = [...earliest.values()];
-    for (const kind of usable) if (this.#isLeft(kind, used)) candidates.push(~kind);
+    for (const kind of usable) if (this.#hasUnused(kind, used)) candidates.push(~kind);
     return candidates;
   }
 
-  #giversOf(state: number): readonly number[] {
-    return this.#needs.givers[state] as readonly number[];
+  #producersOf(state: number): readonly number[] {
+    return this.#stateIndex.givers[state] as readonly number[];
   }
 
-  #isLeft(kind: number, used: readonly number[]): boolean {
-    return countOf(used, kind) < (this.#made[kind] as number);
+  #hasUnused(kind: number, used: readonly number[]): boolean {
+    return countOf(used, kind) < (this.#invokedByKind[kind] as number);
   }
 
   /**
-   * The configuration after a call, and after every legal call that waits and only observes.
-   * Nothing if the call is not legal or not needed, or if a wanted state is lost.
+   * Returns the configuration after a call and all pending read-only calls that are then legal. Returns `undefined` if
+   * the call is illegal or not needed, or loses a required state.
    */
-  #take(configuration: Configuration, next: number, idle: number): Configuration | undefined {
+  #take(
+    configuration: SweepConfiguration,
+    next: number,
+    stateBeforeUnanswered: number,
+  ): SweepConfiguration | undefined {
     const { ops } = this.#timeline;
     const machine = this.#machine;
     const op = this.#opOf(next);
     const state = machine.step(configuration.state, op);
     if (state === ILLEGAL) return undefined;
-    if (idle !== NOTHING_IDLE && machine.step(idle, op) === state) return undefined;
-    if (state !== configuration.state && this.#loses(configuration, next, state)) return undefined;
+    if (
+      stateBeforeUnanswered !== NO_UNANSWERED
+      && machine.step(stateBeforeUnanswered, op) === state
+    )
+      return undefined;
+    if (state !== configuration.state && this.#losesRequiredState(configuration, next, state))
+      return undefined;
     const done = [...configuration.done];
     if (next >= 0) done.push(next);
     for (const call of this.#pending) {
@@ -223,43 +238,51 @@ class Sweep {
       if (!machine.observes(other) || done.includes(call)) continue;
       if (machine.step(state, other) !== ILLEGAL) done.push(call);
     }
-    const used = next >= 0 ? configuration.used : oneMore(configuration.used, ~next);
+    const used = next >= 0 ? configuration.used : incrementCount(configuration.used, ~next);
     return { state, done: done.sort(byNumber), used };
   }
 
   #opOf(next: number): number {
-    const { ops, unknown } = this.#timeline;
-    return (next >= 0 ? ops[next] : unknown[~next]?.op) as number;
+    const { ops, unknown: unanswered } = this.#timeline;
+    return (next >= 0 ? ops[next] : unanswered[~next]?.op) as number;
   }
 
-  #aimFrom({ done, used }: Configuration): void {
+  #updateGoals({ done, used }: SweepConfiguration): void {
     if (this.#goals === undefined) return;
     const pending = this.#pending.filter((call) => !done.includes(call));
     const usedOf = (kind: number): number => countOf(used, kind);
-    this.#goals.at({ pending, place: this.#place, usedOf });
+    this.#goals.moveTo({ pending, place: this.#position, usedOf });
   }
 
-  /** Whether another call wants a state that can no longer be reached afterwards. */
-  #loses({ state, done, used }: Configuration, next: number, after: number): boolean {
-    const needs = this.#needs;
+  /** True if another call requires a state that is unreachable afterwards. */
+  #losesRequiredState(
+    { state, done, used }: SweepConfiguration,
+    next: number,
+    after: number,
+  ): boolean {
+    const stateIndex = this.#stateIndex;
     if (this.#goals !== undefined) return this.#goals.isLost(next, after);
-    const place = needs.of(state);
-    if (place === NO_STATE) return false;
-    let until = needs.wantedBy(place, this.#place);
+    const stateId = stateIndex.idOf(state);
+    if (stateId === NO_STATE) return false;
+    let until = stateIndex.requiredBy(stateId, this.#position);
     for (const call of this.#pending) {
       if (call === next || done.includes(call)) continue;
-      if (needs.gives[call] === place) return false;
-      if (needs.wants[call] !== place) continue;
+      if (stateIndex.gives[call] === stateId) return false;
+      if (stateIndex.wants[call] !== stateId) continue;
       until = Math.min(until, this.#timeline.completedAt[call] as number);
     }
     return (
       until !== NEVER
-      && needs.givenAt(place, this.#place) > until
-      && !needs.mayBeGiven(place, until, (kind) => countOf(used, kind))
+      && stateIndex.producedAt(stateId, this.#position) > until
+      && !stateIndex.mayBeProduced(stateId, until, (kind) => countOf(used, kind))
     );
   }
 
-  #isWithinReach(goal: number, { done }: Configuration, candidates: readonly number[]): boolean {
+  #canBeEnabled(
+    goal: number,
+    { done }: SweepConfiguration,
+    candidates: readonly number[],
+  ): boolean {
     const { ops } = this.#timeline;
     const enables = (op: number): boolean => this.#machine.enables(op, goal);
     return (
@@ -277,7 +300,7 @@ function countOf(used: readonly number[], kind: number): number {
   return 0;
 }
 
-function oneMore(used: readonly number[], kind: number): readonly number[] {
+function incrementCount(used: readonly number[], kind: number): readonly number[] {
   let index = 0;
   while (index < used.length && (used[index] as number) < kind) index += 2;
   return used[index] === kind
@@ -287,67 +310,60 @@ function oneMore(used: readonly number[], kind: number): readonly number[] {
 
 const byNumber = (a: number, b: number): number => a - b;
 
-// Configurations of a sweep. Of the configurations that a sweep has reached, keeps those that allow the most.
-
 /** A state that the machine may have after the calls so far. */
-export interface Configuration {
+export interface SweepConfiguration {
   readonly state: number;
-  /** Which calls have taken effect and wait for their reply, ascending. */
+  /** The pending calls that have taken effect, ascending. */
   readonly done: readonly number[];
-  /**
-   * The kinds of calls without a reply that have taken effect, ascending, each followed by their
-   * number.
-   */
+  /** The unanswered calls that have taken effect, as a flat list of (kind, count) pairs, sorted by kind. */
   readonly used: readonly number[];
 }
 
 /**
- * Configurations of which none allows less than another one. With the same state and the same calls done, the one
- * that has used fewer calls without a reply allows more.
+ * A set of configurations in which none dominates another. Given the same state and the same calls done, the one that
+ * has used fewer unanswered calls dominates.
  */
 export class Frontier {
-  readonly #alike = new Map<string, Configuration[]>();
-  readonly #compares: (count: number) => void;
+  readonly #groups = new Map<string, SweepConfiguration[]>();
+  readonly #onCompare: (count: number) => void;
   #size = 0;
 
-  /** `compares` is told with how many others a configuration is compared before it is added. */
-  constructor(compares: (count: number) => void = () => {}) {
-    this.#compares = compares;
+  /** `onCompare` is called by each `add` with the number of configurations to compare against. */
+  constructor(onCompare: (count: number) => void = () => {}) {
+    this.#onCompare = onCompare;
   }
 
   get size(): number {
     return this.#size;
   }
 
-  configurations(): readonly Configuration[] {
-    return [...this.#alike.values()].flat();
+  configurations(): readonly SweepConfiguration[] {
+    return [...this.#groups.values()].flat();
   }
 
-  /** Adds a configuration, unless another one allows as much. Returns whether it was added. */
-  add(configuration: Configuration): boolean {
+  /** Adds a configuration, unless an existing one dominates or equals it. Returns whether it was added. */
+  add(configuration: SweepConfiguration): boolean {
     const key = `${configuration.state};${configuration.done}`;
-    const alike = this.#alike.get(key) ?? [];
-    this.#compares(alike.length);
-    if (alike.some(({ used }) => isWithin(used, configuration.used))) return false;
-    const kept = alike.filter(({ used }) => !isWithin(configuration.used, used));
-    this.#size += kept.length + 1 - alike.length;
-    kept.push(configuration);
-    this.#alike.set(key, kept);
+    const group = this.#groups.get(key) ?? [];
+    this.#onCompare(group.length);
+    if (group.some(({ used }) => usesNoMore(used, configuration.used))) return false;
+    const undominated = group.filter(({ used }) => !usesNoMore(configuration.used, used));
+    this.#size += undominated.length + 1 - group.length;
+    undominated.push(configuration);
+    this.#groups.set(key, undominated);
     return true;
   }
 }
 
-/**
- * Whether `less` uses no more of each kind than `more`. Both are lists of kinds, ascending, each followed by a
- * number.
- */
-function isWithin(less: readonly number[], more: readonly number[]): boolean {
+/** True if `less` uses no more of each kind than `more`. Both are flat lists of (kind, count) pairs, sorted by kind. */
+function usesNoMore(less: readonly number[], more: readonly number[]): boolean {
   if (less.length > more.length) return false;
-  let at = 0;
+  let moreIndex = 0;
   for (let index = 0; index < less.length; index += 2) {
-    while (at < more.length && (more[at] as number) < (less[index] as number)) at += 2;
-    if (more[at] !== less[index]) return false;
-    if ((less[index + 1] as number) > (more[at + 1] as number)) return false;
+    while (moreIndex < more.length && (more[moreIndex] as number) < (less[index] as number))
+      moreIndex += 2;
+    if (more[moreIndex] !== less[index]) return false;
+    if ((less[index + 1] as number) > (more[moreIndex + 1] as number)) return false;
   }
   return true;
 }

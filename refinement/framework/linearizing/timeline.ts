@@ -1,12 +1,12 @@
 /**
  * # Calls on a timeline
  *
- * The calls of one partition, in the order in which they were made, and everything that happened as one sequence of
- * *events*: each call when it was made and, if there was a reply, when that came. A call comes before another if its
- * reply came before the other was made. Events at the same time count as concurrent.
+ * The calls of one partition in invocation order, and their invocations and replies as one sequence of *events*. A
+ * *position* is an index into that sequence. A call precedes another if it completed before the other was invoked.
+ * Events at the same time count as concurrent.
  *
- * A call without a reply may have taken effect at any time after it was made, or never. All such calls with the same
- * operation have the same effect, so the oldest can stand for any of them. They are kept together, as a *kind*.
+ * An unanswered call may have taken effect at any time after its invocation, or never. All such calls with the same
+ * operation have the same effect, so the oldest can represent any of them. They are grouped as a *kind*.
  */
 
 /** Calls as columns, with one call in each row. */
@@ -19,10 +19,10 @@ export interface CallTable {
   readonly op: readonly number[];
 }
 
-/** Calls without a reply that have the same operation. */
-export interface UnknownKind {
+/** Unanswered calls that have the same operation. */
+export interface UnansweredKind {
   readonly op: number;
-  /** The places at which they were made, ascending. */
+  /** The positions of their invocations, ascending. */
   readonly since: readonly number[];
 }
 
@@ -30,51 +30,46 @@ export class Timeline {
   /** How many calls there are, and how many of them were answered. */
   readonly calls: number;
   readonly answered: number;
-  /**
-   * For each call, in the order in which they were made: the row in the table, and the operation.
-   */
+  /** The table row and the operation of each call, in invocation order. */
   readonly rows: Int32Array;
   readonly ops: readonly number[];
-  /** What happened: call `i` was made (`i`), or its reply came (`~i`). */
+  /** `i` for the invocation of call `i`, and `~i` for its reply. */
   readonly events: Int32Array;
-  /**
-   * For each call, the places at which it was made and answered. A missing reply comes after all
-   * others.
-   */
+  /** The positions of each call's invocation and reply. A missing reply is positioned after all events. */
   readonly invokedAt: Int32Array;
   readonly completedAt: Int32Array;
-  readonly unknown: readonly UnknownKind[];
-  /** For each call without a reply its kind, and −1 for all others. */
+  readonly unknown: readonly UnansweredKind[];
+  /** The kind of each unanswered call, and −1 for answered calls. */
   readonly kinds: Int32Array;
 
   constructor(table: CallTable) {
     const { invoked, completed, op } = table;
     const count = invoked.length;
-    const rows = ascending(count, invoked);
+    const rows = sortedIndices(count, invoked);
     this.calls = count;
     this.rows = rows;
     this.ops = Array.from(rows, (row) => op[row] as number);
-    const returns = ascending(
+    const byCompletion = sortedIndices(
       count,
       Array.from(rows, (row) => completed[row] as number),
     );
     let answered = count;
-    while (answered > 0 && !this.#isAnswered(table, returns[answered - 1])) answered--;
+    while (answered > 0 && !this.#isAnswered(table, byCompletion[answered - 1])) answered--;
     this.answered = answered;
     this.events = new Int32Array(count + answered);
     this.invokedAt = new Int32Array(count);
     this.completedAt = new Int32Array(count).fill(this.events.length);
-    this.#interleave(table, returns);
+    this.#interleave(table, byCompletion);
     this.kinds = new Int32Array(count).fill(-1);
-    this.unknown = this.#collectUnknown();
+    this.unknown = this.#groupUnanswered();
   }
 
-  /** The row of the call whose reply came at a place. */
-  rowOfReply(place: number): number {
-    return this.rows[~(this.events[place] as number)] as number;
+  /** The row of the call whose reply is at this position. */
+  rowOfReply(position: number): number {
+    return this.rows[~(this.events[position] as number)] as number;
   }
 
-  /** The place of the last reply. */
+  /** The position of the last reply. */
   get lastReply(): number {
     return this.events.findLastIndex((event) => event < 0);
   }
@@ -83,43 +78,43 @@ export class Timeline {
     return completed[this.rows[call] as number] !== Number.POSITIVE_INFINITY;
   }
 
-  #interleave({ invoked, completed }: CallTable, returns: Int32Array): void {
+  #interleave({ invoked, completed }: CallTable, byCompletion: Int32Array): void {
     const { rows, events, invokedAt, completedAt, answered } = this;
-    let [made, replied] = [0, 0];
-    for (let place = 0; place < events.length; place++) {
-      const call = returns[replied] as number;
-      const isMade =
-        made < rows.length
-        && (replied === answered
-          || (invoked[rows[made] as number] as number)
+    let [invocations, replies] = [0, 0];
+    for (let position = 0; position < events.length; position++) {
+      const call = byCompletion[replies] as number;
+      const isInvocation =
+        invocations < rows.length
+        && (replies === answered
+          || (invoked[rows[invocations] as number] as number)
             <= (completed[rows[call] as number] as number));
-      if (isMade) invokedAt[made] = place;
-      else completedAt[call] = place;
-      events[place] = isMade ? made++ : ~(returns[replied++] as number);
+      if (isInvocation) invokedAt[invocations] = position;
+      else completedAt[call] = position;
+      events[position] = isInvocation ? invocations++ : ~(byCompletion[replies++] as number);
     }
   }
 
-  #collectUnknown(): readonly UnknownKind[] {
+  #groupUnanswered(): readonly UnansweredKind[] {
     const { ops, invokedAt, completedAt, kinds, events } = this;
     const kindOf = new Map<number, number>();
-    const unknown: { op: number; since: number[] }[] = [];
+    const unanswered: { op: number; since: number[] }[] = [];
     for (const [call, op] of ops.entries()) {
       if ((completedAt[call] as number) < events.length) continue;
       let kind = kindOf.get(op);
       if (kind === undefined) {
-        kind = unknown.length;
+        kind = unanswered.length;
         kindOf.set(op, kind);
-        unknown.push({ op, since: [] });
+        unanswered.push({ op, since: [] });
       }
       kinds[call] = kind;
-      unknown[kind]?.since.push(invokedAt[call] as number);
+      unanswered[kind]?.since.push(invokedAt[call] as number);
     }
-    return unknown;
+    return unanswered;
   }
 }
 
-/** The indices of values, in the order of the values; those of equal values in their own. */
-function ascending(count: number, values: readonly number[]): Int32Array {
+/** Returns the indices of the values, stably sorted by value. */
+function sortedIndices(count: number, values: readonly number[]): Int32Array {
   const order = Int32Array.from({ length: count }, (_, index) => index);
   let sorted = true;
   for (let index = 1; index < count && sorted; index++) {

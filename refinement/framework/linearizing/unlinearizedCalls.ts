@@ -1,0 +1,154 @@
+/**
+ * # Calls that are not linearized yet
+ *
+ * Tracks the calls that a search has yet to order, and those that it has taken, which it can put back in reverse order.
+ * The events of the remaining calls form a doubly linked list, so both operations take constant time.
+ */
+import { ILLEGAL, NO_STATE, type SequentialMachine } from './machine.ts';
+import type { StateIndex } from './stateIndex.ts';
+import type { Timeline, UnansweredKind } from './timeline.ts';
+
+export class UnlinearizedCalls {
+  readonly #timeline: Timeline;
+  readonly #stateIndex: StateIndex;
+  /** The successor of each position. A sentinel entry, `end`, precedes the first position and follows the last. */
+  readonly #next: Int32Array;
+  readonly #previous: Int32Array;
+  readonly end: number;
+  /** How many unanswered calls of each kind were taken, and the kinds with a non-zero count. */
+  readonly #used: Int32Array;
+  readonly #usedKinds = new Set<number>();
+  readonly #trail: number[] = [];
+
+  constructor(timeline: Timeline, stateIndex: StateIndex) {
+    const { events, kinds, unknown: unanswered } = timeline;
+    this.#timeline = timeline;
+    this.#stateIndex = stateIndex;
+    this.#used = new Int32Array(unanswered.length);
+    this.end = events.length;
+    this.#next = new Int32Array(events.length + 1);
+    this.#previous = new Int32Array(events.length + 1);
+    let last = this.end;
+    for (const [position, event] of events.entries()) {
+      if (event >= 0 && kinds[event] !== -1) continue;
+      this.#next[last] = position;
+      this.#previous[position] = last;
+      last = position;
+    }
+    this.#next[last] = this.end;
+    this.#previous[this.end] = last;
+  }
+
+  /** The position of the first event, or `end`. */
+  get first(): number {
+    return this.#next[this.end] as number;
+  }
+
+  /** The position of the next event, or `end`. Also valid for a call that was just taken. */
+  after(position: number): number {
+    return this.#next[position] as number;
+  }
+
+  /** The number of calls taken. */
+  get taken(): number {
+    return this.#trail.length;
+  }
+
+  /** The calls that were taken, in order: a call, or `~kind`. */
+  get trail(): readonly number[] {
+    return this.#trail;
+  }
+
+  /** The unanswered calls that were taken, as a flat list of (kind, count) pairs, sorted by kind. */
+  get used(): readonly number[] {
+    const kinds = [...this.#usedKinds].sort((a, b) => a - b);
+    return kinds.flatMap((kind) => [kind, this.#used[kind] as number]);
+  }
+
+  /** Takes a call, or an unanswered call if `choice` is `~kind`. */
+  take(choice: number): void {
+    this.#trail.push(choice);
+    if (choice < 0) {
+      (this.#used[~choice] as number)++;
+      this.#usedKinds.add(~choice);
+      return;
+    }
+    const { invokedAt, completedAt } = this.#timeline;
+    // Unlink the reply first, so that a loop over the list can still continue from the invocation.
+    this.#unlink(completedAt[choice] as number);
+    this.#unlink(invokedAt[choice] as number);
+  }
+
+  /** Puts back all but the first `length` calls taken. */
+  undo(length: number): void {
+    const { invokedAt, completedAt } = this.#timeline;
+    const trail = this.#trail;
+    while (trail.length > length) {
+      const choice = trail.pop() as number;
+      if (choice < 0) {
+        (this.#used[~choice] as number)--;
+        if (this.#used[~choice] === 0) this.#usedKinds.delete(~choice);
+      } else {
+        this.#relink(invokedAt[choice] as number);
+        this.#relink(completedAt[choice] as number);
+      }
+    }
+  }
+
+  /** How many unanswered calls of a kind were taken. */
+  usedOf(kind: number): number {
+    return this.#used[kind] as number;
+  }
+
+  /**
+   * Returns the kinds of unanswered calls that are available before position `limit` and make an illegal pending call
+   * legal. If not all calls overwrite, any kind that changes the state qualifies, because it may help a later call or
+   * change its effect.
+   */
+  usable(
+    machine: SequentialMachine,
+    state: number,
+    pending: readonly number[],
+    limit: number,
+  ): readonly number[] {
+    const { unknown: unanswered, ops } = this.#timeline;
+    const { areComplete: allOverwrite, givers: producers, wants: requires } = this.#stateIndex;
+    if (unanswered.length === 0) return [];
+    if (!allOverwrite) {
+      const changes = ({ op }: UnansweredKind): boolean => machine.step(state, op) !== state;
+      return [...unanswered.keys()].filter(
+        (kind) => this.#isAvailable(kind, limit) && changes(unanswered[kind] as UnansweredKind),
+      );
+    }
+    const usable = new Set<number>();
+    for (const call of pending) {
+      const op = ops[call] as number;
+      if (machine.step(state, op) !== ILLEGAL) continue;
+      const required = requires[call] as number;
+      const kinds =
+        required === NO_STATE ? unanswered.keys() : (producers[required] as readonly number[]);
+      for (const kind of kinds) {
+        if (!this.#isAvailable(kind, limit)) continue;
+        const after = machine.step(state, unanswered[kind]?.op as number);
+        if (machine.step(after, op) !== ILLEGAL) usable.add(kind);
+      }
+    }
+    return [...usable];
+  }
+
+  #isAvailable(kind: number, limit: number): boolean {
+    const since = this.#timeline.unknown[kind]?.since[this.#used[kind] as number];
+    return since !== undefined && since < limit;
+  }
+
+  #unlink(position: number): void {
+    const [before, after] = [this.#previous[position] as number, this.#next[position] as number];
+    this.#next[before] = after;
+    this.#previous[after] = before;
+  }
+
+  #relink(position: number): void {
+    this.#next[this.#previous[position] as number] = position;
+    this.#previous[this.#next[position] as number] = position;
+  }
+}
