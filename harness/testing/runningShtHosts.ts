@@ -7,7 +7,11 @@
 import type { ClientNetwork, NetworkListener } from '../../impl/client/network.ts';
 import { ShtHost } from '../../impl/sht/host.ts';
 import { parse } from '../../impl/sht/messages.ts';
-import { type Configuration, DEFAULT, type Parameters } from '../../protocol/sht/configuration.ts';
+import {
+  DEFAULT,
+  type Parameters,
+  type ShtConfiguration,
+} from '../../protocol/sht/configuration.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import type { Message } from '../../protocol/sht/messages.ts';
 import type { Ghost } from '../../refinement/sht/ghost.ts';
@@ -44,7 +48,7 @@ export interface RunningOptions {
 
 export const HOST_NAMES: readonly EndPoint[] = ['a0', 'b0', 'c0'];
 
-const worldOf = (configuration: Configuration, parameters: Parameters) =>
+const worldOf = (configuration: ShtConfiguration, parameters: Parameters) =>
   new Cluster<ShtHost, Host, Message, Ghost, State>({
     name: 'hosts of a test',
     refinement: shtRefinement(configuration, parameters),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { writeOrder as writeAsProtocol } from '../../protocol/rsl/membership.ts';
+import { encodeCommand as writeAsProtocol } from '../../protocol/rsl/membership.ts';
 import { ofBytes } from '../../refinement/framework/byteStrings.ts';
 import { decodeCommand, encodeCommand } from './configuration.ts';
 

@@ -13,13 +13,13 @@
  *
  * **Why votes can be dropped.** Once a quorum of replicas has executed an operation and saved the result, the votes
  * for it are no longer needed, and the log is truncated there. A replica that has missed the operation copies the
- * state of another one instead. A leader does not propose the operation again either: a promise says where its sender
+ * state of another one instead. A leader does not propose the operation again either: a promise reports where its sender
  * has truncated the log, and the leader begins there.
  *
- * The invariants R8, R9 and R10 say that acceptors keep their promises and votes
+ * The invariants R8, R9 and R10 state that acceptors keep their promises and votes
  * (`refinement/rsl/invariants/acceptors.ts`). From them follows R2, that only one value is chosen
  * (`refinement/rsl/invariants/agreement.ts`). Acceptors that break these rules are in
- * `harness/services/rsl/mistakes/acceptor.ts`, with the invariants that refuse them.
+ * `harness/services/rsl/mistakes/acceptor.ts`, with the invariants that they violate.
  *
  * See Lamport, "Paxos Made Simple" (2001), phases 1b and 2b.
  *
@@ -32,8 +32,8 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause, exists } from '../../spec/framework/verdict.ts';
 import { type Ballot, isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import { type Constants, isReplica } from './configuration.ts';
-import { type Learner, noteChosen } from './learner.ts';
-import { isQuorum, type Knowing, toMembers } from './membership.ts';
+import { type Learner, recordChosen } from './learner.ts';
+import { isQuorum, type MembershipView, toMembers } from './membership.ts';
 import {
   type CastVote,
   type Operation,
@@ -59,8 +59,8 @@ export interface Acceptor {
   readonly logTruncationPoint: Operation;
 }
 
-/** What the acceptor's actions see of a replica. */
-interface Accepting extends Knowing {
+/** The part of a replica that the acceptor's actions use. */
+interface AcceptorView extends MembershipView {
   readonly acceptor: Acceptor;
   readonly learner: Learner;
 }
@@ -91,10 +91,11 @@ const promiseOf = ({ maxBallot, logTruncationPoint, votes }: Acceptor): Promise1
  * An acceptor answers every replica, member or not: the replicas that count promises and votes check who is a member.
  * After a restart it may know only the members of an earlier time, so it could not check that itself.
  */
-const isAnyReplica = ({ constants }: Knowing, src: EndPoint): boolean => isReplica(constants, src);
+const isAnyReplica = ({ constants }: MembershipView, src: EndPoint): boolean =>
+  isReplica(constants, src);
 
 /** `1b`: promises a ballot that is higher than any promised before, and reports all votes. */
-export const promise: RoleReceiver<Accepting> = fromReplica('1a', {
+export const promise: RoleReceiver<AcceptorView> = fromReplica('1a', {
   name: 'promise',
   isTaken: isAnyReplica,
   persists: true,
@@ -110,7 +111,7 @@ export const promise: RoleReceiver<Accepting> = fromReplica('1a', {
  * `1b` again, for a proposer that repeats its `1a` because the promise was lost. Not once the acceptor has voted in
  * that ballot: then the proposer has enough promises, and a promise reports only votes in lower ballots.
  */
-export const repeatPromise: RoleReceiver<Accepting> = fromReplica('1a', {
+export const repeatPromise: RoleReceiver<AcceptorView> = fromReplica('1a', {
   name: 'repeatPromise',
   isTaken: isAnyReplica,
   guard: ({ acceptor: { maxBallot, votes } }, { ballot }) =>
@@ -123,12 +124,12 @@ export const repeatPromise: RoleReceiver<Accepting> = fromReplica('1a', {
 });
 
 /**
- * `2b` or `accepted`: votes for a proposal, unless a higher ballot is promised. It tells all replicas, or only the
- * proposer if the proposal says what is chosen. An operation is proposed only after a quorum has executed all operations
- * that are `maxLogLength` or more before it, so votes for those are dropped. A vote for an operation before the log's
- * truncation point is sent, but not kept.
+ * `2b` or `accepted`: votes for a proposal, unless a higher ballot is promised. The vote goes to all replicas, or only
+ * to the proposer if the proposal has a `chosen` field. An operation is proposed only after a quorum has executed all
+ * operations that are `maxLogLength` or more before it, so votes for those are dropped. A vote for an operation before
+ * the log's truncation point is sent, but not kept.
  */
-export const vote: RoleReceiver<Accepting> = fromReplica('2a', {
+export const vote: RoleReceiver<AcceptorView> = fromReplica('2a', {
   name: 'vote',
   isTaken: isAnyReplica,
   persists: true,
@@ -144,7 +145,7 @@ export const vote: RoleReceiver<Accepting> = fromReplica('2a', {
       return { state, sends: toMembers(r, { type: '2b', ballot, operation, batch }) };
     }
     return {
-      state: { ...state, learner: noteChosen(r.learner, { ballot, before: chosen }) },
+      state: { ...state, learner: recordChosen(r.learner, { ballot, before: chosen }) },
       sends: [send(r.constants, src, { type: 'accepted', ballot, operation })],
     };
   },
@@ -152,7 +153,7 @@ export const vote: RoleReceiver<Accepting> = fromReplica('2a', {
 
 /** The acceptor after a vote. */
 export function voteFor(
-  { constants, acceptor }: Pick<Accepting, 'constants' | 'acceptor'>,
+  { constants, acceptor }: Pick<AcceptorView, 'constants' | 'acceptor'>,
   { ballot, operation, batch }: CastVote,
 ): Acceptor {
   const { votes, logTruncationPoint, lastCheckpointed } = acceptor;
@@ -171,13 +172,13 @@ export function voteFor(
 
 /** A new map of the votes for operations from `from` on. */
 function votesFrom(votes: Votes, from: Operation): Map<Operation, Vote> {
-  const kept = new Map<Operation, Vote>();
-  for (const [operation, cast] of votes) if (operation >= from) kept.set(operation, cast);
-  return kept;
+  const retained = new Map<Operation, Vote>();
+  for (const [operation, cast] of votes) if (operation >= from) retained.set(operation, cast);
+  return retained;
 }
 
-/** `2b` again, for a replica that asks because it may have missed votes. */
-export const repeatVotes: RoleReceiver<Accepting> = fromReplica('voteRequest', {
+/** `2b` again, at the request of a replica that may have missed votes. */
+export const repeatVotes: RoleReceiver<AcceptorView> = fromReplica('voteRequest', {
   name: 'repeatVotes',
   guard: ({ acceptor }, { operation: from }) =>
     clause(
@@ -185,10 +186,10 @@ export const repeatVotes: RoleReceiver<Accepting> = fromReplica('voteRequest', {
       exists(acceptor.votes.keys(), (operation) => operation >= from),
     ),
   step: (r, { operation: from }, src) => {
-    const wanted = [...votesFrom(r.acceptor.votes, from)].sort(([a], [b]) => a - b);
+    const requested = [...votesFrom(r.acceptor.votes, from)].sort(([a], [b]) => a - b);
     return {
       state: r,
-      sends: wanted.map(([operation, { ballot, batch }]) =>
+      sends: requested.map(([operation, { ballot, batch }]) =>
         send(r.constants, src, { type: '2b', ballot, operation, batch }),
       ),
     };
@@ -201,8 +202,8 @@ export function truncateLog(a: Acceptor, from: Operation): Acceptor {
   return { ...a, votes: votesFrom(a.votes, from), logTruncationPoint: from };
 }
 
-/** Notes a replica's checkpoint, if it is later than the one known. */
-export function noteCheckpoint(a: Acceptor, replica: number, checkpoint: Operation): Acceptor {
+/** Records a replica's checkpoint, if it is later than the one known. */
+export function recordCheckpoint(a: Acceptor, replica: number, checkpoint: Operation): Acceptor {
   if (checkpoint <= (a.lastCheckpointed[replica] ?? 0)) return a;
   return { ...a, lastCheckpointed: a.lastCheckpointed.with(replica, checkpoint) };
 }
@@ -212,16 +213,18 @@ export const quorumCheckpoint = ({ lastCheckpointed }: Acceptor, quorum: number)
   [...lastCheckpointed].sort((a, b) => b - a)[quorum - 1] ?? 0;
 
 /** The latest checkpoint that a quorum has reached. If members may change, the quorum depends on the operation. */
-function latestCheckpoint(r: Accepting): Operation {
+function latestCheckpoint(r: AcceptorView): Operation {
   const { lastCheckpointed } = r.acceptor;
   if (r.executor.configurations === undefined) {
     return quorumCheckpoint(r.acceptor, r.constants.quorum);
   }
-  const whoReached = (operation: Operation): ReadonlySet<number> =>
-    new Set([...lastCheckpointed.keys()].filter((place) => at(place) >= operation));
-  const at = (place: number): Operation => lastCheckpointed[place] ?? 0;
+  const replicasThatReached = (operation: Operation): ReadonlySet<number> =>
+    new Set([...lastCheckpointed.keys()].filter((index) => checkpointOf(index) >= operation));
+  const checkpointOf = (index: number): Operation => lastCheckpointed[index] ?? 0;
   const latestFirst = [...lastCheckpointed].sort((a, b) => b - a);
-  return latestFirst.find((operation) => isQuorum(r, operation, whoReached(operation))) ?? 0;
+  return (
+    latestFirst.find((operation) => isQuorum(r, operation, replicasThatReached(operation))) ?? 0
+  );
 }
 
 function countBeyond({ lastCheckpointed }: Acceptor, operation: Operation): number {
@@ -231,11 +234,11 @@ function countBeyond({ lastCheckpointed }: Acceptor, operation: Operation): numb
 }
 
 /** A lower bound for the size of a quorum. */
-const leastQuorum = ({ constants, executor }: Accepting): number =>
+const minQuorumSize = ({ constants, executor }: AcceptorView): number =>
   executor.configurations === undefined ? constants.quorum : 1;
 
 /** Drops votes for operations that a quorum has executed, with results that no crash undoes. */
-export const truncate: RoleAction<Accepting> = {
+export const truncate: RoleAction<AcceptorView> = {
   name: 'truncateLog',
   takes: 'nothing',
   readsClock: false,
@@ -243,7 +246,7 @@ export const truncate: RoleAction<Accepting> = {
   guard: (r) =>
     clause(
       'a quorum has executed operations that the log still has',
-      countBeyond(r.acceptor, r.acceptor.logTruncationPoint) >= leastQuorum(r)
+      countBeyond(r.acceptor, r.acceptor.logTruncationPoint) >= minQuorumSize(r)
         && latestCheckpoint(r) > r.acceptor.logTruncationPoint,
     ),
   step: (r) => ({

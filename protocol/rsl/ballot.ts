@@ -37,8 +37,8 @@ export const successorOf = ({ seqno, proposer }: Ballot, replicas: number): Ball
   proposer + 1 < replicas ? { seqno, proposer: proposer + 1 } : { seqno: seqno + 1, proposer: 0 };
 
 /** The next view if only `voters` may lead. */
-export function nextLed({ seqno, proposer }: Ballot, voters: readonly number[]): Ballot {
-  const later = voters.filter((place) => place > proposer);
+export function nextViewAmong({ seqno, proposer }: Ballot, voters: readonly number[]): Ballot {
+  const later = voters.filter((index) => index > proposer);
   return later.length > 0
     ? { seqno, proposer: Math.min(...later) }
     : { seqno: seqno + 1, proposer: Math.min(...voters) };

@@ -4,20 +4,19 @@
  * A client may send its request to any replica. Each replica remembers the request until it is executed, to notice a
  * leader that makes no progress. The leader also queues it, to propose it.
  *
- * **Why a repeated request gets the stored reply.** A client without a reply sends its request again, since it cannot
- * tell whether the request or the reply was lost. If the request is executed already, executing it again could change
- * the state twice. So the replica answers with the reply that it has stored.
+ * **Why a repeated request gets the cached reply.** A client without a reply sends its request again, since it cannot
+ * know whether the request or the reply was lost. If the request is already executed, executing it again could change
+ * the state twice. So the replica answers from its reply cache.
  *
  * ## Departures from IronFleet
  *
- * Follows `LReplicaNextProcessRequest` of `Protocol/RSL/Replica.i.dfy`. New is that replicas pass requests on to each
- * other. With `compatible`, as there, a replica may also accept an executed request again, which is then executed
- * again.
+ * Follows `LReplicaNextProcessRequest` of `Protocol/RSL/Replica.i.dfy`. Here replicas also forward requests to each
+ * other. With `compatible`, as there, a replica may accept an executed request again, which is then executed again.
  */
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import type { Step } from '../framework/action.ts';
-import { noteReceived } from './election.ts';
+import { addPending } from './election.ts';
 import { type Message, type Request, send } from './messages.ts';
 import { queueRequest } from './proposer.ts';
 import { fromAnyone, fromReplica } from './receiving.ts';
@@ -25,7 +24,7 @@ import type { Replica } from './replica.ts';
 import { isSettled } from './replyCache.ts';
 import type { RoleReceiver } from './role.ts';
 
-/** Answers an executed request with the latest reply to its client. Its number says to which request it belongs. */
+/** Answers an executed request with the client's latest reply, whose sequence number identifies its request. */
 export const answerFromCache: RoleReceiver<Replica> = fromAnyone('request', {
   name: 'answerFromCache',
   guard: ({ executor }, { seqno, request }, client) =>
@@ -33,7 +32,7 @@ export const answerFromCache: RoleReceiver<Replica> = fromAnyone('request', {
     ?? clause('the request is already executed', isSettled(executor.replyCache, client, seqno)),
   step: (r, _, client) => {
     const latest = r.executor.replyCache.get(client);
-    if (latest === undefined) throw new TypeError('the guard lets only settled requests pass');
+    if (latest === undefined) throw new TypeError('the guard requires a cached reply');
     return { state: r, sends: [send(r.constants, client, { type: 'reply', ...latest })] };
   },
 });
@@ -47,20 +46,20 @@ export const receiveRequest: RoleReceiver<Replica> = fromAnyone('request', {
       'the request is not yet executed, or may be executed again',
       constants.parameters.compatible || !isSettled(executor.replyCache, client, seqno),
     ),
-  step: (r, { seqno, request }, client) => keepRequest(r, { client, seqno, request }),
+  step: (r, { seqno, request }, client) => acceptRequest(r, { client, seqno, request }),
 });
 
-/** Accepts a request that another replica has passed on: see `election.ts`. */
+/** Accepts a request that another replica has forwarded: see `election.ts`. */
 export const receivePassed: RoleReceiver<Replica> = fromReplica('passedRequest', {
   name: 'receivePassed',
   guard: ({ executor }, { request: { client, seqno } }) =>
     clause('the request is not yet executed', !isSettled(executor.replyCache, client, seqno)),
-  step: (r, { request }) => keepRequest(r, request),
+  step: (r, { request }) => acceptRequest(r, request),
 });
 
 /** Remembers a request, and queues it if this replica leads. */
-export function keepRequest<R extends Replica>(r: R, request: Request): Step<R, Message> {
-  const election = noteReceived(r.election, r.constants, request);
+export function acceptRequest<R extends Replica>(r: R, request: Request): Step<R, Message> {
+  const election = addPending(r.election, r.constants, request);
   const proposer = queueRequest(r.proposer, request);
   if (election === r.election && proposer === r.proposer) return { state: r, sends: [] };
   return { state: { ...r, election, proposer }, sends: [] };

@@ -18,7 +18,7 @@ import type { Replica } from './replica.ts';
 
 type Outcome = Step<Replica, Message>;
 
-/** Small, so that windows are full, batches too large and replies too many. */
+/** Small limits, so that windows, batches and reply caches fill up. */
 const SMALL: Parameters = {
   ...COMPATIBLE,
   maxLogLength: 3,
@@ -27,7 +27,7 @@ const SMALL: Parameters = {
   maxCachedReplies: 2,
 };
 
-const OF_THE_ORIGINAL: ReadonlySet<string> = new Set<Message['type']>([
+const ORIGINAL_MESSAGE_TYPES: ReadonlySet<string> = new Set<Message['type']>([
   'request',
   'reply',
   '1a',
@@ -41,32 +41,39 @@ const OF_THE_ORIGINAL: ReadonlySet<string> = new Set<Message['type']>([
   'invalid',
 ]);
 
-/** Situations of a behaviour, and of replicas that lead as none ever may. */
+/** Situations from a behaviour, some with the replica replaced by a random leader. */
 function* situationsOf(config: RslConfig, seed: number) {
   for (const situation of situations(config, seed, 1_500)) {
     const { r, random } = situation;
-    yield random.happens(0.3) ? { ...situation, r: proposing(r, random) } : situation;
+    yield random.happens(0.3) ? { ...situation, r: randomLeader(r, random) } : situation;
   }
 }
 
-/** As a replica may never be, but as it could be that leads: much can be proposed, or nearly. */
-function proposing(r: Replica, random: ReplicaSituation['random']): Replica {
+/** A random leader state, possibly unreachable, in which proposals are enabled or nearly so. */
+function randomLeader(r: Replica, random: ReplicaSituation['random']): Replica {
   const { replicas, parameters } = r.constants;
   const ballot = { seqno: 1 + random.below(3), proposer: r.constants.index };
   const from = Math.max(0, r.acceptor.logTruncationPoint - 1);
-  const near = (): number => from + random.below(parameters.maxLogLength + 2);
-  const client = (): Request => ({ client: `client${random.below(3)}`, seqno: 7, request: '' });
+  const nearbyOperation = (): number => from + random.below(parameters.maxLogLength + 2);
+  const randomRequest = (): Request => ({
+    client: `client${random.below(3)}`,
+    seqno: 7,
+    request: '',
+  });
   const received1bs = new Map(
     replicas
       .filter(() => random.happens(0.8))
       .map((src) => {
         const votes = Array.from({ length: random.below(3) }, () => {
           const voted = { seqno: random.below(2), proposer: random.below(replicas.length) };
-          // In one ballot there is one value.
+          // Each ballot has only one value.
           const seqno = voted.seqno * replicas.length + voted.proposer;
-          return [near(), { ballot: voted, batch: [{ ...client(), client: 'c', seqno }] }] as const;
+          return [
+            nearbyOperation(),
+            { ballot: voted, batch: [{ ...randomRequest(), client: 'c', seqno }] },
+          ] as const;
         });
-        const logTruncationPoint = random.happens(0.9) ? from : near();
+        const logTruncationPoint = random.happens(0.9) ? from : nearbyOperation();
         return [src, { type: '1b', ballot, logTruncationPoint, votes: new Map(votes) }] as const;
       }),
   );
@@ -75,17 +82,17 @@ function proposing(r: Replica, random: ReplicaSituation['random']): Replica {
     ...r.proposer,
     phase: random.pick([1, 2, 2, 2]),
     maxBallotSent1a: ballot,
-    nextOperation: near(),
+    nextOperation: nearbyOperation(),
     received1bs,
-    requestQueue: Array.from({ length: random.below(4) }, client),
+    requestQueue: Array.from({ length: random.below(4) }, randomRequest),
     batchDeadline: random.pick([undefined, 0, 6_000]),
   };
   const receivedEarlier = random.pick([r.election.receivedEarlier, proposer.requestQueue]);
   return { ...r, proposer, election: { ...r.election, view, receivedEarlier } };
 }
 
-const same = (actual: unknown, expected: unknown): void => {
-  // What equality of contents says in no time, a difference is shown for.
+const expectEqual = (actual: unknown, expected: unknown): void => {
+  // `equal` is fast; `expect` is needed only to print a difference.
   if (!equal(actual, expected)) expect(actual).toEqual(expected);
 };
 
@@ -94,7 +101,7 @@ const RUNS: readonly (readonly [string, RslConfig])[] = [
   ['five replicas', serviceOf(5, SMALL)],
   ['two replicas', serviceOf(2, { ...SMALL, maxLogLength: 7 })],
   ['one replica', serviceOf(1, SMALL)],
-  ['three replicas that can hardly count', serviceOf(3, { ...SMALL, maxInteger: 20 })],
+  ['three replicas with a small maxInteger', serviceOf(3, { ...SMALL, maxInteger: 20 })],
 ];
 
 const SEEDS = [1, 2, 3, 4];
@@ -113,9 +120,9 @@ describe.each(RUNS)('%s in the compatible preset', (_, config) => {
     for (const seed of SEEDS) {
       for (const { r, packets, now } of situationsOf(config, seed)) {
         for (const packet of packets) {
-          if (!OF_THE_ORIGINAL.has(packet.msg.type)) continue;
+          if (!ORIGINAL_MESSAGE_TYPES.has(packet.msg.type)) continue;
           const expected = originalReceive(r, packet, now);
-          same(outcomes(r, now, packet), expected);
+          expectEqual(outcomes(r, now, packet), expected);
           if (!equal(expected[0]?.state, r)) effective++;
         }
       }
@@ -123,52 +130,52 @@ describe.each(RUNS)('%s in the compatible preset', (_, config) => {
     expect(effective).toBeGreaterThan(500);
   });
 
-  test('do of their own accord what the original does, and nothing else', () => {
+  test('take exactly the original’s local actions', () => {
     const seen = new Set<string>();
     for (const seed of SEEDS) {
       for (const { r, now } of situationsOf(config, seed)) {
         for (const [original, names] of ORIGINAL_ACTIONS) {
           const expected = original(r, now);
           const actual = names.flatMap((name) => {
-            const found = outcomes(r, now, undefined, [name]);
-            if (found.length > 0) seen.add(name);
-            return found;
+            const steps = outcomes(r, now, undefined, [name]);
+            if (steps.length > 0) seen.add(name);
+            return steps;
           });
-          if (actual.length === 0) same(expected, { state: r, sends: [] });
-          for (const outcome of actual) same(withoutReplies(r, outcome), expected);
-          for (const outcome of actual) repliesAreAllowed(r, outcome);
+          if (actual.length === 0) expectEqual(expected, { state: r, sends: [] });
+          for (const outcome of actual) expectEqual(withOldReplyCache(r, outcome), expected);
+          for (const outcome of actual) expectValidReplyCache(r, outcome);
         }
       }
     }
     expect([...seen].sort()).toEqual(ORIGINAL_ACTIONS.flatMap(([, names]) => names).sort());
   });
 
-  test('have no action beyond the original’s, and no message', () => {
+  test('use only the original’s actions and messages', () => {
     const known = ORIGINAL_ACTIONS.flatMap(([, names]) => names);
     const local = actions.filter(({ takes }) => takes === 'nothing').map(({ name }) => name);
     expect(local.sort()).toEqual([...known].sort());
     expect(protocol.restart).toBeUndefined();
-    const said = new Set<string>();
+    const sentTypes = new Set<string>();
     const act = ({ step }: { readonly step: Outcome }): void => {
       for (const { msg } of step.sends) {
-        said.add(msg.type);
+        sentTypes.add(msg.type);
         if (msg.type === 'appStateSupply') expect(msg.replyCache).toBeUndefined();
       }
     };
     for (const seed of SEEDS) simulate(rslProtocol(config), seed, 1_500, { act });
-    expect(said.size).toBeGreaterThan(6);
-    expect([...said].filter((type) => !OF_THE_ORIGINAL.has(type))).toEqual([]);
+    expect(sentTypes.size).toBeGreaterThan(6);
+    expect([...sentTypes].filter((type) => !ORIGINAL_MESSAGE_TYPES.has(type))).toEqual([]);
   });
 });
 
-/** The outcome as if the replies that are remembered were the old ones. */
-const withoutReplies = (r: Replica, { state, sends }: Outcome): Outcome => ({
+/** The outcome with the reply cache from before the step. */
+const withOldReplyCache = (r: Replica, { state, sends }: Outcome): Outcome => ({
   state: { ...state, executor: { ...state.executor, replyCache: r.executor.replyCache } },
   sends,
 });
 
-/** Each reply that is remembered is an old one, or one of those that were just given. */
-function repliesAreAllowed(r: Replica, { state, sends }: Outcome): void {
+/** Each cached reply was either cached before or sent in this step. */
+function expectValidReplyCache(r: Replica, { state, sends }: Outcome): void {
   const { replyCache } = state.executor;
   expect(replyCache.size).toBeLessThanOrEqual(r.constants.parameters.maxCachedReplies);
   for (const [client, cached] of replyCache) {

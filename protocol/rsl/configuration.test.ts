@@ -6,14 +6,14 @@ import { PARAMETERS } from '../../spec/rsl/parameters.ts';
 import {
   bounded,
   COMPATIBLE,
+  configurationErrors,
+  configurationWarnings,
   DEFAULT,
-  objections,
   type Parameters,
-  remarks,
 } from './configuration.ts';
 import { constantsOf, rsl } from './rsl.ts';
 
-const named = (count: number): readonly EndPoint[] =>
+const replicaNames = (count: number): readonly EndPoint[] =>
   Array.from({ length: count }, (_, index) => `replica${index}`);
 
 describe('the presets', () => {
@@ -32,7 +32,7 @@ describe('the presets', () => {
     });
   });
 
-  test('the recommended one may restart, and does what the original does not', () => {
+  test('the recommended one is durable and not compatible', () => {
     expect([DEFAULT.durable, DEFAULT.compatible]).toEqual([true, false]);
   });
 
@@ -40,20 +40,24 @@ describe('the presets', () => {
     ['compatible', COMPATIBLE],
     ['recommended', DEFAULT],
     ['smallest', smallest()],
-  ])('nothing is to be said against the %s one', (_, parameters) => {
-    expect(objections(REPLICAS, parameters)).toEqual([]);
+  ])('the %s one is valid', (_, parameters) => {
+    expect(configurationErrors(REPLICAS, parameters)).toEqual([]);
   });
 });
 
 function smallest(): Parameters {
-  const least = Object.entries(PARAMETERS).map(([name, { least = 1 }]) => [name, least]);
-  return { ...DEFAULT, ...Object.fromEntries(least) };
+  const min = Object.entries(PARAMETERS).map(([name, { least: min = 1 }]) => [name, min]);
+  return { ...DEFAULT, ...Object.fromEntries(min) };
 }
 
-/** What is wrong with what, in words. */
-const OBJECTIONS: readonly (readonly [readonly EndPoint[], Partial<Parameters>, string])[] = [
+/** Replicas, parameter overrides, and the expected error. */
+const INVALID_CONFIGURATIONS: readonly (readonly [
+  readonly EndPoint[],
+  Partial<Parameters>,
+  string,
+])[] = [
   [[], {}, 'there must be at least one replica'],
-  [['a', 'b', 'a'], {}, 'a is a replica twice'],
+  [['a', 'b', 'a'], {}, 'a is listed twice as a replica'],
   ...[0, -1, 1.5, Number.NaN].map(
     (value) =>
       [
@@ -82,46 +86,46 @@ const OBJECTIONS: readonly (readonly [readonly EndPoint[], Partial<Parameters>, 
   [REPLICAS, { ...COMPATIBLE, durable: true }, 'the original cannot be durable'],
 ];
 
-describe('against replicas and parameters that make no service', () => {
-  test.each(OBJECTIONS)('%j, %j it is said: %s', (replicas, changes, objection) => {
+describe('an invalid configuration', () => {
+  test.each(INVALID_CONFIGURATIONS)('%j, %j is rejected: %s', (replicas, changes, error) => {
     const parameters = { ...DEFAULT, ...changes };
-    expect(objections(replicas, parameters)).toEqual([objection]);
-    expect(() => rsl(counter, replicas, parameters)).toThrow(new RangeError(objection));
+    expect(configurationErrors(replicas, parameters)).toEqual([error]);
+    expect(() => rsl(counter, replicas, parameters)).toThrow(new RangeError(error));
   });
 
-  test('all is said at once', () => {
+  test('has all its errors reported together', () => {
     const parameters = { ...DEFAULT, maxLogLength: 0, retryPeriod: -5 };
-    expect(objections(['a', 'a', 'b', 'b'], parameters)).toHaveLength(4);
+    expect(configurationErrors(['a', 'a', 'b', 'b'], parameters)).toHaveLength(4);
   });
 });
 
-describe('of an even number of replicas it is remarked that one fewer is as good', () => {
+describe('the warning about an even number of replicas', () => {
   test.each([
     [2, 'of 2 replicas no more may fail than of 1: 0'],
     [4, 'of 4 replicas no more may fail than of 3: 1'],
     [6, 'of 6 replicas no more may fail than of 5: 2'],
-  ])('%i', (count, remark) => {
-    expect(remarks(named(count))).toEqual([remark]);
-    expect(objections(named(count), DEFAULT)).toEqual([]);
+  ])('is shown for %i', (count, warning) => {
+    expect(configurationWarnings(replicaNames(count))).toEqual([warning]);
+    expect(configurationErrors(replicaNames(count), DEFAULT)).toEqual([]);
   });
 
-  test.each([0, 1, 3, 5])('and of %i nothing', (count) => {
-    expect(remarks(named(count))).toEqual([]);
+  test.each([0, 1, 3, 5])('is not shown for %i', (count) => {
+    expect(configurationWarnings(replicaNames(count))).toEqual([]);
   });
 });
 
 describe('a replica’s constants', () => {
-  test('are of replicas only', () => {
+  test('cannot be created for a non-replica', () => {
     expect(() => constantsOf(['x'], DEFAULT, 'mallory')).toThrow(RangeError);
   });
 });
 
-describe('counting that ends', () => {
+describe('bounded', () => {
   const parameters = { ...DEFAULT, maxInteger: 10 };
 
-  test('no sequence is longer than the greatest integer', () => {
-    const ten = named(10);
+  test('truncates a sequence to maxInteger items', () => {
+    const ten = replicaNames(10);
     expect(bounded(ten, parameters)).toBe(ten);
-    expect(bounded(named(12), parameters)).toEqual(ten);
+    expect(bounded(replicaNames(12), parameters)).toEqual(ten);
   });
 });

@@ -1,8 +1,7 @@
 /**
  * # Replicas and parameters
  *
- * What every replica knows from the start: the replicas, the size of a quorum, and the parameters. None of it ever
- * changes.
+ * The constants of a replica: the list of replicas, the quorum size, and the parameters.
  *
  * ## Departures from IronFleet
  *
@@ -15,20 +14,20 @@ import * as preset from '../../spec/rsl/parameters.ts';
 
 export interface Parameters extends preset.Parameters {
   /**
-   * Whether a replica saves what must survive a crash, so that it may be started again. Otherwise
-   * it must never be started again after it has stopped.
+   * True if a replica saves the state that must survive a crash, so that it may restart. Otherwise it must never be
+   * restarted.
    */
   readonly durable: boolean;
 }
 
-/** For clusters in which some replicas are IronFleet's own. */
+/** For clusters that include IronFleet's replicas. */
 export const COMPATIBLE: Parameters = { ...preset.COMPATIBLE, durable: false };
 
-/** The default, for clusters in which all replicas are of this project. */
+/** The default, for clusters that run only this implementation. */
 export const DEFAULT: Parameters = { ...preset.DEFAULT, durable: true };
 
-/** What is fixed if the members of a service may change. */
-export interface Members {
+/** The constants of a service whose members may change. */
+export interface MembershipOptions {
   /** The number of replicas with which the service starts. The others may join later. */
   readonly founders: number;
   /** The clients that may change the members. */
@@ -38,7 +37,7 @@ export interface Members {
 /** The constants of a replica. */
 export interface Constants {
   readonly me: EndPoint;
-  /** This replica's index among the replicas, counting from 0, which is also called its place. */
+  /** This replica's index in `replicas`. */
   readonly index: number;
   /** All replicas that ever take part, in the order in which they join. */
   readonly replicas: readonly EndPoint[];
@@ -46,53 +45,54 @@ export interface Constants {
   readonly quorum: number;
   readonly parameters: Parameters;
   /** Absent if replicas are fixed. */
-  readonly members?: Members | undefined;
+  readonly members?: MembershipOptions | undefined;
 }
 
 export const quorumOf = (replicas: number): number => Math.floor(replicas / 2) + 1;
 
 export const isReplica = ({ replicas }: Constants, id: EndPoint): boolean => replicas.includes(id);
 
-/** A replica's place among the replicas, counting from 0. */
-export const placeOf = ({ replicas }: Constants, id: EndPoint): number => replicas.indexOf(id);
+export const replicaIndex = ({ replicas }: Constants, id: EndPoint): number => replicas.indexOf(id);
 
-/** The sum of two numbers, but at most `maxInteger`. */
+/** Addition that saturates at `maxInteger`. */
 export const boundedSum = (a: number, b: number, { maxInteger }: Parameters): number =>
   Math.min(a + b, maxInteger);
 
-/** The first items of a sequence: at most `maxInteger`. */
+/** Truncates a sequence to `maxInteger` items. */
 export const bounded = <T>(items: readonly T[], { maxInteger }: Parameters): readonly T[] =>
   items.length <= maxInteger ? items : items.slice(0, maxInteger);
 
-/** The reasons why no service can run with these replicas and parameters, each as a sentence. */
-export function objections(
+/** Validates the replicas and parameters. Returns one message per error. */
+export function configurationErrors(
   replicas: readonly EndPoint[],
   parameters: Parameters,
-  members?: Members,
+  members?: MembershipOptions,
 ): string[] {
-  const found: string[] = [];
-  if (replicas.length === 0) found.push('there must be at least one replica');
+  const errors: string[] = [];
+  if (replicas.length === 0) errors.push('there must be at least one replica');
   for (const [index, replica] of replicas.entries()) {
-    if (replicas.indexOf(replica) < index) found.push(`${replica} is a replica twice`);
+    if (replicas.indexOf(replica) < index) errors.push(`${replica} is listed twice as a replica`);
   }
-  found.push(...parameterErrors(preset.PARAMETERS, parameters));
+  errors.push(...parameterErrors(preset.PARAMETERS, parameters));
   const { maxBatchSize, compatible, durable } = parameters;
   if (maxBatchSize > preset.MAX_BATCH_ON_WIRE) {
-    found.push(`maxBatchSize must be at most ${preset.MAX_BATCH_ON_WIRE}, not ${maxBatchSize}`);
+    errors.push(`maxBatchSize must be at most ${preset.MAX_BATCH_ON_WIRE}, not ${maxBatchSize}`);
   }
-  if (compatible && durable) found.push('the original cannot be durable');
-  if (members === undefined) return found;
-  if (compatible) found.push('the original cannot change its members');
+  if (compatible && durable) errors.push('the original cannot be durable');
+  if (members === undefined) return errors;
+  if (compatible) errors.push('the original cannot change its members');
   const { founders } = members;
   if (!(Number.isInteger(founders) && 1 <= founders && founders <= replicas.length)) {
-    found.push(`a service begins with 1 to ${replicas.length} replicas, not ${founders}`);
+    errors.push(`a service begins with 1 to ${replicas.length} replicas, not ${founders}`);
   }
-  return found;
+  return errors;
 }
 
-/** Warnings about replicas that are valid but seldom intended, each as a sentence. */
-export function remarks(replicas: readonly EndPoint[]): string[] {
+/** Returns warnings about replica sets that are valid but seldom intended. */
+export function configurationWarnings(replicas: readonly EndPoint[]): string[] {
   const count = replicas.length;
   if (count === 0 || count % 2 === 1) return [];
-  return [`of ${count} replicas no more may fail than of ${count - 1}: ${count - quorumOf(count)}`];
+  return [
+    `${count} replicas tolerate no more failures than ${count - 1}: ${count - quorumOf(count)}`,
+  ];
 }

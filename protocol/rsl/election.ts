@@ -9,23 +9,22 @@
  * begins. The first epoch of a view is twice as long as the last one before it, so that eventually a leader has
  * enough time, however slow the network is. When an epoch ends and no old request waits, the length is reset.
  *
- * A client may reach only some replicas. So a replica that suspects the leader passes on the requests that wait: all
- * of them to the leader, which should propose them, and the oldest one to the others, which can then suspect the
- * leader, too. It does not pass them on at once, because if no client reaches the leader, another replica should
- * lead.
+ * A client may reach only some replicas. So a replica that suspects the leader forwards its pending requests: all of
+ * them to the leader, which should propose them, and the oldest one to the others, which can then suspect the leader
+ * too. It does not forward them immediately, because if no client reaches the leader, another replica should lead.
  *
- * Two steps only save time. A leader that is about to stop hands over: it begins the next view itself. And a replica
- * that has reason to believe that the leader has crashed suspects it at once.
+ * Two actions are only optimisations. A leader that is about to stop hands over: it begins the next view itself. And a
+ * replica that has reason to believe that the leader has crashed suspects it immediately.
  *
  * ## Departures from IronFleet
  *
- * Follows `Protocol/RSL/Election.i.dfy`. There, and with `compatible`, no request is passed on, no leader hands over,
+ * Follows `Protocol/RSL/Election.i.dfy`. There, and with `compatible`, no request is forwarded, no leader hands over,
  * and no replica suspects a leader before an epoch ends.
  */
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { clause, type Verdict } from '../../spec/framework/verdict.ts';
 import type { Acceptor } from './acceptor.ts';
-import { type Ballot, FIRST_VIEW, isBelow, isSame, nextLed, successorOf } from './ballot.ts';
+import { type Ballot, FIRST_VIEW, isBelow, isSame, nextViewAmong, successorOf } from './ballot.ts';
 import { bounded, boundedSum, type Constants } from './configuration.ts';
 import {
   configurationInForce,
@@ -33,7 +32,7 @@ import {
   isMemberAt,
   isQuorum,
   isRemoved,
-  type Knowing,
+  type MembershipView,
 } from './membership.ts';
 import {
   type Batch,
@@ -44,7 +43,7 @@ import {
   type Request,
   send,
 } from './messages.ts';
-import { havePromised, type Proposer, type Proposing, stepDown } from './proposer.ts';
+import { hasPromiseQuorum, type Proposer, type ProposerView, stepDown } from './proposer.ts';
 import { isSettled } from './replyCache.ts';
 import type { RoleAction } from './role.ts';
 
@@ -61,18 +60,17 @@ export interface Election {
   readonly receivedEarlier: readonly Request[];
 }
 
-/** What the election's actions see of a replica. */
-interface Electing extends Knowing {
+/** The part of a replica that the election's actions use. */
+interface ElectionView extends MembershipView {
   readonly election: Election;
   readonly acceptor: Pick<Acceptor, 'lastCheckpointed'>;
 }
 
-interface Beating extends Electing {
+interface HeartbeatView extends ElectionView {
   readonly nextHeartbeat: number;
 }
 
-/** The replica, with a heartbeat that is due. */
-const beatingAt = <Replica extends Beating>(now: number, r: Replica): Replica => ({
+const withHeartbeatDue = <Replica extends HeartbeatView>(now: number, r: Replica): Replica => ({
   ...r,
   nextHeartbeat: boundedSum(now, 0, r.constants.parameters),
 });
@@ -90,7 +88,7 @@ export const initElection = (
 });
 
 /** All requests that are not yet executed, oldest first. */
-const waiting = (e: Election, { parameters }: Constants): readonly Request[] =>
+const pendingRequests = (e: Election, { parameters }: Constants): readonly Request[] =>
   bounded([...e.receivedEarlier, ...e.receivedThisEpoch], parameters);
 
 /** Begins a view, with an epoch that is twice as long as the last one. */
@@ -108,28 +106,28 @@ function enterView(
     epochEnd: boundedSum(now, epochLength, constants.parameters),
     epochLength,
     receivedThisEpoch: [],
-    receivedEarlier: waiting(e, constants),
+    receivedEarlier: pendingRequests(e, constants),
   };
 }
 
-/** Adds a request to those that wait, if it is new. */
-export function noteReceived(e: Election, { parameters }: Constants, request: Request): Election {
-  const known = (other: Request): boolean => isSameRequest(other, request);
-  if (e.receivedEarlier.some(known) || e.receivedThisEpoch.some(known)) return e;
+/** Adds a request to the pending ones, if it is new. */
+export function addPending(e: Election, { parameters }: Constants, request: Request): Election {
+  const isDuplicate = (other: Request): boolean => isSameRequest(other, request);
+  if (e.receivedEarlier.some(isDuplicate) || e.receivedThisEpoch.some(isDuplicate)) return e;
   return { ...e, receivedThisEpoch: bounded([...e.receivedThisEpoch, request], parameters) };
 }
 
-/** Removes the requests of an executed batch from those that wait. */
-export function noteExecuted(e: Election, batch: Batch): Election {
+/** Removes the requests of an executed batch from the pending ones. */
+export function removeExecuted(e: Election, batch: Batch): Election {
   if (batch.length === 0) return e;
-  return stopWaiting(e, (request) => batch.some((executed) => isSatisfiedBy(request, executed)));
+  return removePending(e, (request) => batch.some((executed) => isSatisfiedBy(request, executed)));
 }
 
 /** Removes the requests that are executed according to an adopted reply cache. */
-export const noteSettled = (e: Election, cache: ReplyCache): Election =>
-  stopWaiting(e, ({ client, seqno }) => isSettled(cache, client, seqno));
+export const removeSettled = (e: Election, cache: ReplyCache): Election =>
+  removePending(e, ({ client, seqno }) => isSettled(cache, client, seqno));
 
-function stopWaiting(e: Election, isDone: (request: Request) => boolean): Election {
+function removePending(e: Election, isDone: (request: Request) => boolean): Election {
   if (!e.receivedThisEpoch.some(isDone) && !e.receivedEarlier.some(isDone)) return e;
   return {
     ...e,
@@ -138,8 +136,8 @@ function stopWaiting(e: Election, isDone: (request: Request) => boolean): Electi
   };
 }
 
-/** An epoch ends and no old request waits, so the leader makes progress. Resets the length of epochs. */
-export const startEpoch: RoleAction<Electing> = {
+/** An epoch ends with no old request pending, so the leader is making progress. Resets the epoch length. */
+export const startEpoch: RoleAction<ElectionView> = {
   name: 'startEpoch',
   takes: 'nothing',
   readsClock: true,
@@ -155,31 +153,34 @@ export const startEpoch: RoleAction<Electing> = {
       receivedThisEpoch: [],
       receivedEarlier: r.election.receivedThisEpoch,
     };
-    return { state: { ...r, election }, sends: passOn(r, toPassOnTo(r)) };
+    return { state: { ...r, election }, sends: forwardRequests(r, forwardTargets(r)) };
   },
 };
 
 /**
- * The replicas to which waiting requests are passed on at the end of an epoch: all, if this one suspects the leader.
- * Otherwise only the leader, and only if members may change, because clients may not know a new leader then. A
- * replica that is ahead of this one gets none: it may have executed a request and forgotten the reply, and would
- * execute it again.
+ * The replicas to which pending requests are forwarded at the end of an epoch: all, if this one suspects the leader.
+ * Otherwise only the leader, and only if members may change, because clients may then not know a new leader. A replica
+ * that is ahead of this one is skipped: it may have executed a request and evicted the reply, and would execute it
+ * again.
  */
-function toPassOnTo(r: Electing): readonly EndPoint[] {
+function forwardTargets(r: ElectionView): readonly EndPoint[] {
   const { constants, election, acceptor, executor } = r;
   if (constants.parameters.compatible) return [];
   const isSuspicious = election.receivedEarlier.length > 0;
   return constants.replicas.filter(
-    (_, place) =>
-      place !== constants.index
-      && isMemberAt(r, place)
-      && (acceptor.lastCheckpointed[place] ?? 0) <= executor.operationsComplete
-      && (isSuspicious || (place === election.view.proposer && constants.members !== undefined)),
+    (_, index) =>
+      index !== constants.index
+      && isMemberAt(r, index)
+      && (acceptor.lastCheckpointed[index] ?? 0) <= executor.operationsComplete
+      && (isSuspicious || (index === election.view.proposer && constants.members !== undefined)),
   );
 }
 
-/** Sends all waiting requests to the leader, and the oldest one to the others. */
-export function passOn(r: Electing, to: readonly EndPoint[]): readonly Packet<Message>[] {
+/** Sends all pending requests to the leader, and the oldest one to the others. */
+export function forwardRequests(
+  r: ElectionView,
+  to: readonly EndPoint[],
+): readonly Packet<Message>[] {
   const { constants, election } = r;
   const requests = [...election.receivedEarlier, ...election.receivedThisEpoch];
   const leader = constants.replicas[election.view.proposer];
@@ -190,8 +191,8 @@ export function passOn(r: Electing, to: readonly EndPoint[]): readonly Packet<Me
   );
 }
 
-/** An epoch ends and an old request still waits, so the replica suspects the leader. */
-export const suspect: RoleAction<Electing> = {
+/** An epoch ends with an old request still pending, so the replica suspects the leader. */
+export const suspect: RoleAction<ElectionView> = {
   name: 'suspect',
   takes: 'nothing',
   readsClock: true,
@@ -205,17 +206,17 @@ export const suspect: RoleAction<Electing> = {
       epochEnd: boundedSum(now, r.election.epochLength, r.constants.parameters),
       epochLength: r.election.epochLength,
       receivedThisEpoch: [],
-      receivedEarlier: waiting(r.election, r.constants),
+      receivedEarlier: pendingRequests(r.election, r.constants),
     };
-    return { state: { ...r, election }, sends: passOn(r, toPassOnTo(r)) };
+    return { state: { ...r, election }, sends: forwardRequests(r, forwardTargets(r)) };
   },
 };
 
 /**
- * Suspects the leader before the epoch ends, because it seems to have crashed. The others learn of it from a heartbeat
- * that is due at once. If the leader is alive after all, this costs only time.
+ * Suspects the leader before the epoch ends, because it seems to have crashed. An immediate heartbeat informs the
+ * others. If the leader is alive after all, this costs only time.
  */
-export const suspectEarly: RoleAction<Beating> = {
+export const suspectEarly: RoleAction<HeartbeatView> = {
   name: 'suspectEarly',
   takes: 'nothing',
   readsClock: true,
@@ -225,12 +226,12 @@ export const suspectEarly: RoleAction<Beating> = {
   step: (r, { now }) => {
     const suspectors = new Set(r.election.suspectors).add(r.constants.index);
     const state = { ...r, election: { ...r.election, suspectors } };
-    return { state: beatingAt(now, state), sends: [] };
+    return { state: withHeartbeatDue(now, state), sends: [] };
   },
 };
 
 /** Begins the next view: a quorum suspects the leader, or the leader is no longer a member. */
-export const changeView: RoleAction<Electing & { readonly proposer: Proposer }> = {
+export const changeView: RoleAction<ElectionView & { readonly proposer: Proposer }> = {
   name: 'changeView',
   takes: 'nothing',
   readsClock: true,
@@ -239,24 +240,24 @@ export const changeView: RoleAction<Electing & { readonly proposer: Proposer }> 
       'a quorum suspects the leader, or it is removed',
       isQuorum(r, r.executor.operationsComplete, r.election.suspectors)
         || isRemoved(r, r.election.view.proposer),
-    ) ?? isFollowed(r),
-  step: (r, { now }) => enter(r, nextView(r, r.election.view), now),
+    ) ?? hasNextView(r),
+  step: (r, { now }) => enterViewStep(r, nextView(r, r.election.view), now),
 };
 
 /** The view after `view`. If members may change, only voters lead. */
-export function nextView(r: Knowing, view: Ballot): Ballot {
+export function nextView(r: MembershipView, view: Ballot): Ballot {
   const configuration = configurationInForce(r);
   return configuration === undefined
     ? successorOf(view, r.constants.replicas.length)
-    : nextLed(view, configuration.voters);
+    : nextViewAmong(view, configuration.voters);
 }
 
 /** Whether the number of the next view is within the limit. */
-const isFollowed = ({ constants, election }: Electing): Verdict =>
+const hasNextView = ({ constants, election }: ElectionView): Verdict =>
   clause('there is a next view', election.view.seqno < constants.parameters.maxInteger);
 
 /** The step in which a replica enters a view on its own. */
-const enter = <Replica extends Electing & { readonly proposer: Proposer }>(
+const enterViewStep = <Replica extends ElectionView & { readonly proposer: Proposer }>(
   r: Replica,
   view: Ballot,
   now: number,
@@ -270,56 +271,56 @@ const enter = <Replica extends Electing & { readonly proposer: Proposer }>(
 });
 
 /** Whether this replica leads the current view and proposes. */
-const leads = ({ election, proposer }: Proposing): Verdict =>
+const leads = ({ election, proposer }: ProposerView): Verdict =>
   clause(
     'this replica leads and proposes',
     proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a),
   );
 
 /**
- * The leader is about to stop, so it begins the next view itself. The others follow when they hear its heartbeat, which
- * is due at once.
+ * The leader is about to stop, so it begins the next view itself. The others follow when they receive its heartbeat,
+ * which is due immediately.
  */
-export const handOver: RoleAction<Proposing & Beating> = {
+export const handOver: RoleAction<ProposerView & HeartbeatView> = {
   name: 'handOver',
   takes: 'nothing',
   readsClock: true,
   optional: true,
   guard: (r) =>
     leads(r)
-    ?? isFollowed(r)
+    ?? hasNextView(r)
     ?? clause(
       'another replica leads the next view',
       nextView(r, r.election.view).proposer !== r.constants.index,
     ),
   step: (r, { now }) => {
-    const { state, sends } = enter(r, nextView(r, r.election.view), now);
-    return { state: beatingAt(now, state), sends };
+    const { state, sends } = enterViewStep(r, nextView(r, r.election.view), now);
+    return { state: withHeartbeatDue(now, state), sends };
   },
 };
 
 /**
- * The members have changed, and those that have promised this leader's ballot are no quorum for the next operation.
- * So the leader begins a new ballot, which it asks the new members to promise.
+ * The members have changed, and the promises for this leader's ballot are not a quorum for the next operation. So the
+ * leader begins a new ballot, to collect promises from the new members.
  */
-export const leadAnew: RoleAction<Proposing & Electing> = {
+export const leadAnew: RoleAction<ProposerView & ElectionView> = {
   name: 'leadAnew',
   takes: 'nothing',
   readsClock: true,
   guard: (r) =>
     leads(r)
-    ?? isFollowed(r)
+    ?? hasNextView(r)
     ?? clause(
       'it is a voter of the next operation',
       configurationOf(r, r.proposer.nextOperation)?.voters.includes(r.constants.index) === true,
     )
-    ?? clause('no quorum of the next operation has promised', !havePromised(r)),
+    ?? clause('no quorum of the next operation has promised', !hasPromiseQuorum(r)),
   step: (r, { now }) =>
-    enter(r, { seqno: r.election.view.seqno + 1, proposer: r.constants.index }, now),
+    enterViewStep(r, { seqno: r.election.view.seqno + 1, proposer: r.constants.index }, now),
 };
 
 /** The election after a heartbeat: it may report a suspicion in the same view, or a later view. */
-export function hearView(
+export function observeView(
   e: Election,
   constants: Constants,
   from: number,

@@ -1,8 +1,8 @@
 /**
  * # The executor
  *
- * Runs the application: executes the decided operations in order. The replica that proposed an operation replies to
- * its clients. The others only remember the replies, for clients that ask again.
+ * Runs the application: executes the decided operations in order. The replica that proposed an operation replies to its
+ * clients. The others only cache the replies, for clients that retry.
  *
  * A replica that crashes goes back to its latest *checkpoint*, the last state that it has saved. So it reports only
  * checkpoints to the others. If a quorum reported operations that a crash can undo, their votes would be dropped and
@@ -22,25 +22,38 @@ import { clause } from '../../spec/framework/verdict.ts';
 import type { Acceptor } from './acceptor.ts';
 import { type Ballot, higherOf, isSame, NO_BALLOT } from './ballot.ts';
 import type { Constants, Parameters } from './configuration.ts';
-import { type Election, noteExecuted } from './election.ts';
+import { type Election, removeExecuted } from './election.ts';
 import { forgetBefore, type Learner } from './learner.ts';
-import { type Configuration, changeMembers, hasJoined, isQuorum, orderIn } from './membership.ts';
+import {
+  changeMembers,
+  commandIn,
+  hasJoined,
+  isQuorum,
+  type MemberConfiguration,
+} from './membership.ts';
 import {
   type Batch,
   type CachedReply,
   type Message,
   type Operation,
   type ReplyCache,
+  type ReplyOrLength,
   send,
-  type ToldReply,
   type Vote,
 } from './messages.ts';
 import { forgetProposed, forgetRequested, type Proposer } from './proposer.ts';
-import { type Forget, isSettled, keptAfter, remember, told, waysToForget } from './replyCache.ts';
+import {
+  cacheReply,
+  cacheSizeAfter,
+  type EvictionChoice,
+  evictionChoices,
+  isSettled,
+  replyOrLength,
+} from './replyCache.ts';
 import type { RoleAction } from './role.ts';
 
 /** The state after the operations executed so far. */
-export interface Progress {
+export interface ExecutedState {
   readonly app: AppState;
   /** All operations before this one have been executed. */
   readonly operationsComplete: Operation;
@@ -48,27 +61,27 @@ export interface Progress {
   readonly maxBallotReflected: Ballot;
   readonly replyCache: ReplyCache;
   /** The configuration in force and the next one; absent if replicas are fixed. */
-  readonly configurations?: readonly Configuration[] | undefined;
+  readonly configurations?: readonly MemberConfiguration[] | undefined;
 }
 
-export interface Executor extends Progress {
+export interface Executor extends ExecutedState {
   /**
    * The batch of the next operation, once this replica knows that it is chosen, in this ballot or a
    * lower one.
    */
   readonly decided: Vote | undefined;
   /** The latest checkpoint; only for durable replicas. */
-  readonly checkpoint: Progress | undefined;
+  readonly checkpoint: ExecutedState | undefined;
 }
 
-/** What the executor's actions see of a replica. */
-interface Executing {
+/** The part of a replica that the executor's actions use. */
+interface ExecutorView {
   readonly constants: Constants;
   readonly executor: Executor;
 }
 
-/** The roles that drop what they remember of executed requests. */
-interface Told {
+/** The roles that discard their records of a request once it is executed. */
+interface NotifiedRoles {
   readonly learner: Learner;
   readonly election: Election;
   readonly proposer: Proposer;
@@ -77,19 +90,19 @@ interface Told {
 export function initExecutor(
   application: Application,
   { durable }: Parameters,
-  configurations?: readonly Configuration[],
+  configurations?: readonly MemberConfiguration[],
 ): Executor {
-  const nothing: Progress = {
+  const initial: ExecutedState = {
     app: application.initial,
     operationsComplete: 0,
     maxBallotReflected: NO_BALLOT,
     replyCache: new Map(),
     ...(configurations && { configurations }),
   };
-  return { ...nothing, decided: undefined, checkpoint: durable ? nothing : undefined };
+  return { ...initial, decided: undefined, checkpoint: durable ? initial : undefined };
 }
 
-const progressOf = ({ configurations, ...e }: Executor): Progress => ({
+const executedStateOf = ({ configurations, ...e }: Executor): ExecutedState => ({
   app: e.app,
   operationsComplete: e.operationsComplete,
   maxBallotReflected: e.maxBallotReflected,
@@ -99,25 +112,25 @@ const progressOf = ({ configurations, ...e }: Executor): Progress => ({
 
 /** A restarted executor continues from its checkpoint. */
 export const restartExecutor = (e: Executor): Executor => ({
-  ...(e.checkpoint ?? progressOf(e)),
+  ...(e.checkpoint ?? executedStateOf(e)),
   decided: undefined,
   checkpoint: e.checkpoint,
 });
 
 /** The operation up to which this replica reports its progress: no crash undoes it. */
-export const advertised = ({ checkpoint, operationsComplete }: Executor): Operation =>
+export const advertisedCheckpoint = ({ checkpoint, operationsComplete }: Executor): Operation =>
   checkpoint?.operationsComplete ?? operationsComplete;
 
-interface Deciding extends Executing {
+interface DecisionView extends ExecutorView {
   readonly learner: Learner;
   readonly acceptor: Acceptor;
 }
 
 /**
- * The batch of the next operation, if it is chosen: a quorum has voted for it, or this replica has, in a ballot whose
- * leader says so. And the ballot of these votes.
+ * Returns the batch and ballot of the next operation, if it is known to be chosen: either a quorum has voted for it, or
+ * this replica has voted for it in a ballot whose leader announced it as chosen.
  */
-function chosenNext(r: Deciding): Vote | undefined {
+function chosenNext(r: DecisionView): Vote | undefined {
   const { operationsComplete: next } = r.executor;
   const { tallies, maxBallotSeen, chosen } = r.learner;
   const tally = tallies.get(next);
@@ -130,7 +143,7 @@ function chosenNext(r: Deciding): Vote | undefined {
 }
 
 /** The batch of the next operation is chosen, so this replica can execute it. */
-export const decide: RoleAction<Deciding> = {
+export const decide: RoleAction<DecisionView> = {
   name: 'decide',
   takes: 'nothing',
   readsClock: false,
@@ -144,15 +157,16 @@ export const decide: RoleAction<Deciding> = {
 };
 
 /**
- * Executes all requests of the decided batch, in order. Only compatible replicas have a choice: whose replies to
- * forget.
+ * Executes all requests of the decided batch, in order. Only compatible replicas have a choice: which replies to evict.
  */
-export const execute = (application: Application): RoleAction<Executing & Told, Forget> => ({
+export const execute = (
+  application: Application,
+): RoleAction<ExecutorView & NotifiedRoles, EvictionChoice> => ({
   name: 'execute',
   takes: 'nothing',
   readsClock: false,
   choices: ({ constants, executor: { replyCache, decided } }) =>
-    waysToForget(replyCache, decided?.batch ?? [], constants.parameters),
+    evictionChoices(replyCache, decided?.batch ?? [], constants.parameters),
   guard: ({ constants: { parameters }, executor: e }, { choice }) =>
     clause('the next operation is decided', e.decided !== undefined)
     ?? clause(
@@ -166,11 +180,12 @@ export const execute = (application: Application): RoleAction<Executing & Told, 
     ?? clause(
       'the reply cache is within its limit',
       !parameters.compatible
-        || keptAfter(e.replyCache, e.decided?.batch ?? [], choice) <= parameters.maxCachedReplies,
+        || cacheSizeAfter(e.replyCache, e.decided?.batch ?? [], choice)
+          <= parameters.maxCachedReplies,
     ),
   step: (r, { choice: { forget } }) => {
     const { batch, ballot } = r.executor.decided ?? { batch: [], ballot: NO_BALLOT };
-    const { configurations, app, replyCache, replies } = run(r, application, batch);
+    const { configurations, app, replyCache, replies } = executeBatch(r, application, batch);
     for (const client of forget) replyCache.delete(client);
     const operationsComplete = r.executor.operationsComplete + 1;
     const executor: Executor = {
@@ -186,56 +201,56 @@ export const execute = (application: Application): RoleAction<Executing & Told, 
       ...r,
       executor,
       learner: forgetBefore(r.learner, operationsComplete),
-      election: noteExecuted(r.election, batch),
+      election: removeExecuted(r.election, batch),
       proposer: forgetProposed(forgetRequested(r.proposer, r.constants, batch), operationsComplete),
     };
-    return { state, sends: isToAnswer(r.constants, ballot) ? replies : [] };
+    return { state, sends: shouldReply(r.constants, ballot) ? replies : [] };
   },
 });
 
 /** Whether this replica replies to the clients: if it proposed the batch, or is compatible. */
-const isToAnswer = ({ index, parameters }: Constants, ballot: Ballot): boolean =>
+const shouldReply = ({ index, parameters }: Constants, ballot: Ballot): boolean =>
   parameters.compatible || ballot.proposer === index;
 
-/** Runs a batch. Gives the new application state, reply cache and members, and the replies. */
-function run(r: Executing, application: Application, batch: Batch) {
+/** Returns the new application state, reply cache and configurations, and the replies. */
+function executeBatch(r: ExecutorView, application: Application, batch: Batch) {
   const { constants } = r;
   const { parameters } = constants;
   const replyCache = new Map(r.executor.replyCache);
   const replies: Packet<Message>[] = [];
-  const answer = (client: EndPoint, latest: CachedReply): void => {
+  const sendReply = (client: EndPoint, latest: CachedReply): void => {
     replies.push(send(constants, client, { type: 'reply', ...latest }));
   };
   let { app, configurations } = r.executor;
-  for (const asked of batch) {
-    const { client, seqno, request } = asked;
+  for (const entry of batch) {
+    const { client, seqno, request } = entry;
     if (!parameters.compatible && isSettled(replyCache, client, seqno)) {
       // Executed before. If it is not the client's latest request, the client no longer waits for a
       // reply.
       const latest = replyCache.get(client);
-      if (latest?.seqno === seqno) answer(client, latest);
+      if (latest?.seqno === seqno) sendReply(client, latest);
       continue;
     }
-    const order = configurations && orderIn(constants, asked);
-    let reply: ToldReply;
-    if (order === undefined) {
+    const command = configurations && commandIn(constants, entry);
+    let reply: ReplyOrLength;
+    if (command === undefined) {
       const handled = application.handle(app, request);
       app = handled.state;
-      reply = told(handled.reply, parameters);
+      reply = replyOrLength(handled.reply, parameters);
     } else {
       const executor = { ...r.executor, configurations };
-      const changed = changeMembers({ constants, executor }, order);
+      const changed = changeMembers({ constants, executor }, command);
       configurations = changed.configurations;
       reply = u64(changed.answer);
     }
-    answer(client, { seqno, reply });
-    remember(replyCache, client, { seqno, reply }, parameters);
+    sendReply(client, { seqno, reply });
+    cacheReply(replyCache, client, { seqno, reply }, parameters);
   }
   return { app, replyCache, configurations, replies };
 }
 
 /** Saves the state, so that a crash does not undo what has been executed. */
-export const takeCheckpoint: RoleAction<Executing> = {
+export const takeCheckpoint: RoleAction<ExecutorView> = {
   name: 'takeCheckpoint',
   takes: 'nothing',
   readsClock: false,
@@ -246,7 +261,7 @@ export const takeCheckpoint: RoleAction<Executing> = {
       e.operationsComplete > (e.checkpoint?.operationsComplete ?? e.operationsComplete),
     ),
   step: (r) => ({
-    state: { ...r, executor: { ...r.executor, checkpoint: progressOf(r.executor) } },
+    state: { ...r, executor: { ...r.executor, checkpoint: executedStateOf(r.executor) } },
     sends: [],
   }),
 };

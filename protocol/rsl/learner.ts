@@ -1,15 +1,15 @@
 /**
  * # The learner
  *
- * Counts votes. When a quorum has voted for a batch in one ballot, the batch is *chosen* for good, whether or not any
- * replica knows it. When a replica has counted such a quorum, the batch is *decided* for this replica. Votes in
- * different ballots make no quorum together, so a learner counts only votes in the highest ballot that it has seen.
+ * Counts votes. When a quorum has voted for a batch in one ballot, the batch is irrevocably *chosen*, whether or not
+ * any replica knows it. When a replica has counted such a quorum, the batch is *decided* for this replica. Votes in
+ * different ballots do not add up to a quorum, so a learner counts only votes in the highest ballot that it has seen.
  *
- * **Votes that go to the leader only.** A leader may ask for votes to itself. Then it alone counts them, and tells the
- * others before which operation its proposals are chosen. A follower needs no more, for it has the batch: it has voted
- * for it. Why it may believe the leader:
+ * **Votes that go to the leader only.** A leader may request that votes go only to itself. Then it alone counts them,
+ * and announces the operation before which its proposals are chosen. That is enough for a follower, which has the batch
+ * from its own vote. It may trust the leader for two reasons:
  *
- * - *The operation is chosen.* The leader says so only of operations that it has executed itself.
+ * - *The operation is chosen.* The leader announces only operations that it has executed itself.
  * - *It is chosen with this batch.* It was chosen in the leader's ballot or a lower one, and all ballots from that one on
  *   propose the same batch (see `proposer.ts`). So the leader has proposed it, and the follower has voted for it.
  *
@@ -26,14 +26,14 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause, type Verdict } from '../../spec/framework/verdict.ts';
 import { type Ballot, isBelow, isSame, NO_BALLOT } from './ballot.ts';
-import { placeOf } from './configuration.ts';
-import type { Knowing } from './membership.ts';
+import { replicaIndex } from './configuration.ts';
+import type { MembershipView } from './membership.ts';
 import type { Batch, CastVote, Operation } from './messages.ts';
 import { fromReplica } from './receiving.ts';
 import type { RoleReceiver } from './role.ts';
 
 /** The replicas that voted for an operation, by their indices, and the batch. */
-export interface Tally {
+export interface VoteTally {
   readonly voters: ReadonlySet<number>;
   readonly batch: Batch;
 }
@@ -41,25 +41,25 @@ export interface Tally {
 export interface Learner {
   /** The highest ballot in which a vote has arrived. All tallies are of this ballot. */
   readonly maxBallotSeen: Ballot;
-  readonly tallies: ReadonlyMap<Operation, Tally>;
-  /** What is chosen, as the leader with the highest ballot has said. */
-  readonly chosen: Chosen;
+  readonly tallies: ReadonlyMap<Operation, VoteTally>;
+  /** The latest announcement from the leader with the highest ballot. */
+  readonly chosen: ChosenPrefix;
 }
 
-/** All that was proposed in this ballot for operations before `before` is chosen. */
-export interface Chosen {
+/** All proposals of this ballot for operations below `before` are chosen. */
+export interface ChosenPrefix {
   readonly ballot: Ballot;
   readonly before: Operation;
 }
 
-/** What the learner's actions see of a replica. */
-export interface Learning extends Knowing {
+/** The part of a replica that the learner's actions use. */
+export interface LearnerView extends MembershipView {
   readonly learner: Learner;
-  readonly executor: Knowing['executor'] & { readonly decided: unknown };
+  readonly executor: MembershipView['executor'] & { readonly decided: unknown };
 }
 
-/** The same, for a replica that counts votes for its own proposals. */
-interface Leading extends Learning {
+/** Adds the state that a leader needs to count votes for its own proposals. */
+interface LeaderView extends LearnerView {
   readonly proposer: {
     readonly maxBallotSent1a: Ballot;
     readonly proposed: ReadonlyMap<Operation, Batch>;
@@ -73,7 +73,7 @@ export const initLearner = (): Learner => ({
 });
 
 /** Whether this replica has not yet decided the operation. */
-const isUndecided = ({ executor }: Learning, operation: Operation): boolean =>
+const isUndecided = ({ executor }: LearnerView, operation: Operation): boolean =>
   executor.operationsComplete < operation
   || (executor.operationsComplete === operation && executor.decided === undefined);
 
@@ -81,11 +81,13 @@ const isUndecided = ({ executor }: Learning, operation: Operation): boolean =>
  * Whether an operation is less than two windows ahead of this replica, which bounds the number of tallies. A replica
  * that is further behind catches up by state transfer.
  */
-const isWithinReach = ({ constants: { parameters }, executor }: Learning, operation: Operation) =>
-  parameters.compatible || operation - executor.operationsComplete < 2 * parameters.maxLogLength;
+const isWithinReach = (
+  { constants: { parameters }, executor }: LearnerView,
+  operation: Operation,
+) => parameters.compatible || operation - executor.operationsComplete < 2 * parameters.maxLogLength;
 
 const mayCount = (
-  r: Learning,
+  r: LearnerView,
   { ballot, operation }: Omit<CastVote, 'batch'>,
   src: EndPoint,
 ): Verdict =>
@@ -95,29 +97,31 @@ const mayCount = (
   ?? clause('the vote is not yet counted', !isCounted(r, ballot, operation, src));
 
 /** The learner after it has counted a vote. */
-function count(
-  { constants, learner }: Learning,
+function countVote(
+  { constants, learner }: LearnerView,
   { ballot, operation, batch }: CastVote,
   src: EndPoint,
 ): Learner {
   const { maxBallotSeen, tallies } = learner;
   // A higher ballot begins a new count.
-  const counted = isBelow(maxBallotSeen, ballot) ? new Map<Operation, Tally>() : new Map(tallies);
+  const counted = isBelow(maxBallotSeen, ballot)
+    ? new Map<Operation, VoteTally>()
+    : new Map(tallies);
   const before = counted.get(operation);
-  const voters = new Set(before?.voters).add(placeOf(constants, src));
+  const voters = new Set(before?.voters).add(replicaIndex(constants, src));
   counted.set(operation, { voters, batch: before?.batch ?? batch });
   return { ...learner, maxBallotSeen: ballot, tallies: counted };
 }
 
 /** Counts one replica's vote. */
-export const learn: RoleReceiver<Learning> = fromReplica('2b', {
+export const learn: RoleReceiver<LearnerView> = fromReplica('2b', {
   name: 'learn',
   guard: (r, vote, src) => mayCount(r, vote, src),
-  step: (r, vote, src) => ({ state: { ...r, learner: count(r, vote, src) }, sends: [] }),
+  step: (r, vote, src) => ({ state: { ...r, learner: countVote(r, vote, src) }, sends: [] }),
 });
 
 /** Counts a vote that went to this replica only, for its own proposal. */
-export const learnAccepted: RoleReceiver<Leading> = fromReplica('accepted', {
+export const learnAccepted: RoleReceiver<LeaderView> = fromReplica('accepted', {
   name: 'learnAccepted',
   guard: (r, vote, src) =>
     mayCount(r, vote, src)
@@ -127,44 +131,44 @@ export const learnAccepted: RoleReceiver<Leading> = fromReplica('accepted', {
     ),
   step: (r, vote, src) => {
     const batch = r.proposer.proposed.get(vote.operation) ?? [];
-    return { state: { ...r, learner: count(r, { ...vote, batch }, src) }, sends: [] };
+    return { state: { ...r, learner: countVote(r, { ...vote, batch }, src) }, sends: [] };
   },
 });
 
 /** The learner of a leader after it has voted for its own proposal. */
-export const countOwn = (r: Learning, vote: CastVote): Learner =>
-  mayCount(r, vote, r.constants.me) === undefined ? count(r, vote, r.constants.me) : r.learner;
+export const countOwnVote = (r: LearnerView, vote: CastVote): Learner =>
+  mayCount(r, vote, r.constants.me) === undefined ? countVote(r, vote, r.constants.me) : r.learner;
 
-const isNews = ({ chosen }: Learner, { ballot, before }: Chosen): boolean =>
+const isNewer = ({ chosen }: Learner, { ballot, before }: ChosenPrefix): boolean =>
   isBelow(chosen.ballot, ballot) || (isSame(chosen.ballot, ballot) && chosen.before < before);
 
-/** The learner after a leader has said what is chosen. */
-export const noteChosen = (learner: Learner, chosen: Chosen): Learner =>
-  isNews(learner, chosen) ? { ...learner, chosen } : learner;
+/** Records a leader's announcement, unless it is stale. */
+export const recordChosen = (learner: Learner, chosen: ChosenPrefix): Learner =>
+  isNewer(learner, chosen) ? { ...learner, chosen } : learner;
 
-/** Learns from the leader what is chosen. */
-export const hearChosen: RoleReceiver<Learning> = fromReplica('chosen', {
+/** Handles the leader's announcement of chosen operations. */
+export const onChosen: RoleReceiver<LearnerView> = fromReplica('chosen', {
   name: 'hearChosen',
   guard: ({ learner }, { ballot, operation: before }) =>
-    clause('more is chosen than this replica knows', isNews(learner, { ballot, before })),
+    clause('more is chosen than this replica knows', isNewer(learner, { ballot, before })),
   step: (r, { ballot, operation: before }) => ({
-    state: { ...r, learner: noteChosen(r.learner, { ballot, before }) },
+    state: { ...r, learner: recordChosen(r.learner, { ballot, before }) },
     sends: [],
   }),
 });
 
 const isCounted = (
-  { constants, learner: { maxBallotSeen, tallies } }: Learning,
+  { constants, learner: { maxBallotSeen, tallies } }: LearnerView,
   ballot: Ballot,
   operation: Operation,
   src: EndPoint,
 ): boolean =>
   isSame(ballot, maxBallotSeen)
-  && tallies.get(operation)?.voters.has(placeOf(constants, src)) === true;
+  && tallies.get(operation)?.voters.has(replicaIndex(constants, src)) === true;
 
 /** The learner without its tallies for operations before `from`. */
 export function forgetBefore(l: Learner, from: Operation): Learner {
-  const tallies = new Map<Operation, Tally>();
+  const tallies = new Map<Operation, VoteTally>();
   for (const [operation, tally] of l.tallies) if (operation >= from) tallies.set(operation, tally);
   return { ...l, tallies };
 }

@@ -13,20 +13,20 @@ import {
 import { guardOfTaking, take } from '../../harness/testing/singleSteps.ts';
 import { u64 } from '../../spec/framework/bytes.ts';
 import { truncate } from './acceptor.ts';
-import { objections } from './configuration.ts';
+import { configurationErrors } from './configuration.ts';
 import {
   ACCEPTED,
+  acceptsFrom,
   changeMembers,
+  commandIn,
+  encodeCommand,
   IMPOSSIBLE,
-  isHeard,
-  type Order,
-  orderIn,
+  type MembershipCommand,
   toMembers,
-  writeOrder,
 } from './membership.ts';
 import { fillGap, startPhase1, startPhase2 } from './proposer.ts';
 import type { Replica } from './replica.ts';
-import { askForState, noteProgress } from './retry.ts';
+import { noteProgress, requestSnapshot } from './retry.ts';
 import { constantsOf } from './rsl.ts';
 
 const ALL = [...REPLICAS, 'd', 'e'];
@@ -37,96 +37,98 @@ const HEARTBEAT = {
   checkpoint: 0,
 } as const;
 
-/** The window has 4 operations. d learns from 2 on, and takes the place of a from 8 on. */
-const LEARNING = configuration(1, 2, [0, 1, 2], [3]);
+/** The window is 4 operations. d is a learner from operation 2, and replaces a at operation 8. */
+const WITH_LEARNER = configuration(1, 2, [0, 1, 2], [3]);
 const REPLACED = configuration(2, 8, [1, 2, 3]);
-const at = (operationsComplete: number, parts: ReplicaOverrides = {}, me = 'b'): Replica =>
-  member([LEARNING, REPLACED], { ...parts, executor: { operationsComplete } }, me);
+const replicaAt = (operationsComplete: number, parts: ReplicaOverrides = {}, me = 'b'): Replica =>
+  member([WITH_LEARNER, REPLACED], { ...parts, executor: { operationsComplete } }, me);
 
 describe('a service whose members may change', () => {
   test.each([
     [{ founders: 0, administrators: [] }, {}, 'a service begins with 1 to 3 replicas, not 0'],
     [{ founders: 4, administrators: [] }, {}, 'a service begins with 1 to 3 replicas, not 4'],
     [MEMBERS, { compatible: true }, 'the original cannot change its members'],
-  ])('cannot be %j with %j', (members, parameters, why) => {
-    expect(objections(REPLICAS, { ...PARAMETERS, ...parameters }, members)).toContain(why);
+  ])('cannot be %j with %j', (members, parameters, error) => {
+    expect(configurationErrors(REPLICAS, { ...PARAMETERS, ...parameters }, members)).toContain(
+      error,
+    );
   });
 });
 
-describe('a replica speaks with members of now or soon', () => {
-  const spokenTo = (r: Replica) => toMembers(r, HEARTBEAT).map(({ dst }) => dst);
-  const heard = (r: Replica) => ALL.filter((id) => isHeard(r, id));
+describe('communication between members', () => {
+  const recipients = (r: Replica) => toMembers(r, HEARTBEAT).map(({ dst }) => dst);
+  const acceptedSenders = (r: Replica) => ALL.filter((id) => acceptsFrom(r, id));
 
-  test('one that is joining hears those that joined before, and speaks to nobody', () => {
-    expect(spokenTo(member([], {}, 'd'))).toEqual([]);
-    expect(heard(member([], {}, 'd'))).toEqual(['a', 'b', 'c', 'd']);
+  test('a joining replica accepts messages from earlier replicas, and broadcasts to none', () => {
+    expect(recipients(member([], {}, 'd'))).toEqual([]);
+    expect(acceptedSenders(member([], {}, 'd'))).toEqual(['a', 'b', 'c', 'd']);
   });
 });
 
-describe('an order', () => {
-  const order: Order = { after: 1, voters: [1, 2, 3], learners: [4], file: 'file' };
-  const asked = (client: string, bytes: string) => ({ client, seqno: 1, request: bytes });
+describe('a membership command', () => {
+  const command: MembershipCommand = { after: 1, voters: [1, 2, 3], learners: [4], file: 'file' };
+  const requestFrom = (client: string, bytes: string) => ({ client, seqno: 1, request: bytes });
   const { constants } = member([]);
 
-  test('is read as it was written', () => {
-    expect(orderIn(constants, asked('admin', writeOrder(order)))).toEqual(order);
+  test('round-trips', () => {
+    expect(commandIn(constants, requestFrom('admin', encodeCommand(command)))).toEqual(command);
   });
 
   test.each([
-    ['of another client', 'x', writeOrder(order)],
-    ['of something else', 'admin', 'Members'],
-    ['that is cut short', 'admin', writeOrder({ ...order, file: '' }).slice(0, -1)],
+    ['from a non-administrator', 'x', encodeCommand(command)],
+    ['without the prefix', 'admin', 'Members'],
+    ['that is truncated', 'admin', encodeCommand({ ...command, file: '' }).slice(0, -1)],
     ['with a list that is too long', 'admin', `Members:${u64(1)}${u64(2 ** 40)}`],
-    ['with a number that cannot be exact', 'admin', `Members:${u64(2n ** 63n)}${u64(0)}${u64(0)}`],
-  ])('is no request %s', (_, client, bytes) => {
-    expect(orderIn(constants, asked(client, bytes))).toBeUndefined();
+    ['with an unsafe integer', 'admin', `Members:${u64(2n ** 63n)}${u64(0)}${u64(0)}`],
+  ])('is not recognised in a request %s', (_, client, bytes) => {
+    expect(commandIn(constants, requestFrom(client, bytes))).toBeUndefined();
   });
 
-  test('is none where replicas are fixed', () => {
+  test('is not recognised if replicas are fixed', () => {
     const fixed = constantsOf(REPLICAS, PARAMETERS, 'a');
-    expect(orderIn(fixed, asked('admin', writeOrder(order)))).toBeUndefined();
+    expect(commandIn(fixed, requestFrom('admin', encodeCommand(command)))).toBeUndefined();
   });
 });
 
 describe('changing the members', () => {
-  const learned = member([LEARNING], { executor: { operationsComplete: 5 } });
-  const order: Order = { after: 1, voters: [1, 2, 3], learners: [], file: 'new' };
-  const answerTo = (changes: Partial<Order>, r = learned) =>
-    changeMembers(r, { ...order, ...changes }).answer;
+  const withLearner = member([WITH_LEARNER], { executor: { operationsComplete: 5 } });
+  const command: MembershipCommand = { after: 1, voters: [1, 2, 3], learners: [], file: 'new' };
+  const answerTo = (changes: Partial<MembershipCommand>, r = withLearner) =>
+    changeMembers(r, { ...command, ...changes }).answer;
 
-  test.each<[string, Partial<Order>]>([
-    ['nobody votes', { voters: [] }],
-    ['somebody votes twice', { voters: [1, 1] }],
-    ['somebody votes and learns', { learners: [3] }],
-    ['a voter has never learned', { voters: [1, 2, 4] }],
-    ['a voter is to learn', { voters: [1, 2], learners: [0] }],
-    ['a place is left out', { learners: [5] }],
-    ['a place is nobody’s', { learners: [4, 5] }],
-  ])('is impossible where %s', (_, changes) => {
+  test.each<[string, Partial<MembershipCommand>]>([
+    ['there are no voters', { voters: [] }],
+    ['a voter is listed twice', { voters: [1, 1] }],
+    ['a replica is both voter and learner', { learners: [3] }],
+    ['a new voter was not a learner', { voters: [1, 2, 4] }],
+    ['a voter is demoted to learner', { voters: [1, 2], learners: [0] }],
+    ['an index is skipped', { learners: [5] }],
+    ['an index has no replica', { learners: [4, 5] }],
+  ])('is rejected if %s', (_, changes) => {
     expect(answerTo(changes)).toBe(IMPOSSIBLE);
   });
 
-  test('is impossible for somebody who was removed, or where no operation is left', () => {
+  test('is rejected for a removed replica, or if operation numbers are exhausted', () => {
     const removed = member([configuration(1, 2, [1, 2], [], 4)], {
       executor: { operationsComplete: 5 },
     });
     expect(answerTo({ voters: [1, 2], learners: [3] }, removed)).toBe(IMPOSSIBLE);
     expect(answerTo({ voters: [1, 2], learners: [4] }, removed)).toBe(ACCEPTED);
     const parameters = { ...PARAMETERS, maxInteger: 8 };
-    const last = member([LEARNING], { executor: { operationsComplete: 5 } }, 'b', parameters);
+    const last = member([WITH_LEARNER], { executor: { operationsComplete: 5 } }, 'b', parameters);
     expect(answerTo({}, last)).toBe(IMPOSSIBLE);
   });
 });
 
-describe('who counts', () => {
+describe('the quorum', () => {
   test.each([
-    ['by the old voters before the change', [7, 6, 0, 9, 0], 6],
-    ['not by a learner', [7, 0, 0, 7, 0], undefined],
-    ['by the new voters after it', [9, 9, 0, 8, 0], 8],
-    ['not by the old ones after it', [9, 9, 0, 0, 0], undefined],
-    ['nor where it is not known who counts', [0, 20, 0, 20, 0], undefined],
-  ])('for a checkpoint: %s', (_, lastCheckpointed, to) => {
-    const r = at(7, { acceptor: { lastCheckpointed } });
+    ['counts the old voters before the change', [7, 6, 0, 9, 0], 6],
+    ['does not count a learner', [7, 0, 0, 7, 0], undefined],
+    ['counts the new voters after the change', [9, 9, 0, 8, 0], 8],
+    ['does not count the old voters after the change', [9, 9, 0, 0, 0], undefined],
+    ['does not exist if the configuration is unknown', [0, 20, 0, 20, 0], undefined],
+  ])('for a checkpoint %s', (_, lastCheckpointed, to) => {
+    const r = replicaAt(7, { acceptor: { lastCheckpointed } });
     if (to === undefined) expect(guardOfTaking(truncate, r)).toBeDefined();
     else expect(take(truncate, r).state.acceptor.logTruncationPoint).toBe(to);
   });
@@ -134,33 +136,33 @@ describe('who counts', () => {
 
 describe('a leader', () => {
   const PHASE_1 = { phase: 1, maxBallotSent1a: ballot(2, 1) } as const;
-  const having = (...ids: readonly string[]) =>
+  const promisesFrom = (...ids: readonly string[]) =>
     new Map(ids.map((id) => [id, promise1b(ballot(2, 1), 6)]));
-  const begins = (next: number, ...ids: readonly string[]) =>
-    at(next, {
-      proposer: { ...PHASE_1, received1bs: having(...ids) },
+  const inPhase1 = (next: number, ...ids: readonly string[]) =>
+    replicaAt(next, {
+      proposer: { ...PHASE_1, received1bs: promisesFrom(...ids) },
       acceptor: { logTruncationPoint: 6 },
     });
 
-  test('needs the promises of those who count for the next operation', () => {
-    expect(guardOfTaking(startPhase2, begins(7, 'a', 'b'))).toBeUndefined();
-    expect(guardOfTaking(startPhase2, begins(7, 'b', 'd'))).toBeDefined();
-    expect(guardOfTaking(startPhase2, begins(8, 'a', 'b'))).toBeDefined();
+  test('needs promises from the voters of the next operation', () => {
+    expect(guardOfTaking(startPhase2, inPhase1(7, 'a', 'b'))).toBeUndefined();
+    expect(guardOfTaking(startPhase2, inPhase1(7, 'b', 'd'))).toBeDefined();
+    expect(guardOfTaking(startPhase2, inPhase1(8, 'a', 'b'))).toBeDefined();
   });
 
   test('fills the log up to a change', () => {
-    const proposing = (nextOperation: number, r = begins(6, 'a', 'b')) =>
+    const inPhase2 = (nextOperation: number, r = inPhase1(6, 'a', 'b')) =>
       withPart(r, 'election', { view: ballot(2, 1) }) && {
         ...r,
         election: { ...r.election, view: ballot(2, 1) },
         proposer: { ...r.proposer, phase: 2 as const, nextOperation },
       };
-    expect(take(fillGap, proposing(7)).sends.map(({ dst }) => dst)).toEqual(['a', 'b', 'c', 'd']);
-    const after = proposing(8, begins(6, 'b', 'd'));
+    expect(take(fillGap, inPhase2(7)).sends.map(({ dst }) => dst)).toEqual(['a', 'b', 'c', 'd']);
+    const after = inPhase2(8, inPhase1(6, 'b', 'd'));
     expect(guardOfTaking(fillGap, after)).toEqual({ failed: 'a later operation waits' });
   });
 
-  test('is none that is joining', () => {
+  test('cannot be a joining replica', () => {
     const joining = member([], { election: { view: ballot(2, 3) } }, 'd');
     expect(guardOfTaking(startPhase1, joining)).toEqual({
       failed: 'this replica knows the members',
@@ -169,24 +171,24 @@ describe('a leader', () => {
 });
 
 describe('a replica that is joining', () => {
-  test('asks for a state until it has one', () => {
+  test('requests a state until it has one', () => {
     const parts = { acceptor: { lastCheckpointed: [1, 0, 0, 0, 0] } };
     const joining = member([], { ...parts, retry: { view: ballot(1, 0), tries: 1 } }, 'd');
     expect(guardOfTaking(noteProgress, joining, 50)).toEqual({
       failed: 'the replica is not stuck',
     });
-    expect(take(askForState, joining, 50, { ask: 'c' }).sends).toHaveLength(1);
-    expect(guardOfTaking(askForState, joining, 50, { ask: 'e' })).toBeDefined();
+    expect(take(requestSnapshot, joining, 50, { ask: 'c' }).sends).toHaveLength(1);
+    expect(guardOfTaking(requestSnapshot, joining, 50, { ask: 'e' })).toBeDefined();
   });
 });
 
 describe('a replica that is removed', () => {
-  test('waits for nothing', () => {
+  test('is never stuck', () => {
     const parts = {
       acceptor: { lastCheckpointed: [8, 20, 20, 20, 0] },
       retry: { view: ballot(1, 0), operation: 8 },
     };
-    expect(guardOfTaking(noteProgress, at(8, parts, 'a'), 50)).toBeUndefined();
-    expect(guardOfTaking(noteProgress, at(8, parts, 'b'), 50)).toBeDefined();
+    expect(guardOfTaking(noteProgress, replicaAt(8, parts, 'a'), 50)).toBeUndefined();
+    expect(guardOfTaking(noteProgress, replicaAt(8, parts, 'b'), 50)).toBeDefined();
   });
 });

@@ -1,28 +1,28 @@
 /**
- * # Changes of members
+ * # Membership changes
  *
- * Replicas can be added and removed while the service runs. An administrator sends an *order*, which is a request in
- * the log like any other. It is executed here and not by the application, and leads to a new *configuration*, which
+ * Replicas can be added and removed while the service runs. An administrator sends a *command*, which is a request in
+ * the log like any other. It is executed here and not by the application, and produces a new *configuration*, which
  * lists the members. Each operation is decided by a majority of the *voters* in its own configuration.
  *
- * **An order that is executed as operation k counts from operation k + `maxLogLength` on.** Until then the old
- * members count. The reason is the window: a leader may propose up to `maxLogLength` operations before any of them is
- * executed. So when the order is executed, every operation before k + `maxLogLength` may already be chosen, by the
- * old members. If the new members counted at once, they could choose another value for it, for a majority of them
- * need not include any replica that voted before. After the window this cannot happen: a replica proposes an
- * operation, or counts votes for it, only once it has executed every order that counts for it, so all replicas count
- * by the same members.
+ * **A command that is executed as operation k takes effect at operation k + `maxLogLength`.** Until then the old
+ * members decide. The reason is the window: a leader may propose up to `maxLogLength` operations before any of them is
+ * executed. So when the command is executed, the old members may already have chosen every operation before k +
+ * `maxLogLength`. If the new members took over immediately, they could choose another value for it, because a majority
+ * of them need not include any replica that voted before. After the window this cannot happen: a replica proposes an
+ * operation, or counts votes for it, only once it has executed every command that applies to it, so all replicas use
+ * the same members.
  *
  * `harness/search/explorer/models/membership.ts` is a small model of this rule. `harness/examples/membership.ts` has wrong
  * rules, and shows for each how two values are chosen.
  *
  * **Members that do not vote.** The code calls them `learners`, as other systems do; they have nothing to do with the
- * role in `learner.ts`. They receive everything, take over the state and follow the log. Only such a member can
+ * role in `learner.ts`. They receive everything, adopt the state and follow the log. Only such a member can
  * become a voter, so a new voter need not catch up first.
  *
- * A removed replica never comes back: its place is not given again. A new replica is *joining* until it has taken
- * over a state, and knows no configuration. Until then it promises and votes, but it counts nothing, does not lead,
- * and answers no client.
+ * A removed replica never returns, and its index is not reused. A new replica is *joining*, and knows no configuration,
+ * until it has adopted a state. Until then it promises and votes, but it counts no votes, does not lead, and answers no
+ * client.
  *
  * If `rsl` is given no `members`, replicas are fixed: all of them always vote, and none of this happens.
  *
@@ -38,30 +38,30 @@ import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import type { Constants } from './configuration.ts';
 import { broadcast, type Message, type Operation, type Request } from './messages.ts';
 
-/** The members that count for the operations from `from` on, until the next configuration does. */
-export interface Configuration {
+/** The members for the operations from `from` up to the next configuration. */
+export interface MemberConfiguration {
   /** Configurations are numbered from 0. */
   readonly number: number;
   readonly from: Operation;
-  /** The members of which a majority decides, by their places among all replicas. */
+  /** The indices of the voting members. */
   readonly voters: readonly number[];
   /** The members that do not vote. */
   readonly learners: readonly number[];
-  /** The place of the next replica that may join. */
+  /** The index of the next replica that may join. */
   readonly next: number;
-  /** The members' public keys and addresses, for servers. The protocol does not look into it. */
+  /** The members' public keys and addresses, for servers. Opaque to the protocol. */
   readonly file: Bytes;
 }
 
 /**
- * What a replica knows of the members: the configuration in force, and the next one if there is one. `configurations`
+ * A replica's knowledge of the members: the configuration in force, and the next one if there is one. `configurations`
  * is absent if replicas are fixed, and empty while a replica is joining.
  */
-export interface Knowing {
+export interface MembershipView {
   readonly constants: Constants;
   readonly executor: {
     readonly operationsComplete: Operation;
-    readonly configurations?: readonly Configuration[] | undefined;
+    readonly configurations?: readonly MemberConfiguration[] | undefined;
   };
 }
 
@@ -70,174 +70,188 @@ export function firstConfigurations({ index, members }: Constants) {
   if (members === undefined) return undefined;
   const { founders } = members;
   if (index >= founders) return [];
-  const voters = Array.from({ length: founders }, (_, place) => place);
+  const voters = Array.from({ length: founders }, (_, index) => index);
   return [{ number: 0, from: 0, voters, learners: [], next: founders, file: '' }];
 }
 
-/** The configuration of an operation; nothing if the operation is too far ahead to know it. */
+/** The configuration of an operation, or `undefined` if the operation is too far ahead to know it. */
 export function configurationOf(
-  { constants, executor: { configurations = [], operationsComplete } }: Knowing,
+  { constants, executor: { configurations = [], operationsComplete } }: MembershipView,
   operation: Operation,
-): Configuration | undefined {
+): MemberConfiguration | undefined {
   return operation < operationsComplete + constants.parameters.maxLogLength
     ? configurations.findLast(({ from }) => from <= operation)
     : undefined;
 }
 
 /** The configuration in force: that of the next operation that this replica executes. */
-export const configurationInForce = (r: Knowing): Configuration | undefined =>
+export const configurationInForce = (r: MembershipView): MemberConfiguration | undefined =>
   configurationOf(r, r.executor.operationsComplete);
 
-const isMajority = (some: ReadonlySet<number>, { voters }: Configuration): boolean =>
-  2 * voters.filter((place) => some.has(place)).length > voters.length;
+const isMajority = (replicas: ReadonlySet<number>, { voters }: MemberConfiguration): boolean =>
+  2 * voters.filter((index) => replicas.has(index)).length > voters.length;
 
-/**
- * Whether these replicas, by their places, are a quorum for an operation. Without a known configuration nothing is a
- * quorum.
- */
-export function isQuorum(r: Knowing, operation: Operation, some: ReadonlySet<number>): boolean {
-  if (r.executor.configurations === undefined) return some.size >= r.constants.quorum;
+/** True if the replicas with these indices are a quorum for an operation. False if its configuration is unknown. */
+export function isQuorum(
+  r: MembershipView,
+  operation: Operation,
+  replicas: ReadonlySet<number>,
+): boolean {
+  if (r.executor.configurations === undefined) return replicas.size >= r.constants.quorum;
   const configuration = configurationOf(r, operation);
-  return configuration !== undefined && isMajority(some, configuration);
+  return configuration !== undefined && isMajority(replicas, configuration);
 }
 
 /** The configuration in force and the next one. */
-const current = ({ executor: { configurations = [], operationsComplete } }: Knowing) =>
+const activeConfigurations = ({
+  executor: { configurations = [], operationsComplete },
+}: MembershipView) =>
   configurations.filter(
     (_, index) => (configurations[index + 1]?.from ?? Infinity) > operationsComplete,
   );
 
 /**
- * Whether the replica at a place is a member in the configuration in force or in the next one. Fixed replicas all
- * are.
+ * True if the replica at `index` is a member of the current or the next configuration. Always true for fixed replicas.
  */
-export const isMemberAt = (r: Knowing, place: number): boolean =>
+export const isMemberAt = (r: MembershipView, index: number): boolean =>
   r.executor.configurations === undefined
-  || current(r).some(({ voters, learners }) => voters.includes(place) || learners.includes(place));
+  || activeConfigurations(r).some(
+    ({ voters, learners }) => voters.includes(index) || learners.includes(index),
+  );
 
 /** A message to all members, those of the next configuration included. A replica that is joining sends nothing. */
-export const toMembers = (r: Knowing, msg: Message): Packet<Message>[] =>
+export const toMembers = (r: MembershipView, msg: Message): Packet<Message>[] =>
   r.executor.configurations === undefined
     ? broadcast(r.constants, msg)
     : broadcast(
         r.constants,
         msg,
-        r.constants.replicas.filter((_, place) => isMemberAt(r, place)),
+        r.constants.replicas.filter((_, index) => isMemberAt(r, index)),
       );
 
 /**
  * Whether a replica accepts messages of another one. While joining, it accepts those of replicas that joined before
  * it.
  */
-export function isHeard(r: Knowing, id: EndPoint): boolean {
-  const place = r.constants.replicas.indexOf(id);
+export function acceptsFrom(r: MembershipView, id: EndPoint): boolean {
+  const index = r.constants.replicas.indexOf(id);
   const { configurations } = r.executor;
-  if (configurations === undefined) return place >= 0;
-  if (configurations.length === 0) return place >= 0 && place <= r.constants.index;
-  return isMemberAt(r, place);
+  if (configurations === undefined) return index >= 0;
+  if (configurations.length === 0) return index >= 0 && index <= r.constants.index;
+  return isMemberAt(r, index);
 }
 
-/** Whether the replica at a place was a member and no longer is one. */
-export const isRemoved = (r: Knowing, place: number): boolean =>
-  place < (r.executor.configurations?.at(-1)?.next ?? 0) && !isMemberAt(r, place);
+/** True if the replica at `index` is a former member. */
+export const isRemoved = (r: MembershipView, index: number): boolean =>
+  index < (r.executor.configurations?.at(-1)?.next ?? 0) && !isMemberAt(r, index);
 
 /** Whether this replica is no longer joining: it may lead and answer clients. */
-export const hasJoined = ({ executor: { configurations } }: Knowing): boolean =>
+export const hasJoined = ({ executor: { configurations } }: MembershipView): boolean =>
   configurations?.length !== 0;
 
 /** Whether an operation comes before the latest known configuration. */
 export const isBeforeChange = (
-  { executor: { configurations } }: Knowing,
+  { executor: { configurations } }: MembershipView,
   operation: Operation,
 ): boolean => operation < (configurations?.at(-1)?.from ?? 0);
 
-/** An administrator's order: a new list of members. */
-export interface Order {
-  /** The number of the configuration that the order changes. */
+/** An administrator's command, with the new list of members. */
+export interface MembershipCommand {
+  /** The number of the configuration that the command replaces. */
   readonly after: number;
   readonly voters: readonly number[];
   readonly learners: readonly number[];
   readonly file: Bytes;
 }
 
-/** The beginning of a request that is an order. */
-const ORDER: Bytes = 'Members:';
+/** Marks a request as a membership command. */
+const COMMAND_PREFIX: Bytes = 'Members:';
 
 /**
- * An order as a request: `Members:`, the number, both lists with their lengths, and the file. Numbers have 8 bytes.
+ * Encodes a command as a request: `Members:`, the number, both lists with their lengths, and the file. Numbers have 8
+ * bytes.
  */
-export const writeOrder = ({ after, voters, learners, file }: Order): Bytes =>
-  [ORDER, ...[after, voters.length, ...voters, learners.length, ...learners].map(u64), file].join(
-    '',
-  );
+export const encodeCommand = ({ after, voters, learners, file }: MembershipCommand): Bytes =>
+  [
+    COMMAND_PREFIX,
+    ...[after, voters.length, ...voters, learners.length, ...learners].map(u64),
+    file,
+  ].join('');
 
-/** The order in a request; nothing if there is none, or its client is no administrator. */
-export function orderIn({ members }: Constants, { client, request }: Request): Order | undefined {
+/** Returns the command in a request, or `undefined` if there is none or the client is not an administrator. */
+export function commandIn(
+  { members }: Constants,
+  { client, request }: Request,
+): MembershipCommand | undefined {
   if (members?.administrators.includes(client) !== true) return undefined;
-  return request.startsWith(ORDER) ? readOrder(request) : undefined;
+  return request.startsWith(COMMAND_PREFIX) ? decodeCommand(request) : undefined;
 }
 
-function readOrder(request: Bytes): Order | undefined {
-  let at = ORDER.length;
-  const number = (): number => {
-    const read = Number(readU64(request, at) ?? Number.NaN);
-    at += 8;
-    return read;
+function decodeCommand(request: Bytes): MembershipCommand | undefined {
+  let offset = COMMAND_PREFIX.length;
+  const readNumber = (): number => {
+    const value = Number(readU64(request, offset) ?? Number.NaN);
+    offset += 8;
+    return value;
   };
-  const list = (): number[] | undefined => {
-    const length = number();
-    const isThere = 8 * length <= request.length - at;
-    return isThere ? Array.from({ length }, number) : undefined;
+  const readList = (): number[] | undefined => {
+    const length = readNumber();
+    const isInBounds = 8 * length <= request.length - offset;
+    return isInBounds ? Array.from({ length }, readNumber) : undefined;
   };
-  const after = number();
-  const voters = list();
-  const learners = voters && list();
+  const after = readNumber();
+  const voters = readList();
+  const learners = voters && readList();
   if (voters === undefined || learners === undefined) return undefined;
   if (![after, ...voters, ...learners].every(Number.isSafeInteger)) return undefined;
-  return { after, voters, learners, file: request.slice(at) };
+  return { after, voters, learners, file: request.slice(offset) };
 }
 
-/** The reply to an order that was accepted. */
+/** The reply to an accepted command. */
 export const ACCEPTED = 0;
-/** The order changes a configuration that is not the latest. */
+/** The command is not based on the latest configuration. */
 export const OUTDATED = 1;
-/** The previous change does not count yet. */
+/** The previous change has not taken effect yet. */
 export const TOO_SOON = 2;
 /** The list of members is not valid. */
 export const IMPOSSIBLE = 3;
 
-/** Executes an order as the next operation. Gives the new configurations, and the reply. */
-export function changeMembers(r: Knowing, order: Order) {
+/** Executes a command as the next operation. Returns the new configurations and the reply code. */
+export function changeMembers(r: MembershipView, command: MembershipCommand) {
   const { configurations = [], operationsComplete } = r.executor;
   const last = configurations.at(-1);
-  const answer = last === undefined ? IMPOSSIBLE : judge(r, last, order);
+  const answer = last === undefined ? IMPOSSIBLE : validateCommand(r, last, command);
   if (last === undefined || answer !== ACCEPTED) return { configurations, answer };
-  const { voters, learners, file } = order;
-  const changed: Configuration = {
+  const { voters, learners, file } = command;
+  const changed: MemberConfiguration = {
     number: last.number + 1,
     from: operationsComplete + r.constants.parameters.maxLogLength,
     voters,
     learners,
-    next: Math.max(last.next, ...learners.map((place) => place + 1)),
+    next: Math.max(last.next, ...learners.map((index) => index + 1)),
     file,
   };
   return { configurations: [last, changed], answer };
 }
 
-function judge({ constants, executor }: Knowing, last: Configuration, order: Order): number {
+function validateCommand(
+  { constants, executor }: MembershipView,
+  last: MemberConfiguration,
+  command: MembershipCommand,
+): number {
   const { parameters, replicas } = constants;
-  if (order.after !== last.number) return OUTDATED;
+  if (command.after !== last.number) return OUTDATED;
   if (executor.operationsComplete < last.from) return TOO_SOON;
-  const { voters, learners } = order;
+  const { voters, learners } = command;
   const all = [...voters, ...learners];
-  const joining = learners.filter((place) => place >= last.next);
-  const isPossible =
+  const joining = learners.filter((index) => index >= last.next);
+  const isValid =
     voters.length > 0
     && new Set(all).size === all.length
-    && voters.every((place) => last.voters.includes(place) || last.learners.includes(place))
-    && learners.every((place) => place >= last.next || last.learners.includes(place))
-    // New replicas get the next places, without gaps.
-    && joining.every((place, index) => place === last.next + index && place < replicas.length)
+    && voters.every((index) => last.voters.includes(index) || last.learners.includes(index))
+    && learners.every((index) => index >= last.next || last.learners.includes(index))
+    // New replicas get the next indices, without gaps.
+    && joining.every((replica, index) => replica === last.next + index && replica < replicas.length)
     && executor.operationsComplete + parameters.maxLogLength <= parameters.maxInteger;
-  return isPossible ? ACCEPTED : IMPOSSIBLE;
+  return isValid ? ACCEPTED : IMPOSSIBLE;
 }

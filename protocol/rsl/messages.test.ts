@@ -4,7 +4,7 @@ import { describe as inWords, type Message } from './messages.ts';
 
 const BATCH = [request('x', 1), request('y', 7)];
 
-const WORDS: readonly (readonly [string, Message])[] = [
+const DESCRIPTIONS: readonly (readonly [string, Message])[] = [
   ['request(#4)', { type: 'request', seqno: 4, request: '' }],
   ['reply(#4)', { type: 'reply', seqno: 4, reply: '' }],
   ['1a(2.1)', { type: '1a', ballot: ballot(2, 1) }],
@@ -42,6 +42,6 @@ const WORDS: readonly (readonly [string, Message])[] = [
   ['invalid', { type: 'invalid' }],
 ];
 
-test.each(WORDS)('%s is what a message is in words', (words, msg) => {
-  expect(inWords(msg)).toBe(words);
+test.each(DESCRIPTIONS)('describes a message as %s', (description, msg) => {
+  expect(inWords(msg)).toBe(description);
 });

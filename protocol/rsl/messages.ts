@@ -7,14 +7,14 @@
  * ## Departures from IronFleet
  *
  * Follows `Protocol/RSL/{Types,Message}.i.dfy`. New are `accepted`, `chosen`, `voteRequest`, `passedRequest`, `confirm`
- * and `confirmed`, that a `2a` may say what is chosen, and that `appStateSupply` has a reply cache and configurations.
+ * and `confirmed`, the `chosen` field of `2a`, and the reply cache and configurations in `appStateSupply`.
  */
 import type { AppState } from '../../spec/apps/application.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { type Ballot, showBallot } from './ballot.ts';
 import type { Constants } from './configuration.ts';
-import type { Configuration } from './membership.ts';
+import type { MemberConfiguration } from './membership.ts';
 
 /** A request. Its client and number identify it. */
 export interface Request {
@@ -49,18 +49,17 @@ export interface CastVote extends Vote {
 }
 
 /**
- * A reply as a client receives it: its bytes, or only their number, if the reply is too long for a
- * message or no longer in the cache.
+ * A reply as a client receives it: its bytes, or only its length if it is too long for a message or no longer cached.
  */
-export type ToldReply = Bytes | number;
+export type ReplyOrLength = Bytes | number;
 
 /** The latest reply to a client, or its length, and the number of the request. */
 export interface CachedReply {
   readonly seqno: number;
-  readonly reply: ToldReply;
+  readonly reply: ReplyOrLength;
 }
 
-/** For each client its latest reply. The client that was served longest ago comes first. */
+/** The latest reply to each client, in the order in which the clients were last served. */
 export type ReplyCache = ReadonlyMap<EndPoint, CachedReply>;
 
 export type Message =
@@ -69,15 +68,12 @@ export type Message =
       readonly type: 'request';
       readonly seqno: number;
       readonly request: Bytes;
-      /** The client says that the request changes nothing and needs no place in the log: see `reads.ts`. */
+      /** The client marks the request as read-only, so it needs no log entry: see `reads.ts`. */
       readonly isRead?: true;
     }
-  /**
-   * To the client: from the replica that proposed the request, and from any replica that the client
-   * asks again.
-   */
-  | { readonly type: 'reply'; readonly seqno: number; readonly reply: ToldReply }
-  /** Asks for the promise to vote in no lower ballot. */
+  /** To the client: from the replica that proposed the request, and from any replica that receives a retry. */
+  | { readonly type: 'reply'; readonly seqno: number; readonly reply: ReplyOrLength }
+  /** Requests the promise to vote in no lower ballot. */
   | { readonly type: '1a'; readonly ballot: Ballot }
   | Promise1b
   | Accept2a
@@ -85,7 +81,7 @@ export type Message =
   | ({ readonly type: '2b' } & CastVote)
   /** A vote for the proposal of this ballot, sent to its proposer only, which knows the batch. */
   | { readonly type: 'accepted'; readonly ballot: Ballot; readonly operation: Operation }
-  /** From the leader of this ballot: all that it has proposed in it for operations before this one is chosen. */
+  /** From the leader: all its proposals in this ballot for operations before this one are chosen. */
   | { readonly type: 'chosen'; readonly ballot: Ballot; readonly operation: Operation }
   /** Sent by every replica, periodically. */
   | {
@@ -103,8 +99,8 @@ export type Message =
       readonly logTruncationPoint: Operation;
     }
   /**
-   * Asks for a state in which all operations before this one are executed, and none that was
-   * decided in a higher ballot.
+   * Requests a state in which all operations before this one are executed, and none that was decided in a higher
+   * ballot.
    */
   | {
       readonly type: 'appStateRequest';
@@ -122,13 +118,13 @@ export type Message =
       /** In the order of the cache; absent if the sender is compatible with IronFleet. */
       readonly replyCache: readonly (readonly [EndPoint, CachedReply])[] | undefined;
       /** The members; absent if replicas are fixed. */
-      readonly configurations?: readonly Configuration[] | undefined;
+      readonly configurations?: readonly MemberConfiguration[] | undefined;
     }
-  /** Asks for the votes for this operation and all later ones. */
+  /** Requests the votes for this operation and all later ones. */
   | { readonly type: 'voteRequest'; readonly operation: Operation }
-  /** A request that another replica could not get executed: see `election.ts`. */
+  /** A pending request, forwarded by another replica: see `election.ts`. */
   | { readonly type: 'passedRequest'; readonly request: Request }
-  /** From a leader: asks for a confirmation that no higher ballot is promised. */
+  /** From a leader: requests confirmation that no higher ballot is promised. */
   | { readonly type: 'confirm'; readonly ballot: Ballot; readonly round: number }
   /** The answer, which counts for this round only. */
   | { readonly type: 'confirmed'; readonly ballot: Ballot; readonly round: number }
@@ -146,12 +142,12 @@ export interface Promise1b {
   readonly votes: Votes;
 }
 
-/** A proposal: asks for votes for this batch. */
+/** A proposal, which requests votes for this batch. */
 export interface Accept2a extends CastVote {
   readonly type: '2a';
   /**
-   * If this is given, votes go to the proposer only, and all that it has proposed in this ballot for
-   * operations before this one is chosen.
+   * If present, votes go to the proposer only, and all its proposals in this ballot for operations before this one are
+   * chosen.
    */
   readonly chosen?: Operation | undefined;
 }
@@ -182,7 +178,7 @@ export const broadcast = (
 const showBatch = (batch: Batch): string =>
   `[${batch.map(({ client, seqno }) => `${client}#${seqno}`).join(' ')}]`;
 
-/** A short text for a message. */
+/** A short description of a message. */
 export function describe(msg: Message): string {
   switch (msg.type) {
     case 'request':
@@ -200,13 +196,13 @@ export function describe(msg: Message): string {
     }
     case '2a':
     case '2b': {
-      const isTold = msg.type === '2a' && msg.chosen !== undefined;
-      const told = isTold ? `, chosen before ${msg.chosen}` : '';
-      return `${msg.type}(${showBallot(msg.ballot)} ${msg.operation}: ${showBatch(msg.batch)}${told})`;
+      const hasChosen = msg.type === '2a' && msg.chosen !== undefined;
+      const suffix = hasChosen ? `, chosen before ${msg.chosen}` : '';
+      return `${msg.type}(${showBallot(msg.ballot)} ${msg.operation}: ${showBatch(msg.batch)}${suffix})`;
     }
     case 'heartbeat': {
-      const mood = msg.suspicious ? ' suspicious' : '';
-      return `heartbeat(view ${showBallot(msg.view)}${mood} checkpoint ${msg.checkpoint})`;
+      const suspicion = msg.suspicious ? ' suspicious' : '';
+      return `heartbeat(view ${showBallot(msg.view)}${suspicion} checkpoint ${msg.checkpoint})`;
     }
     case 'startingPhase2':
       return `startingPhase2(${showBallot(msg.ballot)} from ${msg.logTruncationPoint})`;

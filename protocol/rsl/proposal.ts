@@ -1,56 +1,56 @@
 /**
- * # Proposals, and who counts the votes
+ * # Proposals and vote routing
  *
- * With each proposal the leader asks for votes either to all replicas or to itself. Votes to itself are fewer messages,
- * but then it must say what is chosen: with its next proposal, or in a message if there is none (`chosen`). `learner.ts`
- * explains why the others may believe it.
+ * With each proposal the leader decides whether votes go to all replicas or only to itself. The latter needs fewer
+ * messages, but the leader must then announce what is chosen: with its next proposal, or else in a `chosen` message.
+ * `learner.ts` explains why the others may trust it.
  *
  * ## Departures from IronFleet
  *
- * There, and with `compatible`, votes go to all replicas.
+ * In IronFleet, and with `compatible`, votes go to all replicas.
  */
 import { clause } from '../../spec/framework/verdict.ts';
 import type { Step } from '../framework/action.ts';
 import { voteFor } from './acceptor.ts';
 import { isBelow } from './ballot.ts';
-import { countOwn } from './learner.ts';
-import { isHeard, toMembers } from './membership.ts';
+import { countOwnVote } from './learner.ts';
+import { acceptsFrom, toMembers } from './membership.ts';
 import type { Batch, Message, Operation } from './messages.ts';
-import type { Proposer, Proposing } from './proposer.ts';
+import type { Proposer, ProposerView } from './proposer.ts';
 import type { RoleAction } from './role.ts';
 
-/** How a leader asks for votes. */
-export interface Manner {
+/** Where the votes for a proposal are sent. */
+export interface VoteRouting {
   readonly votesTo: 'all' | 'leader';
 }
 
-const TO_ALL: Manner = { votesTo: 'all' };
-const TO_LEADER: Manner = { votesTo: 'leader' };
+const TO_ALL: VoteRouting = { votesTo: 'all' };
+const TO_LEADER: VoteRouting = { votesTo: 'leader' };
 
 /**
- * How this replica may ask for votes. If they go to itself, it votes in the step that proposes, so it must not have
- * promised a higher ballot. The proposal tells the others of this vote, so there must be others.
+ * The routings that this replica may choose. If votes go to the leader, it votes in the step that proposes, so it must
+ * not have promised a higher ballot. The proposal reports this vote to the other replicas, so there must be some.
  */
-export const manners = (r: Proposing): readonly Manner[] => {
+export const voteRoutings = (r: ProposerView): readonly VoteRouting[] => {
   const { me, replicas, parameters } = r.constants;
-  const hasOthers = replicas.some((other) => other !== me && isHeard(r, other));
+  const hasOthers = replicas.some((other) => other !== me && acceptsFrom(r, other));
   const mayVote = !isBelow(r.proposer.maxBallotSent1a, r.acceptor.maxBallot);
   return !parameters.compatible && hasOthers && mayVote ? [TO_ALL, TO_LEADER] : [TO_ALL];
 };
 
 /**
- * The operation before which all proposals of this leader are chosen, because it has executed all operations before it.
- * But if one of them was decided in a higher ballot, its batch may be another than this leader has proposed.
+ * The operation before which all proposals of this leader are chosen, because it has executed them. Returns 0 if one
+ * was decided in a higher ballot, since its batch may differ from this leader's proposal.
  */
-const chosenBefore = ({ proposer, executor }: Proposing): Operation =>
+const chosenBefore = ({ proposer, executor }: ProposerView): Operation =>
   isBelow(proposer.maxBallotSent1a, executor.maxBallotReflected) ? 0 : executor.operationsComplete;
 
 /** Proposes a batch as the next operation. */
-export function propose<Replica extends Proposing>(
+export function propose<Replica extends ProposerView>(
   r: Replica,
   batch: Batch,
   changes: Partial<Proposer>,
-  { votesTo }: Manner = TO_ALL,
+  { votesTo }: VoteRouting = TO_ALL,
 ): Step<Replica, Message> {
   const { maxBallotSent1a: ballot, nextOperation: operation } = r.proposer;
   const proposal = { type: '2a', ballot, operation, batch } as const;
@@ -62,20 +62,20 @@ export function propose<Replica extends Proposing>(
   };
   if (votesTo === 'all') return { state: { ...r, proposer }, sends: toMembers(r, proposal) };
   const chosen = chosenBefore(r);
-  const toldChosen = Math.max(proposer.toldChosen, chosen);
-  const state = { ...r, proposer: { ...proposer, toldChosen } };
+  const announced = Math.max(proposer.toldChosen, chosen);
+  const state = { ...r, proposer: { ...proposer, toldChosen: announced } };
   const sends = toMembers(r, { ...proposal, chosen });
   // A vote must be on disk before it counts. So a durable leader votes when it receives its own proposal.
   if (r.constants.parameters.durable) return { state, sends };
   return {
-    state: { ...state, acceptor: voteFor(r, proposal), learner: countOwn(r, proposal) },
+    state: { ...state, acceptor: voteFor(r, proposal), learner: countOwnVote(r, proposal) },
     sends: sends.filter(({ dst }) => dst !== r.constants.me),
   };
 }
 
-/** The proposals with one more, unless it is executed already. */
+/** Adds a proposal, unless its operation is already executed. */
 function withProposed(
-  { constants, proposer: { proposed }, executor }: Proposing,
+  { constants, proposer: { proposed }, executor }: ProposerView,
   operation: Operation,
   batch: Batch,
 ): Proposer['proposed'] {
@@ -84,10 +84,10 @@ function withProposed(
 }
 
 /**
- * `chosen`: tells the others what is chosen. It may wait, because the next proposal does the same; running replicas wait
- * until a heartbeat is due.
+ * `chosen`: announces which operations are chosen. It may be delayed, because the next proposal carries the same
+ * information; running replicas wait until a heartbeat is due.
  */
-export const tellChosen: RoleAction<Proposing> = {
+export const announceChosen: RoleAction<ProposerView> = {
   name: 'tellChosen',
   takes: 'nothing',
   readsClock: true,

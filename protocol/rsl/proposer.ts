@@ -3,7 +3,7 @@
  *
  * The leader's side of Paxos. A replica that is to lead begins a ballot of its own, which has two phases.
  *
- * **Phase 1.** It asks all replicas to promise this ballot (`1a`) and to report their votes, and waits for a quorum.
+ * **Phase 1.** It requests from all replicas a promise for this ballot (`1a`) with their votes, and waits for a quorum.
  *
  * **Phase 2.** It proposes a batch (`2a`) for one operation after the other, at most `maxLogLength` ahead of what a
  * quorum has executed. This number of operations is called the *window*. If promises report votes for the operation,
@@ -24,16 +24,17 @@
  * ## Departures from IronFleet
  *
  * Follows `Protocol/RSL/Proposer.i.dfy`, whose `LProposerMaybeNominateValueAndSend2a` is four actions here. New, but
- * not with `compatible`: a leader remembers its proposals to repeat them, and forgets which requests it has queued
- * once they are executed; the bytes of a batch are limited; and requests do not wait for others if not more are in
- * flight. There votes go to all replicas; here a leader may ask for votes to itself, and then says what is chosen.
+ * not with `compatible`: a leader remembers its proposals to repeat them, and forgets which requests it has queued once
+ * they are executed; the bytes of a batch are limited; and a batch is not delayed if at least as many requests are
+ * queued as are in flight. There votes go to all replicas; here a leader may collect them itself, and then announces
+ * what is chosen.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause, type Verdict } from '../../spec/framework/verdict.ts';
 import { type Acceptor, truncateLog } from './acceptor.ts';
 import { type Ballot, isBelow, isSame } from './ballot.ts';
 import { boundedSum, type Constants, type Parameters } from './configuration.ts';
-import type { Learning } from './learner.ts';
+import type { LearnerView } from './learner.ts';
 import {
   configurationInForce,
   hasJoined,
@@ -49,7 +50,7 @@ import {
   type Request,
   type Vote,
 } from './messages.ts';
-import { type Manner, manners, propose } from './proposal.ts';
+import { propose, type VoteRouting, voteRoutings } from './proposal.ts';
 import { fromReplica } from './receiving.ts';
 import type { RoleAction, RoleReceiver } from './role.ts';
 
@@ -75,15 +76,17 @@ export interface Proposer {
    * lost.
    */
   readonly proposed: ReadonlyMap<Operation, Batch>;
-  /** It has told the others that all its proposals for operations before this one are chosen. */
+  /** The leader has announced that all its proposals for operations before this one are chosen. */
   readonly toldChosen: Operation;
 }
 
-/** What the proposer's actions see of a replica. They change the proposer, and may truncate the acceptor's log. */
-export interface Proposing extends Learning {
+/**
+ * The part of a replica that the proposer's actions use. They change the proposer, and may truncate the acceptor's log.
+ */
+export interface ProposerView extends LearnerView {
   readonly proposer: Proposer;
   readonly acceptor: Acceptor;
-  readonly executor: Learning['executor'] & { readonly maxBallotReflected: Ballot };
+  readonly executor: LearnerView['executor'] & { readonly maxBallotReflected: Ballot };
   readonly election: {
     readonly view: Ballot;
     readonly receivedEarlier: readonly Request[];
@@ -91,7 +94,7 @@ export interface Proposing extends Learning {
   };
 }
 
-const NOTHING_PROPOSED: ReadonlyMap<Operation, Batch> = new Map();
+const NO_PROPOSALS: ReadonlyMap<Operation, Batch> = new Map();
 
 export const initProposer = ({ index }: Constants): Proposer => ({
   phase: 0,
@@ -101,7 +104,7 @@ export const initProposer = ({ index }: Constants): Proposer => ({
   received1bs: new Map(),
   highestRequested: new Map(),
   batchDeadline: undefined,
-  proposed: NOTHING_PROPOSED,
+  proposed: NO_PROPOSALS,
   toldChosen: 0,
 });
 
@@ -116,7 +119,7 @@ export const stepDown = (p: Proposer): Proposer => ({
   ...p,
   phase: 0,
   requestQueue: [],
-  proposed: NOTHING_PROPOSED,
+  proposed: NO_PROPOSALS,
 });
 
 /** Drops the proposals before `operation`, which are executed. */
@@ -127,7 +130,7 @@ export function forgetProposed(p: Proposer, operation: Operation): Proposer {
   return { ...p, proposed };
 }
 
-/** Forgets that executed requests were queued: from now on the reply cache tells that they need no proposal. */
+/** Forgets that executed requests were queued: from now on the reply cache filters their duplicates. */
 export function forgetRequested(
   p: Proposer,
   { parameters }: Constants,
@@ -152,8 +155,8 @@ export function queueRequest(p: Proposer, request: Request): Proposer {
   };
 }
 
-/** `1a`: it is this replica's turn to lead, so it begins a ballot and asks all replicas to promise it. */
-export const startPhase1: RoleAction<Proposing> = {
+/** `1a`: it is this replica's turn to lead, so it begins a ballot and requests promises from all replicas. */
+export const startPhase1: RoleAction<ProposerView> = {
   name: 'startPhase1',
   takes: 'nothing',
   readsClock: false,
@@ -174,7 +177,7 @@ export const startPhase1: RoleAction<Proposing> = {
       maxBallotSent1a: view,
       received1bs: new Map(),
       highestRequested: new Map(),
-      proposed: NOTHING_PROPOSED,
+      proposed: NO_PROPOSALS,
       toldChosen: 0,
     };
     return {
@@ -185,7 +188,7 @@ export const startPhase1: RoleAction<Proposing> = {
 };
 
 /** Keeps a promise, and truncates the log as far as its sender has: a quorum has executed those operations. */
-export const collectPromise: RoleReceiver<Proposing> = fromReplica('1b', {
+export const collectPromise: RoleReceiver<ProposerView> = fromReplica('1b', {
   name: 'collectPromise',
   persists: true,
   guard: ({ proposer: p }, { ballot }, src) =>
@@ -206,13 +209,13 @@ export const collectPromise: RoleReceiver<Proposing> = fromReplica('1b', {
 });
 
 /** A quorum has promised, so this replica begins to propose. */
-export const startPhase2: RoleAction<Proposing> = {
+export const startPhase2: RoleAction<ProposerView> = {
   name: 'startPhase2',
   takes: 'nothing',
   readsClock: false,
   guard: (r) =>
     clause('the proposer is in phase 1', r.proposer.phase === 1)
-    ?? clause('a quorum has promised', havePromised(r, r.executor.operationsComplete)),
+    ?? clause('a quorum has promised', hasPromiseQuorum(r, r.executor.operationsComplete)),
   step: (r) => {
     const { logTruncationPoint } = r.acceptor;
     // Operations that earlier members decided are executed here, and need no proposal.
@@ -227,27 +230,27 @@ export const startPhase2: RoleAction<Proposing> = {
 };
 
 /** Whether the next operation may be proposed. */
-const mayPropose = (r: Proposing): Verdict =>
+const mayPropose = (r: ProposerView): Verdict =>
   clause('the proposer is in phase 2', r.proposer.phase === 2)
   ?? clause('its view is the current view', isSame(r.election.view, r.proposer.maxBallotSent1a))
-  ?? clause('a quorum has promised', havePromised(r))
-  ?? clause('every promise covers the operation', isToldOf(r.proposer))
+  ?? clause('a quorum has promised', hasPromiseQuorum(r))
+  ?? clause('every promise covers the operation', promisesCoverNext(r.proposer))
   ?? clause('the operation is in the window', r.proposer.nextOperation < windowEnd(r));
 
-const windowEnd = ({ acceptor, constants: { parameters } }: Proposing): Operation =>
+const windowEnd = ({ acceptor, constants: { parameters } }: ProposerView): Operation =>
   boundedSum(acceptor.logTruncationPoint, parameters.maxLogLength, parameters);
 
 /** Whether a quorum for an operation has promised; by default, for the next one to propose. */
-export function havePromised(r: Proposing, operation = r.proposer.nextOperation): boolean {
+export function hasPromiseQuorum(r: ProposerView, operation = r.proposer.nextOperation): boolean {
   const { received1bs } = r.proposer;
   const { replicas, quorum } = r.constants;
   if (r.executor.configurations === undefined) return received1bs.size >= quorum;
-  const places = [...received1bs.keys()].map((replica) => replicas.indexOf(replica));
-  return isQuorum(r, operation, new Set(places));
+  const indices = [...received1bs.keys()].map((replica) => replicas.indexOf(replica));
+  return isQuorum(r, operation, new Set(indices));
 }
 
-/** Whether all promises report votes for the next operation: they do so from their `logTruncationPoint` on. */
-function isToldOf({ received1bs, nextOperation }: Proposer): boolean {
+/** True if every promise covers the next operation. A promise reports votes from its `logTruncationPoint` on. */
+function promisesCoverNext({ received1bs, nextOperation }: Proposer): boolean {
   for (const { logTruncationPoint } of received1bs.values()) {
     if (nextOperation < logTruncationPoint) return false;
   }
@@ -266,10 +269,10 @@ function highestVote({ received1bs, nextOperation }: Proposer): Vote | undefined
 }
 
 /**
- * Whether a later operation waits for the next one: a promise reports a vote for a later one, or new members are
- * decided but do not count yet.
+ * True if a later operation waits for the next one: a promise reports a later vote, or a membership change is decided
+ * but not yet in effect.
  */
-function isAwaited(r: Proposing): boolean {
+function blocksLaterOperation(r: ProposerView): boolean {
   const { received1bs, nextOperation } = r.proposer;
   if (isBeforeChange(r, nextOperation)) return true;
   for (const { votes } of received1bs.values()) {
@@ -279,11 +282,11 @@ function isAwaited(r: Proposing): boolean {
 }
 
 /** `2a` for an operation with a reported vote: its batch may be chosen, so no other may be proposed. */
-export const proposeVoted: RoleAction<Proposing, Manner> = {
+export const proposeVoted: RoleAction<ProposerView, VoteRouting> = {
   name: 'proposeVoted',
   takes: 'nothing',
   readsClock: false,
-  choices: manners,
+  choices: voteRoutings,
   guard: (r) =>
     mayPropose(r)
     ?? clause('a promise reports a vote for the operation', highestVote(r.proposer) !== undefined),
@@ -301,14 +304,17 @@ function batchSize({ requestQueue }: Proposer, { maxBatchSize, maxBatchBytes }: 
 }
 
 /** Whether no other request can join the batch. */
-function isFull({ proposer: p, constants: { parameters } }: Proposing): boolean {
+function isBatchFull({ proposer: p, constants: { parameters } }: ProposerView): boolean {
   const size = batchSize(p, parameters);
   if (size < p.requestQueue.length || size === parameters.maxBatchSize) return true;
   return bytesOf(p.requestQueue) >= parameters.maxBatchBytes;
 }
 
-/** Whether at least as many requests wait as are in flight, so that another operation does not have few. */
-function isWorthAnother({ constants, proposer: { requestQueue, proposed } }: Proposing): boolean {
+/** True if at least as many requests are queued as are in flight, so that another batch would not be small. */
+function hasEnoughQueued({
+  constants,
+  proposer: { requestQueue, proposed },
+}: ProposerView): boolean {
   let inFlight = 0;
   for (const batch of proposed.values()) inFlight += batch.length;
   return !constants.parameters.compatible && requestQueue.length >= inFlight;
@@ -318,21 +324,21 @@ function isWorthAnother({ constants, proposer: { requestQueue, proposed } }: Pro
  * `2a` with requests of clients: when the batch is full or has waited long enough, or when there is no reason to
  * wait.
  */
-export const proposeBatch: RoleAction<Proposing, Manner> = {
+export const proposeBatch: RoleAction<ProposerView, VoteRouting> = {
   name: 'proposeBatch',
   takes: 'nothing',
   readsClock: true,
-  choices: manners,
+  choices: voteRoutings,
   guard: (r, { now }) =>
     clause('requests are queued', r.proposer.requestQueue.length > 0)
     ?? mayPropose(r)
     ?? clause('no promise reports a vote for the operation', highestVote(r.proposer) === undefined)
     ?? clause(
       'the batch is full or timed out, or a later operation waits, or as many wait as are in flight',
-      isFull(r)
+      isBatchFull(r)
         || (r.proposer.batchDeadline !== undefined && now >= r.proposer.batchDeadline)
-        || isAwaited(r)
-        || isWorthAnother(r),
+        || blocksLaterOperation(r)
+        || hasEnoughQueued(r),
     ),
   step: (r, { now, choice }) => {
     const { parameters } = r.constants;
@@ -346,21 +352,21 @@ export const proposeBatch: RoleAction<Proposing, Manner> = {
 };
 
 /** `2a` with an empty batch: a later operation waits for this one, and no request is queued. */
-export const fillGap: RoleAction<Proposing, Manner> = {
+export const fillGap: RoleAction<ProposerView, VoteRouting> = {
   name: 'fillGap',
   takes: 'nothing',
   readsClock: false,
-  choices: manners,
+  choices: voteRoutings,
   guard: (r) =>
     clause('no request is queued', r.proposer.requestQueue.length === 0)
     ?? mayPropose(r)
     ?? clause('no promise reports a vote for the operation', highestVote(r.proposer) === undefined)
-    ?? clause('a later operation waits', isAwaited(r)),
+    ?? clause('a later operation waits', blocksLaterOperation(r)),
   step: (r, { choice }) => propose(r, [], { batchDeadline: undefined }, choice),
 };
 
 /** Starts to wait for more requests to join a batch. */
-export const startBatchTimer: RoleAction<Proposing> = {
+export const startBatchTimer: RoleAction<ProposerView> = {
   name: 'startBatchTimer',
   takes: 'nothing',
   readsClock: true,
@@ -368,9 +374,9 @@ export const startBatchTimer: RoleAction<Proposing> = {
     clause('requests are queued', r.proposer.requestQueue.length > 0)
     ?? clause('the batch timer is not running', r.proposer.batchDeadline === undefined)
     ?? mayPropose(r)
-    ?? clause('the batch is not full', !isFull(r))
+    ?? clause('the batch is not full', !isBatchFull(r))
     ?? clause('no promise reports a vote for the operation', highestVote(r.proposer) === undefined)
-    ?? clause('no later operation waits', !isAwaited(r)),
+    ?? clause('no later operation waits', !blocksLaterOperation(r)),
   step: (r, { now }) => {
     const { parameters } = r.constants;
     const batchDeadline = boundedSum(now, parameters.maxBatchDelay, parameters);

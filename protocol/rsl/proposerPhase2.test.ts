@@ -19,7 +19,7 @@ import { guardOfTaking, take } from '../../harness/testing/singleSteps.ts';
 import type { Ballot } from './ballot.ts';
 import type { Parameters } from './configuration.ts';
 import type { Request, Votes } from './messages.ts';
-import { type Manner, tellChosen } from './proposal.ts';
+import { announceChosen, type VoteRouting } from './proposal.ts';
 import { fillGap, proposeBatch, proposeVoted, startBatchTimer } from './proposer.ts';
 import type { Replica } from './replica.ts';
 
@@ -30,26 +30,26 @@ const NOW = 100;
 const requests = (count: number): Request[] =>
   Array.from({ length: count }, (_, index) => request('x', index + 1));
 
-/** Requests of so many bytes. */
-const long = (...lengths: readonly number[]): Request[] =>
+/** Requests with these lengths in bytes. */
+const requestsOfSize = (...lengths: readonly number[]): Request[] =>
   lengths.map((length, index) => ({ ...request('x', index + 1), request: 'x'.repeat(length) }));
 
-/** What was proposed for operation 5. */
-const UNDER_WAY = new Map([[5, [request('o', 1), request('o', 2), request('o', 3)]]]);
+/** The proposal for operation 5. */
+const IN_FLIGHT = new Map([[5, [request('o', 1), request('o', 2), request('o', 3)]]]);
 
 /**
- * Leads in 4.1, next proposes operation 6, and has been told of these votes by a and by c. Its log
- * begins at 5 and its window is of 4 operations; operation 5 is under way.
+ * The leader of ballot 4.1, to which a and c have reported these votes. Its log starts at operation 5, which is in
+ * flight. Its next operation is 6, and its window is 4.
  */
 function leader(
-  told: readonly [Votes, Votes],
+  reported: readonly [Votes, Votes],
   proposer: ReplicaOverrides['proposer'] = {},
   parameters: Parameters = PARAMETERS,
   parts: ReplicaOverrides = {},
 ): Replica {
   const received1bs = new Map([
-    ['a', promise1b(BALLOT, 4, told[0])],
-    ['c', promise1b(BALLOT, 5, told[1])],
+    ['a', promise1b(BALLOT, 4, reported[0])],
+    ['c', promise1b(BALLOT, 5, reported[1])],
   ]);
   return replica(
     {
@@ -62,7 +62,7 @@ function leader(
         maxBallotSent1a: BALLOT,
         nextOperation: 6,
         received1bs,
-        proposed: UNDER_WAY,
+        proposed: IN_FLIGHT,
         ...proposer,
       },
     },
@@ -70,58 +70,61 @@ function leader(
   );
 }
 
-/** The same leader, with no votes to repeat, after another promise. */
+/** A leader with no votes to repropose, whose acceptor has promised `maxBallot`. */
 const promisedTo = (maxBallot: Ballot): Replica =>
-  withPart(leader(NOTHING), 'acceptor', { maxBallot });
+  withPart(leader(NO_VOTE), 'acceptor', { maxBallot });
 
-const NOTHING: readonly [Votes, Votes] = [votesOf([5, 1, 'o']), votesOf()];
+const NO_VOTE: readonly [Votes, Votes] = [votesOf([5, 1, 'o']), votesOf()];
 const VOTED: readonly [Votes, Votes] = [votesOf([6, 1, 'p'], [7, 1, 'q']), votesOf([6, 2, 'r'])];
-const LATER: readonly [Votes, Votes] = [votesOf([5, 1, 'o']), votesOf([8, 1, 's'])];
+const LATER_VOTE: readonly [Votes, Votes] = [votesOf([5, 1, 'o']), votesOf([8, 1, 's'])];
 
 const SOURCE = readFileSync(new URL('./proposer.ts', import.meta.url), 'utf8');
 
 type Row = readonly [because: string, r: Replica];
 
-/** Why nothing may be proposed, whatever it is. */
-const mayNot = (
-  told: readonly [Votes, Votes],
+/** Rows for the clauses that all proposing actions share. */
+const cannotProposeRows = (
+  reported: readonly [Votes, Votes],
   proposer: ReplicaOverrides['proposer'] = {},
 ): readonly Row[] => [
-  ['the proposer is in phase 2', leader(told, { ...proposer, phase: 1 })],
-  ['the proposer is in phase 2', leader(told, { ...proposer, phase: 0 })],
+  ['the proposer is in phase 2', leader(reported, { ...proposer, phase: 1 })],
+  ['the proposer is in phase 2', leader(reported, { ...proposer, phase: 0 })],
   [
     'its view is the current view',
-    leader(told, proposer, PARAMETERS, { election: { view: ballot(4, 2) } }),
+    leader(reported, proposer, PARAMETERS, { election: { view: ballot(4, 2) } }),
   ],
   [
     'a quorum has promised',
-    leader(told, { ...proposer, received1bs: new Map([['a', promise1b(BALLOT, 4, told[0])]]) }),
+    leader(reported, {
+      ...proposer,
+      received1bs: new Map([['a', promise1b(BALLOT, 4, reported[0])]]),
+    }),
   ],
-  ['every promise covers the operation', leader(told, { ...proposer, nextOperation: 4 })],
-  ['the operation is in the window', leader(told, { ...proposer, nextOperation: 9 })],
-  ['the operation is in the window', leader(told, proposer, { ...PARAMETERS, maxInteger: 6 })],
+  ['every promise covers the operation', leader(reported, { ...proposer, nextOperation: 4 })],
+  ['the operation is in the window', leader(reported, { ...proposer, nextOperation: 9 })],
+  ['the operation is in the window', leader(reported, proposer, { ...PARAMETERS, maxInteger: 6 })],
 ];
 
-const PROPOSE_VOTED_REFUSES: readonly Row[] = [
-  ...mayNot(VOTED),
-  ['a promise reports a vote for the operation', leader(NOTHING)],
-  ['a promise reports a vote for the operation', leader(LATER, { requestQueue: requests(3) })],
+const PROPOSE_VOTED_DISABLED: readonly Row[] = [
+  ...cannotProposeRows(VOTED),
+  ['a promise reports a vote for the operation', leader(NO_VOTE)],
+  ['a promise reports a vote for the operation', leader(LATER_VOTE, { requestQueue: requests(3) })],
 ];
 
 describe('rsl: proposeVoted', () => {
-  test.each(PROPOSE_VOTED_REFUSES)('refuses, because ✗ %s', (because, r) => {
+  test.each(PROPOSE_VOTED_DISABLED)('is disabled unless %s', (because, r) => {
     expect(guardOfTaking(proposeVoted, r)).toEqual({ failed: because });
   });
 
   test.each([
-    ['of two votes that of the higher ballot', VOTED, 'r'],
-    ['of two votes that of the higher ballot, whoever cast it', [VOTED[1], VOTED[0]], 'r'],
+    ['the vote with the higher ballot', VOTED, 'r'],
+    ['the vote with the higher ballot, from either acceptor', [VOTED[1], VOTED[0]], 'r'],
     ['the only vote', [VOTED[0], votesOf()], 'p'],
-  ] as const)('proposes %s again, and leaves the queue alone', (_, told, client) => {
-    const r = leader(told, { requestQueue: requests(3), batchDeadline: NOW });
+  ] as const)('reproposes %s, and leaves the queue unchanged', (_, reported, client) => {
+    const r = leader(reported, { requestQueue: requests(3), batchDeadline: NOW });
     const { state, sends } = take(proposeVoted, r);
     const batch = [request(client, 1)];
-    const proposed = new Map(UNDER_WAY).set(6, batch);
+    const proposed = new Map(IN_FLIGHT).set(6, batch);
     expect(state).toEqual(withPart(r, 'proposer', { nextOperation: 7, proposed }));
     expect(sends).toEqual(toAll({ type: '2a', ballot: BALLOT, operation: 6, batch }));
   });
@@ -130,34 +133,44 @@ describe('rsl: proposeVoted', () => {
 const MUST_WAIT =
   'the batch is full or timed out, or a later operation waits, or as many wait as are in flight';
 
-const PROPOSE_BATCH_REFUSES: readonly Row[] = [
-  ['requests are queued', leader(LATER)],
-  ...mayNot(NOTHING, { requestQueue: requests(3) }),
+const PROPOSE_BATCH_DISABLED: readonly Row[] = [
+  ['requests are queued', leader(LATER_VOTE)],
+  ...cannotProposeRows(NO_VOTE, { requestQueue: requests(3) }),
   ['no promise reports a vote for the operation', leader(VOTED, { requestQueue: requests(3) })],
-  [MUST_WAIT, leader(NOTHING, { requestQueue: requests(2), batchDeadline: NOW + 1 })],
-  [MUST_WAIT, leader(NOTHING, { requestQueue: requests(2) })],
-  [MUST_WAIT, leader(NOTHING, { requestQueue: long(10, 19) })],
-  [MUST_WAIT, leader(NOTHING, { requestQueue: long(29) })],
-  [MUST_WAIT, leader(NOTHING, { requestQueue: requests(2), proposed: new Map() }, COMPATIBLE)],
-  [MUST_WAIT, leader(NOTHING, { requestQueue: long(99), proposed: new Map() }, COMPATIBLE)],
+  [MUST_WAIT, leader(NO_VOTE, { requestQueue: requests(2), batchDeadline: NOW + 1 })],
+  [MUST_WAIT, leader(NO_VOTE, { requestQueue: requests(2) })],
+  [MUST_WAIT, leader(NO_VOTE, { requestQueue: requestsOfSize(10, 19) })],
+  [MUST_WAIT, leader(NO_VOTE, { requestQueue: requestsOfSize(29) })],
+  [MUST_WAIT, leader(NO_VOTE, { requestQueue: requests(2), proposed: new Map() }, COMPATIBLE)],
+  [
+    MUST_WAIT,
+    leader(NO_VOTE, { requestQueue: requestsOfSize(99), proposed: new Map() }, COMPATIBLE),
+  ],
 ];
 
 describe('rsl: proposeBatch', () => {
-  test.each(PROPOSE_BATCH_REFUSES)('refuses, because ✗ %s', (because, r) => {
+  test.each(PROPOSE_BATCH_DISABLED)('is disabled unless %s', (because, r) => {
     expect(guardOfTaking(proposeBatch, r, NOW)).toEqual({ failed: because });
   });
 
   test.each([
-    ['a full batch at once', NOTHING, 3, undefined, 3, undefined],
-    ['a full batch of more, and the others wait from now on', NOTHING, 5, undefined, 3, NOW + 10],
-    ['a full batch of more, before the others’ time', NOTHING, 4, NOW + 5, 3, NOW + 10],
-    ['what has waited long enough', NOTHING, 2, NOW, 2, undefined],
-    ['what has waited too long', NOTHING, 1, 0, 1, undefined],
-    ['whatever there is if a later operation waits', LATER, 1, undefined, 1, undefined],
-    ['whatever there is if one waits, before its time', LATER, 1, NOW + 5, 1, undefined],
-  ] as const)('proposes %s', (_, told, queued, deadline, count, batchDeadline) => {
+    ['a full batch immediately', NO_VOTE, 3, undefined, 3, undefined],
+    ['a full batch, and starts the timer for the rest', NO_VOTE, 5, undefined, 3, NOW + 10],
+    ['a full batch before the deadline, and restarts the timer', NO_VOTE, 4, NOW + 5, 3, NOW + 10],
+    ['a partial batch at the deadline', NO_VOTE, 2, NOW, 2, undefined],
+    ['a partial batch after the deadline', NO_VOTE, 1, 0, 1, undefined],
+    ['a partial batch if a later operation waits', LATER_VOTE, 1, undefined, 1, undefined],
+    [
+      'a partial batch before the deadline if a later operation waits',
+      LATER_VOTE,
+      1,
+      NOW + 5,
+      1,
+      undefined,
+    ],
+  ] as const)('proposes %s', (_, reported, queued, deadline, count, batchDeadline) => {
     const requestQueue = requests(queued);
-    const r = leader(told, { requestQueue, batchDeadline: deadline });
+    const r = leader(reported, { requestQueue, batchDeadline: deadline });
     const { state, sends } = take(proposeBatch, r, NOW);
     const batch = requestQueue.slice(0, count);
     expect(state).toEqual(
@@ -165,23 +178,23 @@ describe('rsl: proposeBatch', () => {
         nextOperation: 7,
         requestQueue: requestQueue.slice(count),
         batchDeadline,
-        proposed: new Map(UNDER_WAY).set(6, batch),
+        proposed: new Map(IN_FLIGHT).set(6, batch),
       }),
     );
     expect(sends).toEqual(toAll({ type: '2a', ballot: BALLOT, operation: 6, batch }));
   });
 
   test.each([
-    ['as many bytes as may be', [10, 20], 2],
-    ['a request of no bytes more than that', [30, 0], 2],
-    ['what fits, and leaves what does not', [10, 20, 1], 2],
-    ['what comes before one that does not fit, and nothing after it', [5, 26, 1], 1],
-    ['a first request however long it is, alone', [31, 1], 1],
-    ['a request that is as long as may be', [30], 1],
-    ['no more requests than may be, if they are short', [1, 1, 1, 0], 3],
-  ])('proposes at once %s', (_, lengths, count) => {
-    const requestQueue = long(...lengths);
-    const { state, sends } = take(proposeBatch, leader(NOTHING, { requestQueue }), NOW);
+    ['a batch exactly at the byte limit', [10, 20], 2],
+    ['a batch at the byte limit plus an empty request', [30, 0], 2],
+    ['only the requests that fit', [10, 20, 1], 2],
+    ['only the requests before the first that does not fit', [5, 26, 1], 1],
+    ['an oversized first request alone', [31, 1], 1],
+    ['a single request at the byte limit', [30], 1],
+    ['at most maxBatchSize short requests', [1, 1, 1, 0], 3],
+  ])('immediately proposes %s', (_, lengths, count) => {
+    const requestQueue = requestsOfSize(...lengths);
+    const { state, sends } = take(proposeBatch, leader(NO_VOTE, { requestQueue }), NOW);
     const rest = requestQueue.slice(count);
     expect(state.proposer.requestQueue).toEqual(rest);
     expect(state.proposer.batchDeadline).toBe(rest.length > 0 ? NOW + 10 : undefined);
@@ -189,56 +202,56 @@ describe('rsl: proposeBatch', () => {
   });
 });
 
-const FILL_GAP_REFUSES: readonly Row[] = [
-  ['no request is queued', leader(LATER, { requestQueue: requests(1) })],
-  ...mayNot(LATER),
+const FILL_GAP_DISABLED: readonly Row[] = [
+  ['no request is queued', leader(LATER_VOTE, { requestQueue: requests(1) })],
+  ...cannotProposeRows(LATER_VOTE),
   ['no promise reports a vote for the operation', leader(VOTED)],
-  ['a later operation waits', leader(NOTHING)],
+  ['a later operation waits', leader(NO_VOTE)],
 ];
 
 describe('rsl: fillGap', () => {
-  test.each(FILL_GAP_REFUSES)('refuses, because ✗ %s', (because, r) => {
+  test.each(FILL_GAP_DISABLED)('is disabled unless %s', (because, r) => {
     expect(guardOfTaking(fillGap, r)).toEqual({ failed: because });
   });
 });
 
-const START_BATCH_TIMER_REFUSES: readonly Row[] = [
-  ['requests are queued', leader(NOTHING)],
+const START_BATCH_TIMER_DISABLED: readonly Row[] = [
+  ['requests are queued', leader(NO_VOTE)],
   [
     'the batch timer is not running',
-    leader(NOTHING, { requestQueue: requests(1), batchDeadline: NOW }),
+    leader(NO_VOTE, { requestQueue: requests(1), batchDeadline: NOW }),
   ],
-  ...mayNot(NOTHING, { requestQueue: requests(1) }),
-  ['the batch is not full', leader(NOTHING, { requestQueue: requests(3) })],
-  ['the batch is not full', leader(NOTHING, { requestQueue: long(30) })],
-  ['the batch is not full', leader(NOTHING, { requestQueue: long(29, 2) })],
+  ...cannotProposeRows(NO_VOTE, { requestQueue: requests(1) }),
+  ['the batch is not full', leader(NO_VOTE, { requestQueue: requests(3) })],
+  ['the batch is not full', leader(NO_VOTE, { requestQueue: requestsOfSize(30) })],
+  ['the batch is not full', leader(NO_VOTE, { requestQueue: requestsOfSize(29, 2) })],
   [
     'no promise reports a vote for the operation',
     leader([votesOf([6, 1, 'p']), votesOf()], { requestQueue: requests(1) }),
   ],
-  ['no later operation waits', leader(LATER, { requestQueue: requests(1) })],
+  ['no later operation waits', leader(LATER_VOTE, { requestQueue: requests(1) })],
 ];
 
 describe('rsl: startBatchTimer', () => {
-  test.each(START_BATCH_TIMER_REFUSES)('refuses, because ✗ %s', (because, r) => {
+  test.each(START_BATCH_TIMER_DISABLED)('is disabled unless %s', (because, r) => {
     expect(guardOfTaking(startBatchTimer, r, NOW)).toEqual({ failed: because });
   });
 });
 
-const TO_ALL: Manner = { votesTo: 'all' };
-const TO_LEADER: Manner = { votesTo: 'leader' };
+const TO_ALL: VoteRouting = { votesTo: 'all' };
+const TO_LEADER: VoteRouting = { votesTo: 'leader' };
 
-describe('a leader may ask for votes', () => {
-  const alone = replica({}, PARAMETERS, 'b', ['b']);
-  const last = member([configuration(1, 0, [1])], { proposer: { maxBallotSent1a: BALLOT } });
+describe('a leader may route votes', () => {
+  const soleReplica = replica({}, PARAMETERS, 'b', ['b']);
+  const soleMember = member([configuration(1, 0, [1])], { proposer: { maxBallotSent1a: BALLOT } });
 
   test.each([
-    ['to all or to itself', leader(NOTHING), [TO_ALL, TO_LEADER]],
+    ['to all or to itself', leader(NO_VOTE), [TO_ALL, TO_LEADER]],
     ['to all only, if it has promised a higher ballot', promisedTo(ballot(4, 2)), [TO_ALL]],
     ['to either, if it has promised a lower one', promisedTo(ballot(4, 0)), [TO_ALL, TO_LEADER]],
-    ['to all only, with IronFleet', leader(NOTHING, {}, COMPATIBLE), [TO_ALL]],
-    ['to all only, if it is the only replica', alone, [TO_ALL]],
-    ['to all only, if it is the only member', last, [TO_ALL]],
+    ['to all only, in compatible mode', leader(NO_VOTE, {}, COMPATIBLE), [TO_ALL]],
+    ['to all only, if it is the only replica', soleReplica, [TO_ALL]],
+    ['to all only, if it is the only member', soleMember, [TO_ALL]],
   ])('%s', (_, r, expected) => {
     for (const action of [proposeVoted, proposeBatch, fillGap]) {
       expect(action.choices?.(r, NOW)).toEqual(expected);
@@ -246,30 +259,30 @@ describe('a leader may ask for votes', () => {
   });
 });
 
-const TOLD = 'more is chosen than it has told';
-const reflecting = (maxBallotReflected: Ballot) =>
-  leader(NOTHING, {}, PARAMETERS, { executor: { operationsComplete: 5, maxBallotReflected } });
+const HAS_UNANNOUNCED = 'more is chosen than it has told';
+const withReflectedBallot = (maxBallotReflected: Ballot) =>
+  leader(NO_VOTE, {}, PARAMETERS, { executor: { operationsComplete: 5, maxBallotReflected } });
 
-const TELL_CHOSEN_REFUSES: readonly Row[] = [
-  ['the proposer is in phase 2', leader(NOTHING, { phase: 1 })],
-  [TOLD, leader(NOTHING, { toldChosen: 5 })],
-  // In the higher ballot another batch may have been chosen than this leader has proposed.
-  [TOLD, reflecting(ballot(4, 2))],
+const ANNOUNCE_CHOSEN_DISABLED: readonly Row[] = [
+  ['the proposer is in phase 2', leader(NO_VOTE, { phase: 1 })],
+  [HAS_UNANNOUNCED, leader(NO_VOTE, { toldChosen: 5 })],
+  // The higher ballot may have chosen a different batch than this leader proposed.
+  [HAS_UNANNOUNCED, withReflectedBallot(ballot(4, 2))],
 ];
 
-describe('rsl: tellChosen', () => {
-  test.each(TELL_CHOSEN_REFUSES)('refuses, because ✗ %s', (because, r) => {
-    expect(guardOfTaking(tellChosen, r, NOW)).toEqual({ failed: because });
+describe('rsl: announceChosen', () => {
+  test.each(ANNOUNCE_CHOSEN_DISABLED)('is disabled unless %s', (because, r) => {
+    expect(guardOfTaking(announceChosen, r, NOW)).toEqual({ failed: because });
   });
 });
 
 test('every clause of phase 2 has a row in which it fails', () => {
   const rows = [
-    ...PROPOSE_VOTED_REFUSES,
-    ...PROPOSE_BATCH_REFUSES,
-    ...FILL_GAP_REFUSES,
-    ...START_BATCH_TIMER_REFUSES,
-    ...TELL_CHOSEN_REFUSES,
+    ...PROPOSE_VOTED_DISABLED,
+    ...PROPOSE_BATCH_DISABLED,
+    ...FILL_GAP_DISABLED,
+    ...START_BATCH_TIMER_DISABLED,
+    ...ANNOUNCE_CHOSEN_DISABLED,
   ].map(([because]) => because);
   const [, phase2 = ''] = SOURCE.split('const mayPropose =');
   expect(untestedClauses(clausesIn(phase2), rows)).toEqual([]);

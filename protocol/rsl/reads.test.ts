@@ -19,28 +19,28 @@ import {
   collectConfirmation,
   confirm,
   giveUpReads,
-  type Round,
+  type ReadRound,
   receiveRead,
   startRound,
 } from './reads.ts';
 import type { Replica } from './replica.ts';
 
-/** A counter that can be read: it replies to any other request than an increment without counting it. */
-const readable: Application = { ...counter, reads: (asked) => asked !== INCREMENT };
+/** A counter for which every request other than an increment is a read. */
+const readable: Application = { ...counter, reads: (payload) => payload !== INCREMENT };
 
 const BALLOT = ballot(1, 1);
 const NOW = 1_000;
 
 const read = (client: string, seqno: number): Request => ({ client, seqno, request: '?' });
-const ask = (asked: string, isRead = true): Message => ({
+const requestMessage = (payload: string, isRead = true): Message => ({
   type: 'request',
   seqno: 3,
-  request: asked,
+  request: payload,
   ...(isRead && { isRead }),
 });
 
 /** Replica b leads, and has proposed two operations, both of which it has executed. */
-const LEADING = {
+const LEADER_PARTS = {
   proposer: {
     phase: 2,
     maxBallotSent1a: BALLOT,
@@ -50,7 +50,7 @@ const LEADING = {
   executor: { app: 7n, operationsComplete: 2 },
 } satisfies ReplicaOverrides;
 
-const ROUND: Round = {
+const ROUND: ReadRound = {
   ballot: BALLOT,
   reads: [read('x', 3), read('y', 1)],
   operation: 2,
@@ -59,37 +59,38 @@ const ROUND: Round = {
 };
 
 const leader = (reads: ReplicaOverrides['reads'] = {}, others: ReplicaOverrides = {}): Replica =>
-  replica({ ...LEADING, ...others, reads });
+  replica({ ...LEADER_PARTS, ...others, reads });
 
-const asked = leader({ rounds: 4, round: ROUND });
+const leaderInRound = leader({ rounds: 4, round: ROUND });
 const confirmed = (seqno: number, round: number): Message => ({
   type: 'confirmed',
   ballot: { ...BALLOT, seqno },
   round,
 });
 
-const RECEIVE_REFUSES: readonly (readonly [because: string, r: Replica, msg: Message])[] = [
-  ['the client asks for no place in the log', leader(), ask('?', false)],
-  ['the request is not too long', leader(), ask('x'.repeat(MAX_REQUEST_BYTES + 1))],
-  ['the request changes nothing', leader(), ask(INCREMENT)],
-  ['the proposer is in phase 2', replica(), ask('?')],
-  ['there is a next round', leader({ rounds: 1_000_000 }), ask('?')],
+const RECEIVE_DISABLED: readonly (readonly [because: string, r: Replica, msg: Message])[] = [
+  ['the client asks for no place in the log', leader(), requestMessage('?', false)],
+  ['the request is not too long', leader(), requestMessage('x'.repeat(MAX_REQUEST_BYTES + 1))],
+  ['the request changes nothing', leader(), requestMessage(INCREMENT)],
+  ['the proposer is in phase 2', replica(), requestMessage('?')],
+  ['there is a next round', leader({ rounds: 1_000_000 }), requestMessage('?')],
 ];
 
-const START_REFUSES: readonly (readonly [because: string, r: Replica])[] = [
+const START_DISABLED: readonly (readonly [because: string, r: Replica])[] = [
   ['reads wait for a round', leader()],
   ['no other round is under way', leader({ waiting: [read('z', 1)], round: ROUND })],
   ['the proposer is in phase 2', replica({ reads: { waiting: [read('z', 1)] } })],
 ];
 
-const COLLECT_REFUSES: readonly (readonly [because: string, r: Replica, src: string, Message])[] = [
-  ['a round is under way', leader({ rounds: 4 }), 'b', confirmed(1, 4)],
-  ['it confirms the ballot of the round', asked, 'b', confirmed(2, 4)],
-  ['it confirms this round', asked, 'b', confirmed(1, 3)],
-  ['it is not yet counted', asked, 'c', confirmed(1, 4)],
-];
+const COLLECT_DISABLED: readonly (readonly [because: string, r: Replica, src: string, Message])[] =
+  [
+    ['a round is under way', leader({ rounds: 4 }), 'b', confirmed(1, 4)],
+    ['it confirms the ballot of the round', leaderInRound, 'b', confirmed(2, 4)],
+    ['it confirms this round', leaderInRound, 'b', confirmed(1, 3)],
+    ['it is not yet counted', leaderInRound, 'c', confirmed(1, 4)],
+  ];
 
-const ANSWER_REFUSES: readonly (readonly [because: string, r: Replica])[] = [
+const ANSWER_DISABLED: readonly (readonly [because: string, r: Replica])[] = [
   ['a round is under way', leader()],
   ['this replica still leads in its ballot', replica({ reads: { round: ROUND } })],
   ['this replica still leads in its ballot', leader({ round: { ...ROUND, ballot: ballot(0, 1) } })],
@@ -99,14 +100,14 @@ const ANSWER_REFUSES: readonly (readonly [because: string, r: Replica])[] = [
   ],
   [
     'a quorum has promised',
-    leader({ round: ROUND }, { proposer: { ...LEADING.proposer, received1bs: new Map() } }),
+    leader({ round: ROUND }, { proposer: { ...LEADER_PARTS.proposer, received1bs: new Map() } }),
   ],
   ['a quorum has confirmed', leader({ round: { ...ROUND, confirmedBy: new Set([2]) } })],
 ];
 
-const GIVE_UP_REFUSES: readonly (readonly [because: string, r: Replica])[] = [
+const GIVE_UP_DISABLED: readonly (readonly [because: string, r: Replica])[] = [
   ['reads wait', replica()],
-  ['this replica no longer leads, or the round takes too long', asked],
+  ['this replica no longer leads, or the round takes too long', leaderInRound],
   [
     'this replica no longer leads, or the round takes too long',
     leader({ waiting: [read('z', 1)] }),
@@ -114,23 +115,23 @@ const GIVE_UP_REFUSES: readonly (readonly [because: string, r: Replica])[] = [
 ];
 
 describe('rsl: reads', () => {
-  test.each(RECEIVE_REFUSES)('are not received, because ✗ %s', (because, r, msg) => {
+  test.each(RECEIVE_DISABLED)('are not received unless %s', (because, r, msg) => {
     expect(guardOfReceiving(receiveRead(readable), r, 'x', msg)).toEqual({ failed: because });
   });
 
-  test.each(START_REFUSES)('begin no round, because ✗ %s', (because, r) => {
+  test.each(START_DISABLED)('start no round unless %s', (because, r) => {
     expect(guardOfTaking(startRound, r, NOW)).toEqual({ failed: because });
   });
 
-  test.each(COLLECT_REFUSES)('are not confirmed, because ✗ %s', (because, r, src, msg) => {
+  test.each(COLLECT_DISABLED)('are not confirmed unless %s', (because, r, src, msg) => {
     expect(guardOfReceiving(collectConfirmation, r, src, msg)).toEqual({ failed: because });
   });
 
-  test.each(ANSWER_REFUSES)('are not answered, because ✗ %s', (because, r) => {
+  test.each(ANSWER_DISABLED)('are not answered unless %s', (because, r) => {
     expect(guardOfTaking(answerReads(readable), r)).toEqual({ failed: because });
   });
 
-  test.each(GIVE_UP_REFUSES)('are not given up, because ✗ %s', (because, r) => {
+  test.each(GIVE_UP_DISABLED)('are not given up unless %s', (because, r) => {
     expect(guardOfTaking(giveUpReads, r, NOW - 1)).toEqual({ failed: because });
   });
 
@@ -138,7 +139,7 @@ describe('rsl: reads', () => {
     const received1bs = new Map([['a', promise1b(BALLOT, 0, votesOf([4, 1, 'x'], [3, 1, 'y']))]]);
     const r = leader(
       { waiting: [read('x', 1)] },
-      { proposer: { ...LEADING.proposer, received1bs } },
+      { proposer: { ...LEADER_PARTS.proposer, received1bs } },
     );
     expect(take(startRound, r, NOW).state.reads.round?.operation).toBe(5);
   });
@@ -150,29 +151,29 @@ describe('rsl: reads', () => {
     ).toEqual({ failed: 'its ballot is not below the promise' });
   });
 
-  test('become ordinary requests, but for those that are executed already', () => {
+  test('fall back to ordinary requests, unless they are already executed', () => {
     const replyCache = new Map([['y', { seqno: 1, reply: '' }]]);
     const r = leader(
       { round: ROUND, waiting: [read('z', 1)] },
-      { executor: { ...LEADING.executor, replyCache } },
+      { executor: { ...LEADER_PARTS.executor, replyCache } },
     );
     const { state, sends } = take(giveUpReads, r, NOW);
     expect(sends).toEqual([]);
     expect(state.proposer.requestQueue).toEqual([read('x', 3), read('z', 1)]);
     expect(state.election.receivedThisEpoch).toEqual([read('x', 3), read('z', 1)]);
     expect(state.reads).toEqual({ waiting: [], rounds: 0, round: undefined });
-    // It led when they came.
+    // This replica was the leader when the reads arrived.
     const follower = replica({ reads: { waiting: [request('x', 1)] } });
     expect(take(giveUpReads, follower, 0).state.election.receivedThisEpoch).toHaveLength(1);
   });
 
-  test('have no clause that never fails', () => {
+  test('have a failing row for every clause', () => {
     const rows = [
-      RECEIVE_REFUSES,
-      START_REFUSES,
-      COLLECT_REFUSES,
-      ANSWER_REFUSES,
-      GIVE_UP_REFUSES,
+      RECEIVE_DISABLED,
+      START_DISABLED,
+      COLLECT_DISABLED,
+      ANSWER_DISABLED,
+      GIVE_UP_DISABLED,
       [['its ballot is not below the promise']],
     ].flatMap((table) => table.map(([name]) => name as string));
     expect(untestedClauses(clausesOf(new URL('./reads.ts', import.meta.url)), rows)).toEqual([]);

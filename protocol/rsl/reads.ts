@@ -1,46 +1,46 @@
 /**
  * # Reads
  *
- * The leader answers requests that change nothing from its own state. They need no place in the log, no votes and no
- * disk. But by the time that such a *read* arrives, another replica may have replaced this leader without its knowledge,
- * and executed more. So the leader first asks all members to *confirm* its ballot. A member does so unless it has promised
- * a higher one. One round of questions serves all reads that came before it.
+ * The leader answers read-only requests from its own state. They need no log entry, no votes and no disk. But by the
+ * time such a *read* arrives, another replica may have replaced this leader without its knowledge, and executed more.
+ * So the leader first has the members *confirm* its ballot. A member does so unless it has promised a higher one. One
+ * round of confirmations serves all reads that arrived before it.
  *
  * **Why an answer is not out of date.** The leader answers once it has executed all operations before some operation E,
  * such that
  *
  * - it had proposed nothing for E or a later operation when the round began, and its promises report no vote there;
- * - members that are a quorum for E have promised its ballot, and members that are one have confirmed it in this round.
+ * - a quorum for E has promised its ballot, and a quorum for E has confirmed it in this round.
  *
  * Suppose that E had been chosen when the read was sent. It was not chosen in this ballot, in which it had not been
  * proposed. Nor in a lower one: one of the voters has promised this ballot, and would have reported its vote. Nor in a
- * higher one: one of the voters has confirmed this ballot, and would have refused, because it had promised the higher one.
+ * higher one: one of the voters has confirmed this ballot, which it would not have done after promising the higher one.
  * So nothing that the state lacks had taken effect (R37, `refinement/rsl/invariants/reads.ts`).
  *
- * A late confirmation counts for no other round. A replica leads each ballot only once, also if it restarts, and numbers
+ * A late confirmation counts for no other round. A replica leads each ballot only once, even if it restarts, and numbers
  * its rounds in rising order.
  *
  * Any replica may treat a read as an ordinary request. The leader does so if a round takes too long, because messages are
- * lost or because members are of an earlier release.
+ * lost or because members run an earlier release.
  *
  * Raft and etcd call this method ReadIndex.
  *
  * ## Departures from IronFleet
  *
- * In IronFleet, and with `compatible`, every request has a place in the log.
+ * In IronFleet, and with `compatible`, every request goes through the log.
  */
 import { type Application, MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import type { Acceptor } from './acceptor.ts';
 import { type Ballot, isBelow, isSame } from './ballot.ts';
-import { keepRequest } from './clients.ts';
-import { boundedSum, placeOf } from './configuration.ts';
-import { isQuorum, type Knowing, toMembers } from './membership.ts';
+import { acceptRequest } from './clients.ts';
+import { boundedSum, replicaIndex } from './configuration.ts';
+import { isQuorum, type MembershipView, toMembers } from './membership.ts';
 import { type Operation, type Request, send } from './messages.ts';
-import { havePromised, type Proposer } from './proposer.ts';
+import { hasPromiseQuorum, type Proposer } from './proposer.ts';
 import { fromAnyone, fromReplica } from './receiving.ts';
 import type { Replica } from './replica.ts';
-import { isSettled, told } from './replyCache.ts';
+import { isSettled, replyOrLength } from './replyCache.ts';
 import type { RoleAction, RoleReceiver } from './role.ts';
 
 export interface Reads {
@@ -49,15 +49,15 @@ export interface Reads {
   /** How many rounds this replica has begun since it started. */
   readonly rounds: number;
   /** The latest round, until its reads are answered. */
-  readonly round: Round | undefined;
+  readonly round: ReadRound | undefined;
 }
 
-export interface Round {
+export interface ReadRound {
   readonly ballot: Ballot;
   readonly reads: readonly Request[];
   /** The reads are answered when all operations before this one are executed. */
   readonly operation: Operation;
-  /** The members that have confirmed the ballot, by their places. */
+  /** The indices of the members that have confirmed the ballot. */
   readonly confirmedBy: ReadonlySet<number>;
   /** When the reads become ordinary requests, by this replica's clock. */
   readonly deadline: number;
@@ -89,7 +89,7 @@ function firstUnproposed({ nextOperation, received1bs }: Proposer): Operation {
   return Math.max(nextOperation, ...voted.map((operation) => operation + 1));
 }
 
-/** Asks all members to confirm that this replica still leads, for all reads that wait. */
+/** Starts a round for all pending reads: requests confirmation from all members that this replica still leads. */
 export const startRound: RoleAction<Replica> = {
   name: 'startRound',
   takes: 'nothing',
@@ -102,7 +102,7 @@ export const startRound: RoleAction<Replica> = {
     const { constants, proposer, reads } = r;
     const { maxBallotSent1a: ballot } = proposer;
     const rounds = reads.rounds + 1;
-    const round: Round = {
+    const round: ReadRound = {
       ballot,
       reads: reads.waiting,
       operation: firstUnproposed(proposer),
@@ -117,7 +117,7 @@ export const startRound: RoleAction<Replica> = {
 };
 
 /** Confirms a ballot, unless a higher one is promised. */
-export const confirm: RoleReceiver<Knowing & { readonly acceptor: Acceptor }> = fromReplica(
+export const confirm: RoleReceiver<MembershipView & { readonly acceptor: Acceptor }> = fromReplica(
   'confirm',
   {
     name: 'confirm',
@@ -140,11 +140,14 @@ export const collectConfirmation: RoleReceiver<Replica> = fromReplica('confirmed
       round !== undefined && isSame(msg.ballot, round.ballot),
     )
     ?? clause('it confirms this round', msg.round === rounds)
-    ?? clause('it is not yet counted', round?.confirmedBy.has(placeOf(constants, src)) === false),
+    ?? clause(
+      'it is not yet counted',
+      round?.confirmedBy.has(replicaIndex(constants, src)) === false,
+    ),
   step: (r, _, src) => {
     const { round } = r.reads;
-    if (round === undefined) throw new TypeError('the guard asks for a round');
-    const confirmedBy = new Set(round.confirmedBy).add(placeOf(r.constants, src));
+    if (round === undefined) throw new TypeError('the guard requires a round');
+    const confirmedBy = new Set(round.confirmedBy).add(replicaIndex(r.constants, src));
     return { state: { ...r, reads: { ...r.reads, round: { ...round, confirmedBy } } }, sends: [] };
   },
 });
@@ -165,14 +168,17 @@ export const answerReads = (application: Application): RoleAction<Replica> => ({
       clause('a round is under way', r.reads.round !== undefined)
       ?? clause('this replica still leads in its ballot', isLeading(r))
       ?? clause('all that may have taken effect before is executed', next >= operation)
-      ?? clause('a quorum has promised', havePromised(r, next))
+      ?? clause('a quorum has promised', hasPromiseQuorum(r, next))
       ?? clause('a quorum has confirmed', isQuorum(r, next, confirmedBy))
     );
   },
   step: (r) => {
     const { constants, executor, reads } = r;
     const answers = (reads.round?.reads ?? []).map(({ client, seqno, request }) => {
-      const reply = told(application.handle(executor.app, request).reply, constants.parameters);
+      const reply = replyOrLength(
+        application.handle(executor.app, request).reply,
+        constants.parameters,
+      );
       return send(constants, client, { type: 'reply', seqno, reply });
     });
     return { state: { ...r, reads: { ...reads, round: undefined } }, sends: answers };
@@ -186,20 +192,20 @@ export const giveUpReads: RoleAction<Replica> = {
   readsClock: true,
   guard: (r, { now }) =>
     clause('reads wait', r.reads.round !== undefined || r.reads.waiting.length > 0)
-    ?? clause('this replica no longer leads, or the round takes too long', isOver(r, now)),
+    ?? clause('this replica no longer leads, or the round takes too long', mustGiveUp(r, now)),
   step: (r) => {
     const { waiting, round, rounds } = r.reads;
     let state = { ...r, reads: { waiting: [], rounds, round: undefined } };
     for (const read of [...(round?.reads ?? []), ...waiting]) {
       // The client has a reply to this request or a later one.
       if (isSettled(r.executor.replyCache, read.client, read.seqno)) continue;
-      state = keepRequest(state, read).state;
+      state = acceptRequest(state, read).state;
     }
     return { state, sends: [] };
   },
 };
 
-const isOver = (r: Replica, now: number): boolean =>
+const mustGiveUp = (r: Replica, now: number): boolean =>
   r.reads.round === undefined
     ? r.proposer.phase !== 2
     : !isLeading(r) || now >= r.reads.round.deadline;

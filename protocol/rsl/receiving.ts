@@ -1,29 +1,29 @@
 /**
  * # Actions that receive a message
  *
- * Each action that receives a packet takes messages of one type. Requests of clients are taken from anyone, and all
- * other messages only from replicas: from members, if these may change.
+ * Each action that receives a packet handles one message type. Client requests are accepted from any sender. All other
+ * messages are accepted only from replicas, or only from members if these may change.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause, type Verdict } from '../../spec/framework/verdict.ts';
 import type { Step } from '../framework/action.ts';
-import { isHeard, type Knowing } from './membership.ts';
+import { acceptsFrom, type MembershipView } from './membership.ts';
 import type { Message } from './messages.ts';
 import type { RoleReceiver } from './role.ts';
 
 type MessageOf<Type extends Message['type']> = Extract<Message, { readonly type: Type }>;
 
 /** An action for messages of one type: `msg` is the message, `src` its sender. */
-interface Receiver<Type extends Message['type'], Seen> {
+interface Receiver<Type extends Message['type'], View> {
   readonly name: string;
   /** Whether the action reads the clock; by default it does not, and `now` has no meaning. */
   readonly readsClock?: boolean;
-  /** Whether it changes what a restart keeps. */
+  /** Whether the action changes durable state. */
   readonly persists?: boolean;
-  /** From which replicas messages are taken; by default from members. */
-  readonly isTaken?: (r: Knowing, src: EndPoint) => boolean;
-  guard(r: Seen, msg: MessageOf<Type>, src: EndPoint): Verdict;
-  step<Replica extends Seen>(
+  /** Decides which senders are accepted. Defaults to the members. */
+  readonly isTaken?: (r: MembershipView, src: EndPoint) => boolean;
+  guard(r: View, msg: MessageOf<Type>, src: EndPoint): Verdict;
+  step<Replica extends View>(
     r: Replica,
     msg: MessageOf<Type>,
     src: EndPoint,
@@ -31,11 +31,11 @@ interface Receiver<Type extends Message['type'], Seen> {
   ): Step<Replica, Message>;
 }
 
-/** An action that takes messages of a type from anyone. */
-export const fromAnyone = <Type extends Message['type'], Seen>(
+/** Defines an action that accepts one message type from any sender. */
+export const fromAnyone = <Type extends Message['type'], View>(
   type: Type,
-  { name, readsClock = false, persists = false, guard, step }: Receiver<Type, Seen>,
-): RoleReceiver<Seen> => ({
+  { name, readsClock = false, persists = false, guard, step }: Receiver<Type, View>,
+): RoleReceiver<View> => ({
   name,
   takes: 'packet',
   readsClock,
@@ -46,14 +46,14 @@ export const fromAnyone = <Type extends Message['type'], Seen>(
   step: (r, { packet: { src, msg }, now }) => step(r, msg as MessageOf<Type>, src, now),
 });
 
-/** An action that takes messages of a type from replicas, itself included. */
-export const fromReplica = <Type extends Message['type'], Seen extends Knowing>(
+/** Defines an action that accepts one message type from replicas, including this one. */
+export const fromReplica = <Type extends Message['type'], View extends MembershipView>(
   type: Type,
-  receiver: Receiver<Type, Seen>,
-): RoleReceiver<Seen> =>
+  receiver: Receiver<Type, View>,
+): RoleReceiver<View> =>
   fromAnyone(type, {
     ...receiver,
     guard: (r, msg, src) =>
-      clause('the sender is a replica', (receiver.isTaken ?? isHeard)(r, src))
+      clause('the sender is a replica', (receiver.isTaken ?? acceptsFrom)(r, src))
       ?? receiver.guard(r, msg, src),
   });

@@ -8,16 +8,16 @@
  * ## Departures from IronFleet
  *
  * Follows `Protocol/RSL/Replica.i.dfy`. New are restarts. And, unless it is `compatible`, a replica sends a heartbeat
- * early if its checkpoint has advanced, and counts its own checkpoint at once, not when its heartbeat arrives.
+ * early if its checkpoint has advanced, and counts its own checkpoint immediately, not when its heartbeat arrives.
  */
 import type { Application } from '../../spec/apps/application.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import type { LocalAction } from '../framework/action.ts';
-import { type Acceptor, initAcceptor, noteCheckpoint, restartAcceptor } from './acceptor.ts';
+import { type Acceptor, initAcceptor, recordCheckpoint, restartAcceptor } from './acceptor.ts';
 import { type Ballot, FIRST_VIEW, higherOf, isSame } from './ballot.ts';
-import { boundedSum, type Constants, placeOf } from './configuration.ts';
-import { type Election, hearView, initElection, nextView } from './election.ts';
-import { advertised, type Executor, initExecutor, restartExecutor } from './executor.ts';
+import { boundedSum, type Constants, replicaIndex } from './configuration.ts';
+import { type Election, initElection, nextView, observeView } from './election.ts';
+import { advertisedCheckpoint, type Executor, initExecutor, restartExecutor } from './executor.ts';
 import { initLearner, type Learner } from './learner.ts';
 import { firstConfigurations, toMembers } from './membership.ts';
 import type { Message } from './messages.ts';
@@ -80,17 +80,21 @@ function viewAfterRestart(r: Replica): Ballot {
   const { constants, acceptor, proposer } = r;
   const attempted = proposer.maxBallotSent1a;
   const view = higherOf(FIRST_VIEW, higherOf(acceptor.maxBallot, attempted));
-  const isOver = isSame(view, attempted) && view.seqno < constants.parameters.maxInteger;
-  return isOver ? nextView(r, view) : view;
+  const mustAdvance = isSame(view, attempted) && view.seqno < constants.parameters.maxInteger;
+  return mustAdvance ? nextView(r, view) : view;
 }
 
 /**
  * Whether the checkpoint has advanced by a quarter of the window since the last heartbeat. Leaders can propose
  * further operations only when they know of it.
  */
-const hasNews = ({ constants: { index, parameters }, acceptor, executor }: Replica): boolean =>
+const checkpointHasAdvanced = ({
+  constants: { index, parameters },
+  acceptor,
+  executor,
+}: Replica): boolean =>
   !parameters.compatible
-  && advertised(executor) - (acceptor.lastCheckpointed[index] ?? 0)
+  && advertisedCheckpoint(executor) - (acceptor.lastCheckpointed[index] ?? 0)
     >= Math.max(1, parameters.maxLogLength / 4);
 
 /** Sends a heartbeat to all replicas, itself included: periodically, and when the checkpoint has advanced. */
@@ -101,17 +105,17 @@ export const sendHeartbeat: LocalAction<Replica, Message> = {
   guard: (r, { now }) =>
     clause(
       'a heartbeat is due, or the checkpoint has advanced',
-      now >= r.nextHeartbeat || hasNews(r),
+      now >= r.nextHeartbeat || checkpointHasAdvanced(r),
     ),
   step: (r, { now }) => {
     const { constants, election, acceptor } = r;
     const { parameters, index } = constants;
-    const checkpoint = advertised(r.executor);
+    const checkpoint = advertisedCheckpoint(r.executor);
     return {
       state: {
         ...r,
         nextHeartbeat: boundedSum(now, parameters.heartbeatPeriod, parameters),
-        acceptor: parameters.compatible ? acceptor : noteCheckpoint(acceptor, index, checkpoint),
+        acceptor: parameters.compatible ? acceptor : recordCheckpoint(acceptor, index, checkpoint),
       },
       sends: toMembers(r, {
         type: 'heartbeat',
@@ -123,16 +127,16 @@ export const sendHeartbeat: LocalAction<Replica, Message> = {
   },
 };
 
-/** Notes the checkpoint and the suspicion of another replica, and follows it into a later view. */
-export const hearHeartbeat: RoleReceiver<Replica> = fromReplica('heartbeat', {
+/** Records the sender's checkpoint and suspicion, and follows it into a later view. */
+export const onHeartbeat: RoleReceiver<Replica> = fromReplica('heartbeat', {
   name: 'hearHeartbeat',
   readsClock: true,
   guard: () => undefined,
   step: (r, { view, suspicious, checkpoint }, src, now) => {
     const { constants } = r;
-    const from = placeOf(constants, src);
-    const election = hearView(r.election, constants, from, view, suspicious, now);
-    const acceptor = noteCheckpoint(r.acceptor, from, checkpoint);
+    const from = replicaIndex(constants, src);
+    const election = observeView(r.election, constants, from, view, suspicious, now);
+    const acceptor = recordCheckpoint(r.acceptor, from, checkpoint);
     if (election === r.election && acceptor === r.acceptor) return { state: r, sends: [] };
     const proposer = isSame(election.view, r.election.view) ? r.proposer : stepDown(r.proposer);
     return { state: { ...r, election, proposer, acceptor }, sends: [] };

@@ -2,44 +2,48 @@ import { describe, expect, test } from 'vitest';
 import { COMPATIBLE, PARAMETERS, request } from '../../harness/testing/rslReplicas.ts';
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { CachedReply } from './messages.ts';
-import { keptAfter, remember, told, waysToForget } from './replyCache.ts';
+import { cacheReply, cacheSizeAfter, evictionChoices, replyOrLength } from './replyCache.ts';
 
 const cacheOf = (...clients: readonly string[]): Map<string, CachedReply> =>
   new Map(clients.map((client) => [client, { seqno: 3, reply: client }]));
 
-test('the reply cache forgets nobody on its own in the compatible preset', () => {
+test('the reply cache does not evict automatically in the compatible preset', () => {
   const cache = cacheOf('x', 'y');
-  remember(cache, 'z', { seqno: 9, reply: 'new' }, COMPATIBLE);
+  cacheReply(cache, 'z', { seqno: 9, reply: 'new' }, COMPATIBLE);
   expect([...cache.keys()]).toEqual(['x', 'y', 'z']);
 });
 
-test('of a reply that is too long to be sent only the length is told', () => {
+test('an oversized reply is replaced by its length', () => {
   const longest = 'x'.repeat(MAX_REPLY_BYTES);
-  expect(told(longest, PARAMETERS)).toBe(longest);
-  expect(told(`${longest}x`, PARAMETERS)).toBe(MAX_REPLY_BYTES + 1);
-  expect(told(`${longest}x`, COMPATIBLE)).toHaveLength(MAX_REPLY_BYTES + 1);
+  expect(replyOrLength(longest, PARAMETERS)).toBe(longest);
+  expect(replyOrLength(`${longest}x`, PARAMETERS)).toBe(MAX_REPLY_BYTES + 1);
+  expect(replyOrLength(`${longest}x`, COMPATIBLE)).toHaveLength(MAX_REPLY_BYTES + 1);
 });
 
-describe('in the compatible preset clients may be forgotten', () => {
+describe('eviction choices', () => {
   const batch = [request('y', 4), request('z', 4), request('z', 5)];
 
-  test('each of them, where one must be', () => {
-    const ways = waysToForget(cacheOf('x', 'y'), batch, COMPATIBLE);
-    expect(ways).toEqual([{ forget: ['x'] }, { forget: ['y'] }, { forget: ['z'] }]);
+  test('include each client if one must be evicted', () => {
+    const choices = evictionChoices(cacheOf('x', 'y'), batch, COMPATIBLE);
+    expect(choices).toEqual([{ forget: ['x'] }, { forget: ['y'] }, { forget: ['z'] }]);
   });
 
-  test('in as many ways as there are clients, so that not too many are kept', () => {
+  test('are one per client, and each brings the cache within its limit', () => {
     const parameters = { ...COMPATIBLE, maxCachedReplies: 1 };
-    const ways = waysToForget(cacheOf('x', 'y'), batch, parameters);
-    expect(ways).toHaveLength(3);
-    for (const way of ways) expect(keptAfter(cacheOf('x', 'y'), batch, way)).toBe(1);
+    const choices = evictionChoices(cacheOf('x', 'y'), batch, parameters);
+    expect(choices).toHaveLength(3);
+    for (const choice of choices) expect(cacheSizeAfter(cacheOf('x', 'y'), batch, choice)).toBe(1);
   });
 
   test.each([
-    ['where there is room', COMPATIBLE, []],
-    ['where all are known', COMPATIBLE, [request('x', 4), request('x', 5), request('y', 4)]],
-    ['where none is forgotten at will', PARAMETERS, batch],
-  ])('but nobody is %s', (_, parameters, executed) => {
-    expect(waysToForget(cacheOf('x', 'y'), executed, parameters)).toEqual([{ forget: [] }]);
+    ['if the cache has capacity', COMPATIBLE, []],
+    [
+      'if all clients are already cached',
+      COMPATIBLE,
+      [request('x', 4), request('x', 5), request('y', 4)],
+    ],
+    ['outside the compatible preset', PARAMETERS, batch],
+  ])('evict no client %s', (_, parameters, executed) => {
+    expect(evictionChoices(cacheOf('x', 'y'), executed, parameters)).toEqual([{ forget: [] }]);
   });
 });

@@ -2,11 +2,11 @@
  * # Retransmission
  *
  * The network loses messages. A replica that waits for something, and has made no progress for a retry period,
- * repeats messages or asks for those that it misses:
+ * resends its messages or requests the missing ones:
  *
  * - A leader repeats its `1a` or `2a`, and the others answer with their `1b` or `2b` again.
- * - Any other replica asks for votes.
- * - If that does not help, the votes may be dropped already. Then the replica asks another one for its whole state.
+ * - Any other replica requests votes.
+ * - If that does not help, the votes may be dropped already. Then the replica requests a snapshot from another one.
  *
  * ## Departures from IronFleet
  *
@@ -21,7 +21,7 @@ import { boundedSum } from './configuration.ts';
 import type { Election } from './election.ts';
 import type { Executor } from './executor.ts';
 import type { Learner } from './learner.ts';
-import { isHeard, isRemoved, type Knowing, toMembers } from './membership.ts';
+import { acceptsFrom, isRemoved, type MembershipView, toMembers } from './membership.ts';
 import { type Message, type Operation, send } from './messages.ts';
 import type { Proposer } from './proposer.ts';
 import type { RoleAction } from './role.ts';
@@ -32,12 +32,12 @@ export interface Retry {
   /** The view and the next operation at the last check. */
   readonly view: Ballot;
   readonly operation: Operation;
-  /** How many times it has repeated or asked for something since then. */
+  /** The number of retries since then. */
   readonly tries: number;
 }
 
-/** What these actions see of a replica. They change only `retry`. */
-interface Retrying extends Knowing {
+/** The part of a replica that these actions use. They change only `retry`. */
+interface RetryView extends MembershipView {
   readonly retry: Retry;
   readonly proposer: Proposer;
   readonly election: Election;
@@ -47,8 +47,8 @@ interface Retrying extends Knowing {
 }
 
 /**
- * No view has number 0, so the first check finds progress: a replica is stuck only if two checks find it in the same
- * place.
+ * No view has number 0, so the first check finds progress: a replica is stuck only if two checks find the same view and
+ * operation.
  */
 export const initRetry = (): Retry => ({ time: 0, view: NO_BALLOT, operation: 0, tries: 0 });
 
@@ -56,7 +56,7 @@ export const initRetry = (): Retry => ({ time: 0, view: NO_BALLOT, operation: 0,
  * Whether this replica waits for promises, or knows of an operation that it has not executed. A removed replica waits
  * for nothing.
  */
-function isWaiting(r: Retrying): boolean {
+function isWaiting(r: RetryView): boolean {
   const { proposer, acceptor, learner, executor } = r;
   const next = executor.operationsComplete;
   const isOutstanding = (operation: Operation): boolean => operation >= next;
@@ -72,26 +72,26 @@ function isWaiting(r: Retrying): boolean {
 }
 
 /** Whether this replica waits and has made no progress since the last check. */
-const isStuck = (r: Retrying): boolean =>
+const isStuck = (r: RetryView): boolean =>
   isSame(r.retry.view, r.election.view)
   && r.retry.operation === r.executor.operationsComplete
   && isWaiting(r);
 
-const isTime = ({ retry }: Retrying, now: number): Verdict =>
+const isRetryDue = ({ retry }: RetryView, now: number): Verdict =>
   clause('a retry period has passed', now >= retry.time);
 
 /**
- * Whether to ask for a whole state, if there is another replica: every second time. The first time, only messages may
- * be lost.
+ * True on every second retry, which requests a snapshot if there is another replica. The first retry assumes that only
+ * messages were lost.
  */
-const isSecondTry = (r: Retrying): boolean =>
-  r.retry.tries % 2 === 1 && r.constants.replicas.some((replica) => canAsk(r, replica));
+const isSecondTry = (r: RetryView): boolean =>
+  r.retry.tries % 2 === 1 && r.constants.replicas.some((replica) => canRequestFrom(r, replica));
 
-const canAsk = (r: Retrying, replica: EndPoint): boolean =>
-  replica !== r.constants.me && isHeard(r, replica);
+const canRequestFrom = (r: RetryView, replica: EndPoint): boolean =>
+  replica !== r.constants.me && acceptsFrom(r, replica);
 
-/** The replica after it has repeated or asked for something. */
-const tried = <Replica extends Retrying>(r: Replica, now: number): Replica => ({
+/** Counts a retry and schedules the next check. */
+const afterRetry = <Replica extends RetryView>(r: Replica, now: number): Replica => ({
   ...r,
   retry: {
     ...r.retry,
@@ -101,11 +101,11 @@ const tried = <Replica extends Retrying>(r: Replica, now: number): Replica => ({
 });
 
 /** There was progress, or there is nothing to wait for: checks again later. */
-export const noteProgress: RoleAction<Retrying> = {
+export const noteProgress: RoleAction<RetryView> = {
   name: 'noteProgress',
   takes: 'nothing',
   readsClock: true,
-  guard: (r, { now }) => isTime(r, now) ?? clause('the replica is not stuck', !isStuck(r)),
+  guard: (r, { now }) => isRetryDue(r, now) ?? clause('the replica is not stuck', !isStuck(r)),
   step: (r, { now }) => {
     const { parameters } = r.constants;
     const time = boundedSum(now, parameters.retryPeriod, parameters);
@@ -115,30 +115,30 @@ export const noteProgress: RoleAction<Retrying> = {
   },
 };
 
-/** `1a` again: asks for the missing promises. */
-export const repeat1a: RoleAction<Retrying> = {
+/** `1a` again: requests the missing promises. */
+export const repeat1a: RoleAction<RetryView> = {
   name: 'repeat1a',
   takes: 'nothing',
   readsClock: true,
   guard: (r, { now }) =>
-    isTime(r, now)
+    isRetryDue(r, now)
     ?? clause('the replica is stuck', isStuck(r))
     ?? clause('the proposer is in phase 1', r.proposer.phase === 1),
   step: (r, { now }) => ({
-    state: tried(r, now),
+    state: afterRetry(r, now),
     sends: toMembers(r, { type: '1a', ballot: r.proposer.maxBallotSent1a }),
   }),
 };
 
-const hasProposals = ({ proposer }: Retrying): boolean => proposer.proposed.size > 0;
+const hasProposals = ({ proposer }: RetryView): boolean => proposer.proposed.size > 0;
 
 /** `2a` again, for all proposals that are not executed yet. */
-export const repeat2a: RoleAction<Retrying> = {
+export const repeat2a: RoleAction<RetryView> = {
   name: 'repeat2a',
   takes: 'nothing',
   readsClock: true,
   guard: (r, { now }) =>
-    isTime(r, now)
+    isRetryDue(r, now)
     ?? clause('the replica is stuck', isStuck(r))
     ?? clause('its own proposals are not executed', hasProposals(r))
     ?? clause('it is a first try', !isSecondTry(r)),
@@ -148,17 +148,17 @@ export const repeat2a: RoleAction<Retrying> = {
     for (const [operation, batch] of proposed) {
       sends.push(...toMembers(r, { type: '2a', ballot, operation, batch }));
     }
-    return { state: tried(r, now), sends };
+    return { state: afterRetry(r, now), sends };
   },
 };
 
-/** Asks all replicas for their votes from the next operation on. */
-export const askForVotes: RoleAction<Retrying> = {
+/** Requests the votes of all replicas from the next operation on. */
+export const requestVotes: RoleAction<RetryView> = {
   name: 'askForVotes',
   takes: 'nothing',
   readsClock: true,
   guard: (r, { now }) =>
-    isTime(r, now)
+    isRetryDue(r, now)
     ?? clause('the replica is stuck', isStuck(r))
     ?? clause('the proposer is not in phase 1', r.proposer.phase !== 1)
     ?? clause('it has no proposals of its own to repeat', !hasProposals(r))
@@ -166,36 +166,36 @@ export const askForVotes: RoleAction<Retrying> = {
   step: (r, { now }) => {
     const { operationsComplete: operation } = r.executor;
     return {
-      state: tried(r, now),
+      state: afterRetry(r, now),
       sends: toMembers(r, { type: 'voteRequest', operation }),
     };
   },
 };
 
-/** The replica that is asked for its state. */
-export interface Ask {
+/** The replica from which to request a snapshot. */
+export interface StateSource {
   readonly ask: EndPoint;
 }
 
-/** Asks one replica for its state; which one is a choice. */
-export const askForState: RoleAction<Retrying, Ask> = {
+/** Requests a snapshot from one replica, chosen nondeterministically. */
+export const requestSnapshot: RoleAction<RetryView, StateSource> = {
   name: 'askForState',
   takes: 'nothing',
   readsClock: true,
   choices: (r, now) =>
-    isTime(r, now) === undefined ? r.constants.replicas.map((ask) => ({ ask })) : [],
-  guard: (r, { now, choice: { ask } }) =>
-    isTime(r, now)
+    isRetryDue(r, now) === undefined ? r.constants.replicas.map((source) => ({ ask: source })) : [],
+  guard: (r, { now, choice: { ask: source } }) =>
+    isRetryDue(r, now)
     ?? clause('the replica is stuck', isStuck(r))
     ?? clause('the proposer is not in phase 1', r.proposer.phase !== 1)
     ?? clause('it is a second try', isSecondTry(r))
-    ?? clause('it asks another replica', canAsk(r, ask)),
-  step: (r, { now, choice: { ask } }) => {
+    ?? clause('it asks another replica', canRequestFrom(r, source)),
+  step: (r, { now, choice: { ask: source } }) => {
     const ballot = r.election.view;
     const operation = r.executor.operationsComplete + 1;
     return {
-      state: tried(r, now),
-      sends: [send(r.constants, ask, { type: 'appStateRequest', ballot, operation })],
+      state: afterRetry(r, now),
+      sends: [send(r.constants, source, { type: 'appStateRequest', ballot, operation })],
     };
   },
 };

@@ -4,7 +4,7 @@
  * Replicas run one application and look to clients like a single machine that never fails. For this they execute the
  * same requests in the same order. A *batch* of requests is executed together, as one *operation*; operations are
  * numbered from 0. Replicas agree on the batch of each operation with Paxos. One replica leads: it proposes batches,
- * and the others vote. If it fails, another one takes its place.
+ * and the others vote. If it fails, another one takes over.
  *
  * This module lists all actions of a replica. What they do is in the other files, to be read in this order:
  *
@@ -12,12 +12,12 @@
  * 2. `messages.ts`: what clients and replicas send to each other
  * 3. `acceptor.ts`: promises and votes, the memory of Paxos
  * 4. `proposer.ts`: which batch a leader may propose
- * 5. `proposal.ts`: where votes go, and who says what is chosen
+ * 5. `proposal.ts`: where votes go, and how chosen operations are announced
  * 6. `learner.ts`: counts votes until a batch is chosen
  * 7. `executor.ts`: runs the application and replies to clients
  * 8. `replyCache.ts`: why a request is executed only once
  * 9. `clients.ts`: what replicas do with requests
- * 10. `reads.ts`: how the leader answers requests that change nothing
+ * 10. `reads.ts`: how the leader answers read-only requests
  * 11. `stateTransfer.ts`: how a replica that is far behind catches up
  * 12. `election.ts`: when another replica leads
  * 13. `retry.ts`: what is sent again because the network loses messages
@@ -28,15 +28,15 @@
  *
  * - `configuration.ts`: the constants and parameters of a replica
  * - `role.ts`: the types of actions that see only a part of a replica
- * - `receiving.ts`: the form of actions that receive a message
+ * - `receiving.ts`: helpers to define actions that receive a message
  *
  * Until you come to `membership.ts`, assume that the replicas are fixed. Then `isQuorum` means a majority of all
  * replicas, and `toMembers` sends a message to all of them.
  *
  * ## Departures from IronFleet
  *
- * Follows `Protocol/RSL/Replica.i.dfy`, where an action may find nothing to do. Here it has a guard that says when it
- * can be taken. With the parameter `compatible`, replicas do only what IronFleet's do, so a cluster may have both.
+ * Follows `Protocol/RSL/Replica.i.dfy`, where an action may find nothing to do. Here a guard defines when it is
+ * enabled. With the parameter `compatible`, replicas do only what IronFleet's do, so a cluster may have both.
  */
 import type { Application } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -47,16 +47,16 @@ import { promise, repeatPromise, repeatVotes, truncate, vote } from './acceptor.
 import { answerFromCache, receivePassed, receiveRequest } from './clients.ts';
 import {
   type Constants,
-  type Members,
-  objections,
+  configurationErrors,
+  type MembershipOptions,
   type Parameters,
   quorumOf,
 } from './configuration.ts';
 import { changeView, handOver, leadAnew, startEpoch, suspect, suspectEarly } from './election.ts';
 import { decide, execute, takeCheckpoint } from './executor.ts';
-import { hearChosen, learn, learnAccepted } from './learner.ts';
+import { learn, learnAccepted, onChosen } from './learner.ts';
 import { describe, type Message } from './messages.ts';
-import { tellChosen } from './proposal.ts';
+import { announceChosen } from './proposal.ts';
 import {
   collectPromise,
   fillGap,
@@ -75,13 +75,13 @@ import {
   startRound,
 } from './reads.ts';
 import {
-  hearHeartbeat,
   initReplica,
+  onHeartbeat,
   type Replica,
   restartReplica,
   sendHeartbeat,
 } from './replica.ts';
-import { askForState, askForVotes, noteProgress, repeat1a, repeat2a } from './retry.ts';
+import { noteProgress, repeat1a, repeat2a, requestSnapshot, requestVotes } from './retry.ts';
 import { adoptState, requestState, supplyState } from './stateTransfer.ts';
 
 /**
@@ -98,8 +98,8 @@ export const RECEIVED_BY: Readonly<
   '2a': [vote],
   '2b': [learn],
   accepted: [learnAccepted],
-  chosen: [hearChosen],
-  heartbeat: [hearHeartbeat],
+  chosen: [onChosen],
+  heartbeat: [onHeartbeat],
   startingPhase2: [requestState],
   appStateRequest: [supplyState],
   appStateSupply: [adoptState],
@@ -110,7 +110,7 @@ export const RECEIVED_BY: Readonly<
   invalid: [],
 };
 
-/** Receives, without effect, a packet that no other action takes. */
+/** Drops a packet that no other action accepts. */
 export const ignore: PacketAction<Replica, Message> = {
   name: 'ignore',
   takes: 'packet',
@@ -135,8 +135,8 @@ const NOT_COMPATIBLE = new Set<Action<Replica, Message>>([
   noteProgress,
   repeat1a,
   repeat2a,
-  askForVotes,
-  askForState,
+  requestVotes,
+  requestSnapshot,
   suspectEarly,
   handOver,
   startRound,
@@ -144,14 +144,14 @@ const NOT_COMPATIBLE = new Set<Action<Replica, Message>>([
   collectConfirmation,
   giveUpReads,
   learnAccepted,
-  hearChosen,
-  tellChosen,
+  onChosen,
+  announceChosen,
 ]);
 
 const actionsFor = (
   application: Application,
   { compatible, durable }: Parameters,
-  members: Members | undefined,
+  members: MembershipOptions | undefined,
 ): readonly Action<Replica, Message>[] => {
   const all: readonly Action<Replica, Message>[] = [
     ...Object.values(RECEIVED_BY).flat(),
@@ -161,7 +161,7 @@ const actionsFor = (
     proposeVoted,
     proposeBatch,
     fillGap,
-    tellChosen,
+    announceChosen,
     startBatchTimer,
     truncate,
     decide,
@@ -176,8 +176,8 @@ const actionsFor = (
     noteProgress,
     repeat1a,
     repeat2a,
-    askForVotes,
-    askForState,
+    requestVotes,
+    requestSnapshot,
     takeCheckpoint,
     ...(compatible ? [] : [receiveRead(application), answerReads(application)]),
     startRound,
@@ -194,7 +194,7 @@ export function constantsOf(
   replicas: readonly EndPoint[],
   parameters: Parameters,
   me: EndPoint,
-  members?: Members,
+  members?: MembershipOptions,
 ): Constants {
   const index = replicas.indexOf(me);
   if (index < 0) throw new RangeError(`${me} is not a replica`);
@@ -210,10 +210,10 @@ export function rsl(
   application: Application,
   replicas: readonly EndPoint[],
   parameters: Parameters,
-  members?: Members,
+  members?: MembershipOptions,
 ): Protocol<Replica, Message> {
-  const [objection] = objections(replicas, parameters, members);
-  if (objection !== undefined) throw new RangeError(objection);
+  const [error] = configurationErrors(replicas, parameters, members);
+  if (error !== undefined) throw new RangeError(error);
   return {
     name: 'rsl',
     hosts: replicas,

@@ -1,23 +1,21 @@
 /**
  * # State transfer
  *
- * Acceptors drop their votes for operations that a quorum has executed. A replica that still needs them has fallen
- * too far behind, and copies the whole state of another replica instead. It asks one replica at a time, because a
- * state may be large: see `retry.ts`.
+ * Acceptors drop their votes for operations that a quorum has executed. A replica that still needs them has fallen too
+ * far behind, and copies a snapshot of another replica's state instead. It requests one from a single replica at a
+ * time, because a snapshot may be large: see `retry.ts`.
  *
- * The state includes the reply cache. Without it, the replica could not tell which requests to skip, and its state
- * would differ from then on. If members may change, the state also says who they are; so a new replica learns it
- * here.
+ * The snapshot includes the reply cache. Without it, the replica would not know which requests to skip, and its state
+ * would diverge. If members may change, the snapshot also lists them; this is how a new replica learns the members.
  *
  * ## Departures from IronFleet
  *
- * Follows `Protocol/RSL/Executor.i.dfy`, where the state has no reply cache and replicas are fixed. With
- * `compatible`, as there, a replica that is behind a new leader asks all others at once, and keeps its own, older
- * cache.
+ * Follows `Protocol/RSL/Executor.i.dfy`, where the state has no reply cache and replicas are fixed. With `compatible`,
+ * as there, a replica that is behind a new leader broadcasts its request, and keeps its own, older cache.
  */
 import { clause } from '../../spec/framework/verdict.ts';
 import { isBelow } from './ballot.ts';
-import { noteSettled } from './election.ts';
+import { removeSettled } from './election.ts';
 import type { Executor } from './executor.ts';
 import { forgetBefore } from './learner.ts';
 import { toMembers } from './membership.ts';
@@ -28,8 +26,8 @@ import type { Replica } from './replica.ts';
 import type { RoleReceiver } from './role.ts';
 
 /**
- * Only for compatible replicas: a new leader starts after the operations executed here, so this one asks all others
- * for their state.
+ * Only for compatible replicas: a new leader starts after the operations executed here, so this replica requests a
+ * snapshot from all others.
  */
 export const requestState: RoleReceiver<Replica> = fromReplica('startingPhase2', {
   name: 'requestState',
@@ -45,7 +43,7 @@ export const requestState: RoleReceiver<Replica> = fromReplica('startingPhase2',
   }),
 });
 
-/** Sends the whole state to a replica that asks for it. */
+/** Sends a snapshot to a replica that requests one. */
 export const supplyState: RoleReceiver<Replica> = fromReplica('appStateRequest', {
   name: 'supplyState',
   guard: ({ executor: e }, { ballot, operation }) =>
@@ -72,7 +70,7 @@ export const supplyState: RoleReceiver<Replica> = fromReplica('appStateRequest',
 });
 
 /**
- * Adopts the state of a replica that is ahead. Requests that its reply cache shows as executed no longer wait here.
+ * Adopts the state of a replica that is ahead. Requests that its reply cache shows as executed are no longer pending.
  */
 export const adoptState: RoleReceiver<Replica> = fromReplica('appStateSupply', {
   name: 'adoptState',
@@ -106,7 +104,7 @@ export const adoptState: RoleReceiver<Replica> = fromReplica('appStateSupply', {
         ...r,
         executor,
         learner: forgetBefore(r.learner, operation),
-        election: compatible ? r.election : noteSettled(r.election, adopted),
+        election: compatible ? r.election : removeSettled(r.election, adopted),
         proposer: forgetProposed(proposer, operation),
       },
       sends: [],

@@ -4,8 +4,8 @@ import { COMPATIBLE, host, PARAMETERS } from '../../harness/testing/shtHosts.ts'
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import {
   ENTRY_BYTES,
-  hasRoom,
-  isBeyondBudget,
+  fitsBudget,
+  isOverBudget,
   tableBytes,
   withRange,
   withValue,
@@ -16,19 +16,19 @@ const key = fc.nat(9).map(BigInt);
 const value = fc.string({ maxLength: 4 });
 const table = fc.array(fc.tuple(key, value)).map((entries) => OrderedMap.from<Value>(entries));
 
-/** The same, worked out from scratch. */
-const sizeOf = (some: OrderedMap<Value>): number =>
-  Array.from(some).reduce((sum, [, each]) => sum + ENTRY_BYTES + each.length, 0);
+/** Computes the size of a table without the cache. */
+const sizeOf = (entries: OrderedMap<Value>): number =>
+  Array.from(entries).reduce((sum, [, each]) => sum + ENTRY_BYTES + each.length, 0);
 
-test('a table takes 64 bytes for each key besides the bytes of its values', () => {
+test('an entry costs 64 bytes plus the length of its value', () => {
   expect(tableBytes(OrderedMap.empty())).toBe(0);
   expect(tableBytes(OrderedMap.of([1n, ''], [2n, 'abc']))).toBe(131);
 });
 
-test('whatever changes in a table, its size is known', () => {
-  const changed = fc.tuple(table, key, fc.option(value, { nil: undefined }), key, key, table);
+test('the cached size stays correct under updates', () => {
+  const updates = fc.tuple(table, key, fc.option(value, { nil: undefined }), key, key, table);
   fc.assert(
-    fc.property(changed, ([before, k, v, low, high, entries]) => {
+    fc.property(updates, ([before, k, v, low, high, entries]) => {
       const set = withValue(before, k, v);
       expect(set.get(k)).toBe(v);
       expect(tableBytes(set)).toBe(sizeOf(set));
@@ -45,20 +45,20 @@ test.each([
   ['a new key that is a byte too long', 64, 4n, 'v', false],
   ['a longer value that just fits', 3, 5n, 'abc', true],
   ['a longer value that is a byte too long', 2, 5n, 'abc', false],
-  ['a value as long as the one before, though there are too many', -9, 3n, '12345', true],
-  ['a value that is longer by a byte then', -9, 3n, '123456', false],
-  ['a deletion then', -9, 3n, undefined, true],
-])('%s: there is room for it where %i bytes are left', (_, left, k, v, isRoom) => {
+  ['a value of the same length, over budget', -9, 3n, '12345', true],
+  ['a value one byte longer, over budget', -9, 3n, '123456', false],
+  ['a deletion, over budget', -9, 3n, undefined, true],
+])('checks %s, with %i bytes free', (_, freeBytes, k, v, fits) => {
   const full = OrderedMap.of([3n, 'three'], [5n, '']);
-  const h = host({ table: full }, { ...PARAMETERS, maxStoreBytes: tableBytes(full) + left });
-  expect(hasRoom(h, k, v)).toBe(isRoom);
+  const h = host({ table: full }, { ...PARAMETERS, maxStoreBytes: tableBytes(full) + freeBytes });
+  expect(fitsBudget(h, k, v)).toBe(fits);
 });
 
-test('a host has more than it has room for from the first byte on; the original has no limit', () => {
+test('a host is over budget from the first excess byte, except in compatible mode', () => {
   const parts = { table: OrderedMap.of([3n, 'three']) };
   const beyond = [68, 69].map((maxStoreBytes) =>
-    isBeyondBudget(host(parts, { ...PARAMETERS, maxStoreBytes })),
+    isOverBudget(host(parts, { ...PARAMETERS, maxStoreBytes })),
   );
   expect(beyond).toEqual([true, false]);
-  expect(isBeyondBudget(host(parts, { ...COMPATIBLE, maxStoreBytes: 0 }))).toBe(false);
+  expect(isOverBudget(host(parts, { ...COMPATIBLE, maxStoreBytes: 0 }))).toBe(false);
 });

@@ -5,18 +5,18 @@
  * limited to a budget, `maxStoreBytes`. The size of an entry is the length of its value, and `ENTRY_BYTES` for the
  * key and the memory that is needed to find it.
  *
- * **A full host** refuses to store values beyond the budget. It still answers gets and deletes, and accepts values
- * that are no longer than the key's present one.
+ * **A full host** rejects values that would exceed the budget. It still serves gets and deletes, and accepts values
+ * that are no longer than the key's current one.
  *
- * **Keys from another host** are adopted even beyond the budget. They are acknowledged already or on their way, so no
- * other host answers for them. To make them wait for room would keep clients from the deletes that make room. But
- * while a host exceeds its budget, it sends other hosts no acknowledgement. They may send only a few delegations that
- * are not acknowledged, so they keep the rest of their keys until there is room. A host therefore exceeds its budget
- * by a few delegations from each other host at most, and moves never block each other.
+ * **Keys from another host** are adopted even beyond the budget. They are already acknowledged or in flight, so no
+ * other host serves them. Making them wait for space would block the very deletes that free it. But while a host
+ * exceeds its budget, it sends no acknowledgements to other hosts. They may have only a few unacknowledged delegations,
+ * so they keep the rest of their keys until there is space. A host therefore exceeds its budget by at most a few
+ * delegations from each other host, and moves never block each other.
  *
  * ## Departures from IronFleet
  *
- * IronFleet has no budget and no refusals. With `compatible` a host does not answer a set that does not fit, and
+ * IronFleet has no budget and no rejections. With `compatible` a host does not answer a set that does not fit, and
  * acknowledges everything that it accepts.
  */
 import type { OrderedMap } from '../../spec/framework/orderedMap.ts';
@@ -29,16 +29,16 @@ export const ENTRY_BYTES = 64;
 const entryBytes = (value: Value | undefined): number =>
   value === undefined ? 0 : ENTRY_BYTES + value.length;
 
-/** Known sizes of tables. Without them, each set would go through the whole table. */
-const KNOWN = new WeakMap<OrderedMap<Value>, number>();
+/** Caches the sizes of tables, so that a set need not scan all entries. */
+const SIZE_CACHE = new WeakMap<OrderedMap<Value>, number>();
 
 /** The size of a table. */
 export function tableBytes(table: OrderedMap<Value>): number {
-  let bytes = KNOWN.get(table);
+  let bytes = SIZE_CACHE.get(table);
   if (bytes === undefined) {
     bytes = 0;
     for (const [, value] of table) bytes += entryBytes(value);
-    KNOWN.set(table, bytes);
+    SIZE_CACHE.set(table, bytes);
   }
   return bytes;
 }
@@ -51,7 +51,7 @@ export function withValue(
 ): OrderedMap<Value> {
   const after = value === undefined ? table.without(key) : table.with(key, value);
   const growth = entryBytes(value) - entryBytes(table.get(key));
-  KNOWN.set(after, tableBytes(table) + growth);
+  SIZE_CACHE.set(after, tableBytes(table) + growth);
   return after;
 }
 
@@ -62,21 +62,25 @@ export function withRange(
   entries: OrderedMap<Value>,
 ): OrderedMap<Value> {
   const rest = table.outside(low, high);
-  KNOWN.set(rest, tableBytes(table) - tableBytes(table.within(low, high)));
+  SIZE_CACHE.set(rest, tableBytes(table) - tableBytes(table.within(low, high)));
   const after = rest.merge(entries);
   // Entries outside the range, from a faulty sender, may replace others.
   if (after.size === rest.size + entries.size) {
-    KNOWN.set(after, tableBytes(rest) + tableBytes(entries));
+    SIZE_CACHE.set(after, tableBytes(rest) + tableBytes(entries));
   }
   return after;
 }
 
-/** Whether a key may get this value: there is room, or it is no longer than the present one. */
-export function hasRoom({ constants, table }: Host, key: Key, value: Value | undefined): boolean {
+/** True if the value fits the budget, or is no longer than the key's current one. */
+export function fitsBudget(
+  { constants, table }: Host,
+  key: Key,
+  value: Value | undefined,
+): boolean {
   const growth = entryBytes(value) - entryBytes(table.get(key));
   return growth <= 0 || tableBytes(table) + growth <= constants.parameters.maxStoreBytes;
 }
 
 /** Whether a host exceeds its budget, so that it does not acknowledge delegations. */
-export const isBeyondBudget = ({ constants: { parameters }, table }: Host): boolean =>
+export const isOverBudget = ({ constants: { parameters }, table }: Host): boolean =>
   !parameters.compatible && tableBytes(table) > parameters.maxStoreBytes;

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import {
   COMPATIBLE,
-  type Configuration,
+  configurationErrors,
   DEFAULT,
   isAdministrator,
-  objections,
   type Parameters,
+  type ShtConfiguration,
 } from './configuration.ts';
 
 const HOSTS = { hosts: ['a', 'b'] };
@@ -13,16 +13,16 @@ const HOSTS = { hosts: ['a', 'b'] };
 describe('a service', () => {
   test.each([
     ['the original’s parameters', COMPATIBLE],
-    ['what is recommended', DEFAULT],
-    ['values of no bytes', { ...DEFAULT, maxValueBytes: 0 }],
-    ['one thing at a time', { ...DEFAULT, maxDelegationKeys: 1, maxOrders: 1, maxUnacked: 1 }],
+    ['the recommended parameters', DEFAULT],
+    ['only empty values', { ...DEFAULT, maxValueBytes: 0 }],
+    ['limits of one', { ...DEFAULT, maxDelegationKeys: 1, maxOrders: 1, maxUnacked: 1 }],
   ])('may have %s', (_, parameters) => {
-    expect(objections(HOSTS, parameters)).toEqual([]);
+    expect(configurationErrors(HOSTS, parameters)).toEqual([]);
   });
 
-  test.each<[string, Configuration, Partial<Parameters>]>([
+  test.each<[string, ShtConfiguration, Partial<Parameters>]>([
     ['there must be at least one host', { hosts: [] }, {}],
-    ['a is a host twice', { hosts: ['a', 'b', 'a'] }, {}],
+    ['a is listed twice as a host', { hosts: ['a', 'b', 'a'] }, {}],
     [
       'maxDelegationKeys must be a whole number of at least 1, not 0',
       HOSTS,
@@ -56,7 +56,7 @@ describe('a service', () => {
     ],
     ['maxDelegations must be a whole number of at least 1, not 0', HOSTS, { maxDelegations: 0 }],
     ['maxValueBytes must be a whole number of at least 0, not -1', HOSTS, { maxValueBytes: -1 }],
-    ['maxPeers must leave room for all 2 hosts, not 1', HOSTS, { maxPeers: 1 }],
+    ['maxPeers must be enough for all 2 hosts, not 1', HOSTS, { maxPeers: 1 }],
     [
       "the original's values have at most 1023 bytes",
       HOSTS,
@@ -67,23 +67,23 @@ describe('a service', () => {
       HOSTS,
       { ...COMPATIBLE, maxDelegationKeys: 62 },
     ],
-  ])('cannot run, because %s', (because, configuration, parameters) => {
-    expect(objections(configuration, { ...DEFAULT, ...parameters })).toEqual([because]);
+  ])('is rejected: %s', (because, configuration, parameters) => {
+    expect(configurationErrors(configuration, { ...DEFAULT, ...parameters })).toEqual([because]);
   });
 
-  test('has longer values and larger delegations only where all hosts are of this kind', () => {
+  test('allows longer values and larger delegations only outside compatible mode', () => {
     const large = { maxValueBytes: 1_024, maxDelegationKeys: 62 };
-    expect(objections(HOSTS, { ...DEFAULT, ...large })).toEqual([]);
-    expect(objections(HOSTS, { ...COMPATIBLE, ...large })).toHaveLength(2);
+    expect(configurationErrors(HOSTS, { ...DEFAULT, ...large })).toEqual([]);
+    expect(configurationErrors(HOSTS, { ...COMPATIBLE, ...large })).toHaveLength(2);
   });
 });
 
 describe('a configuration', () => {
-  test('says who may have keys moved; if it does not, anybody may', () => {
-    const may = (configuration: Configuration) =>
+  test('lists the administrators; without a list, any client may move keys', () => {
+    const permissions = (configuration: ShtConfiguration) =>
       ['admin1', 'a', 'x'].map((id) => isAdministrator(configuration, id));
-    expect(may(HOSTS)).toEqual([true, true, true]);
-    expect(may({ ...HOSTS, administrators: ['admin1'] })).toEqual([true, false, false]);
-    expect(may({ ...HOSTS, administrators: [] })).toEqual([false, false, false]);
+    expect(permissions(HOSTS)).toEqual([true, true, true]);
+    expect(permissions({ ...HOSTS, administrators: ['admin1'] })).toEqual([true, false, false]);
+    expect(permissions({ ...HOSTS, administrators: [] })).toEqual([false, false, false]);
   });
 });

@@ -1,8 +1,7 @@
 /**
  * # Hosts and parameters
  *
- * What every host knows from the start: the hosts, which of them begins with all keys, who may move keys, and the
- * parameters. None of it ever changes.
+ * The constants of a host: the list of hosts, the initial owner of all keys, the administrators, and the parameters.
  *
  * ## Departures from IronFleet
  *
@@ -16,62 +15,61 @@ import { PARAMETERS, type Parameters } from '../../spec/sht/parameters.ts';
 export { COMPATIBLE, DEFAULT, type Parameters } from '../../spec/sht/parameters.ts';
 
 /** The configuration of a service besides its parameters. */
-export interface Configuration {
-  /** The hosts, in order. The first one owns all keys at the beginning. */
+export interface ShtConfiguration {
+  /** The hosts, in order. The first one initially owns all keys. */
   readonly hosts: readonly EndPoint[];
   /** The clients that may move keys; absent if everyone may. */
   readonly administrators?: readonly EndPoint[] | undefined;
   /**
-   * Other names for hosts in orders. IronFleet's client names a host by its public key, and all
-   * others by the hash of that key.
+   * Alternative host names in shard commands. IronFleet's client names a host by its public key; all other clients use
+   * the hash of that key.
    */
   readonly aliases?: ReadonlyMap<EndPoint, EndPoint> | undefined;
   /**
-   * Hosts that were started with other parameters by mistake, and what is different. No host knows
-   * this of another.
+   * Parameter overrides for hosts that were started with different parameters by mistake. Other hosts cannot see them.
    */
   readonly misconfigured?: ReadonlyMap<EndPoint, Partial<Parameters>> | undefined;
   /**
-   * Whether hosts save what must survive a crash, so that they may be started again. Otherwise a
-   * host must never be started again after it has stopped.
+   * True if hosts save the state that must survive a crash, so that they may restart. Otherwise they must never be
+   * restarted.
    */
   readonly durable?: boolean | undefined;
 }
 
 /** The constants of a host. */
-export interface Constants extends Omit<Configuration, 'misconfigured' | 'durable'> {
+export interface Constants extends Omit<ShtConfiguration, 'misconfigured' | 'durable'> {
   readonly me: EndPoint;
   readonly parameters: Parameters;
 }
 
 /** The parameters with which a host was started. */
 export const parametersOf = (
-  { misconfigured }: Configuration,
+  { misconfigured }: ShtConfiguration,
   parameters: Parameters,
   host: EndPoint,
 ): Parameters => ({ ...parameters, ...misconfigured?.get(host) });
 
-export const isHost = ({ hosts }: Configuration, id: EndPoint): boolean => hosts.includes(id);
+export const isHost = ({ hosts }: ShtConfiguration, id: EndPoint): boolean => hosts.includes(id);
 
 /** Whether a client may move keys. */
-export const isAdministrator = ({ administrators }: Configuration, id: EndPoint): boolean =>
+export const isAdministrator = ({ administrators }: ShtConfiguration, id: EndPoint): boolean =>
   administrators === undefined || administrators.includes(id);
 
-/** The host that a name in an order means. */
-export const hostNamed = ({ aliases }: Configuration, name: EndPoint): EndPoint =>
+/** Resolves a host name in a shard command. */
+export const resolveAlias = ({ aliases }: ShtConfiguration, name: EndPoint): EndPoint =>
   aliases?.get(name) ?? name;
 
-/** The reasons why no service can run with these hosts and parameters, each as a sentence. */
-export function objections({ hosts }: Configuration, parameters: Parameters): string[] {
-  const found: string[] = [];
-  if (hosts.length === 0) found.push('there must be at least one host');
+/** Validates the hosts and parameters. Returns one message per error. */
+export function configurationErrors({ hosts }: ShtConfiguration, parameters: Parameters): string[] {
+  const errors: string[] = [];
+  if (hosts.length === 0) errors.push('there must be at least one host');
   for (const [index, host] of hosts.entries()) {
-    if (hosts.indexOf(host) < index) found.push(`${host} is a host twice`);
+    if (hosts.indexOf(host) < index) errors.push(`${host} is listed twice as a host`);
   }
-  found.push(...parameterErrors(PARAMETERS, parameters));
+  errors.push(...parameterErrors(PARAMETERS, parameters));
   const { maxPeers } = parameters;
   if (maxPeers < hosts.length) {
-    found.push(`maxPeers must leave room for all ${hosts.length} hosts, not ${maxPeers}`);
+    errors.push(`maxPeers must be enough for all ${hosts.length} hosts, not ${maxPeers}`);
   }
-  return found;
+  return errors;
 }

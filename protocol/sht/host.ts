@@ -1,13 +1,13 @@
 /**
  * # The host
  *
- * Each host has a table with the keys that it owns, a delegation map that names the owner of every key, and for each
- * peer the state of single delivery. An accepted message waits until it is processed. Meanwhile the host accepts no
- * other.
+ * Each host has a table with the keys that it owns, a delegation map that names the owner of every key, and
+ * single-delivery state for each peer. An accepted message is *pending* until it is processed. Meanwhile the host
+ * accepts no other.
  *
  * ## Departures from IronFleet
  *
- * Follows `Protocol/SHT/Host.i.dfy`. New are `orders`, because a range moves in pieces (see `moving.ts`), `forgotten`
+ * Follows `Protocol/SHT/Host.i.dfy`. New are `orders`, because a range moves in chunks (see `moving.ts`), `forgotten`
  * (see `forgetting.ts`), and `noted`.
  */
 
@@ -17,38 +17,38 @@ import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import { clause, type Verdict } from '../../spec/framework/verdict.ts';
 import type { LocalAction, Step } from '../framework/action.ts';
 import { type Constants, isHost } from './configuration.ts';
-import { allTo, type DelegationMap, ownerOf } from './delegationMap.ts';
+import { type DelegationMap, ownerOf, singleOwnerMap } from './delegationMap.ts';
 import type { Key, Value } from './keys.ts';
-import type { Content, Message, Order, SingleMessage } from './messages.ts';
-import { maySend, nextMessage, type Peer, type Peers, peerOf } from './singleDelivery.ts';
+import type { Content, Message, ShardCommand, SingleMessage } from './messages.ts';
+import { maySend, nextMessage, type Peer, type PeerTable, peerOf } from './singleDelivery.ts';
 
 export interface Host {
   readonly constants: Constants;
   readonly delegationMap: DelegationMap;
   /** The keys that this host owns, with their values. */
   readonly table: OrderedMap<Value>;
-  readonly peers: Peers;
+  readonly peers: PeerTable;
   /**
    * No client that was forgotten has used a higher sequence number than this; 0 if none was
    * forgotten.
    */
   readonly forgotten: number;
-  /** The accepted message that is not yet processed. */
+  /** The pending message: accepted, but not yet processed. */
   readonly received: Packet<SingleMessage> | undefined;
-  /** The ranges that are being moved to other hosts, the oldest order first. */
-  readonly orders: readonly Order[];
+  /** The unfinished shard commands, oldest first: the ranges that are being moved to other hosts. */
+  readonly orders: readonly ShardCommand[];
   /** One more than the number of delegations that this host has sent or adopted. */
   readonly numDelegations: number;
-  /** When it last looked for messages to send again, by its clock. */
+  /** When the host last checked for messages to resend, by its clock. */
   readonly resentAt: number;
-  /** For each other host, the first message that it had not acknowledged at that time. */
+  /** For each other host, the first unacknowledged sequence number at that check. */
   readonly noted: ReadonlyMap<EndPoint, number>;
 }
 
 /** Initially the first host owns all keys, and none has a value. */
 export const initHost = (constants: Constants): Host => ({
   constants,
-  delegationMap: allTo(constants.hosts[0] as EndPoint),
+  delegationMap: singleOwnerMap(constants.hosts[0] as EndPoint),
   table: OrderedMap.empty(),
   peers: new Map(),
   forgotten: 0,
@@ -59,15 +59,15 @@ export const initHost = (constants: Constants): Host => ({
   noted: new Map(),
 });
 
-export const isMine = ({ constants: { me }, delegationMap }: Host, key: Key): boolean =>
+export const ownsKey = ({ constants: { me }, delegationMap }: Host, key: Key): boolean =>
   ownerOf(delegationMap, key) === me;
 
-/** What a host remembers of a peer. With an unknown client, numbers begin after `forgotten`. */
+/** The delivery state of a peer. For an unknown client, sequence numbers start after `forgotten`. */
 export const peerAt = ({ constants, peers, forgotten }: Host, id: EndPoint): Peer =>
   peerOf(peers, id, isHost(constants, id) ? 0 : forgotten);
 
 /** Whether a sequence number is left for a message to `dst`. */
-export const mayTell = (h: Host, dst: EndPoint): boolean =>
+export const maySendTo = (h: Host, dst: EndPoint): boolean =>
   maySend(peerAt(h, dst), h.constants.parameters);
 
 /** Whether the host may still send or adopt a delegation. */
@@ -75,7 +75,7 @@ export const mayDelegate = ({ constants: { parameters }, numDelegations }: Host)
   numDelegations < parameters.maxDelegations - 2;
 
 /** The step that sends a message. A sequence number must be left for it. */
-export function tell(h: Host, dst: EndPoint, content: Content): Step<Host, Message> {
+export function sendTo(h: Host, dst: EndPoint, content: Content): Step<Host, Message> {
   const { peer, msg } = nextMessage(peerAt(h, dst), dst, content);
   return {
     state: { ...h, peers: withEntry(h.peers, dst, peer) },
@@ -83,12 +83,11 @@ export function tell(h: Host, dst: EndPoint, content: Content): Step<Host, Messa
   };
 }
 
-/** The host after it has processed the waiting message. */
-export const done = (h: Host): Host => ({ ...h, received: undefined });
+export const clearPending = (h: Host): Host => ({ ...h, received: undefined });
 
 type ContentOf<Type extends Content['type']> = Extract<Content, { readonly type: Type }>;
 
-/** An action that processes waiting messages of some types: `content` is the message's content, `src` its sender. */
+/** An action that processes pending messages of some types: `content` is the message's content, `src` its sender. */
 interface Processor<Type extends Content['type']> {
   readonly name: string;
   readonly types: readonly Type[];
@@ -97,8 +96,8 @@ interface Processor<Type extends Content['type']> {
   step(h: Host, content: ContentOf<Type>, src: EndPoint): Step<Host, Message>;
 }
 
-/** Makes an action that processes the waiting message. */
-export const onWaiting = <Type extends Content['type']>({
+/** Defines an action that processes the pending message. */
+export const onPending = <Type extends Content['type']>({
   name,
   types,
   guard,
@@ -122,6 +121,6 @@ export const onWaiting = <Type extends Content['type']>({
   },
   step: (h) => {
     const { src, msg } = h.received as Packet<SingleMessage>;
-    return step(done(h), msg.content as ContentOf<Type>, src);
+    return step(clearPending(h), msg.content as ContentOf<Type>, src);
   },
 });

@@ -10,7 +10,7 @@
  */
 import type { Bytes } from '../../spec/framework/bytes.ts';
 
-/** A number of 64 bits: 0n … 2⁶⁴−1. */
+/** An unsigned 64-bit integer. */
 export type Key = bigint;
 export type Value = Bytes;
 
@@ -24,7 +24,7 @@ export const KEY_INF: Bound = 1n << 64n;
 
 export interface KeyRange {
   readonly low: Bound;
-  /** The first bound that is not in the range. */
+  /** Exclusive. */
   readonly high: Bound;
 }
 
@@ -32,7 +32,7 @@ export const ALL_KEYS: KeyRange = { low: KEY_ZERO, high: KEY_INF };
 
 export const contains = ({ low, high }: KeyRange, key: Key): boolean => low <= key && key < high;
 
-/** Whether nothing is between the bounds. The range from `KEY_ZERO` to 0 has no key, and still is not empty. */
+/** Compares the bounds only: the range from `KEY_ZERO` to 0 contains no key, but is not empty. */
 export const isEmpty = ({ low, high }: KeyRange): boolean => high <= low;
 
 /** Whether two ranges overlap. `KEY_ZERO` counts like a key. */

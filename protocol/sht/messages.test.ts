@@ -5,7 +5,7 @@ import { bytesOf, type Content, describe as inWords, type Message, showRange } f
 
 const STATUS: Content = { type: 'status', keys: 3, ranges: [], until: 5n, orders: [], samples: [] };
 
-/** Each with how many bytes of values it has, and how it reads. */
+/** Contents, with the size of their values and their description. */
 const CONTENTS: readonly (readonly [Content, number, string])[] = [
   [{ type: 'get', key: 7n }, 0, 'get(7)'],
   [{ type: 'set', key: 7n, value: 'four' }, 4, 'set(7,"four")'],
@@ -26,10 +26,13 @@ const CONTENTS: readonly (readonly [Content, number, string])[] = [
 ];
 
 describe('a message', () => {
-  test.each(CONTENTS)('%o has %i bytes of values and reads %s', (content, bytes, words) => {
-    expect(bytesOf(content)).toBe(bytes);
-    expect(inWords(single(4, content))).toBe(`4:${words}`);
-  });
+  test.each(CONTENTS)(
+    '%o has %i bytes of values and is described as %s',
+    (content, bytes, description) => {
+      expect(bytesOf(content)).toBe(bytes);
+      expect(inWords(single(4, content))).toBe(`4:${description}`);
+    },
+  );
 
   test.each<[Message, string]>([
     [{ type: 'ack', seqno: 3 }, 'ack(3)'],
@@ -50,11 +53,11 @@ describe('a message', () => {
       'ask(3:get(7) set(8,""))',
     ],
     [{ type: 'answer', seqno: 4, contents: [{ type: 'done' }] }, 'answer(4:done)'],
-  ])('%o reads %s', (msg, words) => {
-    expect(inWords(msg)).toBe(words);
+  ])('%o is described as %s', (msg, description) => {
+    expect(inWords(msg)).toBe(description);
   });
 
-  test('tells the last key from what lies behind it', () => {
+  test('distinguishes the last key from infinity', () => {
     expect(showRange({ low: 0n, high: (1n << 64n) - 1n })).toBe('[0,18446744073709551615)');
     expect(showRange({ low: 0n, high: 1n << 64n })).toBe('[0,∞)');
   });

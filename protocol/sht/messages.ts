@@ -1,8 +1,8 @@
 /**
  * # Messages of the hash table
  *
- * Most of what hosts and clients send is the content of a *single message*. Single messages have sequence numbers and
- * are acknowledged, so that each is delivered once and in order: see `singleDelivery.ts`.
+ * Hosts and clients mainly exchange *single messages*. These have sequence numbers and are acknowledged, so that each
+ * is delivered once and in order: see `singleDelivery.ts`.
  *
  * ## Departures from IronFleet
  *
@@ -13,13 +13,13 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import type { Bound, Key, KeyRange, Value } from './keys.ts';
 
-/** An order to hand the keys of a range to another host. */
-export interface Order {
+/** A command to move a range of keys to another host. */
+export interface ShardCommand {
   readonly range: KeyRange;
   readonly recipient: EndPoint;
 }
 
-/** Why a host refuses a request. On the wire, a reason is its index in this list. */
+/** The reasons for rejecting a request. On the wire, a reason is its index in this list. */
 export const REASONS = [
   'the value is too long',
   'only an administrator may move keys',
@@ -32,7 +32,7 @@ export const REASONS = [
   'the store is full',
   'the recipient was started with other options',
 ] as const;
-export type Reason = (typeof REASONS)[number];
+export type RejectionReason = (typeof REASONS)[number];
 
 /** The owner of the keys from `low` up to the next range. */
 export interface OwnedRange {
@@ -47,19 +47,19 @@ export type Content =
   | { readonly type: 'set'; readonly key: Key; readonly value: Value | undefined }
   | { readonly type: 'reply'; readonly key: Key; readonly value: Value | undefined }
   | { readonly type: 'redirect'; readonly key: Key; readonly owner: EndPoint }
-  /** Orders a host to hand over some of its keys. */
-  | ({ readonly type: 'shard' } & Order)
+  /** Commands a host to hand over some of its keys. */
+  | ({ readonly type: 'shard' } & ShardCommand)
   /** Hands over the keys of a range, with their values. */
   | { readonly type: 'delegate'; readonly range: KeyRange; readonly table: OrderedMap<Value> }
-  /** Asks for the host's status, and for the owners of the keys from a bound on. */
+  /** Requests the host's status, and the owners of the keys starting at `from`. */
   | { readonly type: 'statusRequest'; readonly from: Bound; readonly samples: number }
   | Status
-  /** Says that a request is refused, and why. */
-  | { readonly type: 'refusal'; readonly reason: Reason }
-  /** Says that a set has taken effect, without the value, which the client knows. */
+  /** Rejects a request. */
+  | { readonly type: 'refusal'; readonly reason: RejectionReason }
+  /** Confirms a set without echoing the value. */
   | { readonly type: 'done' };
 
-/** A request that may be part of an `ask`. */
+/** A request that may be batched. */
 export type Request = Extract<Content, { readonly type: 'get' | 'set' }>;
 
 export interface Status {
@@ -69,18 +69,17 @@ export interface Status {
   /** The owners of the keys from the requested bound up to `until`, as far as the host knows. */
   readonly ranges: readonly OwnedRange[];
   readonly until: Bound;
-  /** The orders that the host has not finished. */
-  readonly orders: readonly Order[];
-  /** Some keys of its table, at even distances. */
+  /** The unfinished shard commands. */
+  readonly orders: readonly ShardCommand[];
+  /** Evenly spaced keys of the table. */
   readonly samples: readonly Key[];
 }
 
-/** The most ranges and samples in a status. */
-export const MAX_RANGES_TOLD = 256;
+/** The maximum numbers of ranges and of samples in a status. */
+export const MAX_STATUS_RANGES = 256;
 export const MAX_SAMPLES = 1_024;
 
-/** The most requests in an `ask`. */
-export const MAX_ASKED = 4_096;
+export const MAX_BATCH_REQUESTS = 4_096;
 
 export interface SingleMessage {
   readonly type: 'single';
@@ -94,7 +93,7 @@ export type Message =
   | SingleMessage
   /** All messages up to this number have been accepted. */
   | { readonly type: 'ack'; readonly seqno: number }
-  /** A client that has lost its state asks which sequence numbers are next. */
+  /** From a client that has lost its state: requests the next sequence numbers. */
   | { readonly type: 'numbersRequest' }
   /**
    * The last number that the sender has accepted from the destination, and the last one that the
@@ -106,14 +105,14 @@ export type Message =
    * numbers, in both directions, are those after `last`.
    */
   | { readonly type: 'beginAfter'; readonly seqno: number; readonly last: number }
-  /** Requests of a client, numbered from `seqno` on. All answers up to number `arrived` have arrived. */
+  /** A batch of requests, numbered from `seqno`. It acknowledges all answers up to number `arrived`. */
   | {
       readonly type: 'ask';
       readonly seqno: number;
       readonly arrived: number;
       readonly requests: readonly Request[];
     }
-  /** The answers to an `ask`, numbered from `seqno` on. */
+  /** The answers to a batch, numbered from `seqno`. */
   | { readonly type: 'answer'; readonly seqno: number; readonly contents: readonly Content[] }
   /** Malformed bytes. No host sends them. */
   | { readonly type: 'invalid' };
@@ -134,13 +133,13 @@ export function bytesOf(content: Content): number {
   }
 }
 
-/** A short text for a range. */
+/** Formats a range as a half-open interval. */
 export const showRange = ({ low, high }: KeyRange): string =>
   `[${showBound(low)},${showBound(high)})`;
 
 const showBound = (bound: Bound): string => (bound < 0n ? '−∞' : bound >> 64n ? '∞' : `${bound}`);
 
-/** A short text for a message. */
+/** A short description of a message. */
 export function describe(msg: Message): string {
   switch (msg.type) {
     case 'single':
@@ -160,7 +159,7 @@ export function describe(msg: Message): string {
   }
 }
 
-/** A short text for a value: the value itself if it is short and readable. */
+/** Shows a value if it is short and printable, and otherwise its length. */
 const showValue = (value: Value | undefined): string => {
   if (value === undefined) return 'nothing';
   return /^[ -~]{0,8}$/.test(value) ? `"${value}"` : `${value.length} bytes`;

@@ -16,47 +16,45 @@ import { withEntry } from '../../spec/framework/insertionOrderMap.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import type { LocalAction } from '../framework/action.ts';
 import { unchanged } from '../framework/action.ts';
-import { serve } from './asking.ts';
-import { isBeyondBudget } from './budget.ts';
+import { serve } from './batchedRequests.ts';
+import { isOverBudget } from './budget.ts';
 import { isHost } from './configuration.ts';
-import { withRoom } from './forgetting.ts';
+import { evictClientsIfFull } from './forgetting.ts';
 import { type Host, peerAt } from './host.ts';
 import type { Message, SingleMessage } from './messages.ts';
 import {
+  canAdmit,
   isKnown,
-  isListening,
-  isWelcome,
+  isWindowOpen,
   mayBeForgotten,
-  placeIsFree,
-  type Receiving,
-  receiving,
+  noMessagePending,
+  type ReceiveAction,
+  receiveAction,
 } from './senders.ts';
-import { acknowledge, again, lastSent, type Peer } from './singleDelivery.ts';
+import { acknowledge, lastSent, type Peer, packetsToResend } from './singleDelivery.ts';
 
 /** An acknowledgement. A host that exceeds its budget sends none to other hosts: see `budget.ts`. */
 const ack = (h: Host, dst: EndPoint, seqno: number): readonly Packet<Message>[] =>
-  isHost(h.constants, dst) && isBeyondBudget(h)
+  isHost(h.constants, dst) && isOverBudget(h)
     ? []
     : [{ src: h.constants.me, dst, msg: { type: 'ack', seqno } }];
 
-/**
- * Accepts and acknowledges the next message from its sender. To make room for a new client, others may be forgotten.
- */
-export const accept = receiving(['single'], {
+/** Accepts and acknowledges the next message from its sender. Admitting a new client may evict the others. */
+export const accept = receiveAction(['single'], {
   name: 'accept',
   persists: true,
   guard: (h, { seqno }, src) =>
-    placeIsFree(h)
+    noMessagePending(h)
     ?? clause('it is the next message from its sender', seqno === peerAt(h, src).accepted + 1)
-    ?? clause('its sender is known, or there is room for a new one', isWelcome(h, src))
-    ?? clause('few replies to its sender are unacknowledged', isListening(h, src)),
+    ?? clause('its sender is known, or there is room for a new one', canAdmit(h, src))
+    ?? clause('few replies to its sender are unacknowledged', isWindowOpen(h, src)),
   step: (h, msg, src) => {
     const peer = { ...peerAt(h, src), accepted: msg.seqno };
-    const room = isKnown(h, src) ? h : withRoom(h);
+    const admitted = isKnown(h, src) ? h : evictClientsIfFull(h);
     return {
       state: {
-        ...room,
-        peers: withEntry(room.peers, src, peer),
+        ...admitted,
+        peers: withEntry(admitted.peers, src, peer),
         received: { src, dst: h.constants.me, msg },
       },
       sends: ack(h, src, msg.seqno),
@@ -65,29 +63,29 @@ export const accept = receiving(['single'], {
 });
 
 /**
- * Acknowledges a message again that was accepted before. A client that repeats its last message waits for a reply, so
- * it gets the messages again that it has not acknowledged.
+ * Acknowledges a duplicate. A client that repeats its last message is waiting for a reply, so its unacknowledged
+ * messages are resent.
  */
-export const acceptAgain = receiving(['single'], {
+export const acceptAgain = receiveAction(['single'], {
   name: 'acceptAgain',
   guard: (h, { seqno }, src) =>
-    placeIsFree(h)
+    noMessagePending(h)
     ?? clause('its sender cannot have been forgotten', !mayBeForgotten(h, src))
     ?? clause('the message was accepted before', seqno <= peerAt(h, src).accepted),
   step: (h, { seqno }, src) => {
     const { me, parameters } = h.constants;
     const peer = peerAt(h, src);
     const isWaiting = seqno === peer.accepted && !isHost(h.constants, src);
-    const answers = isWaiting ? again(me, src, peer, parameters) : [];
+    const answers = isWaiting ? packetsToResend(me, src, peer, parameters) : [];
     return { state: h, sends: [...ack(h, src, seqno), ...answers] };
   },
 });
 
-/** Tells a client that may have been forgotten which number comes next. */
-export const tellBeginning = receiving(['single', 'ask'], {
+/** Notifies a client that may have been forgotten of the next sequence number. */
+export const sendBeginAfter = receiveAction(['single', 'ask'], {
   name: 'tellBeginning',
   guard: (h, { seqno }, src) =>
-    placeIsFree(h)
+    noMessagePending(h)
     ?? clause('its sender may have been forgotten', mayBeForgotten(h, src))
     ?? clause('it is not the next message from its sender', seqno !== h.forgotten + 1),
   step: (h, { seqno }, dst) => ({
@@ -97,12 +95,12 @@ export const tellBeginning = receiving(['single', 'ask'], {
 });
 
 /** Drops the messages that a peer has acknowledged. */
-export const hearAck = receiving(['ack'], {
+export const onAck = receiveAction(['ack'], {
   name: 'hearAck',
   persists: true,
   guard: (h, { seqno }, src) =>
     clause('the acknowledgement is new', seqno > peerAt(h, src).acked)
-    ?? clause('its sender is known, or there is room for a new one', isWelcome(h, src))
+    ?? clause('its sender is known, or there is room for a new one', canAdmit(h, src))
     ?? clause(
       'the acknowledged message was sent',
       h.constants.parameters.compatible || seqno <= lastSent(peerAt(h, src)),
@@ -113,8 +111,8 @@ export const hearAck = receiving(['ack'], {
   }),
 });
 
-/** Tells a client that has lost its state which sequence numbers come next. */
-export const tellNumbers = receiving(['numbersRequest'], {
+/** Sends the current sequence numbers to a client that has lost its state. */
+export const sendSeqnos = receiveAction(['numbersRequest'], {
   name: 'tellNumbers',
   guard: (h) => clause('the mode is not compatible', !h.constants.parameters.compatible),
   step: (h, _, dst) => {
@@ -125,41 +123,41 @@ export const tellNumbers = receiving(['numbersRequest'], {
 });
 
 /** Receives any other packet without effect. */
-export const ignore: Receiving = {
+export const ignore: ReceiveAction = {
   name: 'ignore',
   takes: 'packet',
   readsClock: false,
   guard: (h, input) =>
     clause('accept does not take the message', accept.guard(h, input) !== undefined)
     ?? clause('the message was not accepted before', acceptAgain.guard(h, input) !== undefined)
-    ?? clause('its sender is not told where to begin', tellBeginning.guard(h, input) !== undefined)
-    ?? clause('it acknowledges nothing new', hearAck.guard(h, input) !== undefined)
-    ?? clause('it is no request for numbers', tellNumbers.guard(h, input) !== undefined)
+    ?? clause('its sender is not told where to begin', sendBeginAfter.guard(h, input) !== undefined)
+    ?? clause('it acknowledges nothing new', onAck.guard(h, input) !== undefined)
+    ?? clause('it is no request for numbers', sendSeqnos.guard(h, input) !== undefined)
     ?? clause('serve does not take the message', serve.guard(h, input) !== undefined),
   step: (h) => unchanged(h),
 };
 
 /** The hosts that have not acknowledged everything, in the order of first contact. */
-const waitingHosts = ({ constants, peers }: Host): readonly (readonly [EndPoint, Peer])[] =>
+const hostsWithUnacked = ({ constants, peers }: Host): readonly (readonly [EndPoint, Peer])[] =>
   [...peers].filter(([id, { unacked }]) => unacked.length > 0 && isHost(constants, id));
 
 /** The first unacknowledged number of a peer. */
 const firstUnacked = ({ unacked }: Peer): number => (unacked[0] as SingleMessage).seqno;
 
 /** The first unacknowledged number of each host that has one. */
-export const noteUnacked = (h: Host): Host['noted'] =>
-  new Map(waitingHosts(h).map(([id, peer]) => [id, firstUnacked(peer)]));
+export const firstUnackedByHost = (h: Host): Host['noted'] =>
+  new Map(hostsWithUnacked(h).map(([id, peer]) => [id, firstUnacked(peer)]));
 
 /**
- * Periodically repeats messages to the hosts that have acknowledged nothing since the last time. The absolute
- * difference of the clock readings counts, so a clock that was set back does not stop this.
+ * Periodically resends messages to the hosts that have acknowledged nothing since the last check. Uses the absolute
+ * difference of the clock readings, so that a clock that was set back does not stall the host.
  */
 export const resend: LocalAction<Host, Message> = {
   name: 'resend',
   takes: 'nothing',
   readsClock: true,
   guard: (h, { now }) =>
-    clause('a message to a host is unacknowledged', waitingHosts(h).length > 0)
+    clause('a message to a host is unacknowledged', hostsWithUnacked(h).length > 0)
     ?? clause(
       'a resend period has passed',
       Math.abs(now - h.resentAt) >= h.constants.parameters.resendPeriod,
@@ -167,10 +165,10 @@ export const resend: LocalAction<Host, Message> = {
   step: (h, { now }) => {
     const { me, parameters } = h.constants;
     return {
-      state: { ...h, resentAt: now, noted: noteUnacked(h) },
-      sends: waitingHosts(h)
+      state: { ...h, resentAt: now, noted: firstUnackedByHost(h) },
+      sends: hostsWithUnacked(h)
         .filter(([id, peer]) => h.noted.get(id) === firstUnacked(peer))
-        .flatMap(([id, peer]) => again(me, id, peer, parameters)),
+        .flatMap(([id, peer]) => packetsToResend(me, id, peer, parameters)),
     };
   },
 };

@@ -1,18 +1,18 @@
 /**
- * # Whose messages a host takes
+ * # Admitting senders
  *
- * The form of all actions that receive a message, and what their guards ask about its sender: whether the host knows
- * it or has room for it, and whether it takes in what it is sent.
+ * A helper to define actions that receive a message, and the conditions that their guards check: whether the sender is
+ * known or can be admitted, and whether it acknowledges its replies.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause, type Verdict } from '../../spec/framework/verdict.ts';
 import type { PacketAction } from '../framework/action.ts';
 import { isHost } from './configuration.ts';
-import { withRoom } from './forgetting.ts';
+import { evictClientsIfFull } from './forgetting.ts';
 import { type Host, peerAt } from './host.ts';
 import type { Message } from './messages.ts';
 
-export type Receiving = PacketAction<Host, Message>;
+export type ReceiveAction = PacketAction<Host, Message>;
 type MessageOf<Type extends Message['type']> = Extract<Message, { readonly type: Type }>;
 
 /** An action for messages of some types: `msg` is the message, `src` its sender. */
@@ -20,13 +20,13 @@ interface Receiver<Type extends Message['type']> {
   readonly name: string;
   readonly persists?: boolean;
   guard(h: Host, msg: MessageOf<Type>, src: EndPoint): Verdict;
-  step: (h: Host, msg: MessageOf<Type>, src: EndPoint) => ReturnType<Receiving['step']>;
+  step: (h: Host, msg: MessageOf<Type>, src: EndPoint) => ReturnType<ReceiveAction['step']>;
 }
 
-export const receiving = <Type extends Message['type']>(
+export const receiveAction = <Type extends Message['type']>(
   types: readonly Type[],
   { name, persists = false, guard, step }: Receiver<Type>,
-): Receiving => ({
+): ReceiveAction => ({
   name,
   takes: 'packet',
   readsClock: false,
@@ -39,23 +39,23 @@ export const receiving = <Type extends Message['type']>(
   step: (h, { packet: { src, msg } }) => step(h, msg as MessageOf<Type>, src),
 });
 
-export const placeIsFree = ({ received }: Host): Verdict =>
+export const noMessagePending = ({ received }: Host): Verdict =>
   clause('no other message is waiting', received === undefined);
 
 /** Whether this peer is a host, or a client that is remembered. */
 export const isKnown = ({ constants, peers }: Host, src: EndPoint): boolean =>
   peers.has(src) || isHost(constants, src);
 
-/** Whether the host remembers this peer, or can make room for a new one. */
-export const isWelcome = (h: Host, src: EndPoint): boolean =>
-  isKnown(h, src) || withRoom(h).peers.size < h.constants.parameters.maxPeers;
+/** True if the peer is known, or the host has or can free a slot for it. */
+export const canAdmit = (h: Host, src: EndPoint): boolean =>
+  isKnown(h, src) || evictClientsIfFull(h).peers.size < h.constants.parameters.maxPeers;
 
 /** Whether this may be a client that was forgotten. */
 export const mayBeForgotten = (h: Host, src: EndPoint): boolean =>
   h.forgotten > 0 && !isKnown(h, src);
 
 /** Whether few enough messages to this peer are unacknowledged for the host to accept another request. */
-export const isListening = (h: Host, src: EndPoint): boolean => {
+export const isWindowOpen = (h: Host, src: EndPoint): boolean => {
   const { unacked, unackedBytes } = peerAt(h, src);
   const { maxUnacked, maxUnackedBytes } = h.constants.parameters;
   return (

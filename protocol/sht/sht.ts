@@ -1,7 +1,7 @@
 /**
  * # The sharded hash table
  *
- * Hosts share one table. Each key has an owner, the host that answers for it. An administrator can order a host to
+ * Hosts share one table. Each key has an owner, the host that answers for it. An administrator can command a host to
  * move a range of its keys to another host while clients use the table.
  *
  * This module lists all actions of a host. What they do is in the other files, to be read in this order:
@@ -16,14 +16,14 @@
  * 8. `moving.ts`: how ranges move, and why no key is lost
  * 9. `budget.ts`: what a host does when its table is full
  * 10. `forgetting.ts`: how a host forgets clients without executing a request twice
- * 11. `telling.ts`: reports the status, and why a request is refused
- * 12. `asking.ts`: carries out and answers several requests in one step
+ * 11. `status.ts`: reports the status, and why a request is rejected
+ * 12. `batchedRequests.ts`: executes and answers several requests in one step
  * 13. `restart.ts`: what survives a crash
  *
  * Look these up when you need them:
  *
  * - `configuration.ts`: the constants and parameters of a host
- * - `senders.ts`: the form of actions that receive a message
+ * - `senders.ts`: helpers to define actions that receive a message
  *
  * ## Departures from IronFleet
  *
@@ -33,36 +33,41 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import type { Action, LocalAction, Protocol } from '../framework/action.ts';
-import { serve } from './asking.ts';
-import { type Configuration, objections, type Parameters, parametersOf } from './configuration.ts';
-import { done, type Host, initHost, mayDelegate } from './host.ts';
+import { serve } from './batchedRequests.ts';
+import {
+  configurationErrors,
+  type Parameters,
+  parametersOf,
+  type ShtConfiguration,
+} from './configuration.ts';
+import { clearPending, type Host, initHost, mayDelegate } from './host.ts';
 import { describe, type Message } from './messages.ts';
 import { adopt, delegate, shard } from './moving.ts';
 import {
   accept,
   acceptAgain,
-  hearAck,
   ignore,
+  onAck,
   resend,
-  tellBeginning,
-  tellNumbers,
+  sendBeginAfter,
+  sendSeqnos,
 } from './receiving.ts';
 import { get, redirect, set } from './requests.ts';
 import { restartHost } from './restart.ts';
-import { decline, refuse, tellStatus } from './telling.ts';
+import { decline, refuse, sendStatus } from './status.ts';
 
-/** The actions that process a waiting message. */
-const PROCESSING = [get, set, redirect, shard, adopt, tellStatus, refuse];
+/** The actions that process a pending message. */
+const PROCESSING_ACTIONS = [get, set, redirect, shard, adopt, sendStatus, refuse];
 
-/** Whether the waiting message moves keys, but the limit of delegations is reached. */
+/** True if the pending message moves keys, but the delegation limit is reached. */
 function isStuck(h: Host): boolean {
   const type = h.received?.msg.content.type;
   return (type === 'shard' || type === 'delegate') && !mayDelegate(h);
 }
 
 /**
- * Drops a waiting message that no other action processes. A message that moves keys is kept if the limit of
- * delegations is reached.
+ * Drops a pending message that no other action processes. A message that moves keys is kept if the delegation limit is
+ * reached.
  */
 export const discard: LocalAction<Host, Message> = {
   name: 'discard',
@@ -74,16 +79,16 @@ export const discard: LocalAction<Host, Message> = {
     ?? clause('the number of delegations is within the limit', !isStuck(h))
     ?? clause(
       'no other action processes it',
-      PROCESSING.every((action) => action.guard(h, input) !== undefined),
+      PROCESSING_ACTIONS.every((action) => action.guard(h, input) !== undefined),
     ),
-  step: (h) => ({ state: done(h), sends: [] }),
+  step: (h) => ({ state: clearPending(h), sends: [] }),
 };
 
 /** The actions of IronFleet's hosts. */
 const COMPATIBLE_ACTIONS: readonly Action<Host, Message>[] = [
   accept,
   acceptAgain,
-  hearAck,
+  onAck,
   ignore,
   get,
   set,
@@ -97,9 +102,9 @@ const COMPATIBLE_ACTIONS: readonly Action<Host, Message>[] = [
 const ACTIONS: readonly Action<Host, Message>[] = [
   ...COMPATIBLE_ACTIONS,
   delegate,
-  tellBeginning,
-  tellNumbers,
-  tellStatus,
+  sendBeginAfter,
+  sendSeqnos,
+  sendStatus,
   decline,
   refuse,
   serve,
@@ -109,17 +114,20 @@ const ACTIONS: readonly Action<Host, Message>[] = [
  * The protocol of the hosts in a configuration. Throws a RangeError with the reasons if the configuration or the
  * parameters are not valid.
  */
-export function sht(configuration: Configuration, parameters: Parameters): Protocol<Host, Message> {
-  const { misconfigured, durable, ...known } = configuration;
-  const ofHost = (host: EndPoint) => parametersOf(configuration, parameters, host);
-  const all = [parameters, ...[...(misconfigured?.keys() ?? [])].map(ofHost)];
-  const found = new Set(all.flatMap((each) => objections(configuration, each)));
-  if (found.size > 0) throw new RangeError([...found].join('; '));
+export function sht(
+  configuration: ShtConfiguration,
+  parameters: Parameters,
+): Protocol<Host, Message> {
+  const { misconfigured, durable, ...shared } = configuration;
+  const parametersFor = (host: EndPoint) => parametersOf(configuration, parameters, host);
+  const parameterSets = [parameters, ...[...(misconfigured?.keys() ?? [])].map(parametersFor)];
+  const errors = new Set(parameterSets.flatMap((each) => configurationErrors(configuration, each)));
+  if (errors.size > 0) throw new RangeError([...errors].join('; '));
   return {
     name: 'sht',
     hosts: configuration.hosts,
     actions: parameters.compatible ? COMPATIBLE_ACTIONS : ACTIONS,
-    init: (me) => initHost({ ...known, me, parameters: ofHost(me) }),
+    init: (me) => initHost({ ...shared, me, parameters: parametersFor(me) }),
     ...(durable && { restart: restartHost }),
     describe,
   };

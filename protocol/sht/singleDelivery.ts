@@ -24,7 +24,7 @@ import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import type { Parameters } from './configuration.ts';
 import { bytesOf, type Content, type Message, type SingleMessage } from './messages.ts';
 
-/** What a host remembers of a peer. */
+/** The delivery state that a host keeps for a peer. */
 export interface Peer {
   /** The highest number accepted from this peer. */
   readonly accepted: number;
@@ -39,10 +39,10 @@ export interface Peer {
 }
 
 /** The peers, in the order of first contact. */
-export type Peers = ReadonlyMap<EndPoint, Peer>;
+export type PeerTable = ReadonlyMap<EndPoint, Peer>;
 
-/** What is remembered of a peer. With an unknown peer, numbers begin after `last`. */
-export const peerOf = (peers: Peers, id: EndPoint, last = 0): Peer =>
+/** The state of a peer. For an unknown peer, sequence numbers start after `last`. */
+export const peerOf = (peers: PeerTable, id: EndPoint, last = 0): Peer =>
   peers.get(id) ?? { accepted: last, acked: last, unacked: [], unackedBytes: 0 };
 
 /** The highest number of the messages sent to a peer. */
@@ -51,7 +51,7 @@ export const lastSent = ({ acked, unacked }: Peer): number => acked + unacked.le
 /** Whether a sequence number is left for another message. */
 export const maySend = (peer: Peer, { maxSeqno }: Parameters): boolean => lastSent(peer) < maxSeqno;
 
-/** The next message to a peer, and the peer after it. */
+/** Returns the next message to a peer, and the updated peer state. */
 export function nextMessage(
   peer: Peer,
   dst: EndPoint,
@@ -73,8 +73,8 @@ export function nextMessage(
 export function acknowledge(peer: Peer, seqno: number): Peer {
   const count = Math.min(seqno - peer.acked, peer.unacked.length);
   let { unackedBytes } = peer;
-  for (let place = 0; place < count; place++) {
-    unackedBytes -= bytesOf((peer.unacked[place] as SingleMessage).content);
+  for (let index = 0; index < count; index++) {
+    unackedBytes -= bytesOf((peer.unacked[index] as SingleMessage).content);
   }
   return {
     accepted: peer.accepted,
@@ -85,7 +85,7 @@ export function acknowledge(peer: Peer, seqno: number): Peer {
 }
 
 /** The first unacknowledged messages to a peer, to be sent again. */
-export const again = (
+export const packetsToResend = (
   src: EndPoint,
   dst: EndPoint,
   { unacked }: Peer,

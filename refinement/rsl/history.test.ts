@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { writeOrder } from '../../protocol/rsl/membership.ts';
+import { encodeCommand } from '../../protocol/rsl/membership.ts';
 import { counter, INCREMENT } from '../../spec/apps/counter.ts';
 import { History } from './history.ts';
 
@@ -39,7 +39,9 @@ test.each([
   const removal = { after: 0, voters: [0], learners: [], file: '' };
   const back = { ...removal, after: 1, learners: [1] };
   for (const [seqno, order] of [removal, back].entries()) {
-    const batch = [{ client: seqno === 0 ? 'admin' : client, seqno, request: writeOrder(order) }];
+    const batch = [
+      { client: seqno === 0 ? 'admin' : client, seqno, request: encodeCommand(order) },
+    ];
     history.append({ ballot: { seqno: 1, proposer: 0 }, batch });
   }
   const right = history.foldBefore(2);

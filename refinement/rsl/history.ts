@@ -7,7 +7,7 @@
  */
 
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
-import type { Configuration } from '../../protocol/rsl/membership.ts';
+import type { MemberConfiguration } from '../../protocol/rsl/membership.ts';
 import type { Batch, Operation, Vote } from '../../protocol/rsl/messages.ts';
 import { type Application, type AppState, MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -47,7 +47,7 @@ export class History {
   /** Replies to administrators. They are not in the log. */
   #answers: Log<service.ExecutedRequest>;
   /** All configurations of members; empty if replicas are fixed. */
-  #configurations: readonly Configuration[];
+  #configurations: readonly MemberConfiguration[];
 
   constructor(execution: Execution, servers: ReadonlySet<EndPoint>) {
     this.#execution = execution;
@@ -228,7 +228,7 @@ export class History {
   }
 
   /** The members that vote on an operation; nothing while they may still change. */
-  configurationOf(operation: Operation): Configuration | undefined {
+  configurationOf(operation: Operation): MemberConfiguration | undefined {
     const { changes } = this.#execution;
     if (changes === undefined || operation >= this.length + changes.window) return undefined;
     return this.#configurations.findLast(({ from }) => from <= operation);
@@ -272,7 +272,7 @@ export interface Fold {
    */
   readonly latest: ReadonlyMap<EndPoint, Latest>;
   /** The latest configurations of members; absent if replicas are fixed. */
-  readonly configurations?: readonly Configuration[] | undefined;
+  readonly configurations?: readonly MemberConfiguration[] | undefined;
 }
 
 /** The state after one more batch, and which of its requests took effect. */

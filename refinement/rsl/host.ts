@@ -13,13 +13,13 @@ import type { ServiceClass } from '../../impl/apps/service.ts';
 import type { Parameters } from '../../impl/rsl/parameters.ts';
 import type { ReplicaState } from '../../impl/rsl/replicaState.ts';
 import type {
-  Members,
+  MembershipOptions,
   Parameters as ProtocolParameters,
 } from '../../protocol/rsl/configuration.ts';
 import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
-import type { Forget } from '../../protocol/rsl/replyCache.ts';
-import type { Ask } from '../../protocol/rsl/retry.ts';
+import type { EvictionChoice } from '../../protocol/rsl/replyCache.ts';
+import type { StateSource } from '../../protocol/rsl/retry.ts';
 import type { Application } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { State } from '../../spec/replication/service.ts';
@@ -67,7 +67,7 @@ export const replicaRefinement = (
   { service, application }: Replicated,
   replicas: readonly EndPoint[],
   parameters: HostParameters,
-  members?: Members,
+  members?: MembershipOptions,
 ): Refinement<ReplicaState, Replica, Message, Ghost, State> => ({
   ...rslRefinement(application, replicas, protocolParameters(parameters), members),
   ...bytesIn({ service, application }, parameters),
@@ -103,13 +103,13 @@ export const bytesIn = (
 /** The replica that was asked for its state. */
 export function asked(
   sends: NondeterministicStep<unknown, Replica, Message>['sends'],
-): Ask | undefined {
+): StateSource | undefined {
   const [request] = sends;
   return request && { ask: request.dst };
 }
 
 /** The clients that were remembered or served, and no longer are in the cache. */
-function forgotten(before: Replica, after: ReadonlyMap<EndPoint, unknown>): Forget {
+function forgotten(before: Replica, after: ReadonlyMap<EndPoint, unknown>): EvictionChoice {
   const { replyCache, decided } = before.executor;
   const forget = new Set<EndPoint>();
   for (const client of replyCache.keys()) if (!after.has(client)) forget.add(client);

@@ -4,8 +4,8 @@
  * Which requests are orders, when an order is accepted, and which members vote on an operation afterwards. It is
  * written independently of `protocol/rsl/membership.ts`, so that the two can be compared.
  */
-import type { Members } from '../../protocol/rsl/configuration.ts';
-import type { Configuration } from '../../protocol/rsl/membership.ts';
+import type { MembershipOptions } from '../../protocol/rsl/configuration.ts';
+import type { MemberConfiguration } from '../../protocol/rsl/membership.ts';
 import type { Operation, Request } from '../../protocol/rsl/messages.ts';
 import { type Bytes, u64 } from '../../spec/framework/bytes.ts';
 import { clause, forAll, type Verdict } from '../../spec/framework/verdict.ts';
@@ -13,7 +13,7 @@ import { ofBytes } from '../framework/byteStrings.ts';
 import { type Grammar, read } from '../framework/wire.ts';
 
 /** What the result of an order depends on, besides earlier configurations. */
-export interface Changes extends Members {
+export interface Changes extends MembershipOptions {
   /** The number of replicas that may ever be members. */
   readonly replicas: number;
   /** The number of operations after which a change counts. */
@@ -22,7 +22,7 @@ export interface Changes extends Members {
   readonly last: Operation;
 }
 
-export const beginningWith = ({ founders }: Changes): Configuration => ({
+export const beginningWith = ({ founders }: Changes): MemberConfiguration => ({
   number: 0,
   from: 0,
   voters: [...Array(founders).keys()],
@@ -66,12 +66,12 @@ export const ANSWERS = { accepted: 0, outdated: 1, tooSoon: 2, impossible: 3 } a
 
 /** Executes an order. Gives the latest configurations, and the reply to the administrator. */
 export function obeyed(
-  configurations: readonly Configuration[],
+  configurations: readonly MemberConfiguration[],
   operation: Operation,
   order: Order,
   changes: Changes,
-): { readonly configurations: readonly Configuration[]; readonly reply: Bytes } {
-  const latest = configurations.at(-1) as Configuration;
+): { readonly configurations: readonly MemberConfiguration[]; readonly reply: Bytes } {
+  const latest = configurations.at(-1) as MemberConfiguration;
   const answer = answerTo(latest, operation, order, changes);
   const reply = u64(ANSWERS[answer]);
   if (answer !== 'accepted') return { configurations, reply };
@@ -82,14 +82,19 @@ export function obeyed(
   return { configurations: [latest, { number, from, voters, learners, next, file }], reply };
 }
 
-function answerTo(latest: Configuration, operation: Operation, order: Order, changes: Changes) {
+function answerTo(
+  latest: MemberConfiguration,
+  operation: Operation,
+  order: Order,
+  changes: Changes,
+) {
   if (order.after !== latest.number) return 'outdated';
   if (operation < latest.from) return 'tooSoon';
   return mayBeAccepted(latest, operation, order, changes) === undefined ? 'accepted' : 'impossible';
 }
 
 export function mayBeAccepted(
-  { number, from, next, voters: before, learners: learning }: Configuration,
+  { number, from, next, voters: before, learners: learning }: MemberConfiguration,
   operation: Operation,
   { after, voters, learners }: Order,
   { replicas, window, last }: Changes,
@@ -113,5 +118,5 @@ export function mayBeAccepted(
 }
 
 /** Whether these places include a majority of the voters. */
-export const areMost = (some: readonly number[], { voters }: Configuration): boolean =>
+export const areMost = (some: readonly number[], { voters }: MemberConfiguration): boolean =>
   voters.reduce((lead, place) => lead + (some.includes(place) ? 1 : -1), 0) > 0;

@@ -8,7 +8,7 @@ import type { ServiceClass } from '../../impl/apps/service.ts';
 import type * as batch from '../../impl/rsl/batch.ts';
 import type * as impl from '../../impl/rsl/messages.ts';
 import { parse } from '../../impl/rsl/messages.ts';
-import type { Batch, Message, Request, ToldReply, Vote } from '../../protocol/rsl/messages.ts';
+import type { Batch, Message, ReplyOrLength, Request, Vote } from '../../protocol/rsl/messages.ts';
 import type { Application, AppState } from '../../spec/apps/application.ts';
 import { toBytes } from '../framework/byteStrings.ts';
 import { INVALID } from './wire.ts';
@@ -45,7 +45,7 @@ function abstractMessage(
   }
 }
 
-const abstractReply = (told: impl.ReplyOrLength): ToldReply =>
+const abstractReply = (told: impl.ReplyOrLength): ReplyOrLength =>
   typeof told === 'number' ? told : toBytes(told);
 
 const abstractRequest = (asked: batch.Request): Request => ({

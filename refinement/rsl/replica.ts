@@ -17,11 +17,11 @@ import type { Acceptor } from '../../protocol/rsl/acceptor.ts';
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
 import type { Election } from '../../protocol/rsl/election.ts';
 import type { Executor } from '../../protocol/rsl/executor.ts';
-import type { Chosen, Learner, Tally } from '../../protocol/rsl/learner.ts';
-import type { Configuration } from '../../protocol/rsl/membership.ts';
+import type { ChosenPrefix, Learner, VoteTally } from '../../protocol/rsl/learner.ts';
+import type { MemberConfiguration } from '../../protocol/rsl/membership.ts';
 import type { Batch, CachedReply, Promise1b, Request, Vote } from '../../protocol/rsl/messages.ts';
 import type { Proposer } from '../../protocol/rsl/proposer.ts';
-import type { Reads, Round } from '../../protocol/rsl/reads.ts';
+import type { ReadRound, Reads } from '../../protocol/rsl/reads.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { Retry } from '../../protocol/rsl/retry.ts';
 import type { Application, AppState } from '../../spec/apps/application.ts';
@@ -119,7 +119,7 @@ const inEntry: Comparison<
 > = ([client, actual], [expectedClient, expected]) =>
   same(client, expectedClient) ?? inReply(actual, expected);
 
-const inConfiguration = compareFields<running.Configuration, Configuration>({
+const inConfiguration = compareFields<running.Configuration, MemberConfiguration>({
   number: same,
   from: same,
   voters: listComparison(same),
@@ -178,11 +178,14 @@ function inReplica(
     lastCheckpointed: listComparison(same),
     logTruncationPoint: same,
   });
-  const inTally = compareFields<ImplTally, Tally>({ voters: compareSets, batch: inBatch });
+  const inTally = compareFields<ImplTally, VoteTally>({ voters: compareSets, batch: inBatch });
   const inLearner = compareFields<Parts['learner'], Learner>({
     maxBallotSeen: sameBallot,
     tallies: mapComparison(inTally),
-    chosen: compareFields<Parts['learner']['chosen'], Chosen>({ ballot: sameBallot, before: same }),
+    chosen: compareFields<Parts['learner']['chosen'], ChosenPrefix>({
+      ballot: sameBallot,
+      before: same,
+    }),
   });
   const inExecutor = compareFields<Parts['executor'], Executor>({
     app: inApp,
@@ -198,7 +201,7 @@ function inReplica(
     waiting: listComparison(inRequest),
     rounds: same,
     round: compareOptional(
-      compareFields<NonNullable<Parts['reads']['round']>, Round>({
+      compareFields<NonNullable<Parts['reads']['round']>, ReadRound>({
         ballot: sameBallot,
         reads: listComparison(inRequest),
         operation: same,

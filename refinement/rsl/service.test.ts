@@ -12,7 +12,7 @@ import {
   Y,
 } from '../../harness/testing/rslScenes.ts';
 import { simulate } from '../../harness/testing/simulate.ts';
-import type { Message, Request, ToldReply } from '../../protocol/rsl/messages.ts';
+import type { Message, ReplyOrLength, Request } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import { counter } from '../../spec/apps/counter.ts';
 import { difference } from '../../spec/framework/difference.ts';
@@ -41,7 +41,7 @@ const chosenBy = (seqno: number, operation: number, ...batch: readonly Request[]
 ];
 
 describe('what the world sees (B4)', () => {
-  const reply = (dst: EndPoint, seqno: number, what: ToldReply): Packet<Message> => ({
+  const reply = (dst: EndPoint, seqno: number, what: ReplyOrLength): Packet<Message> => ({
     src: 'b',
     dst,
     msg: { type: 'reply', seqno, reply: what },

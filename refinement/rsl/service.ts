@@ -18,7 +18,7 @@
  * request of a chosen batch takes effect.
  */
 
-import type { Members, Parameters } from '../../protocol/rsl/configuration.ts';
+import type { MembershipOptions, Parameters } from '../../protocol/rsl/configuration.ts';
 import type { Message, Operation } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import { rsl } from '../../protocol/rsl/rsl.ts';
@@ -84,7 +84,7 @@ export function rslRefinement(
   executed: Application,
   replicas: readonly EndPoint[],
   parameters: Parameters,
-  members?: Members,
+  members?: MembershipOptions,
 ): SystemRefinement<Replica, Message, Ghost, service.State> {
   const application = withSharedStates(executed);
   const servers = new Set(replicas);

@@ -7,10 +7,10 @@
  */
 import type { ReplicaSummary } from '../../impl/rsl/summary.ts';
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
-import type { Members } from '../../protocol/rsl/configuration.ts';
+import type { MembershipOptions } from '../../protocol/rsl/configuration.ts';
 import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
-import type { Forget } from '../../protocol/rsl/replyCache.ts';
+import type { EvictionChoice } from '../../protocol/rsl/replyCache.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { State } from '../../spec/replication/service.ts';
 import { summaryComparison } from '../framework/comparison.ts';
@@ -73,7 +73,7 @@ export const summaryRefinement = (
   replicated: Replicated,
   replicas: readonly EndPoint[],
   parameters: HostParameters,
-  members?: Members,
+  members?: MembershipOptions,
 ): Refinement<ReplicaSummary, Replica, Message, Ghost, State> => {
   const { application } = replicated;
   return {
@@ -91,7 +91,10 @@ export const summaryRefinement = (
  * The clients that a compatible replica forgets, which a summary does not show: those served longest ago, as running
  * replicas do.
  */
-function servedLongestAgo({ constants, executor: { replyCache, decided } }: Replica): Forget {
+function servedLongestAgo({
+  constants,
+  executor: { replyCache, decided },
+}: Replica): EvictionChoice {
   const { maxCachedReplies } = constants.parameters;
   const remembered = new Set(replyCache.keys());
   const forgotten = new Set<EndPoint>();

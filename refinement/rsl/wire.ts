@@ -10,13 +10,13 @@
  * grammar. New are the messages that IronFleet does not have.
  */
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
-import type { Configuration } from '../../protocol/rsl/membership.ts';
+import type { MemberConfiguration } from '../../protocol/rsl/membership.ts';
 import type {
   CachedReply,
   Message,
   Operation,
+  ReplyOrLength,
   Request,
-  ToldReply,
   Vote,
   Votes,
 } from '../../protocol/rsl/messages.ts';
@@ -82,7 +82,7 @@ const MARKED = mapFormat(
   () => undefined,
 );
 
-const isLength = (told: ToldReply): told is number => typeof told === 'number';
+const isLength = (told: ReplyOrLength): told is number => typeof told === 'number';
 
 /** A reply, or only its length. */
 const TOLD = union<CachedReply>(
@@ -112,7 +112,7 @@ const TOLD_REPLIES = list(
 );
 
 const CONFIGURATIONS = list(
-  record<Configuration>({
+  record<MemberConfiguration>({
     number: COUNT,
     from: COUNT,
     voters: list(COUNT),

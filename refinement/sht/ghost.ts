@@ -12,7 +12,7 @@
  * The ghost state also records the last step and what it changed. Invariants are evaluated only on those changes, so
  * they must be checked after every step. Without a last step they are evaluated on the entire state.
  */
-import type { Configuration, Parameters } from '../../protocol/sht/configuration.ts';
+import type { Parameters, ShtConfiguration } from '../../protocol/sht/configuration.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import { ALL_KEYS, type Key, type KeyRange, type Value } from '../../protocol/sht/keys.ts';
 import type { Content, Message, Request, SingleMessage } from '../../protocol/sht/messages.ts';
@@ -38,7 +38,7 @@ import { SentMessages } from './sentMessages.ts';
 
 /** The constants of a service. */
 export interface ShtSetting {
-  readonly configuration: Configuration;
+  readonly configuration: ShtConfiguration;
   readonly parameters: Parameters;
 }
 

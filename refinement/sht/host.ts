@@ -12,8 +12,13 @@ import type { PeerState, PendingMessage, ShtHostState } from '../../impl/sht/hos
 import type * as impl from '../../impl/sht/messages.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import type { KeyRange, Value } from '../../protocol/sht/keys.ts';
-import type { Content, Order, OwnedRange, SingleMessage } from '../../protocol/sht/messages.ts';
-import type { Peer, Peers } from '../../protocol/sht/singleDelivery.ts';
+import type {
+  Content,
+  OwnedRange,
+  ShardCommand,
+  SingleMessage,
+} from '../../protocol/sht/messages.ts';
+import type { Peer, PeerTable } from '../../protocol/sht/singleDelivery.ts';
 import { type Difference, difference } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
@@ -72,8 +77,8 @@ class HostComparer {
   /** The order of peers changes only when some are added or forgotten. */
   #comparePeers(
     actual: ShtHostState['peers'],
-    expected: Peers,
-    known?: Peers,
+    expected: PeerTable,
+    known?: PeerTable,
   ): Difference | undefined {
     if (actual.size !== this.#checkedPeerCount || actual.size !== expected.size) {
       const mismatch = compareSequences([...actual.keys()], [...expected.keys()], same);
@@ -147,7 +152,7 @@ const compareOwnedRange = compareFields<impl.OwnedRange, OwnedRange>({ low: same
 
 const compareRange = compareFields<impl.KeyRange, KeyRange>({ low: same, high: same });
 
-const compareShardCommand = compareFields<impl.ShardCommand, Order>({
+const compareShardCommand = compareFields<impl.ShardCommand, ShardCommand>({
   range: compareRange,
   recipient: same,
 });
@@ -181,7 +186,7 @@ function peerComparison(compareMessage: MessageComparison): Comparison<PeerState
 function stateComparison(
   compareMessage: MessageComparison,
   compareTable: Comparison<ShtHostState['table'], OrderedMap<Value>>,
-  comparePeers: Comparison<ShtHostState['peers'], Peers>,
+  comparePeers: Comparison<ShtHostState['peers'], PeerTable>,
 ): Comparison<ShtHostState, Host> {
   const comparePending = compareFields<PendingMessage, Packet<SingleMessage>>({
     src: same,

@@ -1,7 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { delegation, FLYING, LANDED, MOVING } from '../../harness/testing/shtScenes.ts';
-import { allTo, assign, type DelegationMap, ownerOf } from '../../protocol/sht/delegationMap.ts';
+import {
+  assign,
+  type DelegationMap,
+  ownerOf,
+  singleOwnerMap,
+} from '../../protocol/sht/delegationMap.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import { ALL_KEYS, contains, KEY_INF, KEY_ZERO, type KeyRange } from '../../protocol/sht/keys.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
@@ -26,7 +31,9 @@ const range = fc
 const owner = fc.constantFrom('a', 'b', 'c');
 const map: fc.Arbitrary<DelegationMap> = fc
   .array(fc.tuple(range, owner), { maxLength: 6 })
-  .map((moves) => moves.reduce((owners, [each, to]) => assign(owners, each, to), allTo('a')));
+  .map((moves) =>
+    moves.reduce((owners, [each, to]) => assign(owners, each, to), singleOwnerMap('a')),
+  );
 const table = fc
   .array(fc.tuple(fc.constantFrom(...KEYS), fc.constantFrom('x', 'y')), { maxLength: 8 })
   .map((entries) => OrderedMap.from(entries));
@@ -47,8 +54,8 @@ describe('the ranges of a map', () => {
         expect(containsKey(rangesOf(owners, id), key)).toBe(ownerOf(owners, key) === id);
       }),
     );
-    expect(rangesOf(allTo('a'), 'a')).toEqual([{ low: 0n, high: KEY_INF }]);
-    expect(rangesOf(allTo('a'), 'b')).toEqual([]);
+    expect(rangesOf(singleOwnerMap('a'), 'a')).toEqual([{ low: 0n, high: KEY_INF }]);
+    expect(rangesOf(singleOwnerMap('a'), 'b')).toEqual([]);
   });
 
   test('change exactly at the keys that an owner gains or loses', () => {

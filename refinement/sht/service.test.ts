@@ -7,8 +7,8 @@ import { MOVING, peerWith, says } from '../../harness/testing/shtScenes.ts';
 import { simulate } from '../../harness/testing/simulate.ts';
 import { receive } from '../../harness/testing/singleSteps.ts';
 import type { Step } from '../../protocol/framework/action.ts';
-import { serve } from '../../protocol/sht/asking.ts';
-import { done, type Host, tell } from '../../protocol/sht/host.ts';
+import { serve } from '../../protocol/sht/batchedRequests.ts';
+import { clearPending, type Host, sendTo } from '../../protocol/sht/host.ts';
 import type { Content, Message, Request, SingleMessage } from '../../protocol/sht/messages.ts';
 import { difference } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
@@ -47,7 +47,7 @@ function ghostAfter(
 
 /** The step in which host a processes its waiting message and sends `content` to `dst`. */
 const answerStep = (before: Host, dst: string, content: Content) =>
-  tell(done(before), dst, content);
+  sendTo(clearPending(before), dst, content);
 
 const sentIn = ({ sends }: Step<Host, Message>): Packet<SingleMessage> =>
   sends[0] as Packet<SingleMessage>;
@@ -65,10 +65,10 @@ describe('a request takes effect', () => {
   });
 
   test.each<[string, Content, (before: Host) => Step<Host, Message>]>([
-    ['leaves it waiting', GET, (h) => tell(h, 'x', reply(undefined))],
+    ['leaves it waiting', GET, (h) => sendTo(h, 'x', reply(undefined))],
     ['redirects it', GET, (h) => answerStep(h, 'x', { type: 'redirect', key: 1n, owner: 'b' })],
     ['replies to another client', GET, (h) => answerStep(h, 'y', reply(undefined))],
-    ['does not answer', SET, (h) => ({ state: done(h), sends: [] })],
+    ['does not answer', SET, (h) => ({ state: clearPending(h), sends: [] })],
     ['answers a message that is not a request', reply('x'), (h) => answerStep(h, 'x', reply('x'))],
   ])('but not if the host %s', (_, request, step) => {
     const before = hostWaitingWith(request);

@@ -11,7 +11,7 @@
  * request has two replies.
  */
 import type { ShtHostState } from '../../impl/sht/hostState.ts';
-import type { Configuration, Parameters } from '../../protocol/sht/configuration.ts';
+import type { Parameters, ShtConfiguration } from '../../protocol/sht/configuration.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import type { Message } from '../../protocol/sht/messages.ts';
 import { sht } from '../../protocol/sht/sht.ts';
@@ -65,7 +65,7 @@ function wasExecuted(
  * valid.
  */
 export function shtSystem(
-  configuration: Configuration,
+  configuration: ShtConfiguration,
   parameters: Parameters,
 ): SystemRefinement<Host, Message, Ghost, service.State> {
   const protocol = sht(configuration, parameters);
@@ -109,7 +109,7 @@ export const messageReaders = ({ compatible }: Parameters): MessageReaders => ({
  * parameters are not valid.
  */
 export const shtRefinement = (
-  configuration: Configuration,
+  configuration: ShtConfiguration,
   parameters: Parameters,
 ): Refinement<ShtHostState, Host, Message, Ghost, service.State> => ({
   ...shtSystem(configuration, parameters),

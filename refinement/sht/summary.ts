@@ -8,7 +8,7 @@
 
 import type { HostSummary } from '../../impl/sht/hostState.ts';
 import type { Parameters } from '../../impl/sht/parameters.ts';
-import type { Configuration } from '../../protocol/sht/configuration.ts';
+import type { ShtConfiguration } from '../../protocol/sht/configuration.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import type { Message } from '../../protocol/sht/messages.ts';
 import type { State } from '../../spec/sht/service.ts';
@@ -40,7 +40,7 @@ export const compareSummary = summaryComparison<HostSummary, Host>({
  * the parameters are not valid.
  */
 export const summaryRefinement = (
-  configuration: Configuration,
+  configuration: ShtConfiguration,
   parameters: Parameters,
 ): Refinement<HostSummary, Host, Message, Ghost, State> => ({
   ...shtSystem(configuration, parameters),

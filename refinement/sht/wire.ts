@@ -24,14 +24,14 @@ import {
 } from '../../protocol/sht/keys.ts';
 import {
   type Content,
-  MAX_ASKED,
-  MAX_RANGES_TOLD,
+  MAX_BATCH_REQUESTS,
   MAX_SAMPLES,
+  MAX_STATUS_RANGES,
   type Message,
-  type Order,
   type OwnedRange,
   REASONS,
   type Request,
+  type ShardCommand,
 } from '../../protocol/sht/messages.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import {
@@ -96,9 +96,9 @@ const CONTENTS: Cases<Content> = [
     'status',
     {
       keys: COUNT,
-      ranges: list(record<OwnedRange>({ low: BOUND, owner: endPoint() }), MAX_RANGES_TOLD),
+      ranges: list(record<OwnedRange>({ low: BOUND, owner: endPoint() }), MAX_STATUS_RANGES),
       until: BOUND,
-      orders: list(record<Order>(SHARD_COMMAND)),
+      orders: list(record<ShardCommand>(SHARD_COMMAND)),
       samples: list(EXACT, MAX_SAMPLES),
     },
   ],
@@ -135,8 +135,8 @@ const MESSAGE = {
     ['numbersRequest', {}],
     ['numbers', { accepted: COUNT, acked: COUNT }],
     ['beginAfter', { seqno: COUNT, last: COUNT }],
-    ['ask', { seqno: COUNT, arrived: COUNT, requests: list(REQUEST, MAX_ASKED) }],
-    ['answer', { seqno: COUNT, contents: list(CONTENT.ours, MAX_ASKED) }],
+    ['ask', { seqno: COUNT, arrived: COUNT, requests: list(REQUEST, MAX_BATCH_REQUESTS) }],
+    ['answer', { seqno: COUNT, contents: list(CONTENT.ours, MAX_BATCH_REQUESTS) }],
   ]),
 };
 

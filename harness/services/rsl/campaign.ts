@@ -3,10 +3,10 @@ import fc from 'fast-check';
 import { USUAL_STATE_BYTES } from '../../../impl/server/stateBudget.ts';
 import {
   COMPATIBLE,
+  configurationErrors,
+  configurationWarnings,
   DEFAULT,
-  objections,
   type Parameters,
-  remarks,
 } from '../../../protocol/rsl/configuration.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { PARAMETERS } from '../../../spec/rsl/parameters.ts';
@@ -83,7 +83,7 @@ const fixedIn = (options: CampaignOptions<RslSettings>) =>
 function validateParameters(replicas: readonly EndPoint[], parameters: Parameters): string[] {
   const { compatible, maxCachedBytes } = parameters;
   return [
-    ...objections(replicas, parameters),
+    ...configurationErrors(replicas, parameters),
     ...(compatible && maxCachedBytes < COMPATIBLE.maxCachedBytes
       ? ['the original does not count the bytes of replies']
       : []),
@@ -232,7 +232,7 @@ export const rslProtocolCampaign: CampaignService<RslConfig, RslSettings> = {
         : [`clients must be from 1 to ${MAX_CLIENTS}, not ${clients}`]),
     ];
   },
-  remarks: ({ hosts }) => (hosts === undefined ? [] : remarks(replicasOf(hosts))),
+  remarks: ({ hosts }) => (hosts === undefined ? [] : configurationWarnings(replicasOf(hosts))),
   config: rslConfig,
   usual: {
     replicas: 1,

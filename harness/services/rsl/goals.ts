@@ -2,10 +2,10 @@
 import { isDeepStrictEqual as equals } from 'node:util';
 import { isSame, showBallot } from '../../../protocol/rsl/ballot.ts';
 import {
-  type Configuration,
+  commandIn,
   isRemoved,
-  type Order,
-  orderIn,
+  type MemberConfiguration,
+  type MembershipCommand,
 } from '../../../protocol/rsl/membership.ts';
 import {
   type Accept2a,
@@ -298,7 +298,7 @@ const membershipGoals = (founders: number): RslGoals => ({
   },
 });
 
-type Members = Pick<Configuration, 'voters' | 'learners'>;
+type Members = Pick<MemberConfiguration, 'voters' | 'learners'>;
 
 const membersOf = ({ voters, learners }: Members): readonly number[] => [...voters, ...learners];
 
@@ -307,7 +307,7 @@ const without = (indexes: readonly number[], excluded: readonly number[]): reado
 
 /** True if a step makes a membership change that satisfies the predicate. */
 const changesMembers =
-  (predicate: (before: Configuration, after: Configuration) => boolean) =>
+  (predicate: (before: MemberConfiguration, after: MemberConfiguration) => boolean) =>
   ({ before, step: { state } }: Step): boolean => {
     const [last, next] = [before, state].map(({ executor }) => executor.configurations?.at(-1));
     return last !== undefined && next !== undefined && last !== next && predicate(last, next);
@@ -315,17 +315,20 @@ const changesMembers =
 
 /** True if a step executes a command that satisfies the predicate, and the membership does not change. */
 const rejectsCommand =
-  (predicate: (last: Configuration, command: Order) => boolean) =>
+  (predicate: (last: MemberConfiguration, command: MembershipCommand) => boolean) =>
   ({ before, step: { state } }: Step): boolean => {
     const last = before.executor.configurations?.at(-1);
     if (last === undefined || last !== state.executor.configurations?.at(-1)) return false;
     return batchOf(before).some((request) => {
-      const command = orderIn(before.constants, request);
+      const command = commandIn(before.constants, request);
       return command !== undefined && predicate(last, command);
     });
   };
 
-const isCommandFor = ({ number, voters, learners }: Configuration, command: Order): boolean =>
+const isCommandFor = (
+  { number, voters, learners }: MemberConfiguration,
+  command: MembershipCommand,
+): boolean =>
   command.after === number - 1 && equals([voters, learners], [command.voters, command.learners]);
 
 const batchOf = ({ executor }: Replica) => executor.decided?.batch ?? [];

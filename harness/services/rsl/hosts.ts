@@ -9,9 +9,9 @@ import { NO_BUDGET } from '../../../impl/rsl/parameters.ts';
 import { Replica } from '../../../impl/rsl/replica.ts';
 import { isSupply } from '../../../impl/rsl/stateTransfer.ts';
 import { receivePassed, receiveRequest } from '../../../protocol/rsl/clients.ts';
-import { hearChosen, learnAccepted } from '../../../protocol/rsl/learner.ts';
+import { learnAccepted, onChosen } from '../../../protocol/rsl/learner.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
-import { tellChosen } from '../../../protocol/rsl/proposal.ts';
+import { announceChosen } from '../../../protocol/rsl/proposal.ts';
 import { fillGap, startBatchTimer } from '../../../protocol/rsl/proposer.ts';
 import {
   answerReads,
@@ -22,7 +22,7 @@ import {
   startRound,
 } from '../../../protocol/rsl/reads.ts';
 import type { Replica as ProtocolReplica } from '../../../protocol/rsl/replica.ts';
-import { askForState } from '../../../protocol/rsl/retry.ts';
+import { requestSnapshot } from '../../../protocol/rsl/retry.ts';
 import { ignore, RECEIVED_BY } from '../../../protocol/rsl/rsl.ts';
 import { adoptState, requestState, supplyState } from '../../../protocol/rsl/stateTransfer.ts';
 import { type CheckedClass, checkedService } from '../../../refinement/apps/checkedService.ts';
@@ -184,7 +184,7 @@ const READ_ACTIONS = [
 ];
 
 /** The actions that require votes sent only to the leader. */
-const LEADER_VOTE_ACTIONS = [learnAccepted, hearChosen, tellChosen].map(({ name }) => name);
+const LEADER_VOTE_ACTIONS = [learnAccepted, onChosen, announceChosen].map(({ name }) => name);
 
 /** The actions and faults that cannot occur in this configuration. */
 export function impossible(config: RslConfig): readonly string[] {
@@ -198,7 +198,7 @@ export function impossible(config: RslConfig): readonly string[] {
           ...LEADER_VOTE_ACTIONS,
           supplyState.name,
           adoptState.name,
-          askForState.name,
+          requestSnapshot.name,
           receivePassed.name,
         ]
       : []),

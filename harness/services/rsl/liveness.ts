@@ -69,10 +69,10 @@ import { MAX_DOUBLINGS, PERIODS_BETWEEN_STATES } from '../../../impl/rsl/retry.t
 import { type Ballot, compareBallots, NO_BALLOT } from '../../../protocol/rsl/ballot.ts';
 import { type Parameters, quorumOf } from '../../../protocol/rsl/configuration.ts';
 import {
-  type Configuration,
+  acceptsFrom,
+  commandIn,
   configurationInForce,
-  isHeard,
-  orderIn,
+  type MemberConfiguration,
 } from '../../../protocol/rsl/membership.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
@@ -335,7 +335,7 @@ function pendingChanges(live: readonly Replica[]): number {
   if (hasFixedMembers(live)) return 0;
   const commands = live
     .flatMap(({ election }) => [...election.receivedEarlier, ...election.receivedThisEpoch])
-    .filter((request) => orderIn((live[0] as Replica).constants, request) !== undefined);
+    .filter((request) => commandIn((live[0] as Replica).constants, request) !== undefined);
   return 1 + new Set(commands.map(({ client, seqno }) => `${client} ${seqno}`)).size;
 }
 
@@ -389,7 +389,7 @@ const furthestOf = (states: readonly Replica[]): Replica =>
 export function decidingConfigurations(
   states: readonly Replica[],
   live: readonly Replica[] = states,
-): readonly Configuration[] | undefined {
+): readonly MemberConfiguration[] | undefined {
   const latest = furthestOf(states).executor.configurations?.at(-1);
   const next = configurationInForce(furthestOf(live));
   if (latest === undefined || next === undefined) return undefined;
@@ -436,14 +436,14 @@ function membersAmong(indexes: readonly number[], states: readonly Replica[]): r
 
 /** True if the replica knows the configuration, or can learn it through live replicas that it knows. */
 function canLearnOf(
-  { number }: Configuration,
+  { number }: MemberConfiguration,
   replica: Replica,
   live: readonly Replica[],
 ): boolean {
   const reachable = new Set([replica]);
   for (const each of reachable) {
     if (each.executor.configurations?.at(-1)?.number === number) return true;
-    for (const replica of live) if (isHeard(each, replica.constants.me)) reachable.add(replica);
+    for (const replica of live) if (acceptsFrom(each, replica.constants.me)) reachable.add(replica);
   }
   return false;
 }

@@ -11,7 +11,7 @@ import type { ServiceParameters } from '../../../impl/rsl/parameters.ts';
 import { serviceTypeOf } from '../../../impl/rsl/server.ts';
 import type { ReplicaSummary } from '../../../impl/rsl/summary.ts';
 import type { LocalAction, Protocol } from '../../../protocol/framework/action.ts';
-import { passOn, startEpoch, suspect } from '../../../protocol/rsl/election.ts';
+import { forwardRequests, startEpoch, suspect } from '../../../protocol/rsl/election.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { ignore } from '../../../protocol/rsl/rsl.ts';
@@ -196,6 +196,6 @@ const withForwardingChoice = (
   choices: () => [{ to: [] } satisfies ForwardingChoice],
   step: (r, input) => {
     const { to } = input.choice as ForwardingChoice;
-    return { state: action.step(r, input).state, sends: passOn(r, to) };
+    return { state: action.step(r, input).state, sends: forwardRequests(r, to) };
   },
 });

@@ -13,11 +13,11 @@ import type { HostLinks } from '../../../impl/sht/host.ts';
 import type * as impl from '../../../impl/sht/messages.ts';
 import { PacedHost } from '../../../impl/sht/pacedHost.ts';
 import { Peer } from '../../../impl/sht/peer.ts';
-import type { Configuration, Constants } from '../../../protocol/sht/configuration.ts';
+import type { Constants, ShtConfiguration } from '../../../protocol/sht/configuration.ts';
 import {
-  allTo,
   assign,
   type DelegationMap as Ranges,
+  singleOwnerMap,
 } from '../../../protocol/sht/delegationMap.ts';
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Key } from '../../../protocol/sht/keys.ts';
@@ -156,7 +156,7 @@ function mapIn(
   random: Random,
 ): Ranges {
   const most = keys.length === MANY_KEYS ? MANY_MOVES : MOVES;
-  let map = allTo(random.happens(MINE) ? me : random.pick(hosts));
+  let map = singleOwnerMap(random.happens(MINE) ? me : random.pick(hosts));
   for (let moves = random.below(most); moves > 0; moves--) {
     const key = random.pick(keys);
     // Where there are many, each is of one key, so that they stay many.
@@ -211,7 +211,7 @@ function singleIn(scenery: Scenery, seqno: number, dst: EndPoint, random: Random
 }
 
 /** A host that runs, of which a state of the protocol is the abstraction. */
-export function hostIn(state: Host, configuration: Configuration, links?: HostLinks): PacedHost {
+export function hostIn(state: Host, configuration: ShtConfiguration, links?: HostLinks): PacedHost {
   const { me, parameters } = state.constants;
   const h = new PacedHost(me, configuration, parameters, {
     ...NO_FLOW_CONTROL,

@@ -120,7 +120,7 @@ describe('campaigns on the hash table', () => {
     [{ settings: { valueBytes: -1 } }, 'maxValueBytes must be a whole number of at least 0'],
     [{ settings: { clients: 91 } }, 'clients must be from 1 to 90, not 91'],
     [{ settings: { keys: 0 } }, 'keys must be from 1 to 10000, not 0'],
-    [{ hosts: 5, settings: { peers: 4 } }, 'maxPeers must leave room for all 5 hosts, not 4'],
+    [{ hosts: 5, settings: { peers: 4 } }, 'maxPeers must be enough for all 5 hosts, not 4'],
     [
       { compatible: true, settings: { delegationKeys: 62 } },
       'the original moves at most 61 keys at a time',

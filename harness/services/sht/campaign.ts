@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 import {
   COMPATIBLE,
+  configurationErrors,
   DEFAULT,
-  objections,
   type Parameters,
 } from '../../../protocol/sht/configuration.ts';
 import { PARAMETERS } from '../../../spec/sht/parameters.ts';
@@ -95,7 +95,8 @@ function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
     compatible: fc.constantFrom(true, false, false),
     forgetsClients: fc.constant(true),
   });
-  const objectionsOf = (parameters: Parameters) => objections({ hosts: ['a'] }, parameters);
+  const objectionsOf = (parameters: Parameters) =>
+    configurationErrors({ hosts: ['a'] }, parameters);
   return arbitraryParameters(drawn, fixed, { COMPATIBLE, DEFAULT }, objectionsOf).map(
     (parameters) => ({
       ...parameters,
@@ -145,7 +146,7 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
     const { clients = 1, keys = 1 } = options.settings ?? {};
     const hosts = namesOf(options.hosts ?? 1);
     return [
-      ...objections({ hosts }, { ...preset, ...fixed }),
+      ...configurationErrors({ hosts }, { ...preset, ...fixed }),
       ...between('clients', clients, MAX_CLIENTS),
       ...between('keys', keys, MAX_KEYS),
     ];

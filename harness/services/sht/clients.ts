@@ -5,7 +5,12 @@
  * a client without the right to give orders gives some, too. In some behaviours all clients act at the
  * same times: then many requests are in flight, and then none.
  */
-import { allTo, assign, type DelegationMap, placeOf } from '../../../protocol/sht/delegationMap.ts';
+import {
+  assign,
+  type DelegationMap,
+  rangeIndexOf,
+  singleOwnerMap,
+} from '../../../protocol/sht/delegationMap.ts';
 import { KEY_INF, KEY_ZERO, type Key, type KeyRange } from '../../../protocol/sht/keys.ts';
 import { type Content, MAX_SAMPLES, type OwnedRange } from '../../../protocol/sht/messages.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
@@ -118,7 +123,7 @@ export class Orders implements Habits {
     this.#gatheredAt = random.pick(names.hosts);
     this.#names = names;
     this.#keys = keysOf(keys);
-    this.#map = allTo(names.hosts[0] as EndPoint);
+    this.#map = singleOwnerMap(names.hosts[0] as EndPoint);
     this.mayForget = !parameters.compatible;
   }
 
@@ -128,7 +133,7 @@ export class Orders implements Habits {
     if (content.type !== 'status') return;
     const { ranges, until } = content;
     for (const [place, { low, owner }] of ranges.entries()) {
-      const before = (this.#map[placeOf(this.#map, low)] as OwnedRange).owner;
+      const before = (this.#map[rangeIndexOf(this.#map, low)] as OwnedRange).owner;
       if (owner !== src && before !== src) continue;
       this.#map = assign(this.#map, { low, high: ranges[place + 1]?.low ?? until }, owner);
     }
@@ -154,7 +159,7 @@ export class Orders implements Habits {
       return { content: { type: 'shard', range: wanted, recipient }, host: random.pick(hosts) };
     }
     if (this.#gathers) return this.#gather(random);
-    const place = placeOf(this.#map, random.pick(this.#keys));
+    const place = rangeIndexOf(this.#map, random.pick(this.#keys));
     const { low, owner } = this.#map[place] as OwnedRange;
     const high = this.#map[place + 1]?.low ?? KEY_INF;
     const isWhole = random.happens(WHOLE);

@@ -1,6 +1,6 @@
 /** # A configuration of the hash table */
 import { z } from 'zod';
-import { COMPATIBLE, type Configuration } from '../../../protocol/sht/configuration.ts';
+import { COMPATIBLE, type ShtConfiguration } from '../../../protocol/sht/configuration.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { shtParameters } from '../../evidence/trace/parameters.ts';
 import { librarySettings } from '../../search/campaign/clientLibrary.ts';
@@ -96,7 +96,7 @@ export const rolesIn = ({ administrator, aliases }: Names): ReadonlyMap<EndPoint
 export const configurationOf = (
   { administrators, lastHost, durable }: ShtConfig,
   { hosts, administrator, aliases }: Names,
-): Configuration => ({
+): ShtConfiguration => ({
   hosts,
   ...(administrators && { administrators: [administrator] }),
   aliases,

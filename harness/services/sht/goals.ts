@@ -3,7 +3,7 @@ import { isHost } from '../../../protocol/sht/configuration.ts';
 import { ownerOf } from '../../../protocol/sht/delegationMap.ts';
 import { type Host, mayDelegate, peerAt } from '../../../protocol/sht/host.ts';
 import { contains } from '../../../protocol/sht/keys.ts';
-import type { Content, Message, Reason } from '../../../protocol/sht/messages.ts';
+import type { Content, Message, RejectionReason } from '../../../protocol/sht/messages.ts';
 import { lastSent } from '../../../protocol/sht/singleDelivery.ts';
 import { type Ghost, rowsOf, servedIn } from '../../../refinement/sht/ghost.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
@@ -191,7 +191,7 @@ function ofAsks(config: ShtConfig): ShtGoals {
 function refusals(config: ShtConfig, declines: boolean): ShtGoals {
   const { compatible, maxValueBytes, maxDelegations, maxOrders, maxRanges } = config.parameters;
   const takesOrders = maxDelegations > 3;
-  const possible: Readonly<Record<Reason, boolean>> = {
+  const possible: Readonly<Record<RejectionReason, boolean>> = {
     'the value is too long': maxValueBytes <= LONG_BYTES,
     'only an administrator may move keys': takesOrders && config.administrators,
     'the range is empty': takesOrders,

@@ -3,7 +3,7 @@ import type { Storage } from '../../../impl/framework/durable.ts';
 import { type FlowControl, NO_FLOW_CONTROL } from '../../../impl/framework/io.ts';
 import { marshal } from '../../../impl/sht/messages.ts';
 import { PacedHost } from '../../../impl/sht/pacedHost.ts';
-import { serve } from '../../../protocol/sht/asking.ts';
+import { serve } from '../../../protocol/sht/batchedRequests.ts';
 import { parametersOf } from '../../../protocol/sht/configuration.ts';
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
@@ -11,15 +11,15 @@ import { adopt, delegate, shard } from '../../../protocol/sht/moving.ts';
 import {
   accept,
   acceptAgain,
-  hearAck,
   ignore,
+  onAck,
   resend,
-  tellBeginning,
-  tellNumbers,
+  sendBeginAfter,
+  sendSeqnos,
 } from '../../../protocol/sht/receiving.ts';
 import { get, redirect, set } from '../../../protocol/sht/requests.ts';
 import { discard } from '../../../protocol/sht/sht.ts';
-import { decline, refuse, tellStatus } from '../../../protocol/sht/telling.ts';
+import { decline, refuse, sendStatus } from '../../../protocol/sht/status.ts';
 import type { Ghost } from '../../../refinement/sht/ghost.ts';
 import { shtRefinement } from '../../../refinement/sht/service.ts';
 import { GRAMMAR, writeMessage } from '../../../refinement/sht/wire.ts';
@@ -53,18 +53,18 @@ import { expectAllLands } from './liveness.ts';
 const ONLY_IGNORED = [ignore.name];
 
 const RECEIVERS: Readonly<Record<Message['type'], readonly string[]>> = {
-  single: [accept.name, acceptAgain.name, tellBeginning.name, ignore.name],
-  ack: [hearAck.name, ignore.name],
-  numbersRequest: [tellNumbers.name, ignore.name],
+  single: [accept.name, acceptAgain.name, sendBeginAfter.name, ignore.name],
+  ack: [onAck.name, ignore.name],
+  numbersRequest: [sendSeqnos.name, ignore.name],
   numbers: ONLY_IGNORED,
   beginAfter: ONLY_IGNORED,
-  ask: [serve.name, tellBeginning.name, ignore.name],
+  ask: [serve.name, sendBeginAfter.name, ignore.name],
   answer: ONLY_IGNORED,
   invalid: ONLY_IGNORED,
 };
 
 /** What is done with a message that has been accepted, before the next is. */
-const PROCESSING = [get, set, redirect, shard, adopt, tellStatus, decline, refuse, discard].map(
+const PROCESSING = [get, set, redirect, shard, adopt, sendStatus, decline, refuse, discard].map(
   ({ name }) => name,
 );
 
@@ -172,7 +172,7 @@ export function impossible({ hosts, parameters }: ShtConfig): readonly string[] 
   const moving = [shard, adopt, delegate, resend, redirect].map(({ name }) => name);
   return [
     // Every client that asks for numbers is told them, and the original is never asked.
-    disabledKey(tellNumbers.name),
+    disabledKey(sendSeqnos.name),
     // One host delegates no keys.
     ...(hosts === 1 ? [...LINK_FAULTS, OVERTAKING, ...moving] : []),
     // A host begins with one delegation, and the last two are never made.

@@ -33,7 +33,7 @@
  *   sets a key, and then gets it: 2(n + 1)C.
  */
 import { plural } from '../../../impl/commandLine/counts.ts';
-import { isBeyondBudget } from '../../../protocol/sht/budget.ts';
+import { isOverBudget } from '../../../protocol/sht/budget.ts';
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Content, Message } from '../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
@@ -68,7 +68,7 @@ export function expectAllLands(
     }
     const client = new Newcomer(config, names);
     // Its key may be on its way to a host that takes no more until it has room.
-    const mayWait = (): boolean => !isNeverFull(config) && states.some(isBeyondBudget);
+    const mayWait = (): boolean => !isNeverFull(config) && states.some(isOverBudget);
     return {
       law: 'once the network delivers, all that hosts hand on lands in time, and clients are served',
       ...landed,
@@ -115,7 +115,7 @@ function underWay(
 ): readonly string[] {
   const { me } = constants;
   const isReady = (host: EndPoint): boolean =>
-    !states.some((other) => other.constants.me === host && isBeyondBudget(other));
+    !states.some((other) => other.constants.me === host && isOverBudget(other));
   const hosts = constants.hosts.filter(isReady);
   const waiting =
     received === undefined ? [] : [`${me}'s handling of the message that it has accepted`];

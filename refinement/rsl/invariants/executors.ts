@@ -15,7 +15,7 @@
  * is part of the replicated state here. R15 and R17 are about checkpoints, because a crash undoes what a replica has
  * executed since. R32 is new; in IronFleet every replica replies.
  */
-import type { Progress } from '../../../protocol/rsl/executor.ts';
+import type { ExecutedState } from '../../../protocol/rsl/executor.ts';
 import type { CachedReply, Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
@@ -49,7 +49,7 @@ const lastingProgress = ({ checkpoint, operationsComplete }: Replica['executor']
 
 /** R22 for a state that a replica has executed, saved or received. */
 function followsFromChosen(
-  { app, configurations, operationsComplete, maxBallotReflected, replyCache }: Progress,
+  { app, configurations, operationsComplete, maxBallotReflected, replyCache }: ExecutedState,
   { history, setting }: Ghost,
 ): Verdict {
   const expected = history.foldBefore(operationsComplete);
@@ -92,7 +92,7 @@ function followsFromChosen(
   return cause ? withDetails(cause, wrong.details) : wrong;
 }
 
-type Configurations = Progress['configurations'];
+type Configurations = ExecutedState['configurations'];
 
 /** The latest members by their names; if these are right, all configurations. */
 function otherMembers(expected: Configurations, actual: Configurations, names: readonly string[]) {
@@ -105,7 +105,7 @@ function otherMembers(expected: Configurations, actual: Configurations, names: r
     : mismatch('the members', wanted, found);
 }
 
-function otherReplies(expected: Progress['replyCache'], actual: Progress['replyCache']) {
+function otherReplies(expected: ExecutedState['replyCache'], actual: ExecutedState['replyCache']) {
   const clients = [...expected.keys(), ...actual.keys()];
   const client = clients.find((each) => !equal(expected.get(each), actual.get(each)));
   return client === undefined
@@ -113,7 +113,7 @@ function otherReplies(expected: Progress['replyCache'], actual: Progress['replyC
     : mismatch(`the last reply to ${client}`, expected.get(client), actual.get(client));
 }
 
-const isSameProgress = (a: Progress, b: Progress): boolean =>
+const isSameProgress = (a: ExecutedState, b: ExecutedState): boolean =>
   a.operationsComplete === b.operationsComplete
   && a.app === b.app
   && a.replyCache === b.replyCache
@@ -181,7 +181,12 @@ export const executors: RslInvariants = {
    * and sends. IronFleet: `AppStateAlwaysValid` and `TransferredStateAlwaysValid`.
    */
   R22: [
-    everyValue('executor', (executor): Progress => executor, followsFromChosen, isSameProgress),
+    everyValue(
+      'executor',
+      (executor): ExecutedState => executor,
+      followsFromChosen,
+      isSameProgress,
+    ),
     everyValue(
       'executor',
       ({ checkpoint }) => checkpoint,

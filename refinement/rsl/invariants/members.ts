@@ -9,7 +9,7 @@
  *
  * All of this is new. In IronFleet the replicas are fixed.
  */
-import type { Configuration } from '../../../protocol/rsl/membership.ts';
+import type { MemberConfiguration } from '../../../protocol/rsl/membership.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { clause, forAll } from '../../../spec/framework/verdict.ts';
 import { everyReplica, implies, type RslInvariants } from './terms.ts';
@@ -17,7 +17,7 @@ import { everyReplica, implies, type RslInvariants } from './terms.ts';
 /** The configuration of the next operation that a replica executes; `undefined` while it is joining. */
 export const configurationInForce = ({
   executor,
-}: Pick<Replica, 'executor'>): Configuration | undefined =>
+}: Pick<Replica, 'executor'>): MemberConfiguration | undefined =>
   executor.configurations?.findLast(({ from }) => from <= executor.operationsComplete);
 
 export const members: RslInvariants = {

@@ -17,7 +17,7 @@ import {
 } from '../../../harness/testing/violatedInvariants.ts';
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
-import type { Round } from '../../../protocol/rsl/reads.ts';
+import type { ReadRound } from '../../../protocol/rsl/reads.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { ghostOf } from '../ghost.ts';
@@ -37,7 +37,7 @@ const confirms = (src: string, of: Ballot): Packet<Message> => ({
 const ASKED = withPackets(CHOSEN, SENT, ...REPLICAS.map((src) => confirms(src, FIRST_BALLOT)));
 
 /** Replica a, which leads, has been confirmed by all, for a read that was sent once operation 0 was chosen. */
-const confirmed = (round: Partial<Round>) =>
+const confirmed = (round: Partial<ReadRound>) =>
   withReplica(ASKED, 'a', {
     reads: {
       rounds: 1,
@@ -108,7 +108,7 @@ describe('reads', () => {
     expect(found).toContain(`R37: ${LACKING}`);
   });
 
-  test.each<[string, Partial<Round>]>([
+  test.each<[string, Partial<ReadRound>]>([
     ['waits for what was chosen', { operation: 1 }],
     ['is not confirmed by a quorum', { confirmedBy: new Set([2]) }],
     ['is of another ballot', { ballot: { ...FIRST_BALLOT, seqno: 0 } }],

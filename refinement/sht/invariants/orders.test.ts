@@ -20,15 +20,15 @@ import {
   told,
 } from '../../../harness/testing/shtScenes.ts';
 import { assign } from '../../../protocol/sht/delegationMap.ts';
-import { done, type Host } from '../../../protocol/sht/host.ts';
+import { clearPending, type Host } from '../../../protocol/sht/host.ts';
 import { KEY_INF, KEY_ZERO } from '../../../protocol/sht/keys.ts';
-import type { Content, Order } from '../../../protocol/sht/messages.ts';
+import type { Content, ShardCommand } from '../../../protocol/sht/messages.ts';
 
-const order = (low: bigint, high: bigint, recipient = 'b'): Order => ({
+const order = (low: bigint, high: bigint, recipient = 'b'): ShardCommand => ({
   range: { low, high },
   recipient,
 });
-const withOrders = (...orders: readonly Order[]): Scene => but(MOVING, 'a', { orders });
+const withOrders = (...orders: readonly ShardCommand[]): Scene => but(MOVING, 'a', { orders });
 
 /** Host a, which begins with all keys. */
 const hostA = (parts: Parts = {}): Host =>
@@ -50,9 +50,9 @@ const afterDelegating = (h: Host, low: bigint, high: bigint, recipient = 'b'): H
 
 const SHARD: Content = { type: 'shard', ...order(10n, 20n) };
 const ORDERED = hostA({ orders: [order(10n, 20n)] });
-const acceptStep = (accepted: Order, src?: string): [Host, Host] => [
+const acceptStep = (accepted: ShardCommand, src?: string): [Host, Host] => [
   waiting(SHARD, src),
-  { ...done(waiting(SHARD, src)), orders: [accepted] },
+  { ...clearPending(waiting(SHARD, src)), orders: [accepted] },
 ];
 
 /** A delegation from host b that exceeds host a's limits on keys and value length. */
@@ -60,7 +60,7 @@ const TABLE = table([10n, 'far longer than here'], [11n, ''], [12n, ''], [13n, '
 const ARRIVED = waiting({ type: 'delegate', range: { low: 10n, high: 20n }, table: TABLE }, 'b', {
   delegationMap: [{ low: 0n, owner: 'b' }],
 });
-const ADOPTED = afterDelegating({ ...done(ARRIVED), table: TABLE }, 10n, 20n, 'a');
+const ADOPTED = afterDelegating({ ...clearPending(ARRIVED), table: TABLE }, 10n, 20n, 'a');
 
 testClauses(new URL('./orders.ts', import.meta.url), [
   [
@@ -115,7 +115,7 @@ testClauses(new URL('./orders.ts', import.meta.url), [
   [
     'S29',
     'a host adopts the keys of a delegation that it acknowledged',
-    [ARRIVED, afterDelegating({ ...done(ARRIVED), table: TABLE }, 10n, 19n, 'a')],
+    [ARRIVED, afterDelegating({ ...clearPending(ARRIVED), table: TABLE }, 10n, 19n, 'a')],
   ],
   [
     'S29',
@@ -134,7 +134,7 @@ test('an order may be accepted, executed in chunks, and completed', () => {
   const aliased = waiting({ ...SHARD, recipient: 'bee' } as Content);
   for (const [before, after] of [
     acceptStep(order(10n, 20n)),
-    [aliased, { ...done(aliased), orders: [order(10n, 20n)] }],
+    [aliased, { ...clearPending(aliased), orders: [order(10n, 20n)] }],
     [ORDERED, halfDone],
     [halfDone, afterDelegating({ ...halfDone, orders: [] }, 15n, 20n)],
     [ORDERED, afterDelegating(hostA(), 10n, 20n)],
@@ -147,5 +147,5 @@ test('a host adopts what exceeds its limits, and discards what strangers delegat
   const forged = waiting(delegation(10n, 20n), 'x');
   expect(brokenBy(ARRIVED, ADOPTED)).toEqual([]);
   expect(brokenBy(ARRIVED, { ...ARRIVED, resentAt: 1 })).toEqual([]);
-  expect(brokenBy(forged, done(forged))).toEqual([]);
+  expect(brokenBy(forged, clearPending(forged))).toEqual([]);
 });

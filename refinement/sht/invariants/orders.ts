@@ -11,7 +11,7 @@
  */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { KeyRange } from '../../../protocol/sht/keys.ts';
-import type { Order } from '../../../protocol/sht/messages.ts';
+import type { ShardCommand } from '../../../protocol/sht/messages.ts';
 import { clause, forAll } from '../../../spec/framework/verdict.ts';
 import { isAdministrator, isEmpty, overlap, ownsAll, resolveAlias } from '../definitions.ts';
 import { rangesChanged, waitingAt } from '../keyLocations.ts';
@@ -29,7 +29,7 @@ import {
 function authorisedOrders(
   { constants, received, orders }: Pick<Host, 'constants' | 'received' | 'orders'>,
   after: Pick<Host, 'received'>,
-): readonly Order[] {
+): readonly ShardCommand[] {
   const content = after.received === received ? undefined : received?.msg.content;
   return content?.type === 'shard' && isAdministrator(constants, received?.src ?? '')
     ? [...orders, { range: content.range, recipient: resolveAlias(constants, content.recipient) }]
@@ -37,7 +37,7 @@ function authorisedOrders(
 }
 
 /** True if `order` is a suffix of `other`, or all of it. Keys are delegated from low to high. */
-const isRemainderOf = (order: Order, other: Order): boolean =>
+const isRemainderOf = (order: ShardCommand, other: ShardCommand): boolean =>
   order.recipient === other.recipient
   && order.range.high === other.range.high
   && order.range.low >= other.range.low;

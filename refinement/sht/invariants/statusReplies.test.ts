@@ -9,18 +9,18 @@ import {
   testClauses,
   told,
 } from '../../../harness/testing/shtScenes.ts';
-import { done, type Host, tell } from '../../../protocol/sht/host.ts';
+import { clearPending, type Host, sendTo } from '../../../protocol/sht/host.ts';
 import { KEY_INF, KEY_ZERO } from '../../../protocol/sht/keys.ts';
 import {
   type Content,
   type Message,
-  type Order,
   REASONS,
-  type Reason,
+  type RejectionReason,
   type Request,
+  type ShardCommand,
   type Status,
 } from '../../../protocol/sht/messages.ts';
-import { refuse, tellStatus } from '../../../protocol/sht/telling.ts';
+import { refuse, sendStatus } from '../../../protocol/sht/status.ts';
 
 const MAP = [
   { low: 0n, owner: 'a' },
@@ -28,7 +28,7 @@ const MAP = [
   { low: 20n, owner: 'a' },
 ];
 
-const order = (low: bigint, high: bigint, recipient = 'b'): Order => ({
+const order = (low: bigint, high: bigint, recipient = 'b'): ShardCommand => ({
   range: { low, high },
   recipient,
 });
@@ -57,7 +57,7 @@ const waiting = (
 /** The step in which a host processes its waiting message and sends `replies`. */
 const replyStep = (before: Host, ...replies: readonly Content[]): [Host, Host] => [
   before,
-  replies.reduce((h, reply) => tell(h, 'x', reply).state, done(before)),
+  replies.reduce((h, reply) => sendTo(h, 'x', reply).state, clearPending(before)),
 ];
 
 const shard = (low: bigint, high: bigint, recipient = 'c'): Content => ({
@@ -169,7 +169,7 @@ const fullHost = (content: Content): Host =>
   waiting(content, {}, 'x', { ...PARAMETERS, maxStoreBytes: 3 * 64 });
 
 /** Hosts with a waiting request, each with all valid reasons to reject it. */
-const REJECTIONS: readonly (readonly [before: Host, reasons: readonly Reason[]])[] = [
+const REJECTIONS: readonly (readonly [before: Host, reasons: readonly RejectionReason[]])[] = [
   [waiting({ type: 'set', key: 1n, value: 'far too long' }), ['the value is too long']],
   [fullHost({ type: 'set', key: 5n, value: '' }), ['the store is full']],
   [fullHost({ type: 'set', key: 1n, value: 'x' }), ['the store is full']],
@@ -196,9 +196,9 @@ const REJECTIONS: readonly (readonly [before: Host, reasons: readonly Reason[]])
 ];
 
 /** This reason cannot be checked, because another host's options are not part of the state. */
-const OTHER_OPTIONS: Reason = 'the recipient was started with other options';
+const OTHER_OPTIONS: RejectionReason = 'the recipient was started with other options';
 
-const reasonApplies = (before: Host, reason: Reason): boolean =>
+const reasonApplies = (before: Host, reason: RejectionReason): boolean =>
   !brokenBy(...replyStep(before, { type: 'refusal', reason })).includes(
     'S28: the reason of a refusal is true',
   );
@@ -233,7 +233,7 @@ test.each([KEY_ZERO, 0n, 9n, 10n, 19n, 20n, KEY_INF])('a status from %s on is tr
   for (const delegationMap of [MAP, manyRanges]) {
     for (const samples of [0, 2, 9]) {
       const before = waiting({ type: 'statusRequest', from, samples }, { delegationMap });
-      const { state } = tellStatus.step(before, { now: 0, choice: undefined });
+      const { state } = sendStatus.step(before, { now: 0, choice: undefined });
       expect(brokenBy(before, state)).toEqual([]);
     }
   }

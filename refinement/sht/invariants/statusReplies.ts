@@ -13,10 +13,10 @@ import type { Host } from '../../../protocol/sht/host.ts';
 import { KEY_INF } from '../../../protocol/sht/keys.ts';
 import {
   type Content,
-  MAX_RANGES_TOLD,
   MAX_SAMPLES,
+  MAX_STATUS_RANGES,
   REASONS,
-  type Reason,
+  type RejectionReason,
 } from '../../../protocol/sht/messages.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
@@ -35,7 +35,12 @@ import { isFullFor } from './budget.ts';
 import { everyContent, everyProcessing, everyReply, type ShtInvariants } from './quantifiers.ts';
 
 /** True if `reason` is a valid reason for `host` to reject the request. */
-function reasonApplies(reason: Reason, host: Host, request: Content, src: EndPoint): boolean {
+function reasonApplies(
+  reason: RejectionReason,
+  host: Host,
+  request: Content,
+  src: EndPoint,
+): boolean {
   const { constants, delegationMap, orders, table } = host;
   const { me, hosts, parameters } = constants;
   if (request.type === 'set') {
@@ -75,7 +80,7 @@ function reasonApplies(reason: Reason, host: Host, request: Content, src: EndPoi
 }
 
 /** Compatible hosts do not know this reason. */
-const OTHER_OPTIONS: Reason = 'the recipient was started with other options';
+const OTHER_OPTIONS: RejectionReason = 'the recipient was started with other options';
 
 /** The possible replies to each type of request. Other messages get none. */
 const REPLIES: Readonly<Partial<Record<Content['type'], readonly Content['type'][]>>> = {
@@ -141,7 +146,7 @@ export const statusReplies: ShtInvariants = {
         ?? clause(
           'a status names the owners of the keys',
           equal(status.ranges, delegationMap.slice(first, last))
-            && (status.ranges.length === MAX_RANGES_TOLD || last === delegationMap.length),
+            && (status.ranges.length === MAX_STATUS_RANGES || last === delegationMap.length),
         )
         ?? clause(
           'a status names the end of its ranges',

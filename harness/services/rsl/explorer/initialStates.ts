@@ -5,8 +5,8 @@
  * packets are lost.
  */
 import { type Ballot, FIRST_VIEW, isSame } from '../../../../protocol/rsl/ballot.ts';
-import type { Members } from '../../../../protocol/rsl/configuration.ts';
-import { type Order, writeOrder } from '../../../../protocol/rsl/membership.ts';
+import type { MembershipOptions } from '../../../../protocol/rsl/configuration.ts';
+import { encodeCommand, type MembershipCommand } from '../../../../protocol/rsl/membership.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { Ghost } from '../../../../refinement/rsl/ghost.ts';
@@ -224,20 +224,20 @@ export function leaderWithPromises(run: RslSetupRun, size: InstanceSize): RslIni
 const ADMINISTRATOR = 'admin';
 
 /** Two replicas, and one that joins them. */
-export const MEMBERS: Members = { founders: 2, administrators: [ADMINISTRATOR] };
+export const MEMBERS: MembershipOptions = { founders: 2, administrators: [ADMINISTRATOR] };
 
 /** Sends a membership command from the administrator to a replica, and delivers it. */
 function submitCommand(
   run: RslSetupRun,
   size: InstanceSize,
   index: number,
-  command: Omit<Order, 'file'>,
+  command: Omit<MembershipCommand, 'file'>,
 ): void {
   const dst = replicasOf(size)[index] as EndPoint;
   const msg: Message = {
     type: 'request',
     seqno: command.after + 1,
-    request: writeOrder({ ...command, file: '' }),
+    request: encodeCommand({ ...command, file: '' }),
   };
   run.send({ src: ADMINISTRATOR, dst, msg });
   run.receive(index, 'receiveRequest', (packet) => packet.msg === msg);

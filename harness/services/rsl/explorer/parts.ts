@@ -6,9 +6,9 @@
  * in every report.
  */
 
-import type { Members, Parameters } from '../../../../protocol/rsl/configuration.ts';
+import type { MembershipOptions, Parameters } from '../../../../protocol/rsl/configuration.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
-import type { Manner } from '../../../../protocol/rsl/proposal.ts';
+import type { VoteRouting } from '../../../../protocol/rsl/proposal.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
 import type { RslInitialState, RslSetupRun } from './initialStates.ts';
@@ -34,9 +34,9 @@ export interface RslPart {
   readonly most?: Partial<InstanceSize>;
   readonly parameters?: Partial<Parameters>;
   /** Where votes go; by default to all replicas. */
-  readonly votesTo?: Manner['votesTo'];
+  readonly votesTo?: VoteRouting['votesTo'];
   /** Enables membership changes. By default all replicas are founders. */
-  readonly members?: Partial<Members>;
+  readonly members?: Partial<MembershipOptions>;
   readonly without: readonly OmittedActions[];
   /** The indexes of permanently stopped replicas. */
   readonly stopped?: readonly number[];

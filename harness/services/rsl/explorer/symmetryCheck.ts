@@ -9,11 +9,11 @@ import type { Message } from '../../../../protocol/rsl/messages.ts';
 import { startPhase1 } from '../../../../protocol/rsl/proposer.ts';
 import { sendHeartbeat } from '../../../../protocol/rsl/replica.ts';
 import {
-  askForState,
-  askForVotes,
   noteProgress,
   repeat1a,
   repeat2a,
+  requestSnapshot,
+  requestVotes,
 } from '../../../../protocol/rsl/retry.ts';
 import { NO_SYMMETRY, type Symmetry } from '../../../search/explorer/symmetry.ts';
 import type { RslInitialState } from './initialStates.ts';
@@ -24,7 +24,7 @@ import { acceptorSymmetry, type Renaming, renamingsFrom, replicaSymmetry } from 
 /** Actions that couple a replica's acceptor to its other roles, each with the reason. */
 const COUPLING_ACTIONS: ReadonlyMap<string, string> = new Map([
   [sendHeartbeat.name, 'the checkpoints that it reports truncate the logs of acceptors'],
-  ...[noteProgress, repeat1a, repeat2a, askForVotes, askForState].map(
+  ...[noteProgress, repeat1a, repeat2a, requestVotes, requestSnapshot].map(
     ({ name }) => [name, 'its guard depends on the votes of the local acceptor'] as const,
   ),
 ]);

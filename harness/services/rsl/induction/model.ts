@@ -5,10 +5,10 @@ import { compareBallots } from '../../../../protocol/rsl/ballot.ts';
 import {
   COMPATIBLE,
   DEFAULT,
-  type Members,
+  type MembershipOptions,
   type Parameters,
 } from '../../../../protocol/rsl/configuration.ts';
-import { type Order, writeOrder } from '../../../../protocol/rsl/membership.ts';
+import { encodeCommand, type MembershipCommand } from '../../../../protocol/rsl/membership.ts';
 import type { Message, Request } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { SystemRefinement } from '../../../../refinement/framework/systemRefinement.ts';
@@ -44,7 +44,7 @@ export interface SmallConfig {
   readonly replicas: readonly EndPoint[];
   readonly parameters: Parameters;
   /** Enables membership changes. */
-  readonly members?: Members;
+  readonly members?: MembershipOptions;
   /** The membership commands of the administrator, which is client x. */
   readonly orders?: readonly [Request, Request];
 }
@@ -72,8 +72,8 @@ const requestOf = (client: EndPoint, seqno: number, request = INCREMENT): Reques
 });
 
 /** Commands that add c as a learner, and then replace a with c. */
-const LEARN: Order = { after: 0, voters: [0, 1], learners: [2], file: '' };
-const REPLACE: Order = { after: 1, voters: [1, 2], learners: [], file: '' };
+const LEARN: MembershipCommand = { after: 0, voters: [0, 1], learners: [2], file: '' };
+const REPLACE: MembershipCommand = { after: 1, voters: [1, 2], learners: [], file: '' };
 
 const configOf = (name: string, replicas: string, parameters: Parameters): SmallConfig => ({
   name,
@@ -123,8 +123,8 @@ export const MEMBERSHIP_CONFIG: SmallConfig = {
   }),
   members: { founders: 2, administrators: [CLIENTS[0]] },
   orders: [
-    requestOf(CLIENTS[0], 1, writeOrder(LEARN)),
-    requestOf(CLIENTS[0], 2, writeOrder(REPLACE)),
+    requestOf(CLIENTS[0], 1, encodeCommand(LEARN)),
+    requestOf(CLIENTS[0], 2, encodeCommand(REPLACE)),
   ],
 };
 

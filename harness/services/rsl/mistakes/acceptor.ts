@@ -1,5 +1,5 @@
 /** # Mutations of the acceptor and the learner: promises, votes, log truncation and decisions */
-import { noteCheckpoint, truncateLog } from '../../../../protocol/rsl/acceptor.ts';
+import { recordCheckpoint, truncateLog } from '../../../../protocol/rsl/acceptor.ts';
 import { type Ballot, higherOf, isBelow, NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
@@ -123,7 +123,7 @@ const truncationMutations = [
       'hearHeartbeat',
       (acceptor, { constants }, msg) =>
         msg?.type === 'heartbeat'
-          ? noteCheckpoint(acceptor, constants.index, msg.checkpoint)
+          ? recordCheckpoint(acceptor, constants.index, msg.checkpoint)
           : acceptor,
     ),
   }),

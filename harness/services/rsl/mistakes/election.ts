@@ -1,5 +1,5 @@
 /** # Mutations of elections, heartbeats and retries */
-import { noteCheckpoint } from '../../../../protocol/rsl/acceptor.ts';
+import { recordCheckpoint } from '../../../../protocol/rsl/acceptor.ts';
 import { isBelow, isSame, NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
@@ -174,7 +174,7 @@ const heartbeats = [
     'notes as its own checkpoint how far it has executed': leaves(
       'sendHeartbeat',
       ({ acceptor, constants, executor }) => ({
-        acceptor: noteCheckpoint(acceptor, constants.index, executor.operationsComplete),
+        acceptor: recordCheckpoint(acceptor, constants.index, executor.operationsComplete),
       }),
     ),
   }),

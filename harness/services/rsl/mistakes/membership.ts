@@ -4,8 +4,8 @@
  * Includes the rules that `harness/search/explorer/models/membership.ts` shows to be unsafe, where they apply to this
  * protocol.
  */
-import type { Configuration } from '../../../../protocol/rsl/membership.ts';
-import { havePromised } from '../../../../protocol/rsl/proposer.ts';
+import type { MemberConfiguration } from '../../../../protocol/rsl/membership.ts';
+import { hasPromiseQuorum } from '../../../../protocol/rsl/proposer.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import {
   allows,
@@ -33,7 +33,7 @@ const QUORUM_ACTIONS = `${PROPOSE} startPhase2 leadAnew changeView decide trunca
 /** Runs the actions with altered configurations. */
 const membersAsIf = (
   names: string,
-  change: (known: readonly Configuration[], r: Replica) => readonly Configuration[],
+  change: (known: readonly MemberConfiguration[], r: Replica) => readonly MemberConfiguration[],
 ): RslChange =>
   asIf(names, (r) => {
     const { configurations } = r.executor;
@@ -44,7 +44,7 @@ const membersAsIf = (
 
 /** Accepts any set of replicas of this size as a quorum, whether or not they are voters. */
 export const countsAnyReplica = (
-  quorumOf: (voters: Configuration | undefined) => number | undefined,
+  quorumOf: (voters: MemberConfiguration | undefined) => number | undefined,
   names = QUORUM_ACTIONS,
 ): RslChange =>
   asIf(names, ({ executor, constants }) => {
@@ -58,7 +58,7 @@ export const countsAnyReplica = (
 
 /** Alters the configuration that a membership command produces. */
 const mutateConfiguration = (
-  change: (changed: Configuration, before: Replica) => object,
+  change: (changed: MemberConfiguration, before: Replica) => object,
 ): RslChange =>
   leaves('execute', ({ executor }, before) => {
     const { configurations } = executor;
@@ -76,7 +76,7 @@ export const membership = [
         lacks(PROPOSE, 'a quorum has promised'),
         allows(
           PROPOSE,
-          (r, _, isEnabled) => isEnabled && havePromised(r, r.executor.operationsComplete),
+          (r, _, isEnabled) => isEnabled && hasPromiseQuorum(r, r.executor.operationsComplete),
         ),
       ),
     ),

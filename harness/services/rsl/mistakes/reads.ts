@@ -1,5 +1,5 @@
 /** # Mutations that cause stale reads */
-import type { Reads, Round } from '../../../../protocol/rsl/reads.ts';
+import type { ReadRound, Reads } from '../../../../protocol/rsl/reads.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
 import { asIf, leaves } from '../../../simulation/protocolChanges.ts';
 import { mutationGroup, type RslChange, STALE_READ, withQuorum } from './builders.ts';
@@ -29,7 +29,7 @@ const staleRead = { clauses: ['R37', STALE_READ], options: READ_CAMPAIGN };
 /** Alters the confirmation round after these actions. */
 const roundWith = (
   names: string,
-  change: (round: Round, reads: Reads, executed: number) => Partial<Round>,
+  change: (round: ReadRound, reads: Reads, executed: number) => Partial<ReadRound>,
 ): RslChange =>
   leaves(names, ({ reads, executor }) => {
     const { round } = reads;

@@ -5,9 +5,9 @@
  * and administrators ever say. Time stands still: a resend period has always passed.
  */
 import {
-  type Configuration,
   DEFAULT,
   type Parameters,
+  type ShtConfiguration,
 } from '../../../../protocol/sht/configuration.ts';
 import type { Content, Message, Request } from '../../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
@@ -19,7 +19,7 @@ export interface Instance {
   /** What happens in it, in a few words. */
   readonly about: string;
   readonly hosts: number;
-  readonly configuration?: Partial<Configuration>;
+  readonly configuration?: Partial<ShtConfiguration>;
   readonly parameters?: Partial<Parameters>;
   /** All that clients, administrators and strangers say; it may arrive at any time. */
   readonly said: readonly Packet<Message>[];
@@ -33,7 +33,7 @@ const RESEND_PERIOD = 1;
 /** Clocks go to and fro, so that a resend period has always passed since the last time. */
 export const CLOCK_READINGS = [0, RESEND_PERIOD];
 
-export const configurationOf = ({ hosts, configuration }: Instance): Configuration => ({
+export const configurationOf = ({ hosts, configuration }: Instance): ShtConfiguration => ({
   hosts: namesOf(hosts),
   durable: true,
   ...configuration,

@@ -5,7 +5,7 @@
  * value.
  */
 
-import { LEFT_OUT } from '../../../../protocol/sht/forgetting.ts';
+import { SEQNO_GAP } from '../../../../protocol/sht/forgetting.ts';
 import { ALL_KEYS, KEY_INF } from '../../../../protocol/sht/keys.ts';
 import type { Content, Message } from '../../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
@@ -46,7 +46,7 @@ const comingBack = (
   contents.map((content, place) => ({
     src,
     dst,
-    msg: { type: 'single', seqno: most + LEFT_OUT + 1 + place, dst, content },
+    msg: { type: 'single', seqno: most + SEQNO_GAP + 1 + place, dst, content },
   }));
 
 export const INSTANCES: readonly Instance[] = [

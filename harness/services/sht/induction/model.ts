@@ -10,9 +10,9 @@
 import type { Protocol } from '../../../../protocol/framework/action.ts';
 import {
   COMPATIBLE,
-  type Configuration,
   DEFAULT,
   type Parameters,
+  type ShtConfiguration,
 } from '../../../../protocol/sht/configuration.ts';
 import { type Host, peerAt } from '../../../../protocol/sht/host.ts';
 import { KEY_INF, type Key } from '../../../../protocol/sht/keys.ts';
@@ -38,7 +38,7 @@ export type ShtProtocol = Protocol<Host, Message>;
 
 export interface SmallConfig {
   readonly name: string;
-  readonly configuration: Configuration;
+  readonly configuration: ShtConfiguration;
   readonly parameters: Parameters;
 }
 

@@ -1,5 +1,5 @@
 /** # Mistakes in serving an `ask`: which of its requests are carried out, and what is answered */
-import { peerAt, tell } from '../../../../protocol/sht/host.ts';
+import { peerAt, sendTo } from '../../../../protocol/sht/host.ts';
 import { bytesOf, type Content, type Message } from '../../../../protocol/sht/messages.ts';
 import { lastSent, type Peer } from '../../../../protocol/sht/singleDelivery.ts';
 import { asIf, does, keeps, misreads, sends } from '../../../simulation/protocolChanges.ts';
@@ -110,7 +110,7 @@ const answering: readonly ShtMistake[] = [
       const { accepted, unacked } = peerAt(h, packet?.src ?? '');
       const last = unacked.at(-1);
       if (packet?.msg.type !== 'ask' || packet.msg.seqno > accepted || !last) return step;
-      const { state, sends: again } = tell(step.state, packet.src, last.content);
+      const { state, sends: again } = sendTo(step.state, packet.src, last.content);
       return { state, sends: [...step.sends, ...again] };
     }),
   }),

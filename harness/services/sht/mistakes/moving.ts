@@ -4,10 +4,10 @@
  * Each leaves a key in two places, or in none, or without its value, or breaks what keeps hosts from
  * that.
  */
-import { allTo, assign } from '../../../../protocol/sht/delegationMap.ts';
-import { done, isMine } from '../../../../protocol/sht/host.ts';
+import { assign, singleOwnerMap } from '../../../../protocol/sht/delegationMap.ts';
+import { clearPending, ownsKey } from '../../../../protocol/sht/host.ts';
 import { KEY_INF } from '../../../../protocol/sht/keys.ts';
-import type { Order, Reason } from '../../../../protocol/sht/messages.ts';
+import type { RejectionReason, ShardCommand } from '../../../../protocol/sht/messages.ts';
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
 import { allows, both, does, keeps, lacks, leaves } from '../../../simulation/protocolChanges.ts';
 import {
@@ -35,7 +35,7 @@ import {
 const OURS: CampaignOptions = { compatible: false };
 
 const ignoring = (
-  objection: Reason,
+  objection: RejectionReason,
   clauses: readonly string[],
   options?: CampaignOptions,
 ): ShtMistake => ({
@@ -70,7 +70,7 @@ const ordered: readonly ShtMistake[] = [
       return (
         rightly
         || (range.low < range.high
-          && isMine(h, range.low)
+          && ownsKey(h, range.low)
           && h.constants.hosts.includes(recipient ?? '')
           && recipient !== h.constants.me)
       );
@@ -113,7 +113,9 @@ const ordered: readonly ShtMistake[] = [
 ];
 
 /** What is left of an order is something else, where a piece of its range was handed on. */
-const leavesRest = (change: (rest: Order, order: Order) => Partial<Order['range']>): ShtChange =>
+const leavesRest = (
+  change: (rest: ShardCommand, order: ShardCommand) => Partial<ShardCommand['range']>,
+): ShtChange =>
   leaves('delegate', (after, h) => {
     const { place, order } = carriedOut(h, after) ?? {};
     const rest = after.orders[place ?? -1];
@@ -215,13 +217,13 @@ const adopting: readonly ShtMistake[] = [
         (_, h) => {
           const { table } = waiting(h, 'delegate') ?? {};
           const isLarge = (table?.size ?? 0) > h.constants.parameters.maxDelegationKeys;
-          return isLarge ? done(h) : {};
+          return isLarge ? clearPending(h) : {};
         },
       ),
     },
   ),
   ...wrong(by(['S29', SPECIFIED]), {
-    'adopts nothing': leaves('adopt', (_, h) => done(h)),
+    'adopts nothing': leaves('adopt', (_, h) => clearPending(h)),
     'adopts keys and not their values': keeps('adopt', 'table'),
   }),
   ...wrong(by('S29'), {
@@ -269,13 +271,13 @@ const mapping: readonly ShtMistake[] = [
   }),
   ...wrong(by('S3'), {
     'a map names a stranger as owner': leaves('accept', () => ({
-      delegationMap: allTo('mallory'),
+      delegationMap: singleOwnerMap('mallory'),
     })),
   }),
   ...wrong(by('S4'), {
     'each host begins with all keys': (protocol) => ({
       ...protocol,
-      init: (me) => ({ ...protocol.init(me), delegationMap: allTo(me) }),
+      init: (me) => ({ ...protocol.init(me), delegationMap: singleOwnerMap(me) }),
     }),
   }),
 ];

@@ -1,6 +1,6 @@
 /** # Mistakes in what clients of the hash table are answered, and when */
 import { ownerOf } from '../../../../protocol/sht/delegationMap.ts';
-import { done, isMine, tell } from '../../../../protocol/sht/host.ts';
+import { clearPending, ownsKey, sendTo } from '../../../../protocol/sht/host.ts';
 import { asIf, does, keeps, lacks, leaves } from '../../../simulation/protocolChanges.ts';
 import {
   ANSWERING,
@@ -72,7 +72,7 @@ const answering: readonly ShtMistake[] = [
   ...wrong(WRONG_REPLY, {
     'answers for another key': says('get', 'reply', ({ key }) => ({ key: key ^ 1n })),
     'answers what was never asked': does('redirect', (_, h) =>
-      tell(done(h), h.received?.src ?? '', { type: 'reply', key: 0n, value: undefined }),
+      sendTo(clearPending(h), h.received?.src ?? '', { type: 'reply', key: 0n, value: undefined }),
     ),
   }),
   ...wrong(
@@ -84,7 +84,7 @@ const answering: readonly ShtMistake[] = [
         if (answer?.msg.type !== 'single' || other === undefined || other === received?.src) {
           return step;
         }
-        const { state, sends } = tell(step.state, other, answer.msg.content);
+        const { state, sends } = sendTo(step.state, other, answer.msg.content);
         return { state, sends: [answer, ...sends] };
       }),
     },
@@ -154,10 +154,10 @@ const telling: readonly ShtMistake[] = [
   }),
   ...wrong(by('S24'), {
     'discards requests for keys that it has': discards(
-      (content, h) => content.type === 'get' && isMine(h, content.key),
+      (content, h) => content.type === 'get' && ownsKey(h, content.key),
     ),
     'discards requests for keys of others': discards(
-      (content, h) => content.type === 'get' && !isMine(h, content.key),
+      (content, h) => content.type === 'get' && !ownsKey(h, content.key),
     ),
   }),
   ...wrong(by('S24', { compatible: false }), {

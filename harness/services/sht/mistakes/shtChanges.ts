@@ -9,11 +9,11 @@ import {
   bytesOf,
   type Content,
   type Message,
-  type Order,
-  type Reason,
+  type RejectionReason,
+  type ShardCommand,
   type SingleMessage,
 } from '../../../../protocol/sht/messages.ts';
-import { objectionTo } from '../../../../protocol/sht/moving.ts';
+import { rejectionReason } from '../../../../protocol/sht/moving.ts';
 import type { Peer } from '../../../../protocol/sht/singleDelivery.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
 import { withEntry } from '../../../../spec/framework/insertionOrderMap.ts';
@@ -119,11 +119,11 @@ export const accepts = (holds: (h: Host, seqno: number, src: EndPoint) => boolea
   });
 
 /** An order is taken although there is this objection to it. */
-export const ignores = (objection: Reason): ShtChange =>
+export const ignores = (objection: RejectionReason): ShtChange =>
   allows('shard', (h, _, rightly) => {
     const order = waiting(h, 'shard');
     if (rightly || order === undefined || !mayDelegate(h)) return rightly;
-    return objectionTo(h, order, h.received?.src ?? '') === objection;
+    return rejectionReason(h, order, h.received?.src ?? '') === objection;
   });
 
 /** A message is discarded that must be processed. */
@@ -137,7 +137,7 @@ export const discards = (holds: (content: Content, h: Host) => boolean): ShtChan
 export function carriedOut(
   before: Host,
   after: Host,
-): { readonly place: number; readonly order: Order } | undefined {
+): { readonly place: number; readonly order: ShardCommand } | undefined {
   const place = before.orders.findIndex((order, index) => after.orders[index] !== order);
   const order = before.orders[place];
   return order && { place, order };

@@ -20,68 +20,70 @@ import { vote } from './acceptor.ts';
 import { answerFromCache, receiveRequest } from './clients.ts';
 import { changeView, handOver, leadAnew } from './election.ts';
 import { decide, execute } from './executor.ts';
-import { hearChosen, learn, learnAccepted } from './learner.ts';
+import { learn, learnAccepted, onChosen } from './learner.ts';
 import { restartReplica, sendHeartbeat } from './replica.ts';
-import { askForState, askForVotes, noteProgress, repeat1a, repeat2a } from './retry.ts';
+import { noteProgress, repeat1a, repeat2a, requestSnapshot, requestVotes } from './retry.ts';
 import { adoptState, requestState, supplyState } from './stateTransfer.ts';
 
-// What campaigns seldom or never come to: the last numbers that there are, and actions that do no harm where they are
-// taken too often. Every other step is compared with that of a running replica.
+// Cases that campaigns seldom or never reach: counters at their limit, and actions that are harmless if taken too
+// often. All other steps are covered by comparison with a running replica.
 
 const VIEW = ballot(2, 0);
-const LAST = PARAMETERS.maxInteger;
+const MAX_INTEGER = PARAMETERS.maxInteger;
 const run = execute(counter);
 
-/** Has executed 3 operations, and remembers replies to x and y. */
+/** An executor that has executed 3 operations and cached replies to x and y. */
 const EXECUTED = {
   operationsComplete: 3,
   replyCache: new Map(['x', 'y'].map((client) => [client, { seqno: 1, reply: '' }])),
   decided: { batch: [request('z', 1)], ballot: VIEW },
 };
 
-/** Leads in a view, and next proposes operation 8. */
-const leading = (seqno, view = ballot(seqno, 1)) => ({
+/** A leader in phase 2 whose next operation is 8. */
+const leaderParts = (seqno, view = ballot(seqno, 1)) => ({
   election: { view, suspectors: new Set([0, 2]) },
   proposer: { phase: 2, maxBallotSent1a: ballot(seqno, 1), nextOperation: 8 },
 });
 
-describe('the last number is', () => {
+describe('at maxInteger', () => {
   test.each([
-    ['there is a next view', changeView, replica(leading(LAST))],
-    ['there is a next view', handOver, replica(leading(LAST))],
-    ['there is a next view', leadAnew, member([], leading(LAST))],
+    ['there is a next view', changeView, replica(leaderParts(MAX_INTEGER))],
+    ['there is a next view', handOver, replica(leaderParts(MAX_INTEGER))],
+    ['there is a next view', leadAnew, member([], leaderParts(MAX_INTEGER))],
     [
       'its operation number is within the limit',
       run,
-      replica({ executor: { ...EXECUTED, operationsComplete: LAST } }),
+      replica({ executor: { ...EXECUTED, operationsComplete: MAX_INTEGER } }),
     ],
-  ])('the end, where an action needs that ✗ %s', (because, action, r) => {
+  ])('an action is disabled unless %s', (because, action, r) => {
     expect(guardOfTaking(action, r, 0, { forget: [] })).toEqual({ failed: because });
   });
 
-  test('still voted for', () => {
-    const msg = { type: '2a', ballot: VIEW, operation: LAST, batch: [] };
+  test('an acceptor still votes', () => {
+    const msg = { type: '2a', ballot: VIEW, operation: MAX_INTEGER, batch: [] };
     expect(guardOfReceiving(vote, replica(), 'a', msg)).toBeUndefined();
-    expect(guardOfReceiving(vote, replica(), 'a', { ...msg, operation: LAST + 1 })).toBeDefined();
+    expect(
+      guardOfReceiving(vote, replica(), 'a', { ...msg, operation: MAX_INTEGER + 1 }),
+    ).toBeDefined();
   });
 
   test.each([
-    [ballot(LAST - 1, 1), ballot(LAST - 1, 2)],
-    [ballot(LAST, 1), ballot(LAST, 1)],
-  ])('where a replica goes on when it starts again: from %j in %j', (maxBallotSent1a, view) => {
+    [ballot(MAX_INTEGER - 1, 1), ballot(MAX_INTEGER - 1, 2)],
+    [ballot(MAX_INTEGER, 1), ballot(MAX_INTEGER, 1)],
+  ])('a replica that led ballot %j restarts in view %j', (maxBallotSent1a, view) => {
     const restarted = restartReplica(replica({ proposer: { maxBallotSent1a } }));
     expect(restarted.election.view).toEqual(view);
   });
 });
 
 describe('a leader', () => {
-  test('hands over no view but its own', () => {
-    const r = replica(leading(2, ballot(3, 0)));
+  test('hands over only its own view', () => {
+    const r = replica(leaderParts(2, ballot(3, 0)));
     expect(guardOfTaking(handOver, r)).toEqual({ failed: 'this replica leads and proposes' });
   });
 
-  test('counts no answer to a proposal in another ballot', () => {
-    const { election, proposer } = leading(2);
+  test('does not count a vote from another ballot', () => {
+    const { election, proposer } = leaderParts(2);
     const r = replica({ election, proposer: { ...proposer, proposed: new Map([[5, []]]) } });
     const answer = (seqno) => ({ type: 'accepted', ballot: ballot(seqno, 1), operation: 5 });
     expect(guardOfReceiving(learnAccepted, r, 'c', answer(2))).toBeUndefined();
@@ -94,10 +96,10 @@ describe('a leader', () => {
 test.each([
   [ballot(2, 0), 7],
   [ballot(1, 2), 9],
-])('it is no news that in ballot %j all before %i is chosen', (told, operation) => {
+])('ignores a stale chosen message for ballot %j and operation %i', (announced, operation) => {
   const r = replica({ learner: { chosen: { ballot: VIEW, before: 7 } } });
-  const msg = { type: 'chosen', ballot: told, operation };
-  expect(guardOfReceiving(hearChosen, r, 'a', msg)).toEqual({
+  const msg = { type: 'chosen', ballot: announced, operation };
+  expect(guardOfReceiving(onChosen, r, 'a', msg)).toEqual({
     failed: 'more is chosen than this replica knows',
   });
 });
@@ -113,7 +115,7 @@ test.each([
     requestState,
     { type: 'startingPhase2', ballot: VIEW, logTruncationPoint: 4 },
   ],
-])('a replica asks for no state and supplies none, because ✗ %s', (because, action, msg) => {
+])('state transfer is disabled unless %s', (because, action, msg) => {
   const r = replica({ executor: { ...EXECUTED, maxBallotReflected: ballot(3, 0) } });
   expect(guardOfReceiving(action, r, 'a', msg)).toEqual({ failed: because });
 });
@@ -134,52 +136,54 @@ test.each([
     replica(),
     { type: '2b', ballot: VIEW, operation: 2 * PARAMETERS.maxLogLength, batch: [] },
   ],
-])('a replica makes no use of a message, because ✗ %s', (because, action, r, msg) => {
+])('a replica ignores a message unless %s', (because, action, r, msg) => {
   expect(guardOfReceiving(action, r, 'a', msg)).toEqual({ failed: because });
 });
 
-test('a vote is chosen only if it is of the ballot that the leader speaks of', () => {
-  const told = (seqno) =>
+test('a vote counts as chosen only in the ballot that the leader announced', () => {
+  const withChosenBallot = (seqno) =>
     replica({
       acceptor: { votes: votesOf([0, 1, 'x']) },
       learner: { chosen: { ballot: ballot(seqno, 0), before: 1 } },
     });
-  expect(guardOfTaking(decide, told(1))).toBeUndefined();
-  expect(guardOfTaking(decide, told(2))).toBeDefined();
+  expect(guardOfTaking(decide, withChosenBallot(1))).toBeUndefined();
+  expect(guardOfTaking(decide, withChosenBallot(2))).toBeDefined();
 });
 
 describe('a request', () => {
-  const ask = (length) => ({ type: 'request', seqno: 1, request: 'x'.repeat(length) });
+  const requestOfLength = (length) => ({ type: 'request', seqno: 1, request: 'x'.repeat(length) });
 
   test.each([
     ['x', answerFromCache],
     ['z', receiveRequest],
-  ])('of %s is taken unless it is too long', (client, action) => {
+  ])('of %s is accepted unless it is too long', (client, action) => {
     const r = replica({ executor: EXECUTED });
-    expect(guardOfReceiving(action, r, client, ask(MAX_REQUEST_BYTES))).toBeUndefined();
-    expect(guardOfReceiving(action, r, client, ask(MAX_REQUEST_BYTES + 1))).toEqual({
+    expect(guardOfReceiving(action, r, client, requestOfLength(MAX_REQUEST_BYTES))).toBeUndefined();
+    expect(guardOfReceiving(action, r, client, requestOfLength(MAX_REQUEST_BYTES + 1))).toEqual({
       failed: 'the request is not too long',
     });
   });
 
-  test('that is known already changes nothing', () => {
-    const { state } = receive(receiveRequest, replica(leading(2)), 'x', ask(1));
-    expect(receive(receiveRequest, state, 'x', ask(1)).state).toBe(state);
+  test('has no effect if it is a duplicate', () => {
+    const { state } = receive(receiveRequest, replica(leaderParts(2)), 'x', requestOfLength(1));
+    expect(receive(receiveRequest, state, 'x', requestOfLength(1)).state).toBe(state);
   });
 
-  test('that is executed may be queued again by the original', () => {
-    const r = replica({ ...leading(2), executor: EXECUTED }, COMPATIBLE);
-    expect(receive(receiveRequest, r, 'x', ask(1)).state.proposer.requestQueue).toHaveLength(1);
+  test('may be queued again after execution in compatible mode', () => {
+    const r = replica({ ...leaderParts(2), executor: EXECUTED }, COMPATIBLE);
+    expect(
+      receive(receiveRequest, r, 'x', requestOfLength(1)).state.proposer.requestQueue,
+    ).toHaveLength(1);
   });
 });
 
-test('the original chooses which of too many replies it forgets', () => {
+test('a compatible replica chooses which reply to evict from a full cache', () => {
   const r = replica({ executor: EXECUTED }, COMPATIBLE);
   const choices = [...run.choices(r, 0)];
-  const kept = choices.map((choice) =>
+  const cachedClients = choices.map((choice) =>
     [...take(run, r, undefined, choice).state.executor.replyCache.keys()].sort().join(''),
   );
-  expect(kept.sort()).toEqual(['xy', 'xz', 'yz']);
+  expect(cachedClients.sort()).toEqual(['xy', 'xz', 'yz']);
   expect(guardOfTaking(run, r, 0, { forget: [] })).toEqual({
     failed: 'the reply cache is within its limit',
   });
@@ -189,7 +193,7 @@ test.each([
   [3, 'a heartbeat is due, or the checkpoint has advanced'],
   [4, undefined],
 ])(
-  'of a window of 9 operations, progress from 1 to %i is told at once unless ✗ %s',
+  'with a window of 9, a checkpoint advance from 1 to %i gets the early heartbeat verdict: %s',
   (to, because) => {
     const r = replica(
       {
@@ -205,38 +209,40 @@ test.each([
 
 describe('a replica that waits', () => {
   const BATCH = [request('x', 5)];
-  const NOTHING = {};
+  const IDLE = {};
   const PROMISES = { proposer: { phase: 1, maxBallotSent1a: VIEW } };
   const PROPOSALS = {
     proposer: { phase: 2, maxBallotSent1a: VIEW, proposed: new Map([[3, BATCH]]) },
   };
   const VOTES = { acceptor: { votes: votesOf([3, 1, 'x']) } };
-  const ACTIONS = [noteProgress, repeat1a, repeat2a, askForVotes, askForState];
+  const ACTIONS = [noteProgress, repeat1a, repeat2a, requestVotes, requestSnapshot];
 
-  /** Looked last when it had executed as much as now, and looks again at 500. */
-  const waiting = (parts, retry = {}) =>
+  /** A replica without progress since its last check. The next check is at time 500. */
+  const waitingReplica = (parts, retry = {}) =>
     replica({
       ...parts,
       election: { view: VIEW },
       executor: { operationsComplete: 3 },
       retry: { time: 500, view: VIEW, operation: 3, tries: 0, ...retry },
     });
-  const possible = (r, now) =>
+  const enabledActions = (r, now) =>
     ACTIONS.filter((action) => guardOfTaking(action, r, now, { ask: 'a' }) === undefined);
 
   test.each([
-    ['nothing', NOTHING, [noteProgress, noteProgress, noteProgress]],
+    ['nothing', IDLE, [noteProgress, noteProgress, noteProgress]],
     ['promises', PROMISES, [repeat1a, repeat1a, repeat1a]],
-    ['votes for its proposals', PROPOSALS, [repeat2a, askForState, repeat2a]],
-    ['votes of others', VOTES, [askForVotes, askForState, askForVotes]],
-    ['both', { ...VOTES, ...PROPOSALS }, [repeat2a, askForState, repeat2a]],
-  ])('for %s has one thing to do at a time', (_, parts, expected) => {
+    ['votes for its proposals', PROPOSALS, [repeat2a, requestSnapshot, repeat2a]],
+    ['votes of others', VOTES, [requestVotes, requestSnapshot, requestVotes]],
+    ['both', { ...VOTES, ...PROPOSALS }, [repeat2a, requestSnapshot, repeat2a]],
+  ])('for %s has exactly one enabled retry action', (_, parts, expected) => {
     for (const [tries, action] of expected.entries()) {
-      expect(possible(waiting(parts, { tries }), 500)).toEqual([action]);
-      expect(possible(waiting(parts, { tries }), 499)).toEqual([]);
-      // There has been progress since it looked.
+      expect(enabledActions(waitingReplica(parts, { tries }), 500)).toEqual([action]);
+      expect(enabledActions(waitingReplica(parts, { tries }), 499)).toEqual([]);
+      // There has been progress since the last check.
       for (const since of [{ view: ballot(1, 2) }, { operation: 2 }]) {
-        expect(possible(waiting(parts, { tries, ...since }), 500)).toEqual([noteProgress]);
+        expect(enabledActions(waitingReplica(parts, { tries, ...since }), 500)).toEqual([
+          noteProgress,
+        ]);
       }
     }
   });
