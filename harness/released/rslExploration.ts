@@ -10,7 +10,7 @@ import {
   rslInstance,
 } from '../services/rsl/explorer/exploration.ts';
 
-export { isRefused } from '../search/explorer/exploreInstance.ts';
+export { hasCounterexample } from '../search/explorer/exploreInstance.ts';
 export { instanceReport } from '../search/explorer/systemReport.ts';
 export { INSTANCES } from '../services/rsl/explorer/exploration.ts';
 export type { Instance };

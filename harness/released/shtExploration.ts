@@ -12,7 +12,7 @@ import {
   shtModel,
 } from '../services/sht/explorer/model.ts';
 
-export { isRefused } from '../search/explorer/exploreInstance.ts';
+export { hasCounterexample } from '../search/explorer/exploreInstance.ts';
 export { instanceReport } from '../search/explorer/systemReport.ts';
 export { refinementOf } from '../services/sht/explorer/model.ts';
 

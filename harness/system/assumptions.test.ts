@@ -6,7 +6,7 @@ import paxosCommit from '../examples/paxosCommit.ts';
 import { runBatch } from '../search/campaign/batch.ts';
 import { explore } from '../search/explorer/breadthFirst.ts';
 import { DescribedModel } from '../search/explorer/describedModel.ts';
-import { exploreInstance, isRefused } from '../search/explorer/exploreInstance.ts';
+import { exploreInstance, hasCounterexample } from '../search/explorer/exploreInstance.ts';
 import { firstStates } from '../search/explorer/firstStates.ts';
 import { defineSystem } from './defineSystem.ts';
 import { DescribedProtocol } from './describedProtocol.ts';
@@ -23,7 +23,7 @@ const failureOf = (system, options = {}, runs = 60) =>
 
 /** Whether the explorer refuses a system, and whether random behaviours do. */
 const verdicts = async (system) => [
-  isRefused(await explored(system)),
+  hasCounterexample(await explored(system)),
   failureOf(system) !== undefined,
 ];
 
@@ -249,11 +249,11 @@ describe.each([
   ['paxos commit', paxosCommit, { hosts: 5 }, ['always-abort', 'late-vote']],
 ])('the example %s', (_, system, size, mistakes) => {
   test('is right', async () => {
-    expect(isRefused(await explored(system, size, { liveness: false }))).toBe(false);
+    expect(hasCounterexample(await explored(system, size, { liveness: false }))).toBe(false);
     expect(failureOf(system, {}, 20)).toBeUndefined();
   });
 
   test.each(mistakes)('is refused with %s', async (wrong) => {
-    expect(isRefused(await explored(system, { ...size, wrong }))).toBe(true);
+    expect(hasCounterexample(await explored(system, { ...size, wrong }))).toBe(true);
   });
 });

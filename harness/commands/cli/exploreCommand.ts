@@ -3,7 +3,7 @@ import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { CampaignSettings } from '../../search/campaign/settings.ts';
 import type { ExploreOptions } from '../../search/explorer/breadthFirst.ts';
 import type { ExploredInstance } from '../../search/explorer/exploration.ts';
-import { exploreInstance, isRefused } from '../../search/explorer/exploreInstance.ts';
+import { exploreInstance, hasCounterexample } from '../../search/explorer/exploreInstance.ts';
 import {
   counterexampleRecord,
   findingsOf,
@@ -72,7 +72,7 @@ export async function exploreCommand(
       onResult(result);
     }
   }
-  const hasViolation = results.some(({ figures }) => isRefused(figures));
+  const hasViolation = results.some(({ figures }) => hasCounterexample(figures));
   const names = new Set(results.map(({ figures }) => figures.instance.name));
   const unexplored = {
     // Once a mutant is killed, the remaining instances are not needed.

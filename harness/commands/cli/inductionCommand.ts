@@ -71,7 +71,7 @@ function tryInduction<State, Message extends object, Ghost, Spec>(
   options: InductionCommandOptions,
 ): number {
   const invariants = new Induction(models[0] as InductionModel<State, Message, Ghost, Spec>)
-    .numbers;
+    .invariantNames;
   const { only } = options;
   if (only !== undefined && only !== B3 && !invariants.includes(only)) {
     throw new UsageError(`there is no invariant ${only}; there are: ${B3} ${invariants.join(' ')}`);

@@ -37,7 +37,7 @@ export interface ExploredInstance<State = unknown, Label = unknown> {
   readonly name: string;
   /** Lines that describe the scenario and its initial state. */
   readonly about: readonly string[];
-  readonly without: readonly OmittedActions[];
+  readonly without: readonly ActionOmission[];
   /** Features of the system that the model lacks, each as a noun phrase. The verdict lists them. */
   readonly notChecked?: readonly string[] | undefined;
   /** Extra fields for the JSON report. */
@@ -47,7 +47,7 @@ export interface ExploredInstance<State = unknown, Label = unknown> {
   model(variant?: Variant): Model<State, Label>;
   /** True if a violation is likely, so that this instance is explored first. */
   readonly isSuspect?: boolean;
-  readonly liveness?: LivenessCheck<State, Label> | undefined;
+  readonly liveness?: InstanceLiveness<State, Label> | undefined;
   /** Why liveness is not checked although the system claims it. */
   readonly whyNotLiveness?: string | undefined;
 }
@@ -69,7 +69,7 @@ export interface HostTimes {
 }
 
 /** Actions that an instance leaves out, and why. */
-export interface OmittedActions {
+export interface ActionOmission {
   readonly actions: readonly string[];
   readonly because: string;
   /** The hosts that keep these actions. */
@@ -79,7 +79,7 @@ export interface OmittedActions {
 /** Removes the given actions from a system's protocol. */
 export function withoutActions<State, Message, Ghost, Spec>(
   refinement: SystemRefinement<State, Message, Ghost, Spec>,
-  without: readonly Pick<OmittedActions, 'actions'>[],
+  without: readonly Pick<ActionOmission, 'actions'>[],
 ): SystemRefinement<State, Message, Ghost, Spec> {
   const { protocol } = refinement;
   const isKept = ({ name }: { readonly name: string }): boolean =>
@@ -87,7 +87,7 @@ export function withoutActions<State, Message, Ghost, Spec>(
   return { ...refinement, protocol: { ...protocol, actions: protocol.actions.filter(isKept) } };
 }
 
-export interface LivenessCheck<State, Label> {
+export interface InstanceLiveness<State, Label> {
   /** The check keeps all states in memory, so it is skipped for larger models. */
   readonly maxStates: number;
   /** Returns a model that visits each stuttering step separately, and the property to check. */

@@ -7,7 +7,7 @@
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { exploreInAllOrders } from './allOrders.ts';
 import type { Exploration, ExploreOptions } from './breadthFirst.ts';
-import type { ExploredInstance, LivenessCheck } from './exploration.ts';
+import type { ExploredInstance, InstanceLiveness } from './exploration.ts';
 import { checkLiveness, type LivenessResult } from './liveness.ts';
 import type { Model } from './model.ts';
 
@@ -82,7 +82,7 @@ export const NOT_REQUESTED = 'it was not requested';
 
 function reasonToSkipLiveness(
   { counterexample, complete, bounds, distinctStates }: Exploration<unknown, unknown>,
-  { maxStates }: Pick<LivenessCheck<unknown, unknown>, 'maxStates'>,
+  { maxStates }: Pick<InstanceLiveness<unknown, unknown>, 'maxStates'>,
 ): string | undefined {
   if (counterexample !== undefined) return 'a safety violation was found';
   // Liveness is not required beyond the system's own constraint.
@@ -94,7 +94,7 @@ function reasonToSkipLiveness(
 }
 
 /** True if safety or liveness was violated. */
-export const isRefused = ({
+export const hasCounterexample = ({
   found,
   liveness,
 }: {

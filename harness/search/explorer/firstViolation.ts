@@ -11,7 +11,11 @@ import { loadExploration } from '../../system/load.ts';
 import type { CampaignSettings } from '../campaign/settings.ts';
 import type { SearchBound } from './breadthFirst.ts';
 import type { ExploredInstance } from './exploration.ts';
-import { type ExploreInstanceOptions, exploreInstance, isRefused } from './exploreInstance.ts';
+import {
+  type ExploreInstanceOptions,
+  exploreInstance,
+  hasCounterexample,
+} from './exploreInstance.ts';
 import { counterexampleRecord, findingsOf, type InstanceFindings } from './findings.ts';
 
 /** How many states of each instance are explored before any is explored in full. */
@@ -64,7 +68,7 @@ export function exploreUntilViolation(
         continue;
       const found = exploreOne(instance, limit);
       if (found === undefined) return findings();
-      if (isRefused(found.figures)) return [found];
+      if (hasCounterexample(found.figures)) return [found];
       results.set(instance, { found, limit });
       if (wasStoppedBy('signal', found)) return findings();
     }

@@ -236,11 +236,12 @@ export class HostSteps<State, Message, Ghost> {
     packet: PacketPart<Message> | undefined,
   ): HostMove<State, Message, Ghost>[] {
     const moves: HostMove<State, Message, Ghost>[] = [];
-    const { place } = before;
+    const { place: hostIndex } = before;
     const state = copy(before.value);
     const received = copy(packet?.value);
     for (const action of actions) {
-      if (!this.#allows({ place, action: action.name, state, packet: received })) continue;
+      if (!this.#allows({ place: hostIndex, action: action.name, state, packet: received }))
+        continue;
       for (const now of action.readsClock ? this.#clockReadings : NO_READING) {
         const input = { packet: received, now };
         // Like stepsOf, but without the cost of a generator for each packet.
@@ -261,10 +262,10 @@ export class HostSteps<State, Message, Ghost> {
     before: HostPart<State, Message, Ghost>,
     state: State,
   ): HostMove<State, Message, Ghost>[] {
-    const { place } = before;
+    const { place: hostIndex } = before;
     const { restart } = this.#protocol;
     if (restart === undefined) return [];
-    if (!this.#allows({ place, action: RESTART, state, packet: undefined })) return [];
+    if (!this.#allows({ place: hostIndex, action: RESTART, state, packet: undefined })) return [];
     const step = { state: restart(state), sends: [] };
     return [this.#createMove(RESTART, before, state, NO_INPUT, step)];
   }

@@ -138,7 +138,7 @@ const friendship = (friendOf: (senders: readonly string[]) => string): Protocol<
       name: 'sendHello',
       takes: 'nothing',
       readsClock: false,
-      guard: ({ me, sentHello }) => clause('it has not sentHello', me !== 'a' && !sentHello),
+      guard: ({ me, sentHello }) => clause('it has sent no hello', me !== 'a' && !sentHello),
       step: (h) => ({
         state: { ...h, sentHello: true },
         sends: [{ src: h.me, dst: 'a', msg: 'hello' }],

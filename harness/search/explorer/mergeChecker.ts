@@ -115,7 +115,7 @@ function differenceViolation(action: string, known: unknown, duplicate: unknown)
       {
         failed:
           'one of them is explored for both:'
-          + ' let the fingerprint tell apart what steps tell apart, and a symmetry rename all that they name',
+          + ' the fingerprint must cover all data that steps read, and a symmetry must rename every name',
       },
     ],
   };

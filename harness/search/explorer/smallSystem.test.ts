@@ -7,7 +7,7 @@ import type {
 import { clause } from '../../../spec/framework/verdict.ts';
 import { explore } from './breadthFirst.ts';
 import type { SmallSystem } from './exploration.ts';
-import { exploreInstance, isRefused } from './exploreInstance.ts';
+import { exploreInstance, hasCounterexample } from './exploreInstance.ts';
 import { explorationOf } from './smallSystem.ts';
 import { instanceReport, summary, systemReportJson } from './systemReport.ts';
 
@@ -96,7 +96,7 @@ describe('a system that only clients drive', () => {
       next: () => clause('no client sends', false),
     };
     const explored = exploreInstance(only(explorationWith({ refinement }).instances({})));
-    expect(isRefused(explored)).toBe(true);
+    expect(hasCounterexample(explored)).toBe(true);
     expect(instanceReport(explored)).toContain('1  client → a: add 1');
     expect(summary([explored])).toContain('REFUSED in adder, 1 host.');
   });

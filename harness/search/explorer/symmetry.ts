@@ -28,7 +28,7 @@ export interface RenamedField {
 /** The trivial symmetry, which has only the identity. */
 export const NO_SYMMETRY: Symmetry<unknown> = {
   size: 1,
-  field: (_renaming, place, _name, value) => ({ place, value }),
+  field: (_renaming, hostIndex, _name, value) => ({ place: hostIndex, value }),
   packet: (_renaming, packet) => packet as Packet<unknown>,
 };
 

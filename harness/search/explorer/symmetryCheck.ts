@@ -25,9 +25,9 @@ export function rename<State, Message, Ghost>(
   renaming: number,
 ): { readonly states: readonly State[]; readonly packets: readonly Packet<Message>[] } {
   const states = s.hosts.map((): Record<string, unknown> => ({}));
-  for (const { place, value } of s.hosts) {
+  for (const { place: hostIndex, value } of s.hosts) {
     for (const [name, field] of Object.entries(value as object)) {
-      const image = symmetry.field(renaming, place, name, field);
+      const image = symmetry.field(renaming, hostIndex, name, field);
       (states[image.place] as Record<string, unknown>)[name] = image.value;
     }
   }

@@ -5,8 +5,8 @@
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { Exploration } from './breadthFirst.ts';
-import type { OmittedActions } from './exploration.ts';
-import { type InstanceResult, isRefused, NOT_REQUESTED } from './exploreInstance.ts';
+import type { ActionOmission } from './exploration.ts';
+import { hasCounterexample, type InstanceResult, NOT_REQUESTED } from './exploreInstance.ts';
 import {
   checksReport,
   formatBehaviour,
@@ -34,7 +34,7 @@ export function instanceReport(result: InstanceResult, isBrief = false): string 
     `  ${showCount(distinctStates)} states${reduction}, ${showCount(transitions)} steps, ${depth} deep,`
       + ` ${seconds.toFixed(1)} s`,
     `  ${found.complete && notChecked.length > 0 ? 'No bound was reached.' : formatCompleteness(found)}`,
-    ...(notChecked.length > 0 && !isRefused(result)
+    ...(notChecked.length > 0 && !hasCounterexample(result)
       ? [`  Not checked: ${notChecked.join('; ')}.`]
       : []),
     ...(model.warnings ?? []).map((warning) => `  Warning: ${warning}`),
@@ -60,7 +60,7 @@ function deadlockReport({ model, found }: InstanceResult): readonly string[] {
   ];
 }
 
-function showOmission({ actions, because, exceptAt = [] }: OmittedActions): string {
+function showOmission({ actions, because, exceptAt = [] }: ActionOmission): string {
   const exceptions = exceptAt.length > 0 ? ` (but at ${exceptAt.join(', ')})` : '';
   return `without ${actions.join(', ')}${exceptions}: ${because}`;
 }
@@ -105,7 +105,7 @@ export function summary(
   const width = Math.max(0, ...taken.map(([action]) => action.length));
   const neverTaken = coverage.filter(([, times]) => times === 0).map(([action]) => action);
   const checks = [...new Set(results.flatMap(({ model }) => model.checks ?? []))];
-  const violated = results.filter(isRefused).map(nameOf);
+  const violated = results.filter(hasCounterexample).map(nameOf);
   const cut = results.filter(({ found }) => found.bounds.length > 0);
   const represented = representedStates === states ? '' : ` for ${showCount(representedStates)}`;
   const totals =
@@ -197,7 +197,7 @@ export function combinedJson<Instance extends object>(
     ...(instances.length + count === 1 && instances[0]),
     instances,
     coverage: Object.fromEntries(coverageOf(results)),
-    refused: results.some(isRefused),
+    refused: results.some(hasCounterexample),
     ...(count > 0 && { notBegun: count, ...(names && { notExplored: names }) }),
   };
 }

@@ -39,18 +39,18 @@ export interface InductionCounterexample<State, Message> extends ViolatedInvaria
 
 export class Induction<State, Message extends object, Ghost, Spec> {
   readonly model: InductionModel<State, Message, Ghost, Spec>;
-  readonly laws: InvariantTable<State, Message, Ghost, Spec>;
+  readonly invariants: InvariantTable<State, Message, Ghost, Spec>;
   readonly claim: Claim;
   constructor(
     model: InductionModel<State, Message, Ghost, Spec>,
     claim: (all: readonly string[]) => Claim = fullClaim,
   ) {
     this.model = model;
-    this.laws = new InvariantTable(model.refinement);
-    this.claim = claim(this.numbers);
+    this.invariants = new InvariantTable(model.refinement);
+    this.claim = claim(this.invariantNames);
   }
 
-  get altered(): StateMutator<State, Message> {
+  get mutator(): StateMutator<State, Message> {
     return mutatorFor(this.model);
   }
 
@@ -58,8 +58,8 @@ export class Induction<State, Message extends object, Ghost, Spec> {
    * The names of all state invariants. If the ghost has no history, B4 is excluded: it is checked with B3, on the
    * packets that a step sends.
    */
-  get numbers(): readonly string[] {
-    const { numbers: names } = this.laws;
+  get invariantNames(): readonly string[] {
+    const { names } = this.invariants;
     return this.model.dependsOnHosts ? names.filter((name) => name !== B4) : names;
   }
 
@@ -71,7 +71,7 @@ export class Induction<State, Message extends object, Ghost, Spec> {
   readonly distance = (
     s: InductionState<State, Message>,
     limit = Number.POSITIVE_INFINITY,
-  ): number => this.laws.countViolated(this.claim.hypothesis, this.view(s), limit);
+  ): number => this.invariants.countViolated(this.claim.hypothesis, this.view(s), limit);
 
   /**
    * Returns the first invariant of the conclusion that an event violates. An event that changes nothing is not checked.
@@ -90,9 +90,9 @@ export class Induction<State, Message extends object, Ghost, Spec> {
     return (
       (conclusion.includes(B3) ? this.#checkSpec(before, event, after) : undefined)
       ?? (isHostStep(event) && event.action !== RESTART
-        ? this.laws.firstViolatedByStep(conclusion, event.before, event.step.state)
+        ? this.invariants.firstViolatedByStep(conclusion, event.before, event.step.state)
         : undefined)
-      ?? this.laws.firstViolated(conclusion, after)
+      ?? this.invariants.firstViolated(conclusion, after)
     );
   }
 

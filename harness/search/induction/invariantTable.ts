@@ -88,7 +88,7 @@ export class InvariantTable<State, Message, Ghost, Spec> {
   }
 
   /** In natural order. */
-  get numbers(): readonly string[] {
+  get names(): readonly string[] {
     return [...this.#checks.keys()].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
   }
 

@@ -43,7 +43,10 @@ export function formatStatistics<State, Message, Ghost, Spec>(
 /** Formats the state, the event, and the invariant that no longer holds. */
 export function formatCounterexample<State, Message, Ghost, Spec>(
   models: readonly InductionModel<State, Message, Ghost, Spec>[],
-  { model, counterexample: { state, event, law, refusal } }: ModelCounterexample<State, Message>,
+  {
+    model,
+    counterexample: { state, event, law: invariant, refusal },
+  }: ModelCounterexample<State, Message>,
 ): readonly string[] {
   const { name, refinement } = models[model] as InductionModel<State, Message, Ghost, Spec>;
   const { protocol } = refinement;
@@ -71,7 +74,7 @@ export function formatCounterexample<State, Message, Ghost, Spec>(
     ...hosts.map((line) => `  ${line}`),
     state.sent.length === 0 ? '  nothing has been sent' : '  sent:',
     ...state.sent.map((packet) => `    ${formatPacket(packet)}`),
-    `Then ${formatEvent(event)}, and ${law} no longer holds:`,
+    `Then ${formatEvent(event)}, and ${invariant} no longer holds:`,
     explain(refusal, '  '),
   ];
 }

@@ -79,7 +79,7 @@ export function search<State, Message extends object, Ghost, Spec>(
     const key = keyOfState(state);
     if (!seen.has(key)) findings.distinct++;
     seen.add(key);
-    const { altered: mutator, model } = induction;
+    const { mutator, model } = induction;
     const { others } = model;
     const strangerPackets = Array.from({ length: others.length > 0 ? options.strange : 0 }, () => ({
       ...mutator.randomPacket(random),
@@ -96,7 +96,7 @@ export function search<State, Message extends object, Ghost, Spec>(
       return undefined;
     };
     // Hosts may throw on a state unless it satisfies all invariants.
-    const { claim: tried, numbers: invariantNames } = induction;
+    const { claim: tried, invariantNames } = induction;
     const assumesAll = invariantNames.every((name) => tried.hypothesis.includes(name));
     const first = assumesAll ? next() : ignoreMalformed(next);
     if (first !== undefined)

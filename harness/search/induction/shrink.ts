@@ -33,7 +33,7 @@ export function shrink<State, Message extends object, Ghost, Spec>(
     const event = replayEvent(protocol, state, last);
     if (event === undefined || induction.distance(state, 0) > 0) return false;
     const view = induction.view(state);
-    if (induction.laws.countViolated(preserved, view, 0) > 0) return false;
+    if (induction.invariants.countViolated(preserved, view, 0) > 0) return false;
     const violation = induction.violationAfter(view, event);
     if (violation?.law !== counterexample.law) return false;
     best = { ...violation, state, event };

@@ -84,7 +84,7 @@ export function supportingInvariants<State, Message extends object, Ghost, Spec>
     );
     const violatedIn = (state: typeof counterexample.state): readonly string[] => {
       const view = induction.view(state);
-      return others.filter((other) => induction.laws.check(other, view) !== undefined);
+      return others.filter((other) => induction.invariants.check(other, view) !== undefined);
     };
     const violated = violatedIn(counterexample.state);
     const preserved = others.filter((other) => !violated.includes(other));

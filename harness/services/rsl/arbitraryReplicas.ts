@@ -111,7 +111,7 @@ export function arbitraryReplicas(
   const wire = wireOf(service.application, false);
   const start = { system, refinement, service, parameters, names: replicas, wire };
   const syntheticPacket = () => {
-    const { altered } = induction;
+    const { mutator: altered } = induction;
     const packet = withByteNames(altered.mutatePacket(altered.randomPacket(random), random));
     if (!random.happens(FORGED_RATE)) return packet;
     const context = { replicas, application: service.application, clients: CLIENTS, inBytes: true };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { exploreInstance, isRefused } from '../../search/explorer/exploreInstance.ts';
+import { exploreInstance, hasCounterexample } from '../../search/explorer/exploreInstance.ts';
 import alternatingBit from './alternatingBit.ts';
 import changRoberts from './changRoberts.ts';
 import echo from './echo.ts';
@@ -19,11 +19,11 @@ test.each([
   const explored = (wrong: string) =>
     exploration?.instances({ wrong }).map((instance) => exploreInstance(instance)) ?? [];
   const right = explored('none');
-  expect(right.map(isRefused)).toEqual([false]);
+  expect(right.map(hasCounterexample)).toEqual([false]);
   // TLC does not count the states beyond a constraint.
   const counts = right.map(({ found: { distinctStates, bounds } }) =>
     bounds.reduce((count, { unexpanded }) => count - unexpanded, distinctStates),
   );
   expect(counts).toEqual([published.states]);
-  expect(explored(published.wrong).map(isRefused)).toEqual([true]);
+  expect(explored(published.wrong).map(hasCounterexample)).toEqual([true]);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
-import { exploreInstance, isRefused } from '../../../search/explorer/exploreInstance.ts';
+import { exploreInstance, hasCounterexample } from '../../../search/explorer/exploreInstance.ts';
 import { CLIENT_SENDS } from '../../../search/explorer/hostSteps.ts';
 import {
   instanceReport,
@@ -155,7 +155,7 @@ describe('the report of a replicated service', () => {
       },
     };
     const violating = exploreInstance(rslInstance({ part, size: size(2, 1, 1) }, { refinement }));
-    expect(isRefused(violating)).toBe(true);
+    expect(hasCounterexample(violating)).toBe(true);
     const lines = instanceReport(violating).split('\n');
     expect(lines).toContain('    ✗ X1');
     expect(lines.at(-2)).toMatch(/^ +8 {2}. vote ← a: 2a\(1\.0 0: \[c0#1\]\) → all: 2b/);

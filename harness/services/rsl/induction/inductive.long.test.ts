@@ -95,7 +95,7 @@ describe('a counterexample', () => {
 });
 
 describe('supportingInvariants', () => {
-  const { numbers } = new Induction(MODELS[0] as RslInductionModel).laws;
+  const { names: numbers } = new Induction(MODELS[0] as RslInductionModel).invariants;
   const options = { seed: 2, states: 600, strange: 1, enough: 1 };
 
   test('finds none for an invariant that is inductive on its own', () => {

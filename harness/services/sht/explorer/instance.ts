@@ -11,7 +11,7 @@ import {
 } from '../../../../protocol/sht/configuration.ts';
 import type { Content, Message, Request } from '../../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
-import type { OmittedActions } from '../../../search/explorer/exploration.ts';
+import type { ActionOmission } from '../../../search/explorer/exploration.ts';
 import { namesOf } from '../../../simulation/names.ts';
 
 export interface Instance {
@@ -23,7 +23,7 @@ export interface Instance {
   readonly parameters?: Partial<Parameters>;
   /** All that clients, administrators and strangers say; it may arrive at any time. */
   readonly said: readonly Packet<Message>[];
-  readonly without: readonly OmittedActions[];
+  readonly without: readonly ActionOmission[];
   /** Whether it is checked that all that is ordered is done in the end. */
   readonly live?: boolean;
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
-import { exploreInstance, isRefused } from '../../../search/explorer/exploreInstance.ts';
+import { exploreInstance, hasCounterexample } from '../../../search/explorer/exploreInstance.ts';
 import {
   instanceReport,
   summary,
@@ -73,7 +73,7 @@ describe('keys arrive in the end', () => {
     const explored = exploreInstance(shtInstance(named('lossy'), { refinement: changed }));
     expect(explored.found.counterexample).toBeUndefined();
     expect(explored.liveness?.holds).toBe(false);
-    expect(isRefused(explored)).toBe(true);
+    expect(hasCounterexample(explored)).toBe(true);
     const report = instanceReport(explored);
     expect(report).toContain('REFUSED: a fair behaviour violates the property that all');
     expect(report).toContain('a delegate → b: 1:delegate([0,');

@@ -10,18 +10,18 @@ import { ALL_KEYS, KEY_INF } from '../../../../protocol/sht/keys.ts';
 import type { Content, Message } from '../../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import { OrderedMap } from '../../../../spec/framework/orderedMap.ts';
-import type { OmittedActions } from '../../../search/explorer/exploration.ts';
+import type { ActionOmission } from '../../../search/explorer/exploration.ts';
 import { conversation, get, type Instance, set, shard, together } from './instance.ts';
 
-const NOTHING_IS_REPEATED: OmittedActions = {
+const NOTHING_IS_REPEATED: ActionOmission = {
   actions: ['resend'],
   because: 'whatever was sent may arrive at any time, so to repeat it adds nothing',
 };
-const NOTHING_IS_IGNORED: OmittedActions = {
+const NOTHING_IS_IGNORED: ActionOmission = {
   actions: ['ignore'],
   because: 'it changes nothing',
 };
-const NOTHING_IS_DECLINED: OmittedActions = {
+const NOTHING_IS_DECLINED: ActionOmission = {
   actions: ['decline'],
   because: 'all hosts were started with the same options',
 };

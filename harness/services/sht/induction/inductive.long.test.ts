@@ -22,8 +22,8 @@ describe('the invariants of the hash table', () => {
   });
 
   test('are all that there are, but B4, of which scenes do not tell', () => {
-    const { numbers, laws } = new Induction(MODELS[0] as ShtModel);
-    expect(numbers).toEqual(laws.numbers.filter((number) => number !== 'B4'));
+    const { invariantNames: numbers, invariants: laws } = new Induction(MODELS[0] as ShtModel);
+    expect(numbers).toEqual(laws.names.filter((number) => number !== 'B4'));
     expect(numbers.slice(0, 3)).toEqual(['S1', 'S2', 'S3']);
     expect(numbers.length).toBeGreaterThan(25);
   });

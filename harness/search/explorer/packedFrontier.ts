@@ -27,7 +27,7 @@ const STATES_PER_BLOCK = 1024;
  */
 type Block = Int32Array | { readonly position: number; readonly length: number };
 
-export class Frontier<State> implements StateList<State> {
+export class PackedFrontier<State> implements StateList<State> {
   readonly #packing: Packing<State>;
   readonly #openFile: () => number;
   /** The full blocks. */

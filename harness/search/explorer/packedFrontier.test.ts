@@ -4,8 +4,8 @@ import { lockModel } from '../../services/lock/explorer/model.ts';
 import { rslModel } from '../../services/rsl/explorer/model.ts';
 import { partOf } from '../../services/rsl/explorer/parts.ts';
 import { type ExploreOptions, explore } from './breadthFirst.ts';
-import { Frontier } from './frontier.ts';
 import type { Model } from './model.ts';
+import { PackedFrontier } from './packedFrontier.ts';
 
 /** Pads each state to four words. */
 const packing = {
@@ -14,14 +14,14 @@ const packing = {
   unpack: (from: Int32Array, index: number) => from[index + 3] as number,
 };
 
-const push = (frontier: Frontier<number>, count: number) => {
+const push = (frontier: PackedFrontier<number>, count: number) => {
   for (let state = 0; state < count; state++) frontier.push(3 * state);
 };
 
 describe('the frontier', () => {
   test.each([0, 1, 100, 1_025, 5_000])('returns %i states in order', (count) => {
     for (const maxBytes of [0, 3_200, 2 ** 20]) {
-      const frontier = new Frontier(packing, maxBytes);
+      const frontier = new PackedFrontier(packing, maxBytes);
       push(frontier, count);
       expect(frontier.length).toBe(count);
       for (let index = 0; index < count; index++) expect(frontier.at(index)).toBe(3 * index);
@@ -36,14 +36,14 @@ describe('the frontier', () => {
       opened++;
       return openSync('/dev/null', 'r+');
     };
-    const small = new Frontier(packing, 2 ** 20, open);
+    const small = new PackedFrontier(packing, 2 ** 20, open);
     push(small, 5_000);
     small.at(4_999);
     expect(opened).toBe(0);
   });
 
   test('reports lost states if the disk is full', () => {
-    const frontier = new Frontier(packing, 0, () => openSync('/dev/full', 'r+'));
+    const frontier = new PackedFrontier(packing, 0, () => openSync('/dev/full', 'r+'));
     push(frontier, 1_023);
     expect(frontier.isCut).toBe(false);
     push(frontier, 1_025);
