@@ -98,9 +98,9 @@ test.each([
   [{ timers: { ask() {} } }, 'give `timers.ask` another name'],
   [
     { durable: ['votedfor'] },
-    '`durable` has `votedfor`, which `initial` does not give a host; did you mean `votedFor`?',
+    '`durable` has `votedfor`, which `initial` does not define; did you mean `votedFor`?',
   ],
-  [{ durable: () => ['log'] }, '`durable` has `log`, which `initial` does not give a host'],
+  [{ durable: () => ['log'] }, '`durable` has `log`, which `initial` does not define'],
   [{ durable: 'term' }, '`durable` is a list of fields, and not "term"'],
   [{ messages: ['vote'] }, '`messages` is an object, and not ["vote"]'],
   [

@@ -10,7 +10,7 @@
  * They are not part of the replicated state, and no request reads them. Only the server does, for its watchers.
  */
 import type { ChangeLimits } from '../../spec/apps/storeChanges.ts';
-import type { KeyChange } from '../../spec/apps/storeMessages.ts';
+import type { ChangeMessage } from '../../spec/apps/storeMessages.ts';
 import { ENTRY_BYTES } from './entryMap.ts';
 import { type ByteString, bytesOf, type StoredValue } from './fields.ts';
 import type { SentReply } from './storeMessages.ts';
@@ -67,7 +67,7 @@ export class StoreChanges {
   }
 
   /** Appends the next change. */
-  keep(change: KeyChange): void {
+  keep(change: ChangeMessage): void {
     const { type, key } = change;
     const value = type === 'set' ? change.value : '';
     const length = HEADER_BYTES + key.length + value.length;
@@ -135,7 +135,7 @@ export class StoreChanges {
   }
 
   /** Returns the retained changes in order, unaffected by later writes. */
-  snapshot(): Iterable<KeyChange> {
+  snapshot(): Iterable<ChangeMessage> {
     const [starts, { forgotten }] = [this.#starts.slice(this.#first), this];
     const from = this.#start(this.#first);
     const copy = Buffer.from(this.#buffer.subarray(from, this.#start(this.#end)));
@@ -156,7 +156,7 @@ export class StoreChanges {
   read(prefix: ByteString, since: number): SentReply {
     if (since < this.forgotten) return { type: 'forgotten', revision: this.forgotten };
     const { rangeEntries, rangeBytes } = this.#limits;
-    const changes: KeyChange[] = [];
+    const changes: ChangeMessage[] = [];
     let bytes = 0;
     for (let index = this.#indexAfter(since); index < this.#end; index++) {
       if (!hasPrefix(this.#buffer, this.#start(index), prefix)) continue;
@@ -198,7 +198,7 @@ export class StoreChanges {
 }
 
 const readType = (buffer: Buffer, start: number) =>
-  TYPES[buffer.readUInt8(start)] as KeyChange['type'];
+  TYPES[buffer.readUInt8(start)] as ChangeMessage['type'];
 
 function readKey(buffer: Buffer, start: number, maxBytes = buffer.length): ByteString {
   const length = Math.min(buffer.readUInt32BE(start + 1), maxBytes);
@@ -211,7 +211,7 @@ function hasPrefix(buffer: Buffer, start: number, prefix: ByteString): boolean {
   return prefix.length <= buffer.readUInt32BE(start + 1);
 }
 
-function readChange(buffer: Buffer, start: number, end: number, revision: number): KeyChange {
+function readChange(buffer: Buffer, start: number, end: number, revision: number): ChangeMessage {
   const [type, key] = [readType(buffer, start), readKey(buffer, start)];
   if (type !== 'set') return { type, revision, key };
   return {

@@ -33,7 +33,7 @@ import { clause, exists } from '../../spec/framework/verdict.ts';
 import { type Ballot, isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import { type Constants, isReplica } from './configuration.ts';
 import { type Learner, recordChosen } from './learner.ts';
-import { isQuorum, type MembershipView, toMembers } from './membership.ts';
+import { isQuorum, type MembershipContext, toMembers } from './membership.ts';
 import {
   type CastVote,
   type Operation,
@@ -60,7 +60,7 @@ export interface Acceptor {
 }
 
 /** The part of a replica that the acceptor's actions use. */
-interface AcceptorView extends MembershipView {
+interface AcceptorContext extends MembershipContext {
   readonly acceptor: Acceptor;
   readonly learner: Learner;
 }
@@ -91,11 +91,11 @@ const promiseOf = ({ maxBallot, logTruncationPoint, votes }: Acceptor): Promise1
  * An acceptor answers every replica, member or not: the replicas that count promises and votes check who is a member.
  * After a restart it may know only the members of an earlier time, so it could not check that itself.
  */
-const isAnyReplica = ({ constants }: MembershipView, src: EndPoint): boolean =>
+const isAnyReplica = ({ constants }: MembershipContext, src: EndPoint): boolean =>
   isReplica(constants, src);
 
 /** `1b`: promises a ballot that is higher than any promised before, and reports all votes. */
-export const promise: RoleReceiver<AcceptorView> = fromReplica('1a', {
+export const promise: RoleReceiver<AcceptorContext> = fromReplica('1a', {
   name: 'promise',
   isTaken: isAnyReplica,
   persists: true,
@@ -111,7 +111,7 @@ export const promise: RoleReceiver<AcceptorView> = fromReplica('1a', {
  * `1b` again, for a proposer that repeats its `1a` because the promise was lost. Not once the acceptor has voted in
  * that ballot: then the proposer has enough promises, and a promise reports only votes in lower ballots.
  */
-export const repeatPromise: RoleReceiver<AcceptorView> = fromReplica('1a', {
+export const repeatPromise: RoleReceiver<AcceptorContext> = fromReplica('1a', {
   name: 'repeatPromise',
   isTaken: isAnyReplica,
   guard: ({ acceptor: { maxBallot, votes } }, { ballot }) =>
@@ -129,7 +129,7 @@ export const repeatPromise: RoleReceiver<AcceptorView> = fromReplica('1a', {
  * operations that are `maxLogLength` or more before it, so votes for those are dropped. A vote for an operation before
  * the log's truncation point is sent, but not kept.
  */
-export const vote: RoleReceiver<AcceptorView> = fromReplica('2a', {
+export const vote: RoleReceiver<AcceptorContext> = fromReplica('2a', {
   name: 'vote',
   isTaken: isAnyReplica,
   persists: true,
@@ -153,7 +153,7 @@ export const vote: RoleReceiver<AcceptorView> = fromReplica('2a', {
 
 /** The acceptor after a vote. */
 export function voteFor(
-  { constants, acceptor }: Pick<AcceptorView, 'constants' | 'acceptor'>,
+  { constants, acceptor }: Pick<AcceptorContext, 'constants' | 'acceptor'>,
   { ballot, operation, batch }: CastVote,
 ): Acceptor {
   const { votes, logTruncationPoint, lastCheckpointed } = acceptor;
@@ -178,7 +178,7 @@ function votesFrom(votes: Votes, from: Operation): Map<Operation, Vote> {
 }
 
 /** `2b` again, at the request of a replica that may have missed votes. */
-export const repeatVotes: RoleReceiver<AcceptorView> = fromReplica('voteRequest', {
+export const repeatVotes: RoleReceiver<AcceptorContext> = fromReplica('voteRequest', {
   name: 'repeatVotes',
   guard: ({ acceptor }, { operation: from }) =>
     clause(
@@ -213,7 +213,7 @@ export const quorumCheckpoint = ({ lastCheckpointed }: Acceptor, quorum: number)
   [...lastCheckpointed].sort((a, b) => b - a)[quorum - 1] ?? 0;
 
 /** The latest checkpoint that a quorum has reached. If members may change, the quorum depends on the operation. */
-function latestCheckpoint(r: AcceptorView): Operation {
+function latestCheckpoint(r: AcceptorContext): Operation {
   const { lastCheckpointed } = r.acceptor;
   if (r.executor.configurations === undefined) {
     return quorumCheckpoint(r.acceptor, r.constants.quorum);
@@ -234,11 +234,11 @@ function countBeyond({ lastCheckpointed }: Acceptor, operation: Operation): numb
 }
 
 /** A lower bound for the size of a quorum. */
-const minQuorumSize = ({ constants, executor }: AcceptorView): number =>
+const minQuorumSize = ({ constants, executor }: AcceptorContext): number =>
   executor.configurations === undefined ? constants.quorum : 1;
 
 /** Drops votes for operations that a quorum has executed, with results that no crash undoes. */
-export const truncate: RoleAction<AcceptorView> = {
+export const truncate: RoleAction<AcceptorContext> = {
   name: 'truncateLog',
   takes: 'nothing',
   readsClock: false,

@@ -46,7 +46,7 @@ export const receiveRequest: RoleReceiver<Replica> = fromAnyone('request', {
       'the request is not yet executed, or may be executed again',
       constants.parameters.compatible || !isSettled(executor.replyCache, client, seqno),
     ),
-  step: (r, { seqno, request }, client) => acceptRequest(r, { client, seqno, request }),
+  step: (r, { seqno, request }, client) => enqueueRequest(r, { client, seqno, request }),
 });
 
 /** Accepts a request that another replica has forwarded: see `election.ts`. */
@@ -54,11 +54,11 @@ export const receivePassed: RoleReceiver<Replica> = fromReplica('passedRequest',
   name: 'receivePassed',
   guard: ({ executor }, { request: { client, seqno } }) =>
     clause('the request is not yet executed', !isSettled(executor.replyCache, client, seqno)),
-  step: (r, { request }) => acceptRequest(r, request),
+  step: (r, { request }) => enqueueRequest(r, request),
 });
 
 /** Remembers a request, and queues it if this replica leads. */
-export function acceptRequest<R extends Replica>(r: R, request: Request): Step<R, Message> {
+export function enqueueRequest<R extends Replica>(r: R, request: Request): Step<R, Message> {
   const election = addPending(r.election, r.constants, request);
   const proposer = queueRequest(r.proposer, request);
   if (election === r.election && proposer === r.proposer) return { state: r, sends: [] };

@@ -101,9 +101,9 @@ describe('an invalid configuration', () => {
 
 describe('the warning about an even number of replicas', () => {
   test.each([
-    [2, 'of 2 replicas no more may fail than of 1: 0'],
-    [4, 'of 4 replicas no more may fail than of 3: 1'],
-    [6, 'of 6 replicas no more may fail than of 5: 2'],
+    [2, '2 replicas tolerate no more failures than 1: 0'],
+    [4, '4 replicas tolerate no more failures than 3: 1'],
+    [6, '6 replicas tolerate no more failures than 5: 2'],
   ])('is shown for %i', (count, warning) => {
     expect(configurationWarnings(replicaNames(count))).toEqual([warning]);
     expect(configurationErrors(replicaNames(count), DEFAULT)).toEqual([]);

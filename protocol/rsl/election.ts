@@ -32,7 +32,7 @@ import {
   isMemberAt,
   isQuorum,
   isRemoved,
-  type MembershipView,
+  type MembershipContext,
 } from './membership.ts';
 import {
   type Batch,
@@ -43,7 +43,7 @@ import {
   type Request,
   send,
 } from './messages.ts';
-import { hasPromiseQuorum, type Proposer, type ProposerView, stepDown } from './proposer.ts';
+import { hasPromiseQuorum, type Proposer, type ProposerContext, stepDown } from './proposer.ts';
 import { isSettled } from './replyCache.ts';
 import type { RoleAction } from './role.ts';
 
@@ -61,16 +61,16 @@ export interface Election {
 }
 
 /** The part of a replica that the election's actions use. */
-interface ElectionView extends MembershipView {
+interface ElectionContext extends MembershipContext {
   readonly election: Election;
   readonly acceptor: Pick<Acceptor, 'lastCheckpointed'>;
 }
 
-interface HeartbeatView extends ElectionView {
+interface HeartbeatContext extends ElectionContext {
   readonly nextHeartbeat: number;
 }
 
-const withHeartbeatDue = <Replica extends HeartbeatView>(now: number, r: Replica): Replica => ({
+const withHeartbeatDue = <Replica extends HeartbeatContext>(now: number, r: Replica): Replica => ({
   ...r,
   nextHeartbeat: boundedSum(now, 0, r.constants.parameters),
 });
@@ -137,7 +137,7 @@ function removePending(e: Election, isDone: (request: Request) => boolean): Elec
 }
 
 /** An epoch ends with no old request pending, so the leader is making progress. Resets the epoch length. */
-export const startEpoch: RoleAction<ElectionView> = {
+export const startEpoch: RoleAction<ElectionContext> = {
   name: 'startEpoch',
   takes: 'nothing',
   readsClock: true,
@@ -163,7 +163,7 @@ export const startEpoch: RoleAction<ElectionView> = {
  * that is ahead of this one is skipped: it may have executed a request and evicted the reply, and would execute it
  * again.
  */
-function forwardTargets(r: ElectionView): readonly EndPoint[] {
+function forwardTargets(r: ElectionContext): readonly EndPoint[] {
   const { constants, election, acceptor, executor } = r;
   if (constants.parameters.compatible) return [];
   const isSuspicious = election.receivedEarlier.length > 0;
@@ -178,7 +178,7 @@ function forwardTargets(r: ElectionView): readonly EndPoint[] {
 
 /** Sends all pending requests to the leader, and the oldest one to the others. */
 export function forwardRequests(
-  r: ElectionView,
+  r: ElectionContext,
   to: readonly EndPoint[],
 ): readonly Packet<Message>[] {
   const { constants, election } = r;
@@ -192,7 +192,7 @@ export function forwardRequests(
 }
 
 /** An epoch ends with an old request still pending, so the replica suspects the leader. */
-export const suspect: RoleAction<ElectionView> = {
+export const suspect: RoleAction<ElectionContext> = {
   name: 'suspect',
   takes: 'nothing',
   readsClock: true,
@@ -216,7 +216,7 @@ export const suspect: RoleAction<ElectionView> = {
  * Suspects the leader before the epoch ends, because it seems to have crashed. An immediate heartbeat informs the
  * others. If the leader is alive after all, this costs only time.
  */
-export const suspectEarly: RoleAction<HeartbeatView> = {
+export const suspectEarly: RoleAction<HeartbeatContext> = {
   name: 'suspectEarly',
   takes: 'nothing',
   readsClock: true,
@@ -231,7 +231,7 @@ export const suspectEarly: RoleAction<HeartbeatView> = {
 };
 
 /** Begins the next view: a quorum suspects the leader, or the leader is no longer a member. */
-export const changeView: RoleAction<ElectionView & { readonly proposer: Proposer }> = {
+export const changeView: RoleAction<ElectionContext & { readonly proposer: Proposer }> = {
   name: 'changeView',
   takes: 'nothing',
   readsClock: true,
@@ -245,7 +245,7 @@ export const changeView: RoleAction<ElectionView & { readonly proposer: Proposer
 };
 
 /** The view after `view`. If members may change, only voters lead. */
-export function nextView(r: MembershipView, view: Ballot): Ballot {
+export function nextView(r: MembershipContext, view: Ballot): Ballot {
   const configuration = configurationInForce(r);
   return configuration === undefined
     ? successorOf(view, r.constants.replicas.length)
@@ -253,11 +253,11 @@ export function nextView(r: MembershipView, view: Ballot): Ballot {
 }
 
 /** Whether the number of the next view is within the limit. */
-const hasNextView = ({ constants, election }: ElectionView): Verdict =>
+const hasNextView = ({ constants, election }: ElectionContext): Verdict =>
   clause('there is a next view', election.view.seqno < constants.parameters.maxInteger);
 
 /** The step in which a replica enters a view on its own. */
-const enterViewStep = <Replica extends ElectionView & { readonly proposer: Proposer }>(
+const enterViewStep = <Replica extends ElectionContext & { readonly proposer: Proposer }>(
   r: Replica,
   view: Ballot,
   now: number,
@@ -271,7 +271,7 @@ const enterViewStep = <Replica extends ElectionView & { readonly proposer: Propo
 });
 
 /** Whether this replica leads the current view and proposes. */
-const leads = ({ election, proposer }: ProposerView): Verdict =>
+const leads = ({ election, proposer }: ProposerContext): Verdict =>
   clause(
     'this replica leads and proposes',
     proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a),
@@ -281,7 +281,7 @@ const leads = ({ election, proposer }: ProposerView): Verdict =>
  * The leader is about to stop, so it begins the next view itself. The others follow when they receive its heartbeat,
  * which is due immediately.
  */
-export const handOver: RoleAction<ProposerView & HeartbeatView> = {
+export const handOver: RoleAction<ProposerContext & HeartbeatContext> = {
   name: 'handOver',
   takes: 'nothing',
   readsClock: true,
@@ -303,7 +303,7 @@ export const handOver: RoleAction<ProposerView & HeartbeatView> = {
  * The members have changed, and the promises for this leader's ballot are not a quorum for the next operation. So the
  * leader begins a new ballot, to collect promises from the new members.
  */
-export const leadAnew: RoleAction<ProposerView & ElectionView> = {
+export const leadAnew: RoleAction<ProposerContext & ElectionContext> = {
   name: 'leadAnew',
   takes: 'nothing',
   readsClock: true,

@@ -26,10 +26,10 @@ import { type Election, removeExecuted } from './election.ts';
 import { forgetBefore, type Learner } from './learner.ts';
 import {
   changeMembers,
-  commandIn,
   hasJoined,
   isQuorum,
   type MemberConfiguration,
+  parseCommand,
 } from './membership.ts';
 import {
   type Batch,
@@ -75,7 +75,7 @@ export interface Executor extends ExecutedState {
 }
 
 /** The part of a replica that the executor's actions use. */
-interface ExecutorView {
+interface ExecutorContext {
   readonly constants: Constants;
   readonly executor: Executor;
 }
@@ -118,10 +118,10 @@ export const restartExecutor = (e: Executor): Executor => ({
 });
 
 /** The operation up to which this replica reports its progress: no crash undoes it. */
-export const advertisedCheckpoint = ({ checkpoint, operationsComplete }: Executor): Operation =>
+export const stableCheckpoint = ({ checkpoint, operationsComplete }: Executor): Operation =>
   checkpoint?.operationsComplete ?? operationsComplete;
 
-interface DecisionView extends ExecutorView {
+interface DecisionContext extends ExecutorContext {
   readonly learner: Learner;
   readonly acceptor: Acceptor;
 }
@@ -130,7 +130,7 @@ interface DecisionView extends ExecutorView {
  * Returns the batch and ballot of the next operation, if it is known to be chosen: either a quorum has voted for it, or
  * this replica has voted for it in a ballot whose leader announced it as chosen.
  */
-function chosenNext(r: DecisionView): Vote | undefined {
+function chosenNext(r: DecisionContext): Vote | undefined {
   const { operationsComplete: next } = r.executor;
   const { tallies, maxBallotSeen, chosen } = r.learner;
   const tally = tallies.get(next);
@@ -143,7 +143,7 @@ function chosenNext(r: DecisionView): Vote | undefined {
 }
 
 /** The batch of the next operation is chosen, so this replica can execute it. */
-export const decide: RoleAction<DecisionView> = {
+export const decide: RoleAction<DecisionContext> = {
   name: 'decide',
   takes: 'nothing',
   readsClock: false,
@@ -161,7 +161,7 @@ export const decide: RoleAction<DecisionView> = {
  */
 export const execute = (
   application: Application,
-): RoleAction<ExecutorView & NotifiedRoles, EvictionChoice> => ({
+): RoleAction<ExecutorContext & NotifiedRoles, EvictionChoice> => ({
   name: 'execute',
   takes: 'nothing',
   readsClock: false,
@@ -213,7 +213,7 @@ const shouldReply = ({ index, parameters }: Constants, ballot: Ballot): boolean 
   parameters.compatible || ballot.proposer === index;
 
 /** Returns the new application state, reply cache and configurations, and the replies. */
-function executeBatch(r: ExecutorView, application: Application, batch: Batch) {
+function executeBatch(r: ExecutorContext, application: Application, batch: Batch) {
   const { constants } = r;
   const { parameters } = constants;
   const replyCache = new Map(r.executor.replyCache);
@@ -231,7 +231,7 @@ function executeBatch(r: ExecutorView, application: Application, batch: Batch) {
       if (latest?.seqno === seqno) sendReply(client, latest);
       continue;
     }
-    const command = configurations && commandIn(constants, entry);
+    const command = configurations && parseCommand(constants, entry);
     let reply: ReplyOrLength;
     if (command === undefined) {
       const handled = application.handle(app, request);
@@ -250,7 +250,7 @@ function executeBatch(r: ExecutorView, application: Application, batch: Batch) {
 }
 
 /** Saves the state, so that a crash does not undo what has been executed. */
-export const takeCheckpoint: RoleAction<ExecutorView> = {
+export const takeCheckpoint: RoleAction<ExecutorContext> = {
   name: 'takeCheckpoint',
   takes: 'nothing',
   readsClock: false,

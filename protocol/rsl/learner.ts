@@ -27,7 +27,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause, type Verdict } from '../../spec/framework/verdict.ts';
 import { type Ballot, isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import { replicaIndex } from './configuration.ts';
-import type { MembershipView } from './membership.ts';
+import type { MembershipContext } from './membership.ts';
 import type { Batch, CastVote, Operation } from './messages.ts';
 import { fromReplica } from './receiving.ts';
 import type { RoleReceiver } from './role.ts';
@@ -53,13 +53,13 @@ export interface ChosenPrefix {
 }
 
 /** The part of a replica that the learner's actions use. */
-export interface LearnerView extends MembershipView {
+export interface LearnerContext extends MembershipContext {
   readonly learner: Learner;
-  readonly executor: MembershipView['executor'] & { readonly decided: unknown };
+  readonly executor: MembershipContext['executor'] & { readonly decided: unknown };
 }
 
 /** Adds the state that a leader needs to count votes for its own proposals. */
-interface LeaderView extends LearnerView {
+interface LeaderContext extends LearnerContext {
   readonly proposer: {
     readonly maxBallotSent1a: Ballot;
     readonly proposed: ReadonlyMap<Operation, Batch>;
@@ -73,7 +73,7 @@ export const initLearner = (): Learner => ({
 });
 
 /** Whether this replica has not yet decided the operation. */
-const isUndecided = ({ executor }: LearnerView, operation: Operation): boolean =>
+const isUndecided = ({ executor }: LearnerContext, operation: Operation): boolean =>
   executor.operationsComplete < operation
   || (executor.operationsComplete === operation && executor.decided === undefined);
 
@@ -82,12 +82,12 @@ const isUndecided = ({ executor }: LearnerView, operation: Operation): boolean =
  * that is further behind catches up by state transfer.
  */
 const isWithinReach = (
-  { constants: { parameters }, executor }: LearnerView,
+  { constants: { parameters }, executor }: LearnerContext,
   operation: Operation,
 ) => parameters.compatible || operation - executor.operationsComplete < 2 * parameters.maxLogLength;
 
 const mayCount = (
-  r: LearnerView,
+  r: LearnerContext,
   { ballot, operation }: Omit<CastVote, 'batch'>,
   src: EndPoint,
 ): Verdict =>
@@ -98,7 +98,7 @@ const mayCount = (
 
 /** The learner after it has counted a vote. */
 function countVote(
-  { constants, learner }: LearnerView,
+  { constants, learner }: LearnerContext,
   { ballot, operation, batch }: CastVote,
   src: EndPoint,
 ): Learner {
@@ -114,14 +114,14 @@ function countVote(
 }
 
 /** Counts one replica's vote. */
-export const learn: RoleReceiver<LearnerView> = fromReplica('2b', {
+export const learn: RoleReceiver<LearnerContext> = fromReplica('2b', {
   name: 'learn',
   guard: (r, vote, src) => mayCount(r, vote, src),
   step: (r, vote, src) => ({ state: { ...r, learner: countVote(r, vote, src) }, sends: [] }),
 });
 
 /** Counts a vote that went to this replica only, for its own proposal. */
-export const learnAccepted: RoleReceiver<LeaderView> = fromReplica('accepted', {
+export const learnAccepted: RoleReceiver<LeaderContext> = fromReplica('accepted', {
   name: 'learnAccepted',
   guard: (r, vote, src) =>
     mayCount(r, vote, src)
@@ -136,7 +136,7 @@ export const learnAccepted: RoleReceiver<LeaderView> = fromReplica('accepted', {
 });
 
 /** The learner of a leader after it has voted for its own proposal. */
-export const countOwnVote = (r: LearnerView, vote: CastVote): Learner =>
+export const countOwnVote = (r: LearnerContext, vote: CastVote): Learner =>
   mayCount(r, vote, r.constants.me) === undefined ? countVote(r, vote, r.constants.me) : r.learner;
 
 const isNewer = ({ chosen }: Learner, { ballot, before }: ChosenPrefix): boolean =>
@@ -147,7 +147,7 @@ export const recordChosen = (learner: Learner, chosen: ChosenPrefix): Learner =>
   isNewer(learner, chosen) ? { ...learner, chosen } : learner;
 
 /** Handles the leader's announcement of chosen operations. */
-export const onChosen: RoleReceiver<LearnerView> = fromReplica('chosen', {
+export const onChosen: RoleReceiver<LearnerContext> = fromReplica('chosen', {
   name: 'hearChosen',
   guard: ({ learner }, { ballot, operation: before }) =>
     clause('more is chosen than this replica knows', isNewer(learner, { ballot, before })),
@@ -158,7 +158,7 @@ export const onChosen: RoleReceiver<LearnerView> = fromReplica('chosen', {
 });
 
 const isCounted = (
-  { constants, learner: { maxBallotSeen, tallies } }: LearnerView,
+  { constants, learner: { maxBallotSeen, tallies } }: LearnerContext,
   ballot: Ballot,
   operation: Operation,
   src: EndPoint,

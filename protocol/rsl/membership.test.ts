@@ -18,10 +18,10 @@ import {
   ACCEPTED,
   acceptsFrom,
   changeMembers,
-  commandIn,
   encodeCommand,
   IMPOSSIBLE,
   type MembershipCommand,
+  parseCommand,
   toMembers,
 } from './membership.ts';
 import { fillGap, startPhase1, startPhase2 } from './proposer.ts';
@@ -71,7 +71,7 @@ describe('a membership command', () => {
   const { constants } = member([]);
 
   test('round-trips', () => {
-    expect(commandIn(constants, requestFrom('admin', encodeCommand(command)))).toEqual(command);
+    expect(parseCommand(constants, requestFrom('admin', encodeCommand(command)))).toEqual(command);
   });
 
   test.each([
@@ -81,12 +81,12 @@ describe('a membership command', () => {
     ['with a list that is too long', 'admin', `Members:${u64(1)}${u64(2 ** 40)}`],
     ['with an unsafe integer', 'admin', `Members:${u64(2n ** 63n)}${u64(0)}${u64(0)}`],
   ])('is not recognised in a request %s', (_, client, bytes) => {
-    expect(commandIn(constants, requestFrom(client, bytes))).toBeUndefined();
+    expect(parseCommand(constants, requestFrom(client, bytes))).toBeUndefined();
   });
 
   test('is not recognised if replicas are fixed', () => {
     const fixed = constantsOf(REPLICAS, PARAMETERS, 'a');
-    expect(commandIn(fixed, requestFrom('admin', encodeCommand(command)))).toBeUndefined();
+    expect(parseCommand(fixed, requestFrom('admin', encodeCommand(command)))).toBeUndefined();
   });
 });
 

@@ -57,7 +57,7 @@ export interface MemberConfiguration {
  * A replica's knowledge of the members: the configuration in force, and the next one if there is one. `configurations`
  * is absent if replicas are fixed, and empty while a replica is joining.
  */
-export interface MembershipView {
+export interface MembershipContext {
   readonly constants: Constants;
   readonly executor: {
     readonly operationsComplete: Operation;
@@ -66,7 +66,7 @@ export interface MembershipView {
 }
 
 /** The configurations that a replica knows at first. */
-export function firstConfigurations({ index, members }: Constants) {
+export function initialConfigurations({ index, members }: Constants) {
   if (members === undefined) return undefined;
   const { founders } = members;
   if (index >= founders) return [];
@@ -76,7 +76,7 @@ export function firstConfigurations({ index, members }: Constants) {
 
 /** The configuration of an operation, or `undefined` if the operation is too far ahead to know it. */
 export function configurationOf(
-  { constants, executor: { configurations = [], operationsComplete } }: MembershipView,
+  { constants, executor: { configurations = [], operationsComplete } }: MembershipContext,
   operation: Operation,
 ): MemberConfiguration | undefined {
   return operation < operationsComplete + constants.parameters.maxLogLength
@@ -85,7 +85,7 @@ export function configurationOf(
 }
 
 /** The configuration in force: that of the next operation that this replica executes. */
-export const configurationInForce = (r: MembershipView): MemberConfiguration | undefined =>
+export const configurationInForce = (r: MembershipContext): MemberConfiguration | undefined =>
   configurationOf(r, r.executor.operationsComplete);
 
 const isMajority = (replicas: ReadonlySet<number>, { voters }: MemberConfiguration): boolean =>
@@ -93,7 +93,7 @@ const isMajority = (replicas: ReadonlySet<number>, { voters }: MemberConfigurati
 
 /** True if the replicas with these indices are a quorum for an operation. False if its configuration is unknown. */
 export function isQuorum(
-  r: MembershipView,
+  r: MembershipContext,
   operation: Operation,
   replicas: ReadonlySet<number>,
 ): boolean {
@@ -105,7 +105,7 @@ export function isQuorum(
 /** The configuration in force and the next one. */
 const activeConfigurations = ({
   executor: { configurations = [], operationsComplete },
-}: MembershipView) =>
+}: MembershipContext) =>
   configurations.filter(
     (_, index) => (configurations[index + 1]?.from ?? Infinity) > operationsComplete,
   );
@@ -113,14 +113,14 @@ const activeConfigurations = ({
 /**
  * True if the replica at `index` is a member of the current or the next configuration. Always true for fixed replicas.
  */
-export const isMemberAt = (r: MembershipView, index: number): boolean =>
+export const isMemberAt = (r: MembershipContext, index: number): boolean =>
   r.executor.configurations === undefined
   || activeConfigurations(r).some(
     ({ voters, learners }) => voters.includes(index) || learners.includes(index),
   );
 
 /** A message to all members, those of the next configuration included. A replica that is joining sends nothing. */
-export const toMembers = (r: MembershipView, msg: Message): Packet<Message>[] =>
+export const toMembers = (r: MembershipContext, msg: Message): Packet<Message>[] =>
   r.executor.configurations === undefined
     ? broadcast(r.constants, msg)
     : broadcast(
@@ -133,7 +133,7 @@ export const toMembers = (r: MembershipView, msg: Message): Packet<Message>[] =>
  * Whether a replica accepts messages of another one. While joining, it accepts those of replicas that joined before
  * it.
  */
-export function acceptsFrom(r: MembershipView, id: EndPoint): boolean {
+export function acceptsFrom(r: MembershipContext, id: EndPoint): boolean {
   const index = r.constants.replicas.indexOf(id);
   const { configurations } = r.executor;
   if (configurations === undefined) return index >= 0;
@@ -142,16 +142,16 @@ export function acceptsFrom(r: MembershipView, id: EndPoint): boolean {
 }
 
 /** True if the replica at `index` is a former member. */
-export const isRemoved = (r: MembershipView, index: number): boolean =>
+export const isRemoved = (r: MembershipContext, index: number): boolean =>
   index < (r.executor.configurations?.at(-1)?.next ?? 0) && !isMemberAt(r, index);
 
 /** Whether this replica is no longer joining: it may lead and answer clients. */
-export const hasJoined = ({ executor: { configurations } }: MembershipView): boolean =>
+export const hasJoined = ({ executor: { configurations } }: MembershipContext): boolean =>
   configurations?.length !== 0;
 
 /** Whether an operation comes before the latest known configuration. */
 export const isBeforeChange = (
-  { executor: { configurations } }: MembershipView,
+  { executor: { configurations } }: MembershipContext,
   operation: Operation,
 ): boolean => operation < (configurations?.at(-1)?.from ?? 0);
 
@@ -179,7 +179,7 @@ export const encodeCommand = ({ after, voters, learners, file }: MembershipComma
   ].join('');
 
 /** Returns the command in a request, or `undefined` if there is none or the client is not an administrator. */
-export function commandIn(
+export function parseCommand(
   { members }: Constants,
   { client, request }: Request,
 ): MembershipCommand | undefined {
@@ -217,7 +217,7 @@ export const TOO_SOON = 2;
 export const IMPOSSIBLE = 3;
 
 /** Executes a command as the next operation. Returns the new configurations and the reply code. */
-export function changeMembers(r: MembershipView, command: MembershipCommand) {
+export function changeMembers(r: MembershipContext, command: MembershipCommand) {
   const { configurations = [], operationsComplete } = r.executor;
   const last = configurations.at(-1);
   const answer = last === undefined ? IMPOSSIBLE : validateCommand(r, last, command);
@@ -235,7 +235,7 @@ export function changeMembers(r: MembershipView, command: MembershipCommand) {
 }
 
 function validateCommand(
-  { constants, executor }: MembershipView,
+  { constants, executor }: MembershipContext,
   last: MemberConfiguration,
   command: MembershipCommand,
 ): number {

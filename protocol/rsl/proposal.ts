@@ -16,7 +16,7 @@ import { isBelow } from './ballot.ts';
 import { countOwnVote } from './learner.ts';
 import { acceptsFrom, toMembers } from './membership.ts';
 import type { Batch, Message, Operation } from './messages.ts';
-import type { Proposer, ProposerView } from './proposer.ts';
+import type { Proposer, ProposerContext } from './proposer.ts';
 import type { RoleAction } from './role.ts';
 
 /** Where the votes for a proposal are sent. */
@@ -31,7 +31,7 @@ const TO_LEADER: VoteRouting = { votesTo: 'leader' };
  * The routings that this replica may choose. If votes go to the leader, it votes in the step that proposes, so it must
  * not have promised a higher ballot. The proposal reports this vote to the other replicas, so there must be some.
  */
-export const voteRoutings = (r: ProposerView): readonly VoteRouting[] => {
+export const voteRoutings = (r: ProposerContext): readonly VoteRouting[] => {
   const { me, replicas, parameters } = r.constants;
   const hasOthers = replicas.some((other) => other !== me && acceptsFrom(r, other));
   const mayVote = !isBelow(r.proposer.maxBallotSent1a, r.acceptor.maxBallot);
@@ -42,11 +42,11 @@ export const voteRoutings = (r: ProposerView): readonly VoteRouting[] => {
  * The operation before which all proposals of this leader are chosen, because it has executed them. Returns 0 if one
  * was decided in a higher ballot, since its batch may differ from this leader's proposal.
  */
-const chosenBefore = ({ proposer, executor }: ProposerView): Operation =>
+const chosenBefore = ({ proposer, executor }: ProposerContext): Operation =>
   isBelow(proposer.maxBallotSent1a, executor.maxBallotReflected) ? 0 : executor.operationsComplete;
 
 /** Proposes a batch as the next operation. */
-export function propose<Replica extends ProposerView>(
+export function propose<Replica extends ProposerContext>(
   r: Replica,
   batch: Batch,
   changes: Partial<Proposer>,
@@ -75,7 +75,7 @@ export function propose<Replica extends ProposerView>(
 
 /** Adds a proposal, unless its operation is already executed. */
 function withProposed(
-  { constants, proposer: { proposed }, executor }: ProposerView,
+  { constants, proposer: { proposed }, executor }: ProposerContext,
   operation: Operation,
   batch: Batch,
 ): Proposer['proposed'] {
@@ -87,7 +87,7 @@ function withProposed(
  * `chosen`: announces which operations are chosen. It may be delayed, because the next proposal carries the same
  * information; running replicas wait until a heartbeat is due.
  */
-export const announceChosen: RoleAction<ProposerView> = {
+export const announceChosen: RoleAction<ProposerContext> = {
   name: 'tellChosen',
   takes: 'nothing',
   readsClock: true,

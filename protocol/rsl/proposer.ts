@@ -34,7 +34,7 @@ import { clause, type Verdict } from '../../spec/framework/verdict.ts';
 import { type Acceptor, truncateLog } from './acceptor.ts';
 import { type Ballot, isBelow, isSame } from './ballot.ts';
 import { boundedSum, type Constants, type Parameters } from './configuration.ts';
-import type { LearnerView } from './learner.ts';
+import type { LearnerContext } from './learner.ts';
 import {
   configurationInForce,
   hasJoined,
@@ -83,10 +83,10 @@ export interface Proposer {
 /**
  * The part of a replica that the proposer's actions use. They change the proposer, and may truncate the acceptor's log.
  */
-export interface ProposerView extends LearnerView {
+export interface ProposerContext extends LearnerContext {
   readonly proposer: Proposer;
   readonly acceptor: Acceptor;
-  readonly executor: LearnerView['executor'] & { readonly maxBallotReflected: Ballot };
+  readonly executor: LearnerContext['executor'] & { readonly maxBallotReflected: Ballot };
   readonly election: {
     readonly view: Ballot;
     readonly receivedEarlier: readonly Request[];
@@ -156,7 +156,7 @@ export function queueRequest(p: Proposer, request: Request): Proposer {
 }
 
 /** `1a`: it is this replica's turn to lead, so it begins a ballot and requests promises from all replicas. */
-export const startPhase1: RoleAction<ProposerView> = {
+export const startPhase1: RoleAction<ProposerContext> = {
   name: 'startPhase1',
   takes: 'nothing',
   readsClock: false,
@@ -188,7 +188,7 @@ export const startPhase1: RoleAction<ProposerView> = {
 };
 
 /** Keeps a promise, and truncates the log as far as its sender has: a quorum has executed those operations. */
-export const collectPromise: RoleReceiver<ProposerView> = fromReplica('1b', {
+export const collectPromise: RoleReceiver<ProposerContext> = fromReplica('1b', {
   name: 'collectPromise',
   persists: true,
   guard: ({ proposer: p }, { ballot }, src) =>
@@ -209,7 +209,7 @@ export const collectPromise: RoleReceiver<ProposerView> = fromReplica('1b', {
 });
 
 /** A quorum has promised, so this replica begins to propose. */
-export const startPhase2: RoleAction<ProposerView> = {
+export const startPhase2: RoleAction<ProposerContext> = {
   name: 'startPhase2',
   takes: 'nothing',
   readsClock: false,
@@ -230,18 +230,21 @@ export const startPhase2: RoleAction<ProposerView> = {
 };
 
 /** Whether the next operation may be proposed. */
-const mayPropose = (r: ProposerView): Verdict =>
+const mayPropose = (r: ProposerContext): Verdict =>
   clause('the proposer is in phase 2', r.proposer.phase === 2)
   ?? clause('its view is the current view', isSame(r.election.view, r.proposer.maxBallotSent1a))
   ?? clause('a quorum has promised', hasPromiseQuorum(r))
   ?? clause('every promise covers the operation', promisesCoverNext(r.proposer))
   ?? clause('the operation is in the window', r.proposer.nextOperation < windowEnd(r));
 
-const windowEnd = ({ acceptor, constants: { parameters } }: ProposerView): Operation =>
+const windowEnd = ({ acceptor, constants: { parameters } }: ProposerContext): Operation =>
   boundedSum(acceptor.logTruncationPoint, parameters.maxLogLength, parameters);
 
 /** Whether a quorum for an operation has promised; by default, for the next one to propose. */
-export function hasPromiseQuorum(r: ProposerView, operation = r.proposer.nextOperation): boolean {
+export function hasPromiseQuorum(
+  r: ProposerContext,
+  operation = r.proposer.nextOperation,
+): boolean {
   const { received1bs } = r.proposer;
   const { replicas, quorum } = r.constants;
   if (r.executor.configurations === undefined) return received1bs.size >= quorum;
@@ -272,7 +275,7 @@ function highestVote({ received1bs, nextOperation }: Proposer): Vote | undefined
  * True if a later operation waits for the next one: a promise reports a later vote, or a membership change is decided
  * but not yet in effect.
  */
-function blocksLaterOperation(r: ProposerView): boolean {
+function blocksLaterOperation(r: ProposerContext): boolean {
   const { received1bs, nextOperation } = r.proposer;
   if (isBeforeChange(r, nextOperation)) return true;
   for (const { votes } of received1bs.values()) {
@@ -282,7 +285,7 @@ function blocksLaterOperation(r: ProposerView): boolean {
 }
 
 /** `2a` for an operation with a reported vote: its batch may be chosen, so no other may be proposed. */
-export const proposeVoted: RoleAction<ProposerView, VoteRouting> = {
+export const proposeVoted: RoleAction<ProposerContext, VoteRouting> = {
   name: 'proposeVoted',
   takes: 'nothing',
   readsClock: false,
@@ -304,7 +307,7 @@ function batchSize({ requestQueue }: Proposer, { maxBatchSize, maxBatchBytes }: 
 }
 
 /** Whether no other request can join the batch. */
-function isBatchFull({ proposer: p, constants: { parameters } }: ProposerView): boolean {
+function isBatchFull({ proposer: p, constants: { parameters } }: ProposerContext): boolean {
   const size = batchSize(p, parameters);
   if (size < p.requestQueue.length || size === parameters.maxBatchSize) return true;
   return bytesOf(p.requestQueue) >= parameters.maxBatchBytes;
@@ -314,7 +317,7 @@ function isBatchFull({ proposer: p, constants: { parameters } }: ProposerView): 
 function hasEnoughQueued({
   constants,
   proposer: { requestQueue, proposed },
-}: ProposerView): boolean {
+}: ProposerContext): boolean {
   let inFlight = 0;
   for (const batch of proposed.values()) inFlight += batch.length;
   return !constants.parameters.compatible && requestQueue.length >= inFlight;
@@ -324,7 +327,7 @@ function hasEnoughQueued({
  * `2a` with requests of clients: when the batch is full or has waited long enough, or when there is no reason to
  * wait.
  */
-export const proposeBatch: RoleAction<ProposerView, VoteRouting> = {
+export const proposeBatch: RoleAction<ProposerContext, VoteRouting> = {
   name: 'proposeBatch',
   takes: 'nothing',
   readsClock: true,
@@ -352,7 +355,7 @@ export const proposeBatch: RoleAction<ProposerView, VoteRouting> = {
 };
 
 /** `2a` with an empty batch: a later operation waits for this one, and no request is queued. */
-export const fillGap: RoleAction<ProposerView, VoteRouting> = {
+export const fillGap: RoleAction<ProposerContext, VoteRouting> = {
   name: 'fillGap',
   takes: 'nothing',
   readsClock: false,
@@ -366,7 +369,7 @@ export const fillGap: RoleAction<ProposerView, VoteRouting> = {
 };
 
 /** Starts to wait for more requests to join a batch. */
-export const startBatchTimer: RoleAction<ProposerView> = {
+export const startBatchTimer: RoleAction<ProposerContext> = {
   name: 'startBatchTimer',
   takes: 'nothing',
   readsClock: true,

@@ -33,9 +33,9 @@ import { type Application, MAX_REQUEST_BYTES } from '../../spec/apps/application
 import { clause } from '../../spec/framework/verdict.ts';
 import type { Acceptor } from './acceptor.ts';
 import { type Ballot, isBelow, isSame } from './ballot.ts';
-import { acceptRequest } from './clients.ts';
+import { enqueueRequest } from './clients.ts';
 import { boundedSum, replicaIndex } from './configuration.ts';
-import { isQuorum, type MembershipView, toMembers } from './membership.ts';
+import { isQuorum, type MembershipContext, toMembers } from './membership.ts';
 import { type Operation, type Request, send } from './messages.ts';
 import { hasPromiseQuorum, type Proposer } from './proposer.ts';
 import { fromAnyone, fromReplica } from './receiving.ts';
@@ -117,9 +117,8 @@ export const startRound: RoleAction<Replica> = {
 };
 
 /** Confirms a ballot, unless a higher one is promised. */
-export const confirm: RoleReceiver<MembershipView & { readonly acceptor: Acceptor }> = fromReplica(
-  'confirm',
-  {
+export const confirm: RoleReceiver<MembershipContext & { readonly acceptor: Acceptor }> =
+  fromReplica('confirm', {
     name: 'confirm',
     guard: ({ acceptor }, { ballot }) =>
       clause('its ballot is not below the promise', !isBelow(ballot, acceptor.maxBallot)),
@@ -127,8 +126,7 @@ export const confirm: RoleReceiver<MembershipView & { readonly acceptor: Accepto
       state: r,
       sends: [send(r.constants, src, { type: 'confirmed', ballot, round })],
     }),
-  },
-);
+  });
 
 /** Counts the confirmation of one member. */
 export const collectConfirmation: RoleReceiver<Replica> = fromReplica('confirmed', {
@@ -199,7 +197,7 @@ export const giveUpReads: RoleAction<Replica> = {
     for (const read of [...(round?.reads ?? []), ...waiting]) {
       // The client has a reply to this request or a later one.
       if (isSettled(r.executor.replyCache, read.client, read.seqno)) continue;
-      state = acceptRequest(state, read).state;
+      state = enqueueRequest(state, read).state;
     }
     return { state, sends: [] };
   },

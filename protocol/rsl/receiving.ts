@@ -7,23 +7,23 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause, type Verdict } from '../../spec/framework/verdict.ts';
 import type { Step } from '../framework/action.ts';
-import { acceptsFrom, type MembershipView } from './membership.ts';
+import { acceptsFrom, type MembershipContext } from './membership.ts';
 import type { Message } from './messages.ts';
 import type { RoleReceiver } from './role.ts';
 
 type MessageOf<Type extends Message['type']> = Extract<Message, { readonly type: Type }>;
 
 /** An action for messages of one type: `msg` is the message, `src` its sender. */
-interface Receiver<Type extends Message['type'], View> {
+interface Receiver<Type extends Message['type'], Context> {
   readonly name: string;
   /** Whether the action reads the clock; by default it does not, and `now` has no meaning. */
   readonly readsClock?: boolean;
   /** Whether the action changes durable state. */
   readonly persists?: boolean;
   /** Decides which senders are accepted. Defaults to the members. */
-  readonly isTaken?: (r: MembershipView, src: EndPoint) => boolean;
-  guard(r: View, msg: MessageOf<Type>, src: EndPoint): Verdict;
-  step<Replica extends View>(
+  readonly isTaken?: (r: MembershipContext, src: EndPoint) => boolean;
+  guard(r: Context, msg: MessageOf<Type>, src: EndPoint): Verdict;
+  step<Replica extends Context>(
     r: Replica,
     msg: MessageOf<Type>,
     src: EndPoint,
@@ -32,10 +32,10 @@ interface Receiver<Type extends Message['type'], View> {
 }
 
 /** Defines an action that accepts one message type from any sender. */
-export const fromAnyone = <Type extends Message['type'], View>(
+export const fromAnyone = <Type extends Message['type'], Context>(
   type: Type,
-  { name, readsClock = false, persists = false, guard, step }: Receiver<Type, View>,
-): RoleReceiver<View> => ({
+  { name, readsClock = false, persists = false, guard, step }: Receiver<Type, Context>,
+): RoleReceiver<Context> => ({
   name,
   takes: 'packet',
   readsClock,
@@ -47,10 +47,10 @@ export const fromAnyone = <Type extends Message['type'], View>(
 });
 
 /** Defines an action that accepts one message type from replicas, including this one. */
-export const fromReplica = <Type extends Message['type'], View extends MembershipView>(
+export const fromReplica = <Type extends Message['type'], Context extends MembershipContext>(
   type: Type,
-  receiver: Receiver<Type, View>,
-): RoleReceiver<View> =>
+  receiver: Receiver<Type, Context>,
+): RoleReceiver<Context> =>
   fromAnyone(type, {
     ...receiver,
     guard: (r, msg, src) =>

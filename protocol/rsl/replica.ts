@@ -17,9 +17,9 @@ import { type Acceptor, initAcceptor, recordCheckpoint, restartAcceptor } from '
 import { type Ballot, FIRST_VIEW, higherOf, isSame } from './ballot.ts';
 import { boundedSum, type Constants, replicaIndex } from './configuration.ts';
 import { type Election, initElection, nextView, observeView } from './election.ts';
-import { advertisedCheckpoint, type Executor, initExecutor, restartExecutor } from './executor.ts';
+import { type Executor, initExecutor, restartExecutor, stableCheckpoint } from './executor.ts';
 import { initLearner, type Learner } from './learner.ts';
-import { firstConfigurations, toMembers } from './membership.ts';
+import { initialConfigurations, toMembers } from './membership.ts';
 import type { Message } from './messages.ts';
 import { initProposer, type Proposer, restartProposer, stepDown } from './proposer.ts';
 import { initReads, type Reads } from './reads.ts';
@@ -48,7 +48,7 @@ export const initReplica = (constants: Constants, application: Application): Rep
   election: initElection(constants),
   acceptor: initAcceptor(constants),
   learner: initLearner(),
-  executor: initExecutor(application, constants.parameters, firstConfigurations(constants)),
+  executor: initExecutor(application, constants.parameters, initialConfigurations(constants)),
   reads: initReads(),
 });
 
@@ -88,13 +88,13 @@ function viewAfterRestart(r: Replica): Ballot {
  * Whether the checkpoint has advanced by a quarter of the window since the last heartbeat. Leaders can propose
  * further operations only when they know of it.
  */
-const checkpointHasAdvanced = ({
+const needsEarlyHeartbeat = ({
   constants: { index, parameters },
   acceptor,
   executor,
 }: Replica): boolean =>
   !parameters.compatible
-  && advertisedCheckpoint(executor) - (acceptor.lastCheckpointed[index] ?? 0)
+  && stableCheckpoint(executor) - (acceptor.lastCheckpointed[index] ?? 0)
     >= Math.max(1, parameters.maxLogLength / 4);
 
 /** Sends a heartbeat to all replicas, itself included: periodically, and when the checkpoint has advanced. */
@@ -105,12 +105,12 @@ export const sendHeartbeat: LocalAction<Replica, Message> = {
   guard: (r, { now }) =>
     clause(
       'a heartbeat is due, or the checkpoint has advanced',
-      now >= r.nextHeartbeat || checkpointHasAdvanced(r),
+      now >= r.nextHeartbeat || needsEarlyHeartbeat(r),
     ),
   step: (r, { now }) => {
     const { constants, election, acceptor } = r;
     const { parameters, index } = constants;
-    const checkpoint = advertisedCheckpoint(r.executor);
+    const checkpoint = stableCheckpoint(r.executor);
     return {
       state: {
         ...r,

@@ -21,7 +21,7 @@ import { boundedSum } from './configuration.ts';
 import type { Election } from './election.ts';
 import type { Executor } from './executor.ts';
 import type { Learner } from './learner.ts';
-import { acceptsFrom, isRemoved, type MembershipView, toMembers } from './membership.ts';
+import { acceptsFrom, isRemoved, type MembershipContext, toMembers } from './membership.ts';
 import { type Message, type Operation, send } from './messages.ts';
 import type { Proposer } from './proposer.ts';
 import type { RoleAction } from './role.ts';
@@ -37,7 +37,7 @@ export interface Retry {
 }
 
 /** The part of a replica that these actions use. They change only `retry`. */
-interface RetryView extends MembershipView {
+interface RetryContext extends MembershipContext {
   readonly retry: Retry;
   readonly proposer: Proposer;
   readonly election: Election;
@@ -56,7 +56,7 @@ export const initRetry = (): Retry => ({ time: 0, view: NO_BALLOT, operation: 0,
  * Whether this replica waits for promises, or knows of an operation that it has not executed. A removed replica waits
  * for nothing.
  */
-function isWaiting(r: RetryView): boolean {
+function isWaiting(r: RetryContext): boolean {
   const { proposer, acceptor, learner, executor } = r;
   const next = executor.operationsComplete;
   const isOutstanding = (operation: Operation): boolean => operation >= next;
@@ -72,26 +72,26 @@ function isWaiting(r: RetryView): boolean {
 }
 
 /** Whether this replica waits and has made no progress since the last check. */
-const isStuck = (r: RetryView): boolean =>
+const isStuck = (r: RetryContext): boolean =>
   isSame(r.retry.view, r.election.view)
   && r.retry.operation === r.executor.operationsComplete
   && isWaiting(r);
 
-const isRetryDue = ({ retry }: RetryView, now: number): Verdict =>
+const isRetryDue = ({ retry }: RetryContext, now: number): Verdict =>
   clause('a retry period has passed', now >= retry.time);
 
 /**
  * True on every second retry, which requests a snapshot if there is another replica. The first retry assumes that only
  * messages were lost.
  */
-const isSecondTry = (r: RetryView): boolean =>
+const isSecondTry = (r: RetryContext): boolean =>
   r.retry.tries % 2 === 1 && r.constants.replicas.some((replica) => canRequestFrom(r, replica));
 
-const canRequestFrom = (r: RetryView, replica: EndPoint): boolean =>
+const canRequestFrom = (r: RetryContext, replica: EndPoint): boolean =>
   replica !== r.constants.me && acceptsFrom(r, replica);
 
 /** Counts a retry and schedules the next check. */
-const afterRetry = <Replica extends RetryView>(r: Replica, now: number): Replica => ({
+const afterRetry = <Replica extends RetryContext>(r: Replica, now: number): Replica => ({
   ...r,
   retry: {
     ...r.retry,
@@ -101,7 +101,7 @@ const afterRetry = <Replica extends RetryView>(r: Replica, now: number): Replica
 });
 
 /** There was progress, or there is nothing to wait for: checks again later. */
-export const noteProgress: RoleAction<RetryView> = {
+export const noteProgress: RoleAction<RetryContext> = {
   name: 'noteProgress',
   takes: 'nothing',
   readsClock: true,
@@ -116,7 +116,7 @@ export const noteProgress: RoleAction<RetryView> = {
 };
 
 /** `1a` again: requests the missing promises. */
-export const repeat1a: RoleAction<RetryView> = {
+export const repeat1a: RoleAction<RetryContext> = {
   name: 'repeat1a',
   takes: 'nothing',
   readsClock: true,
@@ -130,10 +130,10 @@ export const repeat1a: RoleAction<RetryView> = {
   }),
 };
 
-const hasProposals = ({ proposer }: RetryView): boolean => proposer.proposed.size > 0;
+const hasProposals = ({ proposer }: RetryContext): boolean => proposer.proposed.size > 0;
 
 /** `2a` again, for all proposals that are not executed yet. */
-export const repeat2a: RoleAction<RetryView> = {
+export const repeat2a: RoleAction<RetryContext> = {
   name: 'repeat2a',
   takes: 'nothing',
   readsClock: true,
@@ -153,7 +153,7 @@ export const repeat2a: RoleAction<RetryView> = {
 };
 
 /** Requests the votes of all replicas from the next operation on. */
-export const requestVotes: RoleAction<RetryView> = {
+export const requestVotes: RoleAction<RetryContext> = {
   name: 'askForVotes',
   takes: 'nothing',
   readsClock: true,
@@ -178,7 +178,7 @@ export interface StateSource {
 }
 
 /** Requests a snapshot from one replica, chosen nondeterministically. */
-export const requestSnapshot: RoleAction<RetryView, StateSource> = {
+export const requestSnapshot: RoleAction<RetryContext, StateSource> = {
   name: 'askForState',
   takes: 'nothing',
   readsClock: true,

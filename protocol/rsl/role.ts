@@ -13,13 +13,13 @@ import type {
 } from '../framework/action.ts';
 import type { Message } from './messages.ts';
 
-/** An action without a packet. `View` is the part of a replica that it uses. */
-export interface RoleAction<View, Choice = unknown>
-  extends Omit<LocalAction<View, Message, Choice>, 'step'> {
-  step<Replica extends View>(r: Replica, input: LocalInput<Choice>): Step<Replica, Message>;
+/** An action without a packet. `Context` is the part of a replica that it uses. */
+export interface RoleAction<Context, Choice = unknown>
+  extends Omit<LocalAction<Context, Message, Choice>, 'step'> {
+  step<Replica extends Context>(r: Replica, input: LocalInput<Choice>): Step<Replica, Message>;
 }
 
-/** An action that receives a packet. `View` is the part of a replica that it uses. */
-export interface RoleReceiver<View> extends Omit<PacketAction<View, Message>, 'step'> {
-  step<Replica extends View>(r: Replica, input: PacketInput<Message>): Step<Replica, Message>;
+/** An action that receives a packet. `Context` is the part of a replica that it uses. */
+export interface RoleReceiver<Context> extends Omit<PacketAction<Context, Message>, 'step'> {
+  step<Replica extends Context>(r: Replica, input: PacketInput<Message>): Step<Replica, Message>;
 }

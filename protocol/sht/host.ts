@@ -20,14 +20,14 @@ import { type Constants, isHost } from './configuration.ts';
 import { type DelegationMap, ownerOf, singleOwnerMap } from './delegationMap.ts';
 import type { Key, Value } from './keys.ts';
 import type { Content, Message, ShardCommand, SingleMessage } from './messages.ts';
-import { maySend, nextMessage, type Peer, type PeerTable, peerOf } from './singleDelivery.ts';
+import { maySend, nextMessage, type Peer, type PeerStates, peerOf } from './singleDelivery.ts';
 
 export interface Host {
   readonly constants: Constants;
   readonly delegationMap: DelegationMap;
   /** The keys that this host owns, with their values. */
   readonly table: OrderedMap<Value>;
-  readonly peers: PeerTable;
+  readonly peers: PeerStates;
   /**
    * No client that was forgotten has used a higher sequence number than this; 0 if none was
    * forgotten.

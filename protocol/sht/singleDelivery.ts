@@ -39,10 +39,10 @@ export interface Peer {
 }
 
 /** The peers, in the order of first contact. */
-export type PeerTable = ReadonlyMap<EndPoint, Peer>;
+export type PeerStates = ReadonlyMap<EndPoint, Peer>;
 
 /** The state of a peer. For an unknown peer, sequence numbers start after `last`. */
-export const peerOf = (peers: PeerTable, id: EndPoint, last = 0): Peer =>
+export const peerOf = (peers: PeerStates, id: EndPoint, last = 0): Peer =>
   peers.get(id) ?? { accepted: last, acked: last, unacked: [], unackedBytes: 0 };
 
 /** The highest number of the messages sent to a peer. */

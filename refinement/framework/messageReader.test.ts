@@ -154,7 +154,7 @@ describe('the reference and implementation decoders', () => {
 
   test('the error for an overlong list names the field', () => {
     expect(() => encode(LIMITED, few({ items: [1, 2, 3] }))).toThrow(
-      'cannot send `few` with 3 elements in `items`, where 2 are the most',
+      'cannot send `few` with 3 elements in `items`, but the maximum is 2',
     );
   });
 });

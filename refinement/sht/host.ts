@@ -18,7 +18,7 @@ import type {
   ShardCommand,
   SingleMessage,
 } from '../../protocol/sht/messages.ts';
-import type { Peer, PeerTable } from '../../protocol/sht/singleDelivery.ts';
+import type { Peer, PeerStates } from '../../protocol/sht/singleDelivery.ts';
 import { type Difference, difference } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
@@ -77,8 +77,8 @@ class HostComparer {
   /** The order of peers changes only when some are added or forgotten. */
   #comparePeers(
     actual: ShtHostState['peers'],
-    expected: PeerTable,
-    known?: PeerTable,
+    expected: PeerStates,
+    known?: PeerStates,
   ): Difference | undefined {
     if (actual.size !== this.#checkedPeerCount || actual.size !== expected.size) {
       const mismatch = compareSequences([...actual.keys()], [...expected.keys()], same);
@@ -186,7 +186,7 @@ function peerComparison(compareMessage: MessageComparison): Comparison<PeerState
 function stateComparison(
   compareMessage: MessageComparison,
   compareTable: Comparison<ShtHostState['table'], OrderedMap<Value>>,
-  comparePeers: Comparison<ShtHostState['peers'], PeerTable>,
+  comparePeers: Comparison<ShtHostState['peers'], PeerStates>,
 ): Comparison<ShtHostState, Host> {
   const comparePending = compareFields<PendingMessage, Packet<SingleMessage>>({
     src: same,

@@ -20,13 +20,13 @@
 import type { Bytes } from '../framework/bytes.ts';
 import { withEntry } from '../framework/insertionOrderMap.ts';
 import { ENTRY_BYTES } from './keyValue.ts';
-import type { KeyChange, StoreReply } from './storeMessages.ts';
+import type { ChangeMessage, StoreReply } from './storeMessages.ts';
 
 export interface ChangeLog {
   /** The revision of the latest change. */
   readonly revision: number;
   /** The retained changes, keyed by revision in decimal. */
-  readonly kept: ReadonlyMap<string, KeyChange>;
+  readonly kept: ReadonlyMap<string, ChangeMessage>;
   readonly bytes: number;
 }
 
@@ -53,7 +53,7 @@ export function withChange(
   limits: ChangeLimits,
 ): ChangeLog {
   const revision = changes.revision + 1;
-  const change: KeyChange =
+  const change: ChangeMessage =
     typeof effect === 'string'
       ? { type: effect, revision, key }
       : effect.value.length > limits.changedValueBytes
@@ -65,20 +65,20 @@ export function withChange(
 /** Appends a change, and discards the oldest ones until the log fits its budget. */
 export function appendChange(
   before: ChangeLog,
-  change: KeyChange,
+  change: ChangeMessage,
   limits: ChangeLimits,
 ): ChangeLog {
   let kept = withEntry(before.kept, `${change.revision}`, change);
   let bytes = before.bytes + changeBytes(change);
   while (bytes > limits.changesBytes) {
     const oldest = `${change.revision - kept.size + 1}`;
-    bytes -= changeBytes(kept.get(oldest) as KeyChange);
+    bytes -= changeBytes(kept.get(oldest) as ChangeMessage);
     kept = withEntry(kept, oldest, undefined);
   }
   return { revision: change.revision, kept, bytes };
 }
 
-const changeBytes = (change: KeyChange): number =>
+const changeBytes = (change: ChangeMessage): number =>
   ENTRY_BYTES + change.key.length + (change.type === 'set' ? change.value.length : 0);
 
 /** The revision of the latest change that is no longer kept. */
@@ -86,10 +86,13 @@ export const lastForgottenRevision = ({ revision, kept }: ChangeLog): number =>
   revision - kept.size;
 
 /** The changes after a revision, in order. They must not be forgotten. */
-export const changesAfter = ({ revision, kept }: ChangeLog, since: number): readonly KeyChange[] =>
+export const changesAfter = (
+  { revision, kept }: ChangeLog,
+  since: number,
+): readonly ChangeMessage[] =>
   Array.from(
     { length: revision - since },
-    (_, index) => kept.get(`${since + 1 + index}`) as KeyChange,
+    (_, index) => kept.get(`${since + 1 + index}`) as ChangeMessage,
   );
 
 /** Lists the changes after revision `since` to keys with `prefix`, up to the reply limits. */
@@ -100,7 +103,7 @@ export function readChanges(
 ): StoreReply {
   if (since < lastForgottenRevision(changes))
     return { type: 'forgotten', revision: lastForgottenRevision(changes) };
-  const page: KeyChange[] = [];
+  const page: ChangeMessage[] = [];
   let bytes = 0;
   for (const change of changesAfter(changes, since).filter(({ key }) => key.startsWith(prefix))) {
     bytes += changeBytes(change);

@@ -8,7 +8,7 @@ describe('verdicts', () => {
   });
 
   test('only true holds', () => {
-    const because = [{ failed: 'it gives ["a"], and must return true or false' }];
+    const because = [{ failed: 'it returns ["a"], and must return true or false' }];
     expect(clause('no host is down', ['a'])).toEqual({ failed: 'no host is down', because });
     expect(exists([1], async () => true)).toBe(false);
   });

@@ -277,7 +277,7 @@ const READ_VIOLATIONS: readonly [because: string, reads: readonly Read[]][] = [
   [OUT_OF_DATE, [read([2n], { client: 'y' })]],
   [OUT_OF_DATE, [read([2n], { seqno: 4 })]],
   // An increment changes the state, so it is not a read.
-  [OUT_OF_DATE, [read([1n], { asked: INCREMENT })]],
+  [OUT_OF_DATE, [read([1n], { payload: INCREMENT })]],
 ];
 
 describe('replication: reads', () => {

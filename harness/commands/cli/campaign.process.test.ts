@@ -139,7 +139,7 @@ describe('ironfleet campaign', () => {
       '5',
       '--json',
     );
-    expect(stderr).toContain('NOTE - of 4 replicas no more may fail than of 3: 1');
+    expect(stderr).toContain('NOTE - 4 replicas tolerate no more failures than 3: 1');
     const { options, level, verdict } = JSON.parse(stdout);
     expect({ options, level, verdict }).toEqual({
       options: { hosts: 4, compatible: true, settings: { application: 'kv', window: 2 } },

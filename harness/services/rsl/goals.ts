@@ -2,10 +2,10 @@
 import { isDeepStrictEqual as equals } from 'node:util';
 import { isSame, showBallot } from '../../../protocol/rsl/ballot.ts';
 import {
-  commandIn,
   isRemoved,
   type MemberConfiguration,
   type MembershipCommand,
+  parseCommand,
 } from '../../../protocol/rsl/membership.ts';
 import {
   type Accept2a,
@@ -320,7 +320,7 @@ const rejectsCommand =
     const last = before.executor.configurations?.at(-1);
     if (last === undefined || last !== state.executor.configurations?.at(-1)) return false;
     return batchOf(before).some((request) => {
-      const command = commandIn(before.constants, request);
+      const command = parseCommand(before.constants, request);
       return command !== undefined && predicate(last, command);
     });
   };

@@ -70,9 +70,9 @@ import { type Ballot, compareBallots, NO_BALLOT } from '../../../protocol/rsl/ba
 import { type Parameters, quorumOf } from '../../../protocol/rsl/configuration.ts';
 import {
   acceptsFrom,
-  commandIn,
   configurationInForce,
   type MemberConfiguration,
+  parseCommand,
 } from '../../../protocol/rsl/membership.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
@@ -335,7 +335,7 @@ function pendingChanges(live: readonly Replica[]): number {
   if (hasFixedMembers(live)) return 0;
   const commands = live
     .flatMap(({ election }) => [...election.receivedEarlier, ...election.receivedThisEpoch])
-    .filter((request) => commandIn((live[0] as Replica).constants, request) !== undefined);
+    .filter((request) => parseCommand((live[0] as Replica).constants, request) !== undefined);
   return 1 + new Set(commands.map(({ client, seqno }) => `${client} ${seqno}`)).size;
 }
 

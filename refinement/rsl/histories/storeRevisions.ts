@@ -13,7 +13,7 @@
  */
 import { DEFAULT_LIMITS } from '../../../spec/apps/store.ts';
 import type {
-  KeyChange,
+  ChangeMessage,
   OperationReply,
   StoreOperation,
 } from '../../../spec/apps/storeMessages.ts';
@@ -96,7 +96,7 @@ export class Revisions {
       if (write.effect !== anyValue(write.key)) this.#know({ ...write, revision: before + at + 1 });
   }
 
-  #addSpan(span: Span, changes: readonly KeyChange[]): void {
+  #addSpan(span: Span, changes: readonly ChangeMessage[]): void {
     const { call, prefix, since, until } = span;
     const isInOrder = changes.every(
       ({ key, revision }, at) =>
@@ -295,7 +295,7 @@ const setTo = (key: Bytes, value: Bytes): Effect =>
     ? `setLong ${key}`
     : `set ${key.length} ${key}${value}`;
 
-const effectIn = (change: KeyChange): Effect =>
+const effectIn = (change: ChangeMessage): Effect =>
   change.type === 'set' ? setTo(change.key, change.value) : `${change.type} ${change.key}`;
 
 function effectOf(

@@ -55,7 +55,7 @@ test.each([
   ],
   [
     append({ entries: [entry, entry, entry] }),
-    '`append` with 3 elements in `entries`, where 2 are the most',
+    '`append` with 3 elements in `entries`, but the maximum is 2',
   ],
   [append({ voters: new Set([1]) }), '`append` whose `voters[0]` is 1 and not a string'],
   [
