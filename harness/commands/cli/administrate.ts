@@ -10,7 +10,7 @@ import {
   type ServerIdentity,
   type ServiceIdentity,
 } from '../../../impl/identity/identity.ts';
-import { type ExitCode, type Use, useService } from './useService.ts';
+import { type ClientTask, type ExitCode, useService } from './useService.ts';
 
 const timeoutOption = seconds(1, 86_400);
 export const SHOW_OPTIONS = { key: typedPath, timeout: timeoutOption };
@@ -23,7 +23,7 @@ export interface AdminCommandOptions {
   readonly patience?: number;
 }
 
-export interface AdminTask<Administrator> extends Omit<Use<Administrator>, 'connect'> {
+export interface AdminTask<Administrator> extends Omit<ClientTask<Administrator>, 'connect'> {
   connect(options: AdministratorOptions): Promise<Administrator>;
 }
 

@@ -21,7 +21,7 @@ import { Backup, type BackupHeader, received } from '../../../impl/storage/backu
 import { manifestIn } from '../../../impl/storage/dataFolder.ts';
 import { connectToUser } from '../../../impl/storage/folderLock.ts';
 import { flushNames } from '../../../impl/storage/nodeDisk.ts';
-import { DatedBackup, type Pruned } from '../data/backupSeries.ts';
+import { DatedBackup, type PrunedFile } from '../data/backupSeries.ts';
 
 interface Options {
   readonly overwrite?: boolean;
@@ -59,9 +59,9 @@ async function saveDated(
   const manifest = manifestIn(data);
   if (manifest === undefined) throw noServerError(data);
   const dated = new DatedBackup(folder, manifest);
-  const report = await save(data, dated.file, dated.unfinished);
+  const report = await save(data, dated.file, dated.tempFile);
   if (report === undefined) return 1;
-  const files: Record<Pruned['outcome'], string[]> = { deleted: [], unusable: [] };
+  const files: Record<PrunedFile['outcome'], string[]> = { deleted: [], unusable: [] };
   let failure: string | undefined;
   try {
     for (const { file, outcome } of dated.deleteOlder(keep)) files[outcome].push(file);

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { byteCount, seconds } from '../../../impl/commandLine/quantity.ts';
 import { optionValue, wholeNumber } from './keyValueArguments.ts';
 import { addSystemCommand } from './systemCommand.ts';
-import { inThread, type Stop } from './thread.ts';
+import { inThread, type StopRequest } from './thread.ts';
 
 interface Options {
   readonly liveness: boolean;
@@ -72,7 +72,7 @@ export function register(program: Command): void {
     .option('--json', 'print the result as one line of JSON')
     .addHelpText('after', () => (systemHelp === undefined ? HELP : ''))
     .action(async (system: string, options: Options) => {
-      const explore = async (stop: Stop): Promise<number> => {
+      const explore = async (stop: StopRequest): Promise<number> => {
         const { exploreCommand } = await import('./exploreCommand.ts');
         const { maxMemory = DEFAULT_MEMORY } = options;
         return exploreCommand(system, { ...options, maxMemory, signal: stop });
@@ -84,5 +84,5 @@ export function register(program: Command): void {
 export interface ExploreCommandOptions extends Options {
   readonly maxMemory: number;
   /** Stops the search, which then reports its results so far. */
-  readonly signal: Stop;
+  readonly signal: StopRequest;
 }

@@ -9,7 +9,7 @@ import type { InstanceJob } from '../../search/explorer/instanceThread.ts';
 import { LifeWatch } from '../../system/endlessThread.ts';
 import type { ExploreCommandOptions } from './explore.ts';
 import { clearProgress, printParallelProgress, progressEvery } from './exploreProgress.ts';
-import { explained, noteHangs } from './thread.ts';
+import { explainOutOfMemory, reportHang } from './thread.ts';
 
 /** The interval between checks of the stop signal. */
 const POLL_MS = 50;
@@ -70,7 +70,7 @@ export async function exploreInParallel(
   const pollTimer = setInterval(() => {
     if (signal.aborted) stop.abort();
     for (const [index, { watch, live }] of watches) {
-      if (watch.hangs(signal.aborted)) noteHangs(threads[index] as number, live);
+      if (watch.hangs(signal.aborted)) reportHang(threads[index] as number, live);
     }
     const seconds = (performance.now() - startedAt) / 1_000;
     if (json || seconds < nextReport) return;
@@ -100,7 +100,7 @@ export async function exploreInParallel(
   try {
     await Promise.all(Array.from({ length: jobs }, runWorker));
   } catch (error) {
-    throw explained(error as NodeJS.ErrnoException);
+    throw explainOutOfMemory(error as NodeJS.ErrnoException);
   } finally {
     clearInterval(pollTimer);
     if (!json) clearProgress();

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { wholeNumber } from './keyValueArguments.ts';
 import { addSystemCommand } from './systemCommand.ts';
-import { inThread, type Stop } from './thread.ts';
+import { inThread, type StopRequest } from './thread.ts';
 
 interface Options {
   readonly states?: number;
@@ -40,7 +40,7 @@ export function register(program: Command): void {
     .option('--json', 'print the result as one line of JSON')
     .addHelpText('after', HELP)
     .action(async (system: string, options: Options) => {
-      const search = async (signal: Stop): Promise<number> => {
+      const search = async (signal: StopRequest): Promise<number> => {
         const { inductionCommand } = await import('./inductionCommand.ts');
         return inductionCommand(system, { ...options, signal });
       };
@@ -50,5 +50,5 @@ export function register(program: Command): void {
 
 export interface InductionCommandOptions extends Options {
   /** Read in each state, which signals to the watchdog that the search is making progress. */
-  readonly signal: Stop;
+  readonly signal: StopRequest;
 }

@@ -14,7 +14,7 @@ import { supportingInvariants } from '../../search/induction/supportingInvariant
 import { loadSystem } from '../../system/load.ts';
 import type { InductionCommandOptions } from './induction.ts';
 import { showProgress } from './progress.ts';
-import type { Stop } from './thread.ts';
+import type { StopRequest } from './thread.ts';
 
 /** Checking this many states takes half a minute or more. */
 const DEFAULT_STATES = 10_000;
@@ -57,7 +57,7 @@ export async function inductionCommand(
 /** Wraps a model to read the stop signal in each state, which serves as a heartbeat. */
 const withHeartbeat = <State, Message, Ghost, Spec>(
   model: InductionModel<State, Message, Ghost, Spec>,
-  signal: Stop,
+  signal: StopRequest,
 ): InductionModel<State, Message, Ghost, Spec> => ({
   ...model,
   ghostOf(sent, hosts) {

@@ -5,7 +5,7 @@ import { prepareFile } from '../../../impl/commandLine/outputFile.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { draftOf } from '../init/draft.ts';
-import { Project } from '../init/project.ts';
+import { NodeProject } from '../init/project.ts';
 import { usesDatabase } from '../init/servers.ts';
 
 const shellQuote = (path: string): string =>
@@ -13,7 +13,7 @@ const shellQuote = (path: string): string =>
 
 function isBackend(folder: string): boolean {
   try {
-    return usesDatabase(new Project(folder));
+    return usesDatabase(new NodeProject(folder));
   } catch {
     // A workspace may be a template, whose package.json is not JSON yet.
     return false;
@@ -21,7 +21,7 @@ function isBackend(folder: string): boolean {
 }
 
 /** The root of a monorepo is seldom the backend itself. */
-function rejectMonorepoRoot(project: Project): void {
+function rejectMonorepoRoot(project: NodeProject): void {
   if (usesDatabase(project)) return;
   const backends = project.workspaces
     .map((folder) => join(project.folder, folder))
@@ -41,7 +41,7 @@ const isInstalled = (folder: string): boolean =>
 
 /** Throws a UsageError if there is no project in the folder, or the description cannot be written. */
 export function init(folder: string, { force = false }: { readonly force?: boolean }): void {
-  const project = new Project(folder);
+  const project = new NodeProject(folder);
   rejectMonorepoRoot(project);
   const existing = ['ironfleet.ts', 'ironfleet.mts'].find((name) => existsSync(join(folder, name)));
   const file = join(
@@ -50,17 +50,17 @@ export function init(folder: string, { force = false }: { readonly force?: boole
   );
   if (existing !== undefined && !force)
     throw new UsageError(`${file} already exists; edit it, or add --force to replace it`);
-  const { text, guessed, left } = draftOf(project);
+  const { text, guessed: guesses, left: todos } = draftOf(project);
   prepareFile(file, 'the description');
   writeFileSync(file, text, { flag: force ? 'w' : 'wx' });
   if (!isInstalled(resolve(folder)))
-    left.push('Install ironfleet in this project: the description imports it.');
+    todos.push('Install ironfleet in this project: the description imports it.');
   const lines = [
     `Wrote ${file}. It guesses that`,
-    ...guessed.map((guess) => `  - ${guess}`),
+    ...guesses.map((guess) => `  - ${guess}`),
     '',
     'Left for you:',
-    ...left.map((task, index) => `  ${index + 1}. ${task}`),
+    ...todos.map((task, index) => `  ${index + 1}. ${task}`),
     '',
     'Then run:',
     `  npx ironfleet campaign ${shellQuote(isAbsolute(file) || file.startsWith('../') ? file : `./${file}`)}`,

@@ -10,7 +10,7 @@ import { describeReport, reportJson, verdictOf } from '../../evidence/trace/repo
 import { systemsOf } from '../../system/load.ts';
 import type { MonitorOptions } from './monitor.ts';
 import { printReport } from './printReport.ts';
-import type { Stop } from './thread.ts';
+import type { StopRequest } from './thread.ts';
 import { writeResults } from './writeResults.ts';
 import { prepareViews, writeViews } from './writeViews.ts';
 
@@ -25,7 +25,7 @@ const NEARLY_FULL = 0.8;
 export async function monitor(
   args: readonly string[],
   { json = false, report: folder }: MonitorOptions,
-  stop: Stop,
+  stop: StopRequest,
 ): Promise<number> {
   const { systems, files } = await systemsOf(args);
   const views = folder === undefined ? {} : { report: folder };
@@ -54,7 +54,7 @@ export async function monitor(
   }
 }
 
-async function follow(live: LiveCheck, display: Display, stop: Stop): Promise<void> {
+async function follow(live: LiveCheck, display: Display, stop: StopRequest): Promise<void> {
   let lastUpdate = { at: performance.now(), steps: 0 };
   while (!stop.aborted) {
     const hasMore = live.advance(SLICE_MS);

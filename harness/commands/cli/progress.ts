@@ -5,7 +5,7 @@
  * can be piped.
  */
 import { SingleBar } from 'cli-progress';
-import { noteProgress } from './thread.ts';
+import { recordProgress } from './thread.ts';
 
 export interface ProgressDisplay {
   /**
@@ -27,7 +27,7 @@ export function showProgress(label: string, total: number, enabled = true): Prog
       : lineDisplay(label, total);
   return {
     update: (done, note) => {
-      noteProgress(note);
+      recordProgress(note);
       update(done, note);
     },
     stop,

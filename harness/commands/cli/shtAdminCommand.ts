@@ -21,7 +21,7 @@ import {
 import { printReport } from './printReport.ts';
 import { type ProgressDisplay, showProgress } from './progress.ts';
 import { describeArrangement, describeTable, tableJson } from './shtAdminReport.ts';
-import { readKey } from './storeKinds.ts';
+import { parseKey } from './storeKinds.ts';
 import type { ExitCode } from './useService.ts';
 
 const SERVICE_FILE = 'service file';
@@ -153,7 +153,7 @@ async function moveWithProgress(
 function parseBound(text: string): bigint {
   if (/^-inf$/i.test(text)) return 0n;
   if (/^\+?inf$/i.test(text)) return KEY_INF;
-  const key = readKey(text);
+  const key = parseKey(text);
   if (key !== undefined) return key;
   throw new UsageError(
     `${text} is not a bound: it must be a key from 0 to ${KEY_INF - 1n}, in decimal or after 0x in `

@@ -178,13 +178,13 @@ test('a hash table accepts any bytes, and IronRSLKV only text', async () => {
   const json = '{"key":"1","base64":"/wCA"}\n';
   expect(await shell(['sht', 'get', sht.serviceFile, '1', '--json'])).toEqual([0, json, '']);
   const [code, , stderr] = await shell(['kv', 'set', kv.serviceFile, '1'], bytes);
-  expect([code, stderr]).toEqual([2, expect.stringContaining('take only texts')]);
+  expect([code, stderr]).toEqual([2, expect.stringContaining('accept only text')]);
 });
 
 test('a hash table key is a 64-bit number', async () => {
   for (const key of ['blue', '-', '1.5', '18446744073709551616']) {
     const [code, , stderr] = await shell(['sht', 'get', services.sht.serviceFile, key]);
-    expect([code, stderr]).toEqual([2, expect.stringContaining(`${key} is no key`)]);
+    expect([code, stderr]).toEqual([2, expect.stringContaining(`${key} is not a key`)]);
   }
 });
 

@@ -21,7 +21,13 @@ import { type Listed, StoreClient } from '../../../impl/rsl/client/storeClient.t
 import { ChangesForgottenError, type WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
 import { patternWarning } from './prefixes.ts';
 import { printReport } from './printReport.ts';
-import { orderedStore, STORES, type Store, type StoreKind, serviceOfType } from './storeKinds.ts';
+import {
+  requireOrderedStore,
+  STORES,
+  type StoreAdapter,
+  type StoreKind,
+  serviceOfType,
+} from './storeKinds.ts';
 import { type ExitCode, useService } from './useService.ts';
 
 /** The service file and the connection options. */
@@ -55,7 +61,7 @@ const OUTCOME_UNKNOWN = 'The request may have been executed, or may be executed 
 
 /** Prints the value of a key. */
 export function get(request: KeyRequest, json: boolean): Promise<ExitCode> {
-  const print = async (store: Store): Promise<ExitCode> => {
+  const print = async (store: StoreAdapter): Promise<ExitCode> => {
     const value = await store.get(request.key);
     if (json) printReport(JSON.stringify({ key: request.key, ...valueJson(value) }));
     else if (value !== undefined) printValue(value);
@@ -77,7 +83,7 @@ export async function set(
   ttl?: number,
 ): Promise<ExitCode> {
   const { service, key } = request;
-  const ordered = (expected ?? ttl) && orderedStore(service);
+  const ordered = (expected ?? ttl) && requireOrderedStore(service);
   const value = text === undefined ? await readInput() : Buffer.from(text);
   if (ordered) {
     return useStore(request, OUTCOME_UNKNOWN, async (store, options) => {
@@ -189,7 +195,10 @@ export const useStore = (
 ): Promise<ExitCode> =>
   useService({
     connect: (signal) =>
-      StoreClient.connect(orderedStore(target.service), { ...connectOptions(target), signal }),
+      StoreClient.connect(requireOrderedStore(target.service), {
+        ...connectOptions(target),
+        signal,
+      }),
     work: (store, signal) => work(store, { ...timeouts(target.timeout), signal }),
     ...(whenInterrupted !== undefined && { whenInterrupted }),
     expected: EXPECTED_ERRORS,
@@ -198,7 +207,7 @@ export const useStore = (
 function runRequest(
   request: KeyRequest,
   value: Uint8Array | undefined,
-  work: (store: Store) => Promise<ExitCode>,
+  work: (store: StoreAdapter) => Promise<ExitCode>,
   whenInterrupted = OUTCOME_UNKNOWN,
 ): Promise<ExitCode> {
   const { store, service, key } = request;

@@ -1,7 +1,8 @@
 /**
- * # Stores as a shell sees them
+ * # A common client interface for the `kv` and `sht` commands
  *
- * Keys are words, and values are bytes. A key-value store is of one of two types, which the service file tells.
+ * Keys are command-line arguments, and values are bytes. The service file determines which of the two types of
+ * key-value store is used.
  */
 import { isUtf8 } from 'node:buffer';
 import type { ClientOptions, ConnectionOptions } from '../../../impl/client/caller.ts';
@@ -16,7 +17,7 @@ import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { KEY_INF } from '../../../impl/sht/client/messages.ts';
 
-export interface Store {
+export interface StoreAdapter {
   get(key: string): Promise<Uint8Array | undefined>;
   set(key: string, value: Uint8Array): Promise<void>;
   delete(key: string): Promise<void>;
@@ -24,18 +25,18 @@ export interface Store {
 }
 
 export interface StoreKind {
-  /** Throws a {@link UsageError} for what the store cannot take. */
+  /** Throws a {@link UsageError} if the store cannot accept this key or value. */
   check(key: string, value?: Uint8Array): void;
-  /** The signal ends requests, too. */
-  connect(service: string, options: ClientOptions & ConnectionOptions): Promise<Store>;
+  /** The signal in `options` also aborts later requests. */
+  connect(service: string, options: ClientOptions & ConnectionOptions): Promise<StoreAdapter>;
 }
 
-const texts: StoreKind = {
+const textStore: StoreKind = {
   check(_, value) {
     if (value === undefined || isUtf8(value)) return;
     throw new UsageError(
-      `The value is not UTF-8, and services of type ${TEXTS} take only texts; those of type ${STORE} `
-        + 'take any bytes',
+      `The value is not UTF-8, and services of type ${KV_TYPE} accept only text; those of type ${STORE_TYPE} `
+        + 'accept any bytes',
     );
   },
   async connect(service, options) {
@@ -52,7 +53,7 @@ const texts: StoreKind = {
   },
 };
 
-const store: StoreKind = {
+const byteStore: StoreKind = {
   check: () => {},
   async connect(service, options) {
     const client = await StoreClient.connect(service, options);
@@ -66,56 +67,56 @@ const store: StoreKind = {
 };
 
 const sht: StoreKind = {
-  check: (key) => void keyOf(key),
+  check: (key) => void requireKeyNumber(key),
   async connect(service, options) {
     const client = await ShtClient.connect(service, options);
     return {
-      get: (key) => client.get(keyOf(key), options),
-      set: (key, value) => client.set(keyOf(key), value, options),
-      delete: (key) => client.set(keyOf(key), undefined, options),
+      get: (key) => client.get(requireKeyNumber(key), options),
+      set: (key, value) => client.set(requireKeyNumber(key), value, options),
+      delete: (key) => client.set(requireKeyNumber(key), undefined, options),
       close: () => client.close(),
     };
   },
 };
 
-/** The types of key-value stores. */
-const STORE = 'IronRSLStore';
-const TEXTS = 'IronRSLKV';
+const STORE_TYPE = 'IronRSLStore';
+const KV_TYPE = 'IronRSLKV';
 
-/** What each command asks, by the service file. */
+/** For each command, selects the kind of store from the service file. */
 export const STORES = {
-  kv: (file: string) => (serviceOfType(file, STORE, TEXTS).serviceType === STORE ? store : texts),
+  kv: (file: string) =>
+    serviceOfType(file, STORE_TYPE, KV_TYPE).serviceType === STORE_TYPE ? byteStore : textStore,
   sht: () => sht,
 } as const satisfies Readonly<Record<string, (file: string) => StoreKind>>;
 
-/** The service, if it has ranges and conditions. Throws a {@link UsageError} if not. */
-export function orderedStore(file: string): ServiceIdentity {
-  const service = serviceOfType(file, STORE, TEXTS);
-  if (service.serviceType === STORE) return service;
+/** Reads a service file. Throws a {@link UsageError} unless the service supports ranges and conditions. */
+export function requireOrderedStore(file: string): ServiceIdentity {
+  const service = serviceOfType(file, STORE_TYPE, KV_TYPE);
+  if (service.serviceType === STORE_TYPE) return service;
   throw new UsageError(
-    `Service ${service.friendlyName} is of type ${TEXTS}, which can only get, set and delete; `
-      + `services of type ${STORE} have lists, conditions, times to live, watches and users`,
+    `Service ${service.friendlyName} is of type ${KV_TYPE}, which can only get, set and delete; `
+      + `services of type ${STORE_TYPE} have lists, conditions, times to live, watches and users`,
   );
 }
 
-/** Throws a {@link UsageError} for a file of another service, which would not answer. */
+/** Reads a service file. Throws a {@link UsageError} for any other service type, which would not answer. */
 export function serviceOfType(file: string, ...types: readonly string[]): ServiceIdentity {
   const service = readServiceIdentity(file);
   requireServiceType(service, ...types);
   return service;
 }
 
-/** A key of a hash table, in decimal or after 0x in hexadecimal; nothing for what is none. */
-export function readKey(word: string): bigint | undefined {
-  const key = /^(?:\d{1,20}|0x[\da-f]{1,16})$/i.test(word) ? BigInt(word) : undefined;
+/** Parses a hash table key in decimal, or in hexadecimal after 0x. Returns `undefined` if it is invalid. */
+export function parseKey(text: string): bigint | undefined {
+  const key = /^(?:\d{1,20}|0x[\da-f]{1,16})$/i.test(text) ? BigInt(text) : undefined;
   return key !== undefined && key < KEY_INF ? key : undefined;
 }
 
-function keyOf(word: string): bigint {
-  const key = readKey(word);
+function requireKeyNumber(text: string): bigint {
+  const key = parseKey(text);
   if (key !== undefined) return key;
   throw new UsageError(
-    `${word} is no key: keys are whole numbers from 0 to ${KEY_INF - 1n}, in decimal or after 0x in `
+    `${text} is not a key: keys are whole numbers from 0 to ${KEY_INF - 1n}, in decimal or after 0x in `
       + 'hexadecimal',
   );
 }

@@ -1,8 +1,8 @@
 /**
- * # Commands that take a system
+ * # Commands with a system argument
  *
- * Such as `ironfleet campaign sht` or `ironfleet campaign ./ring.ts`. What the command's help shows
- * by itself all systems share; with a system, also the options that only this one has.
+ * Such as `ironfleet campaign sht` or `ironfleet campaign ./ring.ts`. Without a system, the help lists the options that
+ * all systems share. With one, it also lists that system's options.
  */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { byteCount, milliseconds } from '../../../impl/commandLine/quantity.ts';
@@ -11,48 +11,48 @@ import { flagOf, type SettingDefinitions } from '../../search/campaign/settings.
 import { builtInSystems, isModule, NAMED_SYSTEMS, SYSTEMS } from '../../system/registry.ts';
 import type { System } from '../../system/system.ts';
 import { optionValue } from './keyValueArguments.ts';
-import { isHandedOver } from './thread.ts';
+import { delegatesToWorker } from './thread.ts';
 
 export interface SystemCommand {
   readonly name: string;
   readonly description: string;
   /** The options that a system adds. */
   settings?(system: System): SettingDefinitions | Promise<SettingDefinitions>;
-  /** What its help says of a system. */
+  /** Additional help text for a system. */
   help?(system: System): Promise<string | undefined>;
   /**
-   * Whether it runs in a thread of its own. Then only that one loads the system and knows its
-   * options; the main thread hands over all arguments.
+   * True if the command runs in a worker thread. Then only the worker loads the system and knows its options; the main
+   * thread forwards all arguments.
    */
   readonly inThread: boolean;
-  /** Whether it can do without a system, and is for all built-in ones then. */
+  /** True if the system is optional. Without it, the command runs all built-in systems. */
   readonly forAll?: boolean;
 }
 
 /** Adds the command. Its action gets the system's name or path, and the options. */
-export function addSystemCommand(program: Command, described: SystemCommand): Command {
-  const { name, description, inThread, forAll = false } = described;
+export function addSystemCommand(program: Command, definition: SystemCommand): Command {
+  const { name, description, inThread, forAll = false } = definition;
   const command = program
     .command(name)
     .description(description)
     .argument(forAll ? '[system]' : '<system>');
-  command.addHelpText('after', `\n${listOfSystems(described)}`);
-  program.hook('preSubcommand', async (_, called) => {
-    if (called !== command) return;
+  command.addHelpText('after', `\n${listOfSystems(definition)}`);
+  program.hook('preSubcommand', async (_, subcommand) => {
+    if (subcommand !== command) return;
     const args = process.argv.slice(process.argv.indexOf(name) + 1);
-    const given = systemAmong(command, args);
-    if (given === undefined) return;
-    if (inThread && isHandedOver()) {
+    const nameOrPath = findSystemArgument(command, args);
+    if (nameOrPath === undefined) return;
+    if (inThread && delegatesToWorker()) {
       command.allowUnknownOption().allowExcessArguments().helpOption(false);
     } else {
       const { loadSystem } = await import('../../system/load.ts');
-      await addOwnOptions(command, described, await loadSystem(given), args);
+      await addSystemOptions(command, definition, await loadSystem(nameOrPath), args);
     }
   });
   return command;
 }
 
-const STORES = [
+const RSL_CAMPAIGN_ROW = [
   'rsl, kv, store',
   'Multi-Paxos, and the servers of its stores as whole programs',
 ] as const;
@@ -60,7 +60,7 @@ const STORES = [
 function listOfSystems({ name: command, settings }: SystemCommand): string {
   const rows = [
     ...Object.entries(SYSTEMS).map(([name, { about }]) =>
-      command === 'campaign' && name === 'rsl' ? STORES : ([name, about] as const),
+      command === 'campaign' && name === 'rsl' ? RSL_CAMPAIGN_ROW : ([name, about] as const),
     ),
     ['./ring.ts', 'your own: a module that exports a system'] as const,
   ];
@@ -68,23 +68,26 @@ function listOfSystems({ name: command, settings }: SystemCommand): string {
   return [
     'Systems:',
     ...rows.map(([name, about]) => `  ${name.padEnd(width)}  ${about}`),
-    ...(settings ? [`For the options of one: ironfleet ${command} rsl --help`] : []),
+    ...(settings ? [`For a system's own options: ironfleet ${command} rsl --help`] : []),
   ].join('\n');
 }
 
-const isNamed = ({ long, short }: Option, flag: string | undefined): boolean =>
+const hasFlag = ({ long, short }: Option, flag: string | undefined): boolean =>
   flag !== undefined && (flag === long || flag === short);
 
-/** The system among the arguments, which may stand between options that only the system knows. */
-function systemAmong(command: Command, args: readonly string[]): string | undefined {
-  const words = args.filter((arg, at) => {
-    const before = command.options.find((option) => isNamed(option, args[at - 1]));
-    return !arg.startsWith('-') && !before?.required && !before?.optional;
+/** Finds the system among the arguments. It may appear between options that are known only once it is loaded. */
+function findSystemArgument(command: Command, args: readonly string[]): string | undefined {
+  const positionals = args.filter((arg, index) => {
+    const previousOption = command.options.find((option) => hasFlag(option, args[index - 1]));
+    return !arg.startsWith('-') && !previousOption?.required && !previousOption?.optional;
   });
-  return words.find((word) => Object.hasOwn(NAMED_SYSTEMS, word) || isModule(word)) ?? words[0];
+  return (
+    positionals.find((word) => Object.hasOwn(NAMED_SYSTEMS, word) || isModule(word))
+    ?? positionals[0]
+  );
 }
 
-async function addOwnOptions(
+async function addSystemOptions(
   command: Command,
   { settings = () => ({}), help }: SystemCommand,
   system: System,
@@ -92,35 +95,35 @@ async function addOwnOptions(
 ): Promise<void> {
   const group = `Options of ${system.name}:`;
   for (const option of optionsFor(await settings(system))) {
-    if (command.options.some((other) => isNamed(other, option.long))) {
+    if (command.options.some((other) => hasFlag(other, option.long))) {
       throw new UsageError(
         `${system.name} has a setting with the flag ${option.long}, which \`${command.name()}\` has already; rename the setting`,
       );
     }
     command.addOption(option.helpGroup(group));
   }
-  const ownHelp = await help?.(system);
-  if (ownHelp !== undefined) command.addHelpText('after', `\n${ownHelp}`);
+  const systemHelp = await help?.(system);
+  if (systemHelp !== undefined) command.addHelpText('after', `\n${systemHelp}`);
   const unknown = args
     .filter((arg) => arg.startsWith('--'))
     .map((arg) => arg.split('=', 1)[0] ?? '')
-    .find((flag) => flag !== '--help' && !command.options.some((option) => isNamed(option, flag)));
+    .find((flag) => flag !== '--help' && !command.options.some((option) => hasFlag(option, flag)));
   if (unknown === undefined) return;
   for (const other of await builtInSystems()) {
-    if (!optionsFor(await settings(other)).some((option) => isNamed(option, unknown))) continue;
+    if (!optionsFor(await settings(other)).some((option) => hasFlag(option, unknown))) continue;
     throw new UsageError(
       `${unknown} is an option of ${other.name}; ${system.name} does not have it`,
     );
   }
 }
 
-/** Plain numbers are refused later, with the system's own reason, if they will not do for it. */
+/** Passes plain integers through unchecked, so that the system can reject them with its own message. */
 const numberOr =
   (read: (text: string) => number) =>
   (text: string): number =>
     /^-?\d+$/.test(text) ? Number(text) : read(text);
 
-const NUMBERS = {
+const NUMBER_PARSERS = {
   count: numberOr(() => {
     throw new InvalidArgumentError('It must be a whole number.');
   }),
@@ -132,12 +135,12 @@ const optionsFor = (settings: SettingDefinitions): readonly Option[] =>
   Object.entries(settings).flatMap(([name, { takes, about, otherwise }]) => {
     const flag = flagOf(name);
     if (takes === 'nothing') {
-      const no = flag.replace('--', '--no-');
+      const negatedFlag = flag.replace('--', '--no-');
       return [
         new Option(flag, about),
-        ...(otherwise === undefined ? [] : [new Option(no, otherwise)]),
+        ...(otherwise === undefined ? [] : [new Option(negatedFlag, otherwise)]),
       ];
     }
     const option = new Option(`${flag} <${takes}>`, about);
-    return [takes === 'name' ? option : option.argParser(NUMBERS[takes])];
+    return [takes === 'name' ? option : option.argParser(NUMBER_PARSERS[takes])];
   });

@@ -4,13 +4,13 @@ import { addKeyValueArguments } from './keyValueArguments.ts';
 
 const HELP = `
 Settings (keys in any case):
-  addr=HOST      where to listen           (from the private key file)
-  port=PORT      on which port             (from the private key file)
+  addr=HOST      address to listen on      (from the private key file)
+  port=PORT      port to listen on         (from the private key file)
   verbose=BOOL   log rejected peers and unreachable servers (false)
 
 Start it once for each server of a service, with that server's private key file. Every second it
-sends a greeting to one of the servers, perhaps itself, and it prints what arrives and from whom.
-Control-C ends it.
+sends a message to one of the servers, possibly itself, and prints each received message and sender.
+Ctrl-C stops it.
 
 Example, after \`ironfleet create-certs name=MyTest type=Test ...\`:
   $ npx ironfleet test-io certs/MyTest.Test.service.txt certs/MyTest.Test.server1.private.txt
@@ -19,13 +19,15 @@ Example, after \`ironfleet create-certs name=MyTest type=Test ...\`:
 export function register(program: Command): void {
   const command = program
     .command('test-io')
-    .description('Try out the transport: greet the servers of a service and print what arrives.')
+    .description(
+      'test the transport: send messages to the servers of a service and print what arrives',
+    )
     .addHelpText('after', HELP);
-  const words = {
+  const positionals = {
     service: "the service file, which lists the service's servers",
-    private: 'the private key file of the server to be',
+    private: 'the private key file of this server',
   };
-  addKeyValueArguments(command, words, run);
+  addKeyValueArguments(command, positionals, run);
 }
 
 async function run(args: readonly string[]): Promise<void> {
@@ -35,12 +37,12 @@ async function run(args: readonly string[]): Promise<void> {
   const { testIo } = await import('../../../impl/network/testIo.ts');
   const { stopSignal } = await import('../../../impl/server/stopSignals.ts');
   const kinds = { addr: hostAddress, port, verbose: flag };
-  const given = serverArguments(args, Object.keys(kinds));
-  const options = parseKeyValues(given.options, kinds);
+  const serverArgs = serverArguments(args, Object.keys(kinds));
+  const options = parseKeyValues(serverArgs.options, kinds);
   await testIo(
     {
-      service: identity.readServiceIdentity(given.serviceFile),
-      me: identity.readPrivateIdentity(given.privateKeyFile),
+      service: identity.readServiceIdentity(serverArgs.serviceFile),
+      me: identity.readPrivateIdentity(serverArgs.privateKeyFile),
       host: options.addr,
       port: options.port,
       print: (line) => process.stdout.write(`${line}\n`),

@@ -4,33 +4,32 @@
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { exitCodeOf, stopSignal } from '../../../impl/server/stopSignals.ts';
 
-/** 0 or 1, or that of a signal. */
+/** 0, 1, or the exit code for a signal. */
 export type ExitCode = number;
 
-/** A class of errors. */
-type Kind = abstract new (...args: never[]) => Error;
+type ErrorClass = abstract new (...args: never[]) => Error;
 
-export interface Use<Client> {
+export interface ClientTask<Client> {
   connect(signal: AbortSignal): Promise<Client>;
   work(client: Client, signal: AbortSignal): Promise<ExitCode>;
-  /** What becomes of the work when it is interrupted, in a sentence; nothing if that is how it ends. */
+  /** A sentence to print on a signal, about the state of the work. Omitted if a signal is the normal way to stop. */
   readonly whenInterrupted?: string;
-  /** Errors that may happen. */
-  readonly expected: readonly Kind[];
+  /** Errors that are reported to the user instead of being rethrown. */
+  readonly expected: readonly ErrorClass[];
 }
 
-/** Connects, works and closes the client. An expected error is one line, and exit code 1. */
+/** Connects, runs `work` and closes the client. For an expected error, prints one line and returns exit code 1. */
 export async function useService<Client extends { close(): void }>({
   connect,
   work,
   whenInterrupted,
   expected,
-}: Use<Client>): Promise<ExitCode> {
+}: ClientTask<Client>): Promise<ExitCode> {
   const signal = stopSignal();
   const interrupted = new Promise<never>((_, reject) => {
     signal.addEventListener('abort', () => reject(signal.reason));
   });
-  interrupted.catch(() => {}); // It may come before anything waits for it.
+  interrupted.catch(() => {}); // It may reject before anything awaits it.
   let client: Client | undefined;
   try {
     client = await connect(signal);
@@ -42,7 +41,7 @@ export async function useService<Client extends { close(): void }>({
       }
       return exitCodeOf(signal.reason);
     }
-    if (!expected.some((kind) => error instanceof kind)) throw error;
+    if (!expected.some((errorClass) => error instanceof errorClass)) throw error;
     process.stderr.write(`ERROR - ${terminalLine((error as Error).message)}\n`);
     return 1;
   } finally {

@@ -1,4 +1,4 @@
-/** # What `ironfleet users` does */
+/** # The command `ironfleet users` */
 import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { requireAdministrator } from '../../../impl/client/caller.ts';
@@ -16,7 +16,7 @@ import { readPassword } from './passwordInput.ts';
 import { patternWarning, prefixesToGrant, prefixToRevoke } from './prefixes.ts';
 import { printReport } from './printReport.ts';
 import { useStore } from './storeCommand.ts';
-import { orderedStore } from './storeKinds.ts';
+import { requireOrderedStore } from './storeKinds.ts';
 import type { ExitCode } from './useService.ts';
 
 interface Flags {
@@ -28,84 +28,86 @@ interface Flags {
   readonly literal?: boolean;
 }
 
-interface Given {
+interface Invocation {
   readonly service: ServiceIdentity;
   readonly user: string;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly flags: Flags & { readonly outputDir: string };
   readonly password: string | undefined;
 }
 
-const ORDERS = {
+const SUBCOMMANDS = {
   async list(users, { flags }) {
     for (const user of await users.list()) {
-      printReport(flags.json ? jsonOf(user) : textOf(user));
+      printReport(flags.json ? formatUserJson(user) : formatUser(user));
       for (const { prefix, access } of user.rights.filter(({ prefix }) => prefix.includes('*')))
         printWarning(`In the right ${access} of ${user.name}, ${patternWarning(`${prefix}`)}`);
     }
   },
   add,
   remove: (users, { user }) => users.remove(user),
-  async grant(users, { user, words: [word, typed = ''], flags }) {
-    const access = word as Access;
+  async grant(users, { user, args: [accessArg, typed = ''], flags }) {
+    const access = accessArg as Access;
     const prefixes = flags.literal
       ? [typed]
       : prefixesToGrant(typed, access, await prefixesOf(users, user), printWarning);
     for (const prefix of prefixes) await users.grant(user, prefix, access);
     await printRights(users, user);
   },
-  async revoke(users, { user, words: [typed = ''], flags }) {
+  async revoke(users, { user, args: [typed = ''], flags }) {
     const prefix = flags.literal ? typed : prefixToRevoke(typed, await prefixesOf(users, user));
-    const wasThere = await users.revoke(user, prefix);
+    const existed = await users.revoke(user, prefix);
     await printRights(users, user);
-    if (!wasThere) throw new RequestRefusedError(`${user} has no right with exactly this prefix`);
+    if (!existed) throw new RequestRefusedError(`${user} has no right with exactly this prefix`);
   },
   password: (users, { user, password }) => users.setPassword(user, password),
-} as const satisfies Readonly<Record<string, (users: StoreUsers, given: Given) => Promise<void>>>;
+} as const satisfies Readonly<
+  Record<string, (users: StoreUsers, invocation: Invocation) => Promise<void>>
+>;
 
-export type Order = keyof typeof ORDERS;
+export type UsersSubcommand = keyof typeof SUBCOMMANDS;
 
 export async function run(
-  order: Order,
-  [file = '', user = '', ...words]: readonly string[],
+  subcommand: UsersSubcommand,
+  [file = '', user = '', ...args]: readonly string[],
   flags: Flags,
 ): Promise<ExitCode> {
-  const service = orderedStore(file);
+  const service = requireOrderedStore(file);
   if (service.clients === undefined) {
     throw new UsageError(
       `Service ${service.friendlyName} has no users: every client that reaches a server may read and change all keys. `
-        + 'To close it, restore its backup in a new service that is created with clients=',
+        + 'To restrict access, restore its backup in a new service that is created with clients=',
     );
   }
   const { timeout, key: keyFile, outputDir = dirname(file) } = flags;
   if (keyFile === undefined) throw new UsageError("Give --key an administrator's private key file");
   requireAdministrator(service, readCredentials(keyFile));
-  const password = order === 'password' && !flags.none ? await readPassword() : undefined;
-  const whenInterrupted = order === 'list' ? undefined : 'The change may have been made';
+  const password = subcommand === 'password' && !flags.none ? await readPassword() : undefined;
+  const whenInterrupted = subcommand === 'list' ? undefined : 'The change may have been made';
   return useStore(
     { service: file, timeout, keyFile },
     whenInterrupted,
     async ({ client }, options) => {
-      const given = { service, user, words, password, flags: { ...flags, outputDir } };
-      await ORDERS[order](new StoreUsers(client, options), given);
+      const invocation = { service, user, args, password, flags: { ...flags, outputDir } };
+      await SUBCOMMANDS[subcommand](new StoreUsers(client, options), invocation);
       return 0;
     },
   );
 }
 
-/** The key is on disk before the service knows it. A key that is there is never used: it may be a removed user's. */
+/** Writes a new key file, then registers it. An existing key file is never reused: it may be a removed user's. */
 async function add(
   users: StoreUsers,
-  { service, user, flags: { outputDir } }: Given,
+  { service, user, flags: { outputDir } }: Invocation,
 ): Promise<void> {
   if (!isUserName(user)) throw new UsageError(`The name of a user is ${USER_NAME_RULE}`);
-  const whose = `${service.friendlyName}.${service.serviceType}.${user}`;
-  const path = join(outputDir, privateFileName(whose));
+  const identityName = `${service.friendlyName}.${service.serviceType}.${user}`;
+  const path = join(outputDir, privateFileName(identityName));
   if (existsSync(path))
-    throw new UsageError(`${path} exists already; remove it, or give --output-dir`);
-  const key = await createServerCredentials(whose, new Date());
+    throw new UsageError(`${path} already exists; remove it, or give --output-dir`);
+  const key = await createServerCredentials(identityName, new Date());
   const text = privateFileText({ ...key, host: '', port: 0 });
-  await writeFiles(outputDir, [{ name: privateFileName(whose), text, mode: 0o600 }]);
+  await writeFiles(outputDir, [{ name: privateFileName(identityName), text, mode: 0o600 }]);
   await users.add(user, key.endPoint).catch((error) => {
     if (error instanceof RequestRefusedError) rmSync(path);
     throw error;
@@ -121,29 +123,29 @@ async function prefixesOf(users: StoreUsers, name: string): Promise<readonly str
 }
 
 async function printRights(users: StoreUsers, name: string): Promise<void> {
-  for (const user of await users.list()) if (user.name === name) printReport(textOf(user));
+  for (const user of await users.list()) if (user.name === name) printReport(formatUser(user));
 }
 
-/** A right that is an exception from a wider one says so. */
-function textOf({ name, hasPassword, rights }: StoreUser): string {
+/** Formats a user's rights, and marks each right that overrides a wider one. */
+function formatUser({ name, hasPassword, rights }: StoreUser): string {
   const sorted = rights.toSorted((a, b) => a.prefix.compare(b.prefix));
-  const keysOf = (prefix: Buffer) => {
+  const describeKeys = (prefix: Buffer) => {
     if (prefix.includes('*')) return `keys that begin with the characters '${prefix}'`;
     return prefix.length === 0 ? 'all keys' : `${prefix}*`;
   };
-  const lines = sorted.map(({ access, prefix }, at) => {
-    const wider = sorted.slice(0, at).findLast((other) => prefix.indexOf(other.prefix) === 0);
+  const lines = sorted.map(({ access, prefix }, index) => {
+    const wider = sorted.slice(0, index).findLast((other) => prefix.indexOf(other.prefix) === 0);
     const note =
       wider && wider.access !== access
-        ? `, overriding ${wider.access} for ${keysOf(wider.prefix)}`
+        ? `, overriding ${wider.access} for ${describeKeys(wider.prefix)}`
         : '';
-    return `  ${access.padEnd(5)}  ${keysOf(prefix)}${note}`;
+    return `  ${access.padEnd(5)}  ${describeKeys(prefix)}${note}`;
   });
   const head = `${name}${hasPassword ? ' (has a password)' : ''}`;
   return [head, ...(lines.length > 0 ? lines : ['  no rights'])].map(terminalLine).join('\n');
 }
 
-const jsonOf = ({ rights, ...user }: StoreUser): string =>
+const formatUserJson = ({ rights, ...user }: StoreUser): string =>
   JSON.stringify({
     ...user,
     rights: rights.map(({ prefix, access }) => ({ prefix: `${prefix}`, access })),

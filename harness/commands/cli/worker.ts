@@ -12,14 +12,14 @@ Start one on each machine, in any order, before or during campaigns:
   ironfleet worker --queue redis://redis.example.org
   ironfleet campaign rsl --time 1h --queue redis://redis.example.org
 
-Workers may come, go and be killed at any time; results do not depend on them.
-They need the same version of ironfleet as the campaign and, for a system of your
-own, the same files: in the same place below the current folder, or by --module.
-A password belongs in the environment, where no list of processes shows it:
+Workers may join, leave or be killed at any time without affecting results. They
+need the same version of ironfleet as the campaign and, for your own system, the
+same files: at the same path below the current folder, or through --module.
+Pass a password in the environment, where process listings do not show it:
   REDIS_URL=rediss://:PASSWORD@redis.example.org ironfleet worker
 
-With TLS and an authority of your own, Node has to know its certificate; a Redis that
-wants one from its clients, too, gets that of the files in the URL:
+For TLS with a private certificate authority, give Node its certificate. If Redis
+requires a client certificate, name its files in the URL:
   NODE_EXTRA_CA_CERTS=ca.crt \\
     ironfleet worker --queue 'rediss://redis.example.org?cert=client.crt&key=client.key'`;
 
@@ -29,7 +29,7 @@ export function register(program: Command): void {
     .description('run batches of campaigns that other machines have started')
     .option('--queue [url]', 'the Redis that the campaigns use (default: REDIS_URL)')
     .option('--jobs <count>', 'threads (default: one for each core)', wholeNumber(1, 1_024))
-    .option('--module <path...>', 'systems of your own that it may run')
+    .option('--module <path...>', 'modules of your own systems that it may run')
     .addHelpText('after', HELP)
     .action(async (options: WorkerCommandOptions) => {
       const { workerCommand } = await import('./workerCommand.ts');

@@ -6,23 +6,23 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-const full = (): void => {
+const failingWrite = (): void => {
   throw new UsageError('could not write a.html: the disk is full');
 };
 
 test.each([
-  ['a refusal remains one', 1, 1],
-  ['a result that is green is not whole', 0, 2],
-  ['a signal is told', 130, 130],
-])('what cannot be written is told, and keeps no other file from it: %s', (_, code, expected) => {
-  const said = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
-  const other = vi.fn();
-  expect(writeResults(code, full, other)).toBe(expected);
-  expect(other).toHaveBeenCalledOnce();
-  expect(said.mock.calls).toEqual([['ERROR - could not write a.html: the disk is full\n']]);
+  ['a violation keeps its exit code', 1, 1],
+  ['success becomes exit code 2', 0, 2],
+  ['a signal keeps its exit code', 130, 130],
+])('a failed write is reported, and does not prevent later writes: %s', (_, code, expected) => {
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  const nextWrite = vi.fn();
+  expect(writeResults(code, failingWrite, nextWrite)).toBe(expected);
+  expect(nextWrite).toHaveBeenCalledOnce();
+  expect(stderr.mock.calls).toEqual([['ERROR - could not write a.html: the disk is full\n']]);
 });
 
-test('gives the exit code where all is written, and hides no bug', () => {
+test('returns the exit code if all writes succeed, and rethrows unexpected errors', () => {
   expect(writeResults(0, () => {})).toBe(0);
   const broken = (): void => {
     throw new TypeError('a bug');

@@ -5,24 +5,24 @@ import { HistoryReader } from '../../evidence/history/reader.ts';
 import { ironfleet } from '../../testing/serverProcess.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 import { findService } from '../local/services.ts';
-import { nameClock } from './check.ts';
+import { setClockId } from './check.ts';
 import { runCrashes } from './program.ts';
 
 const home = testFolder();
 
 describe('ironfleet crash', () => {
-  test('names the clock of a history, so that it is checked with others', () => {
+  test('sets the clock id of a history once, so that it can be checked with others', () => {
     const file = join(home, 'load.history');
     const rest = '{"client":"1","invoked":7,"request":"00"}\n{"end":true,"calls":1}\n';
     writeFileSync(file, `{"format":"ironfleet-history","version":1,"service":"kv"}\n${rest}`);
-    for (const clock of ['one', 'two']) nameClock(file, clock);
+    for (const clock of ['one', 'two']) setClockId(file, clock);
     const history = HistoryReader.open(file);
     expect(history.header).toEqual({ service: 'kv', clock: 'one' });
     expect([history.next(), history.next()]).toEqual([expect.anything(), undefined]);
     history.close();
   });
 
-  test('says where it cannot run', async () => {
+  test('rejects Windows', async () => {
     const kv = await findService('kv');
     const limits = { cycles: 1, round: 1, seed: 1, servers: 1, rate: 1 };
     const options = { ...limits, folder: home, signal: AbortSignal.abort(), onCycle: () => {} };
@@ -32,20 +32,20 @@ describe('ironfleet crash', () => {
     await expect(run).rejects.toThrow('Windows');
   });
 
-  test('finds that servers which are killed lose nothing', async () => {
+  test('finds that killed servers lose nothing', async () => {
     const data = join(home, 'kv');
     const args = ['--cycles', '3', '--seed', '2', '--time', '15s', '--data', data, '--json'];
     const { code, stdout, stderr } = await ironfleet('crash', 'kv', ...args);
     expect([code, stderr]).toEqual([0, '']);
     const report = JSON.parse(stdout);
     expect(report).toMatchObject({ service: 'kv', seed: 2 });
-    for (const figure of ['kills', 'calls', 'steps', 'restarts']) {
-      expect(report[figure]).toBeGreaterThan(0);
+    for (const counter of ['kills', 'calls', 'steps', 'restarts']) {
+      expect(report[counter]).toBeGreaterThan(0);
     }
     expect(existsSync(data)).toBe(false);
   });
 
-  test('has clients use a service of a user, if its module says what they ask', async () => {
+  test('runs clients against a user-defined service whose module exports `request`', async () => {
     const module = join(home, 'diary.mjs');
     writeFileSync(module, DIARY);
     const args = ['--cycles', '2', '--servers', '1', '--data', join(home, 'diary'), '--json'];
@@ -54,13 +54,13 @@ describe('ironfleet crash', () => {
     expect(JSON.parse(stdout).calls).toBeGreaterThan(0);
   });
 
-  test('tells of a server that ends by itself, and keeps all files', async () => {
+  test('reports a server that exits unexpectedly, and keeps all files', async () => {
     const module = join(home, 'mortal.mjs');
     writeFileSync(module, MORTAL);
     const data = join(home, 'mortal');
     const { code, stdout } = await ironfleet('crash', module, '--servers', '1', '--data', data);
     expect(code).toBe(1);
-    expect(stdout).toMatch(/^REFUSED: server1 ended by itself, with exit code 3\n/);
+    expect(stdout).toMatch(/^REFUSED: server1 exited unexpectedly, with exit code 3\n/);
     expect(existsSync(join(data, 'round1', 'server1.log'))).toBe(true);
     const again = await ironfleet('crash', 'kv', '--data', data);
     expect(again).toMatchObject({ code: 2, stderr: expect.stringContaining('give another with') });
@@ -87,7 +87,7 @@ export const request = ({ id, choose }) => Buffer.from(choose(['a', 'b']) + id);
 await defineServer(Diary);
 `;
 
-/** A service whose servers end when they have been started again. */
+/** A service whose servers exit when they are restarted. */
 const MORTAL = `
 import { existsSync, writeFileSync } from 'node:fs';
 import { defineServer } from ${IMPL};

@@ -1,7 +1,7 @@
 /**
  * # The program behind `ironfleet crash`
  *
- * Goes in rounds, each with a new service, so that what there is to check stays within bounds.
+ * Runs in rounds, each with a new service, to bound the amount of data to check.
  */
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,56 +9,54 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { Random } from '../../simulation/random.ts';
 import { openFolder } from '../local/folder.ts';
 import type { LocalService } from '../local/services.ts';
-import { type Checked, checkRound } from './check.ts';
-import type { Crash } from './round.ts';
-import { ProcessFailure, Round } from './round.ts';
+import { checkRound, type RoundResult } from './check.ts';
+import type { CrashPlan } from './round.ts';
+import { CrashRound, ProcessFailure } from './round.ts';
 
 export interface CrashOptions {
-  /** How many cycles, and how many of them in a round. */
+  /** The total number of cycles. */
   readonly cycles: number;
+  /** The number of cycles per round. */
   readonly round: number;
   readonly seed: number;
   readonly servers: number;
-  /** Requests of clients in a second. */
+  /** Client requests per second. */
   readonly rate: number;
-  /** A folder that does not exist; the rounds that are green leave nothing there. */
+  /** The working folder, which must not exist yet. The files of passing rounds are deleted. */
   readonly folder: string;
-  /** Begins no further cycle once it is aborted. */
+  /** No further cycle starts once this is aborted. */
   readonly signal: AbortSignal;
   readonly onCycle: (tally: CrashTally) => void;
 }
 
-/** How much was done. */
+/** Counters of a crash test. */
 export interface CrashTally {
   cycles: number;
-  /** How often a server was killed, and how often all were at once. */
+  /** How often a server was killed, and how often all servers were killed together. */
   kills: number;
   allAtOnce: number;
-  /** Calls of clients, steps of servers and their restarts that were checked. */
+  /** The numbers of client calls, server steps and restarts that were checked. */
   calls: number;
   steps: number;
   restarts: number;
 }
 
 export interface CrashReport extends CrashTally {
-  /** What was refused, and the folder of the round with all files. */
+  /** The reason for the failure, and the folder with all files of the failed round. */
   readonly failure?: { readonly reason: string; readonly folder: string };
 }
 
-/**
- * Servers that are down leave their ports free, so two programs that run at once begin to look at
- * different places.
- */
+/** Depends on the process id, so that a concurrent run does not take the ports of servers that are currently down. */
 const FIRST_PORT = 10_000 + ((16 * process.pid) % 20_000);
 
-/** Kills servers of the service until all cycles are done or one of its rounds is refused. */
+/** Kills servers of the service until all cycles are done or a round fails. */
 export async function runCrashes(
   service: LocalService,
   options: CrashOptions,
 ): Promise<CrashReport> {
   const { cycles, seed, servers, rate, signal, folder: parent, onCycle } = options;
   const tally = { cycles: 0, kills: 0, allAtOnce: 0, calls: 0, steps: 0, restarts: 0 };
-  const count = ({ victims, again }: Crash): void => {
+  const countCrash = ({ victims, again }: CrashPlan): void => {
     const times = again === undefined ? 1 : 2;
     tally.cycles++;
     tally.kills += times * victims.length;
@@ -67,7 +65,7 @@ export async function runCrashes(
   };
   if (process.platform === 'win32') {
     throw new UsageError(
-      'Windows ends programs without telling them, so their records would lack the end; run this on '
+      'Windows kills processes without a signal, so their records would be incomplete; run this on '
         + 'Linux or macOS, or in WSL',
     );
   }
@@ -77,19 +75,29 @@ export async function runCrashes(
     );
   }
   const random = new Random(seed);
-  const busy = { ...service, options: service.busyOptions ?? service.options, port: FIRST_PORT };
+  const busyService = {
+    ...service,
+    options: service.busyOptions ?? service.options,
+    port: FIRST_PORT,
+  };
   makeFolder(parent);
   for (let number = 1; tally.cycles < cycles && !signal.aborted; number++) {
     const path = join(parent, `round${number}`);
     mkdirSync(path);
-    const folder = await openFolder(path, busy, { servers, trace: true });
-    const own = Math.min(options.round, cycles - tally.cycles);
-    const round = new Round(busy, folder, { cycles: own, rate, signal, onCycle: count });
+    const folder = await openFolder(path, busyService, { servers, trace: true });
+    const roundCycles = Math.min(options.round, cycles - tally.cycles);
+    const round = new CrashRound(busyService, folder, {
+      cycles: roundCycles,
+      rate,
+      signal,
+      onCycle: countCrash,
+    });
     const failure = await failureOf(async () => {
       await round.run(random);
-      const checked = await checkRound(service, folder, round.histories);
-      for (const each of ['calls', 'steps', 'restarts'] as const) tally[each] += checked[each];
-      return checked;
+      const result = await checkRound(service, folder, round.histories);
+      for (const counter of ['calls', 'steps', 'restarts'] as const)
+        tally[counter] += result[counter];
+      return result;
     });
     if (failure !== undefined) return { ...tally, failure: { reason: failure, folder: path } };
     rmSync(path, { recursive: true });
@@ -98,7 +106,7 @@ export async function runCrashes(
   return tally;
 }
 
-async function failureOf(check: () => Promise<Checked>): Promise<string | undefined> {
+async function failureOf(check: () => Promise<RoundResult>): Promise<string | undefined> {
   try {
     return (await check()).refusal;
   } catch (error) {

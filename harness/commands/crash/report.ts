@@ -1,29 +1,27 @@
-/**
- * # What came of killing servers, for people
- */
+/** # The text report of `ironfleet crash` */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { LocalService } from '../local/services.ts';
 import type { CrashReport } from './program.ts';
 
-export function crashReport(
+export function formatCrashReport(
   { name, module, load }: LocalService,
   seed: number,
   report: CrashReport,
 ): string {
   const { cycles, kills, allAtOnce, calls, steps, restarts, failure } = report;
-  const figures =
+  const summary =
     `${showCount(cycles)} cycles of ${name}, seed ${seed}: servers were killed ${showCount(kills)} times, `
     + `${showCount(allAtOnce)} times all at once`;
-  const seen = calls === 0 ? '' : `${showCount(calls)} calls of clients (B7), `;
-  const checked = `Checked ${seen}${showCount(steps)} steps of servers (B0 to B4) and ${showCount(restarts)} restarts (B5)`;
+  const callCount = calls === 0 ? '' : `${showCount(calls)} client calls (B7), `;
+  const checked = `Checked ${callCount}${showCount(steps)} server steps (B0 to B4) and ${showCount(restarts)} restarts (B5)`;
   if (failure === undefined) {
     const verdict =
       cycles === 0 ? 'NOTHING CHECKED: no server was killed' : 'GREEN: nothing is lost';
-    const lines = [verdict, figures, checked];
+    const lines = [verdict, summary, checked];
     if (module !== undefined && load === undefined) lines.push(NO_CLIENTS);
     return lines.join('\n');
   }
-  return [`REFUSED: ${failure.reason}`, figures, `All files are in ${failure.folder}`].join('\n');
+  return [`REFUSED: ${failure.reason}`, summary, `All files are in ${failure.folder}`].join('\n');
 }
 
 const NO_CLIENTS =

@@ -13,10 +13,12 @@ test('the same seed kills the same servers at the same times', () => {
 });
 
 test('servers are killed alone, with others, all at once, and while they start', () => {
-  const all = crashes(1, 3);
-  const victims = new Set(all.map(({ victims: places }) => places.join()));
+  const plans = crashes(1, 3);
+  const victims = new Set(plans.map(({ victims: indexes }) => indexes.join()));
   expect([...victims].sort()).toEqual(['0', '0,1', '0,1,2', '0,2', '1', '1,2', '2']);
-  expect(all.some(({ again }) => again !== undefined)).toBe(true);
-  expect(all.some(({ down }) => down === 0)).toBe(true);
-  expect(new Set(crashes(1, 1).map(({ victims: places }) => places.join()))).toEqual(new Set('0'));
+  expect(plans.some(({ again }) => again !== undefined)).toBe(true);
+  expect(plans.some(({ down }) => down === 0)).toBe(true);
+  expect(new Set(crashes(1, 1).map(({ victims: indexes }) => indexes.join()))).toEqual(
+    new Set('0'),
+  );
 });

@@ -1,42 +1,39 @@
 /**
- * # Servers that are killed again and again
+ * # One round of `ironfleet crash`
  *
- * Runs the servers of a new service, keeps them busy, and kills some of them in each cycle. At the end
- * clients read what there is, and all stop in good order. What clients saw and what servers did is
- * then in files.
+ * Runs the servers of a new service under load, and kills some of them in each cycle. At the end, clients read the
+ * final state and all processes shut down cleanly. The round leaves client histories and server traces in files.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Random } from '../../simulation/random.ts';
-import { argsOf, type ServiceFolder } from '../local/folder.ts';
+import { type ServiceFolder, serverArgs } from '../local/folder.ts';
 import { GuardedProcess } from '../local/guardedProcess.ts';
 import { CLI, type LoadCommand, type LocalService } from '../local/services.ts';
 
-/** How often the output of the processes is read, in milliseconds. */
-const READ_EVERY_MS = 20;
+const OUTPUT_POLL_MS = 20;
 
-/** How long a server may take to start again, in milliseconds. */
-const START_MS = 60_000;
+/** How long a server may take to start. */
+const START_TIMEOUT_MS = 60_000;
 
-/** How long clients read at the end, in seconds. */
-const READING_SECONDS = 2;
+/** How long clients read after the last cycle. */
+const FINAL_READ_SECONDS = 2;
 
 export interface RoundOptions {
-  /** How many cycles. */
   readonly cycles: number;
-  /** How many requests clients make in a second. */
+  /** Client requests per second. */
   readonly rate: number;
   /** Ends the round early. */
   readonly signal: AbortSignal;
   /** Called after each cycle. */
-  readonly onCycle: (crash: Crash) => void;
+  readonly onCycle: (crash: CrashPlan) => void;
 }
 
-/** A process that ended by itself, or did not start again. */
+/** A process exited unexpectedly, or failed to restart. */
 export class ProcessFailure extends Error {
   override readonly name = 'ProcessFailure';
-  /** What it printed last. */
+  /** The last lines of its output. */
   readonly lastLines: readonly string[];
 
   constructor(message: string, lastLines: readonly string[]) {
@@ -45,15 +42,15 @@ export class ProcessFailure extends Error {
   }
 }
 
-export class Round {
+export class CrashRound {
   readonly #servers: readonly GuardedProcess[];
   readonly #service: LocalService;
   readonly #folder: ServiceFolder;
   readonly #options: RoundOptions;
   /** Servers that have started since they were last killed. */
   readonly #ready = new Set<GuardedProcess>();
-  /** The latest order of an administrator. */
-  #order: GuardedProcess | undefined;
+  /** The most recent admin command. */
+  #adminCommand: GuardedProcess | undefined;
   #failure: ProcessFailure | undefined;
 
   constructor(service: LocalService, folder: ServiceFolder, options: RoundOptions) {
@@ -61,16 +58,16 @@ export class Round {
     this.#folder = folder;
     this.#options = options;
     this.#servers = folder.servers.map((files) => {
-      const server = new GuardedProcess(files.name, files.log, argsOf(service, folder, files));
+      const server = new GuardedProcess(files.name, files.log, serverArgs(service, folder, files));
       server.onLine = (line) => {
         if (line === '[[READY]]') this.#ready.add(server);
       };
-      server.onEnd = ({ code, signal, isWanted }) => {
+      server.onExit = ({ code, signal, isWanted }) => {
         this.#ready.delete(server);
         if (isWanted) return;
-        const how = signal ?? `exit code ${code}`;
+        const cause = signal ?? `exit code ${code}`;
         this.#failure ??= new ProcessFailure(
-          `${files.name} ended by itself, with ${how}`,
+          `${files.name} exited unexpectedly, with ${cause}`,
           server.lastLines,
         );
       };
@@ -78,52 +75,52 @@ export class Round {
     });
   }
 
-  /** Histories of what clients saw. Clients that were never answered leave none. */
+  /** The paths of the client histories. A client that never got a reply writes none. */
   get histories(): readonly string[] {
-    return ['load', 'reads'].map((each) => this.#history(each)).filter(existsSync);
+    return ['load', 'reads'].map((each) => this.#historyPath(each)).filter(existsSync);
   }
 
-  /** Throws a {@link ProcessFailure}. */
+  /** Runs all cycles. Throws a {@link ProcessFailure} if a server or client fails. */
   async run(random: Random): Promise<void> {
     const { cycles, signal, onCycle } = this.#options;
-    const reading = setInterval(() => {
+    const pollTimer = setInterval(() => {
       for (const server of this.#servers) server.readOutput();
-    }, READ_EVERY_MS);
-    const load = this.#client('load', ({ options }) => [...options, 'duration=0']);
+    }, OUTPUT_POLL_MS);
+    const load = this.#createClient('load', ({ options }) => [...options, 'duration=0']);
     try {
       await this.#start(this.#servers);
       load?.start();
       for (let cycle = 0; cycle < cycles && !signal.aborted && !this.#failure; cycle++) {
         const crash = nextCrash(random, this.#servers.length);
-        this.#giveOrder(random);
+        this.#startAdminCommand(random);
         await this.#crash(crash);
         onCycle(crash);
       }
-      await this.#order?.ended;
+      await this.#adminCommand?.exited;
       await load?.stop();
-      await this.#read();
+      await this.#readFinalState();
     } finally {
       await load?.kill();
-      await this.#order?.kill();
+      await this.#adminCommand?.kill();
       await Promise.all(this.#servers.map((server) => server.stop()));
-      clearInterval(reading);
+      clearInterval(pollTimer);
     }
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Servers may be killed before it is carried out, so it may fail. */
-  #giveOrder(random: Random): void {
-    const order = this.#service.load?.order?.(this.#folder, random, this.#servers.length);
-    if (order === undefined || this.#order?.isRunning) return;
-    this.#order = new GuardedProcess('order', join(this.#folder.path, 'orders.log'), [
+  /** Starts an admin command, unless one is running. It may fail, because servers may be killed before it completes. */
+  #startAdminCommand(random: Random): void {
+    const args = this.#service.load?.order?.(this.#folder, random, this.#servers.length);
+    if (args === undefined || this.#adminCommand?.isRunning) return;
+    this.#adminCommand = new GuardedProcess('order', join(this.#folder.path, 'orders.log'), [
       CLI,
-      ...order,
+      ...args,
     ]);
-    this.#order.start();
+    this.#adminCommand.start();
   }
 
-  async #crash({ victims, after, down, again }: Crash): Promise<void> {
-    const killed = this.#servers.filter((_, place) => victims.includes(place));
+  async #crash({ victims, after, down, again }: CrashPlan): Promise<void> {
+    const killed = this.#servers.filter((_, index) => victims.includes(index));
     await pause(after);
     await Promise.all(killed.map((server) => server.kill()));
     await pause(down);
@@ -137,41 +134,41 @@ export class Round {
 
   async #start(servers: readonly GuardedProcess[]): Promise<void> {
     for (const server of servers) server.start();
-    const until = performance.now() + START_MS;
+    const deadline = performance.now() + START_TIMEOUT_MS;
     while (!servers.every((server) => this.#ready.has(server))) {
       if (this.#failure !== undefined) throw this.#failure;
-      if (performance.now() > until) {
+      if (performance.now() > deadline) {
         const slow = servers.find((server) => !this.#ready.has(server));
         throw new ProcessFailure(
-          `${slow?.name} did not start within ${START_MS / 1_000} s`,
+          `${slow?.name} did not start within ${START_TIMEOUT_MS / 1_000} s`,
           slow?.lastLines ?? [],
         );
       }
-      await pause(READ_EVERY_MS);
+      await pause(OUTPUT_POLL_MS);
     }
   }
 
-  /** Clients see what is left, so that nothing is lost unnoticed. */
-  async #read(): Promise<void> {
-    const reads = this.#client('reads', ({ reading }) => [
+  /** Reads the final state, so that a lost write shows up in the history. */
+  async #readFinalState(): Promise<void> {
+    const reads = this.#createClient('reads', ({ reading }) => [
       ...reading,
-      `duration=${READING_SECONDS}`,
+      `duration=${FINAL_READ_SECONDS}`,
     ]);
     reads?.start();
-    await reads?.ended;
+    await reads?.exited;
   }
 
-  #client(
+  #createClient(
     name: string,
     optionsOf: (load: LoadCommand) => readonly string[],
   ): GuardedProcess | undefined {
     const { load } = this.#service;
     if (load === undefined) return undefined;
-    const own = [`rate=${this.#options.rate}`, `history=${this.#history(name)}`];
-    const args = [CLI, ...load.command, this.#folder.service, ...own, ...optionsOf(load)];
+    const commonOptions = [`rate=${this.#options.rate}`, `history=${this.#historyPath(name)}`];
+    const args = [CLI, ...load.command, this.#folder.service, ...commonOptions, ...optionsOf(load)];
     const client = new GuardedProcess(name, join(this.#folder.path, `${name}.log`), args);
-    client.onEnd = ({ code, isWanted }) => {
-      // While servers were down, clients may have got no answer at all. They do when all run again.
+    client.onExit = ({ code, isWanted }) => {
+      // The load client may get no reply at all while servers are down. Once all are running, clients must succeed.
       if (isWanted || code === 0) return;
       this.#failure ??= new ProcessFailure(
         `The clients got no answer or a wrong one: ${load.command[0]} ended with exit code ${code}`,
@@ -181,42 +178,46 @@ export class Round {
     return client;
   }
 
-  #history(name: string): string {
+  #historyPath(name: string): string {
     return join(this.#folder.path, `${name}.history`);
   }
 }
 
-/** One cycle: some servers are killed and started again. */
-export interface Crash {
-  /** Places of the servers that are killed at once. */
+/** The plan of one cycle, in which some servers are killed and restarted. Times are in milliseconds. */
+export interface CrashPlan {
+  /** The indexes of the servers that are killed together. */
   readonly victims: readonly number[];
-  /** How long all servers run before. */
+  /** How long all servers run before the kill. */
   readonly after: number;
-  /** How long those are down. */
+  /** How long the victims stay down. */
   readonly down: number;
-  /** How long after they have been started again they are killed once more, if they are. */
+  /** If set, the victims are killed a second time, this long after their restart. */
   readonly again: number | undefined;
 }
 
-const LONGEST_WORK_MS = 1_000;
-const LONGEST_DOWN_MS = 1_000;
-/** Time enough for a process to begin to recover, and too short to be done at times. */
-const LONGEST_START_MS = 600;
+const MAX_UPTIME_MS = 1_000;
+const MAX_DOWNTIME_MS = 1_000;
+/** Long enough for a process to start recovering, and sometimes too short for it to finish. */
+const MAX_SECOND_KILL_DELAY_MS = 600;
 
-/** Which servers are killed, and when. The same for the same seed, in milliseconds of the servers' own time. */
-export function nextCrash(random: Random, servers: number): Crash {
-  const all = Array.from({ length: servers }, (_, place) => place);
-  const count = random.happens(ALL) ? servers : 1 + random.below(Math.max(1, servers - 1));
-  while (all.length > count) all.splice(random.below(all.length), 1);
+/** Chooses which servers to kill, and when. The same seed produces the same plan. */
+export function nextCrash(random: Random, servers: number): CrashPlan {
+  const victims = Array.from({ length: servers }, (_, index) => index);
+  const count = random.happens(KILL_ALL_PROBABILITY)
+    ? servers
+    : 1 + random.below(Math.max(1, servers - 1));
+  while (victims.length > count) victims.splice(random.below(victims.length), 1);
   return {
-    victims: all,
-    after: random.below(LONGEST_WORK_MS),
-    down: random.happens(AT_ONCE) ? 0 : random.below(LONGEST_DOWN_MS),
-    again: random.happens(AGAIN) ? random.below(LONGEST_START_MS) : undefined,
+    victims,
+    after: random.below(MAX_UPTIME_MS),
+    down: random.happens(IMMEDIATE_RESTART_PROBABILITY) ? 0 : random.below(MAX_DOWNTIME_MS),
+    again: random.happens(SECOND_KILL_PROBABILITY)
+      ? random.below(MAX_SECOND_KILL_DELAY_MS)
+      : undefined,
   };
 }
 
-/** How often all servers are killed, are started at once, and are killed again as they start. */
-const ALL = 0.3;
-const AT_ONCE = 0.5;
-const AGAIN = 0.2;
+/** The probabilities of killing all servers, of an immediate restart, and of a second kill during start-up. */
+const KILL_ALL_PROBABILITY = 0.3;
+const IMMEDIATE_RESTART_PROBABILITY = 0.5;
+const SECOND_KILL_PROBABILITY = 0.2;

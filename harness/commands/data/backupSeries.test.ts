@@ -36,7 +36,7 @@ function add(data = DATA, time = HEADER.time): DatedBackup {
 const deleted = ({ file }: { readonly file: string }) => ({ file, outcome: 'deleted' });
 const unusable = ({ file }: { readonly file: string }) => ({ file, outcome: 'unusable' });
 
-test('the latest backups are kept, whatever the clock says', () => {
+test('the latest backups are kept, regardless of their timestamps', () => {
   const [first, second] = [add(DATA, '2090-01-01'), add(DATA, '2026-01-01')];
   add(DATA, '2025-01-01');
   const last = add(DATA, '1970-01-01');
@@ -46,17 +46,17 @@ test('the latest backups are kept, whatever the clock says', () => {
 });
 
 test('a damaged backup does not count, and is deleted when enough good ones are newer', () => {
-  const [good, cut] = [add(), add()];
-  truncateSync(cut.file, bytesOf(HEADER).length - 1);
-  expect([...add().deleteOlder(2)]).toEqual([unusable(cut)]);
-  expect([...add().deleteOlder(2)]).toEqual([deleted(cut), deleted(good)]);
+  const [good, truncated] = [add(), add()];
+  truncateSync(truncated.file, bytesOf(HEADER).length - 1);
+  expect([...add().deleteOlder(2)]).toEqual([unusable(truncated)]);
+  expect([...add().deleteOlder(2)]).toEqual([deleted(truncated), deleted(good)]);
 });
 
 test('other files, and backups of other data, are neither counted nor deleted', () => {
-  const [own, text, other] = [add(), add(), add()];
+  const [valid, text, other] = [add(), add(), add()];
   writeFileSync(text.file, 'notes');
   writeFileSync(other.file, bytesOf({ ...HEADER, service: 'Other' }));
-  writeFileSync(`${own.file}.copy`, bytesOf(HEADER));
+  writeFileSync(`${valid.file}.copy`, bytesOf(HEADER));
   mkdirSync(new DatedBackup(folder, DATA, new Date(0)).file);
   add({ ...DATA, id: '00000000-d27e-4d5c-8ab8-6ff4a7a1a0f5' });
   expect([...add().deleteOlder(2)]).toEqual([unusable(other), unusable(text)]);
@@ -65,13 +65,13 @@ test('other files, and backups of other data, are neither counted nor deleted', 
 });
 
 test('the file of a killed run is deleted, and that of a later run is not', () => {
-  const begin = () => {
-    const file = new DatedBackup(folder, DATA).unfinished;
+  const startBackup = () => {
+    const file = new DatedBackup(folder, DATA).tempFile;
     writeFileSync(file, bytesOf(HEADER));
     return { file };
   };
-  const killed = begin();
+  const killed = startBackup();
   const dated = add();
-  begin();
+  startBackup();
   expect([...dated.deleteOlder(5)]).toEqual([deleted(killed)]);
 });

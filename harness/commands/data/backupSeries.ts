@@ -1,9 +1,9 @@
 /**
  * # Dated backups in a folder
  *
- * A series has the backups of one data folder, in files named `SERVER.ID.NUMBER.TIME.backup`. The id is that of the
- * data, so other servers, services of the same name, and a server that began again without data each have their own
- * series. The number gives the order. The time is for people only, because clocks can be set.
+ * A series holds the backups of one data folder, in files named `SERVER.ID.NUMBER.TIME.backup`. The id identifies the
+ * data folder, so other servers, services of the same name, and a server that restarted without its data each have
+ * their own series. Files are ordered by number. The time is only for people, because clocks can be changed.
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
@@ -12,10 +12,10 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { Backup, type BackupHeader } from '../../../impl/storage/backup.ts';
 import type { Manifest } from '../../../impl/storage/manifest.ts';
 
-const NAME = /^[\w.-]+\.(\w+)\.(\d{6,15})\.[\d-]+T\d{6}Z\.backup(?:\.\w+\.unfinished)?$/;
+const FILE_NAME = /^[\w.-]+\.(\w+)\.(\d{6,15})\.[\d-]+T\d{6}Z\.backup(?:\.\w+\.unfinished)?$/;
 
-/** What happens to an older file. Those that are kept are not reported. */
-export interface Pruned {
+/** An older file that was deleted or found unusable. Retained backups are not reported. */
+export interface PrunedFile {
   readonly file: string;
   readonly outcome: 'deleted' | 'unusable';
 }
@@ -23,16 +23,16 @@ export interface Pruned {
 /** The next backup of a series. */
 export class DatedBackup {
   readonly file: string;
-  /** Its name until it is verified. Two runs that start at once do not share it. */
-  readonly unfinished: string;
-  /** The files that the series had before, latest first. */
+  /** The file's name until it is verified. Unique, even among concurrent runs. */
+  readonly tempFile: string;
+  /** The existing files of the series, latest first. */
   readonly #older: readonly string[];
 
   constructor(folder: string, data: Pick<Manifest, 'id' | 'name'>, now = new Date()) {
     const id = data.id.replace(/\W/g, '').slice(0, 12);
     const older = readdirSync(folder, { withFileTypes: true })
       .flatMap((entry) => {
-        const [, series, number] = NAME.exec(entry.name) ?? [];
+        const [, series, number] = FILE_NAME.exec(entry.name) ?? [];
         if (series !== id || !entry.isFile()) return [];
         return [{ file: join(folder, entry.name), number: Number(number) }];
       })
@@ -41,7 +41,7 @@ export class DatedBackup {
     const number = String((older[0]?.number ?? 0) + 1).padStart(6, '0');
     const time = now.toISOString().replace(/:|\.\d+/g, '');
     this.file = join(folder, `${server}.${id}.${number}.${time}.backup`);
-    this.unfinished = `${this.file}.${randomBytes(4).toString('hex')}.unfinished`;
+    this.tempFile = `${this.file}.${randomBytes(4).toString('hex')}.unfinished`;
     this.#older = older.map(({ file }) => file);
   }
 
@@ -49,21 +49,21 @@ export class DatedBackup {
    * Keeps the latest `keep` good backups, this one included, and deletes older ones and unfinished files. Call it when
    * this backup is verified and on disk. A file that is not recognised as a backup of this service is never deleted.
    */
-  *deleteOlder(keep: number): Generator<Pruned> {
+  *deleteOlder(keep: number): Generator<PrunedFile> {
     const { header } = Backup.open(this.file);
-    let kept = 1;
+    let keptCount = 1;
     for (const file of this.#older) {
-      if (file.endsWith('.unfinished') || (kept >= keep && backupOf(header, file))) {
+      if (file.endsWith('.unfinished') || (keptCount >= keep && backupOf(header, file))) {
         rmSync(file, { force: true });
         yield { file, outcome: 'deleted' };
-      } else if (isWhole(backupOf(header, file))) kept++;
+      } else if (isIntact(backupOf(header, file))) keptCount++;
       // Another run may have deleted it meanwhile.
       else if (existsSync(file)) yield { file, outcome: 'unusable' };
     }
   }
 }
 
-/** The backup in a file, if its first line names this service. */
+/** Opens a backup. Returns `undefined` unless its header names this service. */
 function backupOf({ service, serviceType }: BackupHeader, file: string): Backup | undefined {
   try {
     const backup = Backup.open(file);
@@ -75,12 +75,12 @@ function backupOf({ service, serviceType }: BackupHeader, file: string): Backup 
   }
 }
 
-function isWhole(backup: Backup | undefined): boolean {
+function isIntact(backup: Backup | undefined): boolean {
   if (backup === undefined) return false;
   try {
     for (const _ of backup.pieces());
     return true;
   } catch {
-    return false; // A wrong checksum, or an error of the disk.
+    return false; // A wrong checksum, or a disk error.
   }
 }

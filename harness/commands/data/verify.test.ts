@@ -37,7 +37,7 @@ const identityOf = (number: number, service = 'IronLock 1'): StoreIdentity => ({
   parameters: { retry: 200 },
 });
 
-/** The data of a lock server that holds the lock, or does not. */
+/** Creates the data folder of a lock server, and returns its path. */
 function serverData(
   number: number,
   held: boolean,
@@ -54,7 +54,7 @@ function serverData(
 }
 
 describe('the data of a stopped server', () => {
-  test('tells whose it is, how much there is, and how far each is', async () => {
+  test('is reported with its server, size and progress', async () => {
     const folders = [serverData(1, true), serverData(2, false, 'IronLock 1', [3])];
     const reports = await inspectData([lock], folders);
     expect(reports[0]).toMatchObject({
@@ -74,7 +74,7 @@ describe('the data of a stopped server', () => {
     expect(text).toMatch(/^ {2}epoch {9}3, 1 behind server1\n {2}lock {10}not held$/m);
   });
 
-  test('tells what it can of a running server, of an unknown service, and of a damaged store', async () => {
+  test('is partly reported for a running server, an unknown service, and a damaged store', async () => {
     const [running, other, damaged] = [
       serverData(1, true),
       serverData(2, true, 'Other 1'),
@@ -104,13 +104,13 @@ describe('the data of a stopped server', () => {
     expect((await verifyData([lock], [folder])).problems).toEqual([missing]);
   });
 
-  test('is sound where one host at most holds the lock', async () => {
+  test('is sound if at most one host holds the lock', async () => {
     const report = await verifyData([lock], [serverData(1, true), serverData(2, false)]);
     expect(report).toMatchObject({ problems: [], isCompared: true });
     expect(describeVerified(report)).toMatch(/^SOUND: every checksum is right, and the stores are/);
   });
 
-  test('is refused where two hold it', async () => {
+  test('fails verification if two hosts hold the lock', async () => {
     const report = await verifyData([lock], [serverData(1, true), serverData(2, true)]);
     expect(report.problems).toEqual([
       'more than one host holds the lock: server1 in epoch 4, server2 in epoch 4',
@@ -118,7 +118,7 @@ describe('the data of a stopped server', () => {
     expect(describeVerified(report)).toMatch(/^REFUSED\n {2}✗ more than one/);
   });
 
-  test('is refused where it is damaged', async () => {
+  test('fails verification if it is damaged', async () => {
     const folder = serverData(1, true);
     writeFileSync(join(folder, 'log-1b'), '');
     const { problems } = await verifyData([lock], [folder, serverData(2, true)]);
@@ -127,12 +127,12 @@ describe('the data of a stopped server', () => {
     expect((await verifyData([lock], [folder])).problems).toHaveLength(1);
   });
 
-  test('is only checked for itself where the service says no more', async () => {
+  test('is not compared with other stores if the service is unknown', async () => {
     const report = await verifyData([lock], [serverData(1, true, 'Other 1')]);
     expect(describeVerified(report)).toContain('The stores were not compared');
   });
 
-  test('is not read where it is none, of several services, or of one host twice', async () => {
+  test('is rejected if it is missing, mixes services, or has one host twice', async () => {
     const [one, other] = [serverData(1, true), serverData(1, true, 'IronLock 2')];
     await expect(verifyData([lock], [root])).rejects.toThrow(
       `has no data of a server; give ${one}`,
@@ -143,8 +143,10 @@ describe('the data of a stopped server', () => {
     await expect(verifyData([lock], [join(root, 'empty')])).rejects.toThrow(
       'has no data of a server',
     );
-    await expect(verifyData([lock], [one, other])).rejects.toThrow('is of another service than');
-    await expect(verifyData([lock], [one, one])).rejects.toThrow('are both of server1');
+    await expect(verifyData([lock], [one, other])).rejects.toThrow(
+      'belongs to a different service than',
+    );
+    await expect(verifyData([lock], [one, one])).rejects.toThrow('both belong to server1');
   });
 
   test('is not verified while a server uses it', async () => {

@@ -1,19 +1,19 @@
-/** # A first description of a project, as the text of a module */
+/** # Generates the source of a project's first system description */
 import { basename, resolve } from 'node:path';
 import { type Environment, environmentOf } from './environment.ts';
 import { type MainModule, mainModuleOf } from './mainModule.ts';
-import type { Notes, Project } from './project.ts';
+import type { InitNotes, NodeProject } from './project.ts';
 import { type Route, routesOf } from './routes.ts';
-import { type Servers, serversOf } from './servers.ts';
+import { type DatabaseServers, serversOf } from './servers.ts';
 
-export interface Draft extends Notes {
+export interface Draft extends InitNotes {
   readonly text: string;
 }
 
 /** How many routes are suggested in each list. */
 const MAX_ROUTES = 12;
 
-/** A literal of JavaScript, whatever the text. */
+/** Returns any text as a JavaScript string literal. */
 const quoted = (text: string): string =>
   `'${JSON.stringify(text).slice(1, -1).replaceAll("'", "\\'")}'`;
 
@@ -25,12 +25,12 @@ const block = (open: string, lines: readonly string[], close: string): readonly 
   close,
 ];
 
-const envLines = ({ values, blanks }: Environment): readonly string[] => [
+const envLines = ({ values, unset }: Environment): readonly string[] => [
   ...Object.entries(values).map(([name, value]) => `${name}: ${quoted(value)},`),
-  ...blanks.map((name) => `// ${name}: '',`),
+  ...unset.map((name) => `// ${name}: '',`),
 ];
 
-function serverLines({ sql, prepare, hasRedis }: Servers): readonly string[] {
+function serverLines({ sql, prepare, hasRedis }: DatabaseServers): readonly string[] {
   const step =
     prepare
     && ('path' in prepare
@@ -55,12 +55,12 @@ function suggestions(routes: readonly Route[], example: string): readonly string
   const requests = routes.map(
     ({ method, path }) => `${method} ${path}${/^P/.test(method) ? ' {}' : ''}`,
   );
-  const more = requests.length - MAX_ROUTES;
+  const omitted = requests.length - MAX_ROUTES;
   return [
     ...(requests.length > 0 ? requests : [example])
       .slice(0, MAX_ROUTES)
       .map((each) => `// ${quoted(each)},`),
-    ...(more > 0 ? [`// and ${more} more`] : []),
+    ...(omitted > 0 ? [`// and ${omitted} more`] : []),
   ];
 }
 
@@ -83,8 +83,8 @@ function requestLines(port: number, routes: readonly Route[]): readonly string[]
   ];
 }
 
-export function draftOf(project: Project): Draft {
-  const notes: Notes = { guessed: [], left: [] };
+export function draftOf(project: NodeProject): Draft {
+  const notes: InitNotes = { guessed: [], left: [] };
   const main = mainModuleOf(project, notes);
   const servers = serversOf(project, notes);
   const environment = environmentOf(project, servers, notes);
@@ -96,7 +96,7 @@ export function draftOf(project: Project): Draft {
   const description = [
     `name: ${quoted(project.manifest.name || basename(resolve(project.folder)) || 'backend')},`,
     ...block('programs: {', [...serverLines(servers), ...apiLines(main)], '},'),
-    '// What clients see when requests overlap must be what they see in some order of them.',
+    '// Overlapping requests must get the responses of some sequential order of them.',
     ...block('requests: {', requestLines(environment.port, routes), '},'),
     ...(servers.sql
       ? [
@@ -109,7 +109,7 @@ export function draftOf(project: Project): Draft {
     '// The guide is harness/programs/README.md in the package ironfleet.',
     `import { ${imports.join(', ')} } from 'ironfleet/harness';`,
     '',
-    '// The whole environment of api. The name of each program is its host name.',
+    '// The complete environment of api. The name of each program is its host name.',
     ...block('const env = {', envLines(environment), '};'),
     '',
     ...block('export default definePrograms({', description, '});'),

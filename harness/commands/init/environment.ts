@@ -1,24 +1,24 @@
 /**
  * # The environment of a project's server
  *
- * Names come from its sources and its example of `.env`. An example may hold real hosts and secrets too, so only
- * numbers, durations and a few plain words are copied from it.
+ * Variable names come from the sources and from `.env.example` or a similar file. That file may hold real hosts and
+ * secrets too, so only numbers, durations and a few plain words are copied from it.
  */
 import { DATABASES } from '../../programs/databases/definitions.ts';
-import type { Notes, Project } from './project.ts';
-import { prismaSchemaOf, type Servers } from './servers.ts';
+import type { InitNotes, NodeProject } from './project.ts';
+import { type DatabaseServers, prismaSchemaOf } from './servers.ts';
 
 export interface Environment {
   readonly port: number;
   readonly values: Readonly<Record<string, string>>;
-  /** Variables of the example that have no value here. */
-  readonly blanks: readonly string[];
+  /** Variables in the example file for which no value was chosen. */
+  readonly unset: readonly string[];
 }
 
-const EXAMPLES = ['.env.example', '.env.sample', '.env.template', '.env.dist', 'env.example'];
+const EXAMPLE_FILES = ['.env.example', '.env.sample', '.env.template', '.env.dist', 'env.example'];
 const ASSIGNMENT = /^(?:export +)?([A-Za-z_]\w*) *= *['"]?([^'"\s#]*)/gm;
 /** `process.env.A`, `process.env['A']`, Prisma's `env("A")`, convict's `env: 'A'` and Nest's `config.get('A')`. */
-const READ =
+const ENV_ACCESS =
   /\b(?:env(?:\.|(?:[[(]|: *)['"])|[cC]onfig(?:Service)?\.get\w*(?:<\w+>)?\(['"])([A-Z][A-Z\d_]+)\b/g;
 const DESTRUCTURED = /\{([^{}]*)\}\s*=\s*process\.env\b/g;
 
@@ -26,18 +26,18 @@ const SECRET = /SECRET|PASS|PWD|SALT|CREDENTIAL|(?:TOKEN|KEY|PIN)S?$/;
 const HARMLESS =
   /^(?:\d{1,7}(?:ms|[smhd])?|true|false|trace|debug|info|warn|error|development|production|test)$/;
 /** Long enough for libraries that require 32 characters. */
-const MADE_UP = 'made-up-for-the-simulation-00000';
+const FAKE_SECRET = 'made-up-for-the-simulation-00000';
 
-const OF_SQL = /(?:^|_)(?:DB|DATABASE|POSTGRES(?:QL)?|PG|MYSQL|MARIADB|TYPEORM)_?(\w*)$/;
-const OF_REDIS = /(?:^|_)(?:REDIS|VALKEY)_?(\w*)$/;
-const OWN_PORT = /^(?:(?:APP|API|HTTP|SERVER)_)?PORT$/;
-const OWN_HOST = /^(?:(?:APP|API|HTTP|SERVER)_)?HOST$/;
+const SQL_VARIABLE = /(?:^|_)(?:DB|DATABASE|POSTGRES(?:QL)?|PG|MYSQL|MARIADB|TYPEORM)_?(\w*)$/;
+const REDIS_VARIABLE = /(?:^|_)(?:REDIS|VALKEY)_?(\w*)$/;
+const LISTEN_PORT = /^(?:(?:APP|API|HTTP|SERVER)_)?PORT$/;
+const LISTEN_HOST = /^(?:(?:APP|API|HTTP|SERVER)_)?HOST$/;
 
-type Parts = readonly (readonly [part: RegExp, value: string])[];
+type ConnectionParts = readonly (readonly [part: RegExp, value: string])[];
 
 const URL_PART = /^(?:\w+_)?(?:URL|URI|DSN|CONNECTION_?STRING)$/;
 
-function partsOfSql(kind: NonNullable<Servers['sql']>): Parts {
+function sqlParts(kind: NonNullable<DatabaseServers['sql']>): ConnectionParts {
   const [scheme, user, password, database] =
     kind === 'postgres'
       ? ['postgres', 'postgres', 'any', 'postgres']
@@ -55,55 +55,55 @@ function partsOfSql(kind: NonNullable<Servers['sql']>): Parts {
   ];
 }
 
-const PARTS_OF_REDIS: Parts = [
+const REDIS_PARTS: ConnectionParts = [
   [URL_PART, `redis://redis:${DATABASES.redis.port}`],
   [/^HOST(?:NAME)?$/, 'redis'],
   [/^PORT$/, String(DATABASES.redis.port)],
   [/^(?:USER(?:NAME)?|PASS(?:WORD)?)$/, ''],
 ];
 
-/** The value that leads a variable such as `DB_HOST` to a simulated server. */
-function connectionValue(name: string, { sql, hasRedis }: Servers): string | undefined {
-  const find = (parts: Parts, part: string | undefined) =>
+/** Returns the value that points a variable such as `DB_HOST` to a simulated server. */
+function connectionValue(name: string, { sql, hasRedis }: DatabaseServers): string | undefined {
+  const find = (parts: ConnectionParts, part: string | undefined) =>
     part === undefined ? undefined : parts.find(([pattern]) => pattern.test(part))?.[1];
-  if (OF_REDIS.test(name))
-    return hasRedis ? find(PARTS_OF_REDIS, OF_REDIS.exec(name)?.[1]) : undefined;
-  return sql && find(partsOfSql(sql), name === 'DIRECT_URL' ? 'URL' : OF_SQL.exec(name)?.[1]);
+  if (REDIS_VARIABLE.test(name))
+    return hasRedis ? find(REDIS_PARTS, REDIS_VARIABLE.exec(name)?.[1]) : undefined;
+  return sql && find(sqlParts(sql), name === 'DIRECT_URL' ? 'URL' : SQL_VARIABLE.exec(name)?.[1]);
 }
 
 function namesIn(code: string): readonly string[] {
   const destructured = Array.from(code.matchAll(DESTRUCTURED), ([, names]) => names).join();
   return [
-    ...Array.from(code.matchAll(READ), ([, name = '']) => name),
+    ...Array.from(code.matchAll(ENV_ACCESS), ([, name = '']) => name),
     ...(destructured.match(/\b[A-Z][A-Z\d_]+\b/g) ?? []),
   ];
 }
 
 /** A literal in `listen` wins, because no variable changes it. */
-const PORTS = [
+const PORT_PATTERNS = [
   /\b(?:listen|serve)\(\s*(?:\{[^{}]*?\bport:\s*)?(\d{2,5})\b/,
   /\b(?:const|let|var) +(?:port|PORT) *= *(\d{2,5})\b/,
   /\b(?:env\.|_)PORT\b(?<!(?:DB|DATABASE|REDIS|PG|POSTGRES|MYSQL|SMTP|MAIL)_PORT)[ )]*(?:\|\||\?\?) *['"]?(\d{2,5})\b/,
 ];
 
 function portOf(
-  project: Project,
+  project: NodeProject,
   example: ReadonlyMap<string, string>,
-  { guessed }: Notes,
+  { guessed: guesses }: InitNotes,
 ): number {
-  const found = PORTS.flatMap((pattern) =>
+  const candidates = PORT_PATTERNS.flatMap((pattern) =>
     [...project.sources].map(([path, code]) => [path, pattern.exec(code)?.[1]] as const),
   );
   const [origin, port = '3000'] =
-    [...found, ['the example of .env', example.get('PORT')] as const].find(
+    [...candidates, ['the example .env file', example.get('PORT')] as const].find(
       ([, each]) => /^[1-9]\d*$/.test(each ?? '') && Number(each) < 65_536,
     ) ?? [];
-  guessed.push(`api listens on port ${port}, ${origin ? `from ${origin}` : 'if it reads PORT'}`);
+  guesses.push(`api listens on port ${port}, ${origin ? `from ${origin}` : 'if it reads PORT'}`);
   return Number(port);
 }
 
-/** Fastify does so by default. */
-function listensOnLoopback(project: Project): boolean {
+/** True if the server seems to listen only on localhost, which is Fastify's default. */
+function listensOnLoopback(project: NodeProject): boolean {
   const calls = [...project.sources.values()].flatMap(
     (code) => code.match(/\.listen\([^;]{0,120}/g) ?? [],
   );
@@ -115,36 +115,42 @@ function listensOnLoopback(project: Project): boolean {
   );
 }
 
-export function environmentOf(project: Project, servers: Servers, notes: Notes): Environment {
-  const assignments = project.read(EXAMPLES.find(project.isFile) ?? '').matchAll(ASSIGNMENT);
+export function environmentOf(
+  project: NodeProject,
+  servers: DatabaseServers,
+  notes: InitNotes,
+): Environment {
+  const assignments = project.read(EXAMPLE_FILES.find(project.isFile) ?? '').matchAll(ASSIGNMENT);
   const example = new Map(Array.from(assignments, ([, name = '', value = '']) => [name, value]));
   const port = portOf(project, example, notes);
   if (listensOnLoopback(project))
     notes.left.push("Let api listen on the host '0.0.0.0': requests come from other machines.");
-  const read = [...project.sources.values(), prismaSchemaOf(project)].flatMap(namesIn);
-  const names = new Set([...example.keys(), ...read, 'PORT']);
+  const usedNames = [...project.sources.values(), prismaSchemaOf(project)].flatMap(namesIn);
+  const names = new Set([...example.keys(), ...usedNames, 'PORT']);
   // Without a known name, the conventional ones are the best guess.
   for (const [name, pattern] of [
-    ['DATABASE_URL', OF_SQL],
-    ['REDIS_URL', OF_REDIS],
+    ['DATABASE_URL', SQL_VARIABLE],
+    ['REDIS_URL', REDIS_VARIABLE],
   ] as const)
     if (![...names].some((each) => pattern.test(each) && connectionValue(each, servers)))
       names.add(name);
   const valueFor = (name: string): string | undefined => {
-    if (OWN_PORT.test(name)) return String(port);
-    if (OWN_HOST.test(name)) return '0.0.0.0';
-    const given = example.get(name) ?? '';
+    if (LISTEN_PORT.test(name)) return String(port);
+    if (LISTEN_HOST.test(name)) return '0.0.0.0';
+    const exampleValue = example.get(name) ?? '';
     return (
-      connectionValue(name, servers) ?? (SECRET.test(name) ? MADE_UP : HARMLESS.exec(given)?.[0])
+      connectionValue(name, servers)
+      ?? (SECRET.test(name) ? FAKE_SECRET : HARMLESS.exec(exampleValue)?.[0])
     );
   };
   const values = [...names].flatMap((name) => {
     const value = valueFor(name);
     return value === undefined ? [] : [[name, value] as const];
   });
-  const blanks = [...example.keys()].filter((name) => valueFor(name) === undefined);
-  if (values.some(([, value]) => value === MADE_UP))
+  const unset = [...example.keys()].filter((name) => valueFor(name) === undefined);
+  if (values.some(([, value]) => value === FAKE_SECRET))
     notes.guessed.push('secrets in `env` are made up');
-  if (blanks.length > 0) notes.left.push(`Set in \`env\` what api needs of: ${blanks.join(', ')}.`);
-  return { port, values: Object.fromEntries(values), blanks };
+  if (unset.length > 0)
+    notes.left.push(`Set these variables in \`env\` if api needs them: ${unset.join(', ')}.`);
+  return { port, values: Object.fromEntries(values), unset };
 }

@@ -1,7 +1,7 @@
 /** # The module that starts a project's server */
 import { join, posix } from 'node:path';
 import { parseTsconfig, type TsConfigJsonResolved } from 'get-tsconfig';
-import type { Notes, Project } from './project.ts';
+import type { InitNotes, NodeProject } from './project.ts';
 
 export interface MainModule {
   readonly path: string;
@@ -15,18 +15,18 @@ interface Candidate extends MainModule {
 const SCRIPTS = ['start', 'start:prod', 'dev', 'start:dev', 'serve'];
 const RUNNER = /^(?:node|nodemon|tsx|ts-node(?:-dev|-esm)?|tsnd|node-dev|babel-node)$/;
 const PRELOAD = /^(?:-r|--require|--import)$/;
-/** The world does the work of these itself. */
+/** Preloaded compilers are dropped, because the simulator compiles TypeScript itself. */
 const COMPILER = /^(?:tsx|ts-node|tsconfig-paths|@swc|@babel|esbuild-register)\b/;
-/** Options whose value could be taken for the module. */
-const WITH_VALUE = /^(?:--(?:loader|env-file|ignore|ext|project|tsconfig|config)|-[eiP])$/;
-const CONVENTIONAL = ['src/', '', 'lib/'].flatMap((folder) =>
+/** Options whose value could be mistaken for the module. */
+const OPTION_WITH_VALUE = /^(?:--(?:loader|env-file|ignore|ext|project|tsconfig|config)|-[eiP])$/;
+const CONVENTIONAL_PATHS = ['src/', '', 'lib/'].flatMap((folder) =>
   ['server', 'main', 'index', 'app'].map((name) => folder + name),
 );
 
-/** A description that names this file fails, and its message says what is missing. */
-const BLANK = 'FILL-IN-THE-MAIN-MODULE';
+/** Used if no main module is found. A campaign then fails with this file name, which explains what is missing. */
+const UNKNOWN_MODULE = 'FILL-IN-THE-MAIN-MODULE';
 
-function tsconfigOf({ folder, isFile }: Project): TsConfigJsonResolved {
+function tsconfigOf({ folder, isFile }: NodeProject): TsConfigJsonResolved {
   const name = ['tsconfig.build.json', 'tsconfig.json'].find(isFile);
   try {
     return name === undefined ? {} : parseTsconfig(join(folder, name));
@@ -36,7 +36,7 @@ function tsconfigOf({ folder, isFile }: Project): TsConfigJsonResolved {
   }
 }
 
-/** The last command of a script that runs a module, since earlier ones build or migrate. */
+/** Finds the module that a script runs. Uses the last such command, since earlier ones build or migrate. */
 function commandIn(
   script: string,
   scripts: Readonly<Record<string, string>>,
@@ -49,10 +49,10 @@ function commandIn(
   const rest = words?.slice(words.findLastIndex((word) => RUNNER.test(word)) + 1) ?? [];
   const execArgv: string[] = [];
   for (const [index, word] of rest.entries()) {
-    const before = rest[index - 1] ?? '';
-    if (PRELOAD.test(before)) execArgv.push(...(COMPILER.test(word) ? [] : [before, word]));
+    const previous = rest[index - 1] ?? '';
+    if (PRELOAD.test(previous)) execArgv.push(...(COMPILER.test(word) ? [] : [previous, word]));
     else if (
-      !WITH_VALUE.test(before)
+      !OPTION_WITH_VALUE.test(previous)
       && /^(?!-).*(?:\.[cm]?[jt]s$|\/\w)|^(?:\.|index|server|app)$/.test(word)
     )
       return { path: word, execArgv };
@@ -60,7 +60,7 @@ function commandIn(
   return undefined;
 }
 
-function* candidatesOf(project: Project, outDir: string): Generator<Candidate> {
+function* candidatesOf(project: NodeProject, outDir: string): Generator<Candidate> {
   const { scripts, main } = project.manifest;
   for (const name of SCRIPTS) {
     const [script = '', origin] = [scripts[name], `the script "${name}"`];
@@ -69,35 +69,40 @@ function* candidatesOf(project: Project, outDir: string): Generator<Candidate> {
     if (/\bnest start\b/.test(script)) yield { path: `${outDir}/main`, execArgv: [], origin };
   }
   if (main) yield { path: main, execArgv: [], origin: '"main" of package.json' };
-  for (const path of CONVENTIONAL) yield { path, execArgv: [], origin: 'its name' };
+  for (const path of CONVENTIONAL_PATHS) yield { path, execArgv: [], origin: 'its name' };
 }
 
-/** Prefers TypeScript to what is built from it, which may be missing or stale. */
-export function mainModuleOf(project: Project, { guessed, left }: Notes): MainModule {
+/** Guesses the main module. Prefers TypeScript sources to build output, which may be missing or stale. */
+export function mainModuleOf(
+  project: NodeProject,
+  { guessed: guesses, left: todos }: InitNotes,
+): MainModule {
   const { compilerOptions = {}, include, files } = tsconfigOf(project);
   const { outDir = 'dist', rootDir = 'src', emitDecoratorMetadata } = compilerOptions;
   if (compilerOptions.outDir && !include && !files)
-    left.push('Add the description to "exclude" of your tsconfig, or tsc will build it too.');
+    todos.push('Add the description to "exclude" of your tsconfig, or tsc will build it too.');
   for (const { path, execArgv, origin } of candidatesOf(project, outDir)) {
     const inOutDir = posix.relative(posix.join('/', outDir), posix.join('/', path));
     const source = inOutDir.startsWith('..')
       ? undefined
       : (project.moduleAt(posix.join(rootDir, inOutDir)) ?? project.moduleAt(inOutDir));
-    const found = source ?? project.moduleAt(path);
-    if (found === undefined) continue;
-    // The world's compiler writes no decorator metadata.
-    const isBuilt = emitDecoratorMetadata && found.endsWith('ts');
-    const inRootDir = source ? inOutDir : posix.relative(rootDir, found);
-    const run = isBuilt
+    const modulePath = source ?? project.moduleAt(path);
+    if (modulePath === undefined) continue;
+    // The simulator's compiler emits no decorator metadata.
+    const needsBuild = emitDecoratorMetadata && modulePath.endsWith('ts');
+    const inRootDir = source ? inOutDir : posix.relative(rootDir, modulePath);
+    const run = needsBuild
       ? posix.join(outDir, inRootDir.replace(/(?:\.([cm]?)[jt]s)?$/, '.$1js'))
-      : found;
-    guessed.push(`api runs ${run}, from ${origin}`);
-    if (isBuilt)
-      left.push(`Build ${run} before each campaign: decorators need the metadata that tsc writes.`);
+      : modulePath;
+    guesses.push(`api runs ${run}, from ${origin}`);
+    if (needsBuild)
+      todos.push(
+        `Build ${run} before each campaign: decorators need the metadata that tsc writes.`,
+      );
     return { path: run, execArgv };
   }
-  left.push(
+  todos.push(
     'Set `run` to the module that starts your server. No script of package.json names one.',
   );
-  return { path: BLANK, execArgv: [] };
+  return { path: UNKNOWN_MODULE, execArgv: [] };
 }

@@ -1,4 +1,4 @@
-/** # What `ironfleet init` reads of a project. It runs none of its code, and never opens `.env`. */
+/** # Read-only access to a project for `ironfleet init`. Runs none of its code, and never opens `.env`. */
 import { type Dirent, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { z } from 'zod';
@@ -22,26 +22,36 @@ const manifest = z.object({
     .catch([]),
 });
 
-/** What `init` reports about the description that it writes. */
-export interface Notes {
-  /** Where each guess comes from. */
+/** The notes that `init` prints about the description that it writes. */
+export interface InitNotes {
+  /** Each guess, with its source. */
   readonly guessed: string[];
-  /** What the user has to do or to check. */
+  /** Tasks and checks that remain for the user. */
   readonly left: string[];
 }
 
 const [MAX_FOLDERS, MAX_FILES, MAX_BYTES] = [2_000, 2_000, 500_000];
 
 const SOURCE = /(?<!\.(?:d|test|spec|min)|^ironfleet)\.[cm]?[jt]s$/;
-const NO_SOURCES =
+const IGNORED_FOLDER =
   /^(?:\..*|node_modules|dist|build|out|coverage|public|generated|tests?|e2e|__\w+__)$/;
-const ENDINGS = ['', '.js', '.ts', '.mjs', '.mts', '.cjs', '.cts', '/index.js', '/index.ts'];
+const MODULE_SUFFIXES = [
+  '',
+  '.js',
+  '.ts',
+  '.mjs',
+  '.mts',
+  '.cjs',
+  '.cts',
+  '/index.js',
+  '/index.ts',
+];
 
 function entriesOf(folder: string): readonly Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1));
   } catch {
-    // What cannot be listed only leaves less to guess from.
+    // An unreadable folder only means less evidence for the guesses.
     return [];
   }
 }
@@ -54,7 +64,7 @@ function statOf(path: string) {
   }
 }
 
-function manifestIn(folder: string): z.infer<typeof manifest> {
+function readManifest(folder: string): z.infer<typeof manifest> {
   const file = join(folder, 'package.json');
   if (!existsSync(file)) {
     throw new UsageError(
@@ -65,13 +75,13 @@ function manifestIn(folder: string): z.infer<typeof manifest> {
   try {
     return manifest.parse(JSON.parse(text));
   } catch (error) {
-    const why = error instanceof z.ZodError ? firstIssue(error) : 'it is not JSON';
-    throw new UsageError(`Could not read ${file}: ${why}. Correct it, and try again`);
+    const reason = error instanceof z.ZodError ? firstIssue(error) : 'it is not JSON';
+    throw new UsageError(`Could not read ${file}: ${reason}. Correct it, and try again`);
   }
 }
 
-/** Paths begin at its folder, and have forward slashes. */
-export class Project {
+/** A Node project on disk. Paths are relative to its folder, and use forward slashes. */
+export class NodeProject {
   readonly folder: string;
   readonly manifest: z.infer<typeof manifest>;
   #sources: ReadonlyMap<string, string> | undefined;
@@ -79,10 +89,10 @@ export class Project {
   /** Throws a UsageError if the folder has no usable package.json. */
   constructor(folder: string) {
     this.folder = folder;
-    this.manifest = manifestIn(folder);
+    this.manifest = readManifest(folder);
   }
 
-  /** The first of these packages that it depends on. */
+  /** Returns the first of these packages that the project depends on. */
   dependency(...names: readonly string[]): string | undefined {
     const { dependencies, devDependencies } = this.manifest;
     return names.find((name) => name in dependencies || name in devDependencies);
@@ -107,14 +117,14 @@ export class Project {
     }
   }
 
-  /** The module that a path means, as `require` or TypeScript would find it. */
+  /** Resolves a path to a module, as `require` or TypeScript would. */
   moduleAt(path: string): string | undefined {
-    return [...ENDINGS.map((ending) => path + ending), path.replace(/js$/, 'ts')]
+    return [...MODULE_SUFFIXES.map((suffix) => path + suffix), path.replace(/js$/, 'ts')]
       .map((each) => posix.normalize(each))
       .find((each) => /(?:\.[cm]?[jt]s|(?:^|\/)[^./]+)$/.test(each) && this.isFile(each));
   }
 
-  /** The text of its own modules by path, without lines of comments, the shallowest first. */
+  /** The project's source code by path, without comment lines, in breadth-first order. */
   get sources(): ReadonlyMap<string, string> {
     this.#sources ??= new Map(
       this.#sourceFiles().map((path) => [
@@ -134,7 +144,7 @@ export class Project {
       for (const entry of entries) {
         const path = posix.join(folder, entry.name);
         if (entry.isFile() && (SOURCE.test(entry.name) || path === 'bin/www')) files.push(path);
-        if (entry.isDirectory() && !NO_SOURCES.test(entry.name) && folders.length < MAX_FOLDERS)
+        if (entry.isDirectory() && !IGNORED_FOLDER.test(entry.name) && folders.length < MAX_FOLDERS)
           folders.push(path);
       }
     }
@@ -143,8 +153,8 @@ export class Project {
 
   /** The folders of its workspaces. Only patterns that end in stars are expanded. */
   get workspaces(): readonly string[] {
-    const ofPnpm = this.read('pnpm-workspace.yaml').matchAll(/^\s*-\s*['"]?([^'"\s#]+)/gm);
-    return [...this.manifest.workspaces, ...Array.from(ofPnpm, ([, pattern = '']) => pattern)]
+    const pnpmPatterns = this.read('pnpm-workspace.yaml').matchAll(/^\s*-\s*['"]?([^'"\s#]+)/gm);
+    return [...this.manifest.workspaces, ...Array.from(pnpmPatterns, ([, pattern = '']) => pattern)]
       .flatMap((pattern) => {
         const parent = pattern.replace(/(?:\/?\*+)+$/, '');
         const names = parent === pattern ? [''] : this.list(parent);

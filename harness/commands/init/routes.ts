@@ -1,21 +1,21 @@
-/** # The routes that a search of the sources finds for Express, Fastify, Koa, Hono and Nest. They are only suggestions. */
+/** # Searches the sources for Express, Fastify, Koa, Hono and Nest routes. The results are only suggestions. */
 import { posix } from 'node:path';
-import type { Project } from './project.ts';
+import type { NodeProject } from './project.ts';
 
 export interface Route {
   readonly method: string;
   readonly path: string;
 }
 
-/** A call on a router, or one in a chain. Those of HTTP clients have other receivers. */
+/** Matches a call on a router, or a chained call. The receiver's name excludes calls on HTTP clients. */
 const CALL =
   /(?:(?:app|routes?|router|server|fastify|instance)|\)|^)[ \t]*\.(get|post|put|patch|delete)(?:<[^()]{0,200}>)?\(\s*['"`](\/[\w/:.-]*)['"`]\s*,/gim;
 const DECORATOR = /@(Controller|Get|Post|Put|Patch|Delete)\(\s*(?:['"]([\w/:.-]*)['"])?/g;
-/** A prefix for all routes of a Koa router or a Hono app, and for all of Nest. */
-const OWN_PREFIX = /(?:Router\(\{\s*prefix:|\.basePath\()\s*['"]([\w/.-]+)/;
+/** Match the prefix of a Koa router or Hono app, and the global prefix of a Nest app. */
+const ROUTER_PREFIX = /(?:Router\(\{\s*prefix:|\.basePath\()\s*['"]([\w/.-]+)/;
 const GLOBAL_PREFIX = /\.setGlobalPrefix\(\s*['"]([\w/.-]+)/;
 
-/** A router of another module, by its name or its specifier, below a prefix. */
+/** Matches a router from another module, by variable name or import specifier. */
 const ROUTER = String.raw`(?:(?:require|import)\(['"](?<specifier>[^'"]+)['"]\)|(?<name>\w+)(?:\.routes\(\))?)`;
 const PREFIX = String.raw`['"](?<prefix>/[\w/:.-]*)['"]`;
 const MOUNTS = [
@@ -31,7 +31,7 @@ const specifierOf = (name: string, code: string): string | undefined =>
   )?.[1];
 
 /** For each module that is mounted: the module that mounts it, and the prefix. */
-function mountsIn(project: Project): ReadonlyMap<string, { parent: string; prefix: string }> {
+function mountsIn(project: NodeProject): ReadonlyMap<string, { parent: string; prefix: string }> {
   const mounts = new Map<string, { parent: string; prefix: string }>();
   for (const [parent, code] of project.sources) {
     for (const { groups = {} } of MOUNTS.flatMap((pattern) => [...code.matchAll(pattern)])) {
@@ -44,7 +44,7 @@ function mountsIn(project: Project): ReadonlyMap<string, { parent: string; prefi
   return mounts;
 }
 
-function decoratedIn(code: string, globalPrefix: string): readonly Route[] {
+function decoratedRoutes(code: string, globalPrefix: string): readonly Route[] {
   let controller = '';
   return [...code.matchAll(DECORATOR)].flatMap(([, method = '', path = '']) => {
     if (method !== 'Controller') return { method, path: `${globalPrefix}/${controller}/${path}` };
@@ -53,14 +53,16 @@ function decoratedIn(code: string, globalPrefix: string): readonly Route[] {
   });
 }
 
-/** Parameters are replaced by 1. */
-export function routesOf(project: Project): readonly Route[] {
+/** Returns the project's distinct routes, with path parameters replaced by 1. */
+export function routesOf(project: NodeProject): readonly Route[] {
   const { sources } = project;
   const mounts = mountsIn(project);
   const prefixOf = (module: string, depth = 0): string => {
     const mount = depth < MAX_DEPTH ? mounts.get(module) : undefined;
-    const own = OWN_PREFIX.exec(sources.get(module) ?? '')?.[1] ?? '';
-    return mount ? `${prefixOf(mount.parent, depth + 1)}/${mount.prefix}/${own}` : own;
+    const routerPrefix = ROUTER_PREFIX.exec(sources.get(module) ?? '')?.[1] ?? '';
+    return mount
+      ? `${prefixOf(mount.parent, depth + 1)}/${mount.prefix}/${routerPrefix}`
+      : routerPrefix;
   };
   const globalPrefix = [...sources.values()]
     .map((code) => GLOBAL_PREFIX.exec(code)?.[1])
@@ -70,11 +72,11 @@ export function routesOf(project: Project): readonly Route[] {
       method,
       path: `${prefixOf(module)}/${path}`,
     })),
-    ...decoratedIn(code, globalPrefix ?? ''),
+    ...decoratedRoutes(code, globalPrefix ?? ''),
   ]);
-  const plain = routes.map(({ method, path }) => ({
+  const normalised = routes.map(({ method, path }) => ({
     method: method.toUpperCase(),
     path: `/${path.replace(/:\w+/g, '1').split('/').filter(Boolean).join('/')}`,
   }));
-  return [...new Map(plain.map((route) => [`${route.method} ${route.path}`, route])).values()];
+  return [...new Map(normalised.map((route) => [`${route.method} ${route.path}`, route])).values()];
 }

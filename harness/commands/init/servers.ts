@@ -1,18 +1,18 @@
-/** # The database servers that a project needs, and what creates its tables */
+/** # Detects a project's database servers, and how its tables are created */
 import {
   DATABASE_KINDS,
   DATABASES,
   type DatabaseKind,
 } from '../../programs/databases/definitions.ts';
-import type { Notes, Project } from './project.ts';
+import type { InitNotes, NodeProject } from './project.ts';
 
 export type Preparation = { readonly command: string } | { readonly path: string };
 
-export interface Servers {
-  /** The program `db`. */
+export interface DatabaseServers {
+  /** The kind of SQL server that runs as the program `db`. */
   readonly sql: Exclude<DatabaseKind, 'redis'> | undefined;
   readonly prepare: Preparation | undefined;
-  /** The program `redis`. */
+  /** True if the description needs the program `redis`. */
   readonly hasRedis: boolean;
 }
 
@@ -34,15 +34,15 @@ const CLIENTS: Readonly<Record<DatabaseKind, readonly string[]>> = {
 
 const UNSUPPORTED = ['mongodb', 'mongoose', 'mssql', 'oracledb', 'amqplib', 'kafkajs', 'nats'];
 
-export function prismaSchemaOf(project: Project): string {
+export function prismaSchemaOf(project: NodeProject): string {
   const inFolder = project.list('prisma/schema').map((name) => `prisma/schema/${name}`);
   return ['prisma/schema.prisma', 'schema.prisma', ...inFolder]
     .map((path) => project.read(path))
     .join('');
 }
 
-/** What shows that the project uses this kind of server. */
-function evidenceOf(project: Project, kind: DatabaseKind): string | undefined {
+/** Returns the evidence that the project uses this kind of server, or `undefined`. */
+function evidenceOf(project: NodeProject, kind: DatabaseKind): string | undefined {
   const provider = /^\s*provider\s*=\s*"(postgres|mysql)/m.exec(prismaSchemaOf(project))?.[1];
   if (provider !== undefined && kind !== 'redis')
     return (provider === 'mysql') === (kind === 'mariadb') ? "Prisma's schema" : undefined;
@@ -50,13 +50,13 @@ function evidenceOf(project: Project, kind: DatabaseKind): string | undefined {
   return client && `the dependency ${client}`;
 }
 
-export const usesDatabase = (project: Project): boolean =>
+export const usesDatabase = (project: NodeProject): boolean =>
   DATABASE_KINDS.some((kind) => evidenceOf(project, kind));
 
 const SQL_FOLDERS = ['', 'db/', 'sql/', 'database/', 'src/', 'src/db/'];
 const MIGRATE_SCRIPT = /^(?:db:)?migrat(?:e|ions?)(?::(?:up|run|latest|deploy))?$/;
 
-function commandOf(project: Project): string | undefined {
+function migrationCommand(project: NodeProject): string | undefined {
   const { scripts, dependencies, devDependencies } = project.manifest;
   if (prismaSchemaOf(project) !== '') {
     if (project.list('prisma/migrations').length > 0) return 'prisma migrate deploy';
@@ -79,8 +79,8 @@ function commandOf(project: Project): string | undefined {
   return project.dependency('node-pg-migrate') && 'node-pg-migrate up';
 }
 
-function preparationOf(project: Project): Preparation | undefined {
-  const command = commandOf(project);
+function preparationOf(project: NodeProject): Preparation | undefined {
+  const command = migrationCommand(project);
   if (command !== undefined) return { command };
   const inFolders = (name: string) => SQL_FOLDERS.map((folder) => folder + name);
   const path =
@@ -90,44 +90,47 @@ function preparationOf(project: Project): Preparation | undefined {
   return path === undefined ? undefined : { path };
 }
 
-function noteLimits(project: Project, left: string[]): void {
-  const other = project.dependency(...UNSUPPORTED);
-  if (other !== undefined)
-    left.push(
-      `There is no server for ${other} in the simulation. If api needs it, add a \`replace\`.`,
+function warnOfUnsupported(project: NodeProject, todos: string[]): void {
+  const unsupported = project.dependency(...UNSUPPORTED);
+  if (unsupported !== undefined)
+    todos.push(
+      `There is no server for ${unsupported} in the simulation. If api needs it, add a \`replace\`.`,
     );
   const hasAdapter = project.dependency('@prisma/adapter-pg', '@prisma/adapter-mariadb');
   if (project.dependency('@prisma/client') && !hasAdapter) {
-    left.push(
+    todos.push(
       "Let Prisma connect through a driver adapter, such as @prisma/adapter-pg. Its native engine's connections are not simulated.",
     );
   }
 }
 
-export function serversOf(project: Project, { guessed, left }: Notes): Servers {
-  const [sql, second] = (['postgres', 'mariadb'] as const).filter((kind) =>
+export function serversOf(
+  project: NodeProject,
+  { guessed: guesses, left: todos }: InitNotes,
+): DatabaseServers {
+  const [sql, secondSql] = (['postgres', 'mariadb'] as const).filter((kind) =>
     evidenceOf(project, kind),
   );
   const prepare = sql && preparationOf(project);
-  const ofRedis = evidenceOf(project, 'redis');
-  if (sql) guessed.push(`db is ${DATABASES[sql].title}, from ${evidenceOf(project, sql)}`);
+  const redisEvidence = evidenceOf(project, 'redis');
+  if (sql) guesses.push(`db is ${DATABASES[sql].title}, from ${evidenceOf(project, sql)}`);
   if (prepare)
-    guessed.push(
+    guesses.push(
       `its tables come from ${'path' in prepare ? prepare.path : `\`${prepare.command}\``}`,
     );
-  if (ofRedis) guessed.push(`redis is Redis, from ${ofRedis}`);
-  if (second)
-    left.push(
-      `Change db to mariadb() if api uses that: there is also ${evidenceOf(project, second)}.`,
+  if (redisEvidence) guesses.push(`redis is Redis, from ${redisEvidence}`);
+  if (secondSql)
+    todos.push(
+      `Change db to mariadb() if api uses that: there is also ${evidenceOf(project, secondSql)}.`,
     );
   if (sql && !prepare)
-    left.push(
-      'Set `prepare` of db to your SQL file or command of migration, unless api creates its tables itself.',
+    todos.push(
+      'Set `prepare` of db to your SQL file or migration command, unless api creates its tables itself.',
     );
-  if (!sql && !ofRedis)
-    left.push(
+  if (!sql && !redisEvidence)
+    todos.push(
       'Add postgres(), mariadb() or redis() if api uses one. No dependency is a known client.',
     );
-  noteLimits(project, left);
-  return { sql, prepare, hasRedis: ofRedis !== undefined };
+  warnOfUnsupported(project, todos);
+  return { sql, prepare, hasRedis: redisEvidence !== undefined };
 }

@@ -1,8 +1,8 @@
 /**
  * # The folder of a service on this machine
  *
- * Everything that `ironfleet local` keeps: the service file, keys, and for each server its data and
- * its output. Addresses stand in the files of the keys, so a service keeps its ports.
+ * Holds everything that `ironfleet local` keeps: the service file, the keys, and each server's data and log. The key
+ * files contain the addresses, so a service keeps its ports.
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -13,15 +13,15 @@ import {
   type ServerIdentity,
   serversByIndex,
 } from '../../../impl/identity/identity.ts';
-import { freePorts, HOST, successive } from './ports.ts';
+import { freePorts, HOST, portRange } from './ports.ts';
 import type { LocalService, UserFiles } from './services.ts';
 
-/** What the service is to have, if users say so. */
-export interface Wanted {
+/** The user's options for a service. */
+export interface FolderOptions {
   readonly servers?: number | undefined;
   /** The port of the first server; the others have the next ones. */
   readonly port?: number | undefined;
-  /** Whether all steps are recorded, from the first on. */
+  /** Whether to record every step from the start. */
   readonly trace?: boolean | undefined;
 }
 
@@ -32,54 +32,54 @@ export interface ServerFiles {
   readonly port: number;
   readonly privateKey: string;
   readonly data: string;
-  /** What it prints. */
+  /** The file with the server's output. */
   readonly log: string;
   readonly trace: string;
-  /** The service file that it is given, where that is not the one of all. */
+  /** The server's own service file, if it does not use the shared one. */
   readonly service?: string;
 }
 
 export interface ServiceFolder extends UserFiles {
   readonly path: string;
-  /** One may take the place of another. */
+  /** Mutable, because servers can be replaced. */
   readonly servers: ServerFiles[];
-  /** Whether its servers record their steps, which they do always or never. */
+  /** Whether the servers record traces. Fixed for the lifetime of the service. */
   readonly isTraced: boolean;
 }
 
-/** What Node is given to run a server. */
-export const argsOf = (
+/** Returns the Node arguments that run a server. */
+export const serverArgs = (
   { program, options, isDurable }: LocalService,
   { service, isTraced }: ServiceFolder,
-  { privateKey, data, trace, service: own = service }: ServerFiles,
+  { privateKey, data, trace, service: serviceFile = service }: ServerFiles,
 ): readonly string[] => [
   ...program,
-  own,
+  serviceFile,
   privateKey,
   ...options,
-  'startwait=0', // Who has started the servers is told at once why one cannot start.
+  'startwait=0', // Fail immediately, so that the user sees why a server cannot start.
   ...(isDurable ? [`data=${data}`] : []),
   ...(isTraced ? [`trace=${trace}`, ...(isDurable ? [] : ['overwrite=true'])] : []),
 ];
 
 const DEFAULT_SERVERS = 3;
 
-/** Keys of this length are made in a moment, and are long enough for one machine. */
+/** Keys of this length are quick to generate, and long enough for local use. */
 export const KEY_BITS = 2048;
 
-/** Names of what this command makes. */
-const OWN = /^(?:Local\.[\w.-]+\.txt(?:\.data)?|server\d+\.(?:data|log|trace))$/;
+/** Matches the names of the files that this command creates. */
+const GENERATED_FILE = /^(?:Local\.[\w.-]+\.txt(?:\.data)?|server\d+\.(?:data|log|trace))$/;
 
 /** Removes what an earlier service has left in the folder, and nothing else. */
 export function clearFolder(path: string): void {
   for (const name of readdirSync(path)) {
-    if (OWN.test(name)) rmSync(join(path, name), { recursive: true });
+    if (GENERATED_FILE.test(name)) rmSync(join(path, name), { recursive: true });
   }
 }
 
 /** Keeps private keys out of a user's repository. A folder that has other files, too, is left alone. */
 export function hideFromGit(path: string): void {
-  if (!readdirSync(path).every((name) => OWN.test(name))) return;
+  if (!readdirSync(path).every((name) => GENERATED_FILE.test(name))) return;
   writeFileSync(
     join(path, '.gitignore'),
     '# Written by ironfleet: there are private keys here.\n*\n',
@@ -87,46 +87,48 @@ export function hideFromGit(path: string): void {
 }
 
 /**
- * The service in the folder; makes it if there is none. Throws a {@link UsageError} where the folder
- * has another service, or one that is not as wanted.
+ * Opens the service in a folder, or creates it. Throws a {@link UsageError} if the folder holds a different service, or
+ * one that does not match the options.
  */
 export async function openFolder(
   path: string,
   { serviceType, administrators, port }: LocalService,
-  wanted: Wanted,
+  options: FolderOptions,
 ): Promise<ServiceFolder> {
   const service = join(path, `Local.${serviceType}.service.txt`);
   const isNew = !existsSync(service);
   if (isNew) {
-    refuseOther(path);
-    const { servers = DEFAULT_SERVERS } = wanted;
+    rejectOtherService(path);
+    const { servers = DEFAULT_SERVERS } = options;
     const ports =
-      wanted.port === undefined ? await freePorts(port, servers) : successive(wanted.port, servers);
+      options.port === undefined
+        ? await freePorts(port, servers)
+        : portRange(options.port, servers);
     const settings = [`type=${serviceType}`, `admins=${administrators}`, `outputdir=${path}`];
     await makeKeys([...settings, ...ports.flatMap(addressOf)]);
   }
-  const servers = [...serversByIndex(readServiceIdentity(service))].map(([place, server]) =>
-    filesOf(path, place, server),
+  const servers = [...serversByIndex(readServiceIdentity(service))].map(([index, server]) =>
+    filesOf(path, index, server),
   );
-  requireWanted(path, servers, wanted);
+  requireMatchingOptions(path, servers, options);
   const hasTraces = servers.some(({ trace }) => existsSync(trace));
-  if (wanted.trace && !isNew && !hasTraces) {
+  if (options.trace && !isNew && !hasTraces) {
     throw new UsageError(
       `The service in ${path} has run without --trace, and a trace begins with the first step; give `
-        + '--fresh as well to delete the service and begin anew',
+        + '--fresh as well to delete the service and start from scratch',
     );
   }
   const administrator = join(path, `Local.${serviceType}.admin1.private.txt`);
-  return { path, service, administrator, servers, isTraced: wanted.trace === true || hasTraces };
+  return { path, service, administrator, servers, isTraced: options.trace === true || hasTraces };
 }
 
-/** The files of the server at a place. */
+/** Returns the files of the server with this index. */
 export function filesOf(
   path: string,
-  place: number,
+  index: number,
   { friendlyName, port }: ServerIdentity,
 ): ServerFiles {
-  const name = `server${place + 1}`;
+  const name = `server${index + 1}`;
   const fileOf = (kind: string): string => join(path, `${name}.${kind}`);
   return {
     name,
@@ -138,20 +140,20 @@ export function filesOf(
   };
 }
 
-/** Whether a server has lost its disk: it would have forgotten what it promised, and never runs again. */
+/** True if a server has lost its disk. It must never run again, because it has forgotten its promises. */
 export const isLost = ({ privateKey }: ServerFiles): boolean => !existsSync(privateKey);
 
-/** Whether a new server can take the place of another: replicated services have an administrator for it. */
+/** True if servers can be replaced, which needs a replicated service with an administrator. */
 export const canReplace = ({ service, administrator }: ServiceFolder): boolean =>
   basename(service).startsWith('Local.IronRSL') && existsSync(administrator);
 
-/** Deletes all that a server has on its disk. */
-export function lose({ privateKey, data }: ServerFiles): void {
+/** Deletes a server's key and data. */
+export function deleteDisk({ privateKey, data }: ServerFiles): void {
   for (const file of [privateKey, `${privateKey}.data`]) rmSync(file, { force: true });
   rmSync(data, { recursive: true, force: true });
 }
 
-/** Keys that were left by a command that was killed are replaced: without a service they are none. */
+/** Overwrites any keys that a killed run left behind: they are useless without a service file. */
 const makeKeys = (settings: readonly string[]): Promise<void> =>
   createCerts(['name=Local', 'overwrite=true', ...settings], {
     now: new Date(),
@@ -164,7 +166,7 @@ const addressOf = (port: number, index: number): readonly string[] => [
   `port${index + 1}=${port}`,
 ];
 
-function refuseOther(path: string): void {
+function rejectOtherService(path: string): void {
   const other = readdirSync(path).find((name) => /^Local\..*\.service\.txt$/.test(name));
   if (other === undefined) return;
   const { serviceType } = readServiceIdentity(join(path, other));
@@ -174,11 +176,15 @@ function refuseOther(path: string): void {
   );
 }
 
-function requireWanted(path: string, found: readonly ServerFiles[], wanted: Wanted): void {
-  const { servers = found.length, port = found[0]?.port } = wanted;
-  if (servers === found.length && port === found[0]?.port) return;
+function requireMatchingOptions(
+  path: string,
+  existing: readonly ServerFiles[],
+  options: FolderOptions,
+): void {
+  const { servers = existing.length, port = existing[0]?.port } = options;
+  if (servers === existing.length && port === existing[0]?.port) return;
   throw new UsageError(
-    `The service in ${path} has ${found.length} servers from port ${found[0]?.port} on, which do not `
-      + 'change; leave out --servers and --port, or give --fresh to delete it and begin anew',
+    `The service in ${path} has ${existing.length} servers from port ${existing[0]?.port} on, which do not `
+      + 'change; leave out --servers and --port, or give --fresh to delete it and start from scratch',
   );
 }

@@ -1,26 +1,25 @@
 /**
- * # A server that does not outlive its command
+ * # Stops a server when its parent process exits
  *
- * Loaded into each server before its program. The command holds the other end of a pipe, which the
- * system closes however the command ends. Then the server is told to stop, and is killed if it does
- * not. A thread of its own watches the pipe, since a service under development may be in an endless
- * loop.
+ * Preloaded into each server. The parent holds the other end of a pipe, which the operating system closes however the
+ * parent exits. The server then receives SIGTERM, and SIGKILL if it does not exit. A separate thread watches the pipe,
+ * because a service under development may be in an infinite loop.
  */
 import { Socket } from 'node:net';
 import { isMainThread, Worker, workerData } from 'node:worker_threads';
-import { END_MS, GUARD_FILE } from './guarded.ts';
+import { GUARD_FD, SHUTDOWN_TIMEOUT_MS } from './guardConstants.ts';
 
-const WATCH = 'ironfleet local watches its command';
+const WATCHER_TAG = 'ironfleet local watches its command';
 
 // Threads that a server starts load this module, too.
 if (isMainThread) {
-  new Worker(new URL(import.meta.url), { execArgv: [], workerData: WATCH }).unref();
-} else if (workerData === WATCH) {
-  const pipe = new Socket({ fd: GUARD_FILE });
+  new Worker(new URL(import.meta.url), { execArgv: [], workerData: WATCHER_TAG }).unref();
+} else if (workerData === WATCHER_TAG) {
+  const pipe = new Socket({ fd: GUARD_FD });
   pipe.on('error', () => {});
   pipe.once('close', () => {
     process.kill(process.pid, 'SIGTERM');
-    setTimeout(() => process.kill(process.pid, 'SIGKILL'), END_MS);
+    setTimeout(() => process.kill(process.pid, 'SIGKILL'), SHUTDOWN_TIMEOUT_MS);
   });
   pipe.resume();
 }

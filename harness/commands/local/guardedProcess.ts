@@ -1,45 +1,44 @@
 /**
- * # A process that ends with this one
+ * # A child process that exits when this process does
  *
- * One server, or a program that uses the service. It can be started again. What it prints goes to a
- * file, where it remains, and is read from there.
+ * A server, or a client of the service. It can be restarted. Its output is appended to a log file, and read back from
+ * there.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { END_MS, GUARD_FILE } from './guarded.ts';
+import { GUARD_FD, SHUTDOWN_TIMEOUT_MS } from './guardConstants.ts';
 
 const GUARD = new URL('./guard.js', import.meta.url).href;
 
-/** How many of its last lines are kept, and how much of its output is read at a time. */
-const LAST_LINES = 10;
+/** The number of output lines to keep, and the size of each read from the log. */
+const MAX_LAST_LINES = 10;
 const CHUNK_BYTES = 64 * 1024;
 const NEWLINE = 0x0a;
 
-/** How a process ended. */
-export interface End {
+export interface ProcessExit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
-  /** Whether it had been asked to. */
+  /** True if `stop` or `kill` requested the exit. */
   readonly isWanted: boolean;
 }
 
 export class GuardedProcess {
   readonly name: string;
   readonly #logFile: string;
-  /** What it printed last. */
+  /** The last lines of its output. */
   readonly lastLines: string[] = [];
-  /** Told each line that it prints, once that is read. */
+  /** Called for each line of output, when it is read from the log. */
   onLine: (line: string) => void = () => {};
-  onEnd: (end: End) => void = () => {};
+  onExit: (exit: ProcessExit) => void = () => {};
   readonly #args: readonly string[];
   #child: ChildProcess | undefined;
-  #ended: Promise<void> = Promise.resolve();
-  #isWanted = false;
-  #log: number | undefined;
+  #exited: Promise<void> = Promise.resolve();
+  #isExitRequested = false;
+  #logFd: number | undefined;
   /** How much of its output has been read, in bytes. */
   #position = 0;
 
-  /** Its output goes to the file `log`; `args` are what Node is given to run it. */
+  /** `log` is the path of the output file, and `args` are the arguments for Node. */
   constructor(name: string, log: string, args: readonly string[]) {
     this.name = name;
     this.#logFile = log;
@@ -54,82 +53,83 @@ export class GuardedProcess {
     return this.#child?.pid;
   }
 
-  /** Waits for its end. */
-  get ended(): Promise<void> {
-    return this.#ended;
+  /** Resolves when the process exits. */
+  get exited(): Promise<void> {
+    return this.#exited;
   }
 
   start(): void {
     if (this.#child !== undefined) return;
-    this.#isWanted = false;
+    this.#isExitRequested = false;
     this.lastLines.length = 0;
     const log = openSync(this.#logFile, 'a+');
-    this.#log = log;
+    this.#logFd = log;
     this.#position = fstatSync(log).size;
     const child = spawn(process.execPath, ['--import', GUARD, ...this.#args], {
-      // Ctrl-C is for this command, which then stops its servers one after the other or all.
+      // Ctrl-C must reach only this process, which then stops the servers itself.
       detached: true,
       stdio: ['ignore', log, log, 'pipe'],
     });
     this.#child = child;
-    // It closes its end when it ends.
-    child.stdio[GUARD_FILE]?.on('error', () => {});
-    this.#ended = new Promise((resolve) => {
-      const end = (code: number | null, signal: NodeJS.Signals | null): void => {
+    // The child closes its end of the pipe when it exits.
+    child.stdio[GUARD_FD]?.on('error', () => {});
+    this.#exited = new Promise((resolve) => {
+      const handleExit = (code: number | null, signal: NodeJS.Signals | null): void => {
         if (this.#child !== child) return;
         this.readOutput();
         this.#child = undefined;
-        this.#log = undefined;
+        this.#logFd = undefined;
         closeSync(log);
         resolve();
-        this.onEnd({ code, signal, isWanted: this.#isWanted });
+        this.onExit({ code, signal, isWanted: this.#isExitRequested });
       };
-      child.once('exit', end);
+      child.once('exit', handleExit);
       child.once('error', (error) => {
         this.lastLines.push(error.message);
-        if (child.pid === undefined) end(null, null);
+        if (child.pid === undefined) handleExit(null, null);
       });
     });
   }
 
-  /** Ends it in good order, and by force if it takes too long. */
+  /** Sends SIGTERM, then SIGKILL after a timeout, and waits for the exit. */
   async stop(): Promise<void> {
     this.#signal('SIGTERM');
-    const timer = setTimeout(() => this.#signal('SIGKILL'), END_MS);
-    await this.#ended;
+    const timer = setTimeout(() => this.#signal('SIGKILL'), SHUTDOWN_TIMEOUT_MS);
+    await this.#exited;
     clearTimeout(timer);
   }
 
-  /** Ends it as a crash does. */
+  /** Sends SIGKILL to simulate a crash, and waits for the exit. */
   async kill(): Promise<void> {
     this.#signal('SIGKILL');
-    await this.#ended;
+    await this.#exited;
   }
 
-  /** Hands over the lines that it has printed since the last time. */
+  /** Passes new lines of the log to `onLine`. */
   readOutput(): void {
-    if (this.#log === undefined) return;
+    if (this.#logFd === undefined) return;
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
     for (;;) {
-      const length = readSync(this.#log, chunk, 0, CHUNK_BYTES, this.#position);
+      const length = readSync(this.#logFd, chunk, 0, CHUNK_BYTES, this.#position);
       if (length === 0) return;
       const end = chunk.lastIndexOf(NEWLINE, length - 1) + 1;
-      // A line longer than a chunk is taken in parts.
-      const whole = end > 0 ? end : length === CHUNK_BYTES ? length : 0;
-      if (whole === 0) return;
-      this.#position += whole;
-      for (const line of chunk.toString('utf8', 0, whole).trimEnd().split('\n')) this.#take(line);
+      // A line longer than a chunk is split.
+      const consumed = end > 0 ? end : length === CHUNK_BYTES ? length : 0;
+      if (consumed === 0) return;
+      this.#position += consumed;
+      for (const line of chunk.toString('utf8', 0, consumed).trimEnd().split('\n'))
+        this.#handleLine(line);
     }
   }
 
-  #take(line: string): void {
+  #handleLine(line: string): void {
     this.lastLines.push(line);
-    if (this.lastLines.length > LAST_LINES) this.lastLines.shift();
+    if (this.lastLines.length > MAX_LAST_LINES) this.lastLines.shift();
     this.onLine(line);
   }
 
   #signal(signal: 'SIGTERM' | 'SIGKILL'): void {
-    this.#isWanted = true;
+    this.#isExitRequested = true;
     this.#child?.kill(signal);
   }
 }

@@ -1,46 +1,44 @@
-/**
- * # Ports of this machine
- */
+/** # Finding free local ports */
 import { createServer } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 
 export const HOST = '127.0.0.1';
 
-/** Below the ports that systems give to outgoing connections. */
+/** Below the ephemeral port range. */
 const LAST_PORT = 32_000;
 
-/** How long servers of a command that was killed may take to end, in milliseconds. */
-const PATIENCE_MS = 5_000;
+/** How long to wait for the servers of a killed run to release their ports. */
+const RELEASE_TIMEOUT_MS = 5_000;
 
-/** Finds `count` successive free ports, from this one on. */
+/** Finds `count` consecutive free ports, searching upwards from `first`. */
 export async function freePorts(first: number, count: number): Promise<readonly number[]> {
-  for (let at = first; at + count <= LAST_PORT; at++) {
-    const ports = successive(at, count);
-    const taken = await firstTaken(ports);
-    if (taken === undefined) return ports;
-    at = taken;
+  for (let start = first; start + count <= LAST_PORT; start++) {
+    const ports = portRange(start, count);
+    const busyPort = await firstBusyPort(ports);
+    if (busyPort === undefined) return ports;
+    start = busyPort;
   }
   throw new UsageError(`No ${count} successive ports from ${first} on are free; give --port`);
 }
 
-export const successive = (first: number, count: number): readonly number[] =>
+export const portRange = (first: number, count: number): readonly number[] =>
   Array.from({ length: count }, (_, index) => first + index);
 
 /** Throws a {@link UsageError} if a port stays in use. */
 export async function requireFree(ports: readonly number[], remedy: string): Promise<void> {
-  const until = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + RELEASE_TIMEOUT_MS;
   for (;;) {
-    const taken = await firstTaken(ports);
-    if (taken === undefined) return;
-    if (performance.now() > until) {
-      throw new UsageError(`Port ${taken} is in use by another program; ${remedy}`);
+    const busyPort = await firstBusyPort(ports);
+    if (busyPort === undefined) return;
+    if (performance.now() > deadline) {
+      throw new UsageError(`Port ${busyPort} is in use by another program; ${remedy}`);
     }
     await pause(100);
   }
 }
 
-async function firstTaken(ports: readonly number[]): Promise<number | undefined> {
+async function firstBusyPort(ports: readonly number[]): Promise<number | undefined> {
   for (const port of ports) if (!(await isFree(port))) return port;
   return undefined;
 }

@@ -7,22 +7,22 @@ import { makeFolder } from '../../../impl/commandLine/makeFolder.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { stopSignal } from '../../../impl/server/stopSignals.ts';
 import { lockFolder } from '../../../impl/storage/folderLock.ts';
-import { clearFolder, hideFromGit, openFolder, type Wanted } from './folder.ts';
+import { clearFolder, type FolderOptions, hideFromGit, openFolder } from './folder.ts';
 import { requireFree } from './ports.ts';
 import { EventReport, eventJson } from './report.ts';
 import { LocalRun } from './run.ts';
 import { findService } from './services.ts';
 
-export interface LocalOptions extends Wanted {
+export interface LocalOptions extends FolderOptions {
   readonly data?: string;
   readonly fresh?: boolean;
   readonly json?: boolean;
 }
 
-/** Runs a service until a signal comes; gives the exit code. Throws a {@link UsageError}. */
+/** Runs a service until a signal arrives, and returns the exit code. Throws a {@link UsageError} if it cannot start. */
 export async function runLocal(nameOrPath: string, options: LocalOptions): Promise<0 | 1 | 2> {
   const signal = stopSignal();
-  // The servers are stopped in good order also when the output is read no more.
+  // Shut the servers down cleanly even if the reader of the output has gone.
   process.stdout.on('error', () => {});
   const print = (line: string): void => void process.stdout.write(`${line}\n`);
   const service = await findService(nameOrPath);
@@ -31,8 +31,8 @@ export async function runLocal(nameOrPath: string, options: LocalOptions): Promi
     makeFolder(path);
     hideFromGit(path);
   } catch (error) {
-    const why = (error as Error).message;
-    throw new UsageError(`Could not use folder ${path}: ${why}; give another with --data`);
+    const reason = (error as Error).message;
+    throw new UsageError(`Could not use folder ${path}: ${reason}; give another with --data`);
   }
   const release = await lockFolder(path, (line) => process.stderr.write(`${line}\n`));
   try {
@@ -40,23 +40,23 @@ export async function runLocal(nameOrPath: string, options: LocalOptions): Promi
     if (!json) print(`Starting ${service.name} in ${path}`);
     const folder = await openFolder(path, service, options);
     const ports = folder.servers.map(({ port }) => port);
-    await requireFree(ports, 'end that program, or give --fresh and another --port');
+    await requireFree(ports, 'stop that program, or give --fresh and another --port');
     const report = new EventReport(service, folder, print);
     const run = new LocalRun(service, folder, (event) =>
-      json ? print(eventJson(event, service, folder)) : report.tell(event),
+      json ? print(eventJson(event, service, folder)) : report.printEvent(event),
     );
-    return await run.run(signal, typedLines());
+    return await run.run(signal, inputLines());
   } finally {
-    process.stdin.destroy(); // What might still be typed must not keep the process from ending.
+    process.stdin.destroy(); // An open stdin would keep the process alive.
     release();
   }
 }
 
-async function* typedLines(): AsyncGenerator<string> {
+async function* inputLines(): AsyncGenerator<string> {
   if (!isInBackground()) yield* createInterface({ input: process.stdin });
 }
 
-/** Whether a shell runs this in the background, where the system stops what reads from a terminal. */
+/** True if this is a background job of a shell, which would be suspended if it read from the terminal. */
 function isInBackground(): boolean {
   if (!process.stdin.isTTY) return false;
   try {
@@ -64,6 +64,6 @@ function isInBackground(): boolean {
     const [, , group, , , foreground] = fields.split(' ');
     return group !== foreground;
   } catch {
-    return false; // Not every system tells.
+    return false; // Not every system has /proc.
   }
 }

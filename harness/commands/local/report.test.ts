@@ -18,7 +18,7 @@ const folderIn = (path: string): ServiceFolder => ({
   })),
 });
 
-/** What users read of a service, each time without the clock. */
+/** Creates a report that collects its lines, with timestamps replaced by "now". */
 async function reportOf(service: string, path: string) {
   const lines: string[] = [];
   const print = (line: string) => lines.push(line.replace(/^\d\d:\d\d:\d\d/, 'now'));
@@ -26,13 +26,13 @@ async function reportOf(service: string, path: string) {
   return { report, said: () => lines.splice(0) };
 }
 
-test('users are told how to use a service, who leads, and why a server ended', async () => {
-  const { report, said } = await reportOf('kv', 'kv');
-  report.tell({ event: 'started', server: 'server1', pid: 1 });
-  report.tell({ event: 'role', server: 'server2', role: 'leads' });
-  expect(said()).toEqual([]);
-  report.tell({ event: 'ready' });
-  expect(said()).toEqual(
+test('prints how to use a service, which server leads, and why a server exited', async () => {
+  const { report, said: takeLines } = await reportOf('kv', 'kv');
+  report.printEvent({ event: 'started', server: 'server1', pid: 1 });
+  report.printEvent({ event: 'role', server: 'server2', role: 'leads' });
+  expect(takeLines()).toEqual([]);
+  report.printEvent({ event: 'ready' });
+  expect(takeLines()).toEqual(
     expect.arrayContaining([
       '  server1  127.0.0.1:4001',
       '  server2  127.0.0.1:4002  leads',
@@ -43,42 +43,42 @@ test('users are told how to use a service, who leads, and why a server ended', a
     ]),
   );
   const ended = { event: 'ended', server: 'server2', signal: null, running: ['server1'] } as const;
-  report.tell({ ...ended, code: 1, isWanted: false, lastLines: ['no room'] });
-  expect(said()).toEqual([
-    'now  server2 ended with exit code 1; running: server1',
-    'now  the servers choose who leads when a client asks next',
+  report.printEvent({ ...ended, code: 1, isWanted: false, lastLines: ['disk full'] });
+  expect(takeLines()).toEqual([
+    'now  server2 exited with exit code 1; running: server1',
+    'now  the servers elect a leader on the next client request',
     '  Its last lines, from kv/server2.log:',
-    '    no room',
+    '    disk full',
     '  Type "start 2" to start it again.',
   ]);
-  report.tell({ event: 'started', server: 'server2', pid: 2 });
-  report.tell({ event: 'role', server: 'server1', role: 'leads' });
-  report.tell({ ...ended, code: 0, isWanted: true, lastLines: [] });
-  report.tell({ event: 'refused', reason: 'there is no server 3' });
-  report.tell({ event: 'help', commands: { 'kill 1': 'ends it' } });
-  report.tell({ event: 'stopped' });
-  expect(said()).toEqual([
+  report.printEvent({ event: 'started', server: 'server2', pid: 2 });
+  report.printEvent({ event: 'role', server: 'server1', role: 'leads' });
+  report.printEvent({ ...ended, code: 0, isWanted: true, lastLines: [] });
+  report.printEvent({ event: 'refused', reason: 'there is no server 3' });
+  report.printEvent({ event: 'help', commands: { 'kill 1': 'ends it' } });
+  report.printEvent({ event: 'stopped' });
+  expect(takeLines()).toEqual([
     'now  server2 is started',
     'now  server1 leads',
     'now  server2 is stopped; running: server1',
     'This cannot be done: there is no server 3',
     '  kill 1     ends it',
     'Give several servers as in "kill 1 2", or "kill all".',
-    'All servers are stopped. The same command goes on where they were.',
+    'All servers are stopped. Run the same command again to resume.',
     'Check what they did: npx ironfleet check-trace kv/*.trace',
   ]);
 });
 
-test('users are told that no server leads yet', async () => {
-  const { report, said } = await reportOf('counter', 'counter');
-  report.tell({ event: 'ready' });
-  expect(said()).toContain('  the servers choose who leads when a client asks next');
+test('prints that there is no leader yet', async () => {
+  const { report, said: takeLines } = await reportOf('counter', 'counter');
+  report.printEvent({ event: 'ready' });
+  expect(takeLines()).toContain('  the servers elect a leader on the next client request');
 });
 
-test('what is shown can be pasted, wherever the folder is', async () => {
-  const { report, said } = await reportOf('sht', "my 'kv'");
-  report.tell({ event: 'ready' });
-  const text = said().join('\n');
+test('quotes paths, so that examples can be pasted', async () => {
+  const { report, said: takeLines } = await reportOf('sht', "my 'kv'");
+  report.printEvent({ event: 'ready' });
+  const text = takeLines().join('\n');
   expect(text).toContain(`ShtClient.connect("my 'kv'/service.txt")`);
   expect(text).toContain(`sht-admin show 'my '\\''kv'\\''/service.txt'`);
 });

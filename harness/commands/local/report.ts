@@ -1,13 +1,11 @@
-/**
- * # What `ironfleet local` prints
- */
+/** # The output of `ironfleet local` */
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { canReplace, type ServiceFolder } from './folder.ts';
 import { HOST } from './ports.ts';
 import type { LocalEvent } from './run.ts';
 import type { LocalService } from './services.ts';
 
-/** For programs: a line of JSON for each event. */
+/** Formats an event as one line of JSON. */
 export const eventJson = (
   event: LocalEvent,
   service: LocalService,
@@ -26,12 +24,12 @@ export const eventJson = (
       : event,
   );
 
-/** For people: what happens, each event in a line or a few, with its time. */
+/** Prints events as text, with timestamps. */
 export class EventReport {
   readonly #service: LocalService;
   readonly #folder: ServiceFolder;
   readonly #print: (line: string) => void;
-  /** The server that leads, or has what else one has at a time. */
+  /** The server with the service's exclusive role: the leader, or the lock holder. */
   #leader: string | undefined;
   #isReady = false;
 
@@ -41,28 +39,28 @@ export class EventReport {
     this.#print = (line) => print(terminalLine(line));
   }
 
-  tell(event: LocalEvent): void {
+  printEvent(event: LocalEvent): void {
     switch (event.event) {
       case 'started':
-        if (this.#isReady) this.#note(`${event.server} is started`);
+        if (this.#isReady) this.#log(`${event.server} is started`);
         break;
       case 'role':
         this.#leader = event.server;
-        if (this.#isReady) this.#note(`${event.server} ${event.role}`);
+        if (this.#isReady) this.#log(`${event.server} ${event.role}`);
         break;
       case 'ready':
         this.#isReady = true;
-        for (const line of howToUse(this.#service, this.#folder, this.#leader)) this.#print(line);
+        for (const line of usageLines(this.#service, this.#folder, this.#leader)) this.#print(line);
         break;
       case 'ended':
-        this.#tellEnd(event);
+        this.#printExit(event);
         break;
       case 'replaced':
-        this.#note(`${event.by} has taken the place of ${event.server}`);
+        this.#log(`${event.by} has replaced ${event.server}`);
         break;
       case 'lost':
-        this.#note(
-          `${event.server} has lost its disk and never runs again; type "replace ${event.server.replace('server', '')}" to put a new server in its place`,
+        this.#log(
+          `${event.server} has lost its disk and cannot run again; type "replace ${event.server.replace('server', '')}" to replace it with a new server`,
         );
         break;
       case 'help':
@@ -75,28 +73,32 @@ export class EventReport {
         this.#print(`This cannot be done: ${event.reason}`);
         break;
       case 'stopped':
-        this.#print(`All servers are stopped. ${this.#service.isDurable ? GOES_ON : FORGOTTEN}`);
-        if (this.#folder.isTraced) this.#print(`Check what they did: ${this.#check}`);
+        this.#print(
+          `All servers are stopped. ${this.#service.isDurable ? RESUME_NOTE : IN_MEMORY_NOTE}`,
+        );
+        if (this.#folder.isTraced) this.#print(`Check what they did: ${this.#checkCommand}`);
     }
   }
 
-  get #check(): string {
-    return `npx ironfleet check-trace ${tracesOf(this.#service, this.#folder)}/*.trace`;
+  get #checkCommand(): string {
+    return `npx ironfleet check-trace ${traceArguments(this.#service, this.#folder)}/*.trace`;
   }
 
-  #note(what: string): void {
-    this.#print(`${new Date().toTimeString().slice(0, 8)}  ${what}`);
+  #log(message: string): void {
+    this.#print(`${new Date().toTimeString().slice(0, 8)}  ${message}`);
   }
 
-  #tellEnd({ server, code, signal, isWanted, lastLines, running }: ServerEnd): void {
-    const how = signal === null ? `ended with exit code ${code}` : `was ended by ${signal}`;
-    const wanted = signal === null ? 'is stopped' : 'is killed';
-    const rest = running.length === 0 ? 'no server runs now' : `running: ${running.join(', ')}`;
-    this.#note(`${server} ${isWanted ? wanted : how}; ${rest}`);
+  #printExit({ server, code, signal, isWanted, lastLines, running }: ServerExit): void {
+    const unexpected =
+      signal === null ? `exited with exit code ${code}` : `was killed by ${signal}`;
+    const requested = signal === null ? 'is stopped' : 'is killed';
+    const remaining =
+      running.length === 0 ? 'no server runs now' : `running: ${running.join(', ')}`;
+    this.#log(`${server} ${isWanted ? requested : unexpected}; ${remaining}`);
     const { role, isDurable } = this.#service;
     if (server === this.#leader && role !== undefined && running.length > 0) {
       this.#leader = undefined;
-      this.#note(role.vacancy);
+      this.#log(role.vacancy);
     }
     if (isWanted) return;
     const { name, log } = this.#folder.servers.find((each) => each.name === server) ?? {};
@@ -106,21 +108,20 @@ export class EventReport {
   }
 }
 
-type ServerEnd = Extract<LocalEvent, { event: 'ended' }>;
+type ServerExit = Extract<LocalEvent, { event: 'ended' }>;
 
-const GOES_ON = 'The same command goes on where they were.';
-const FORGOTTEN =
-  'They kept their state in memory only, so the same command begins with an empty one.';
+const RESUME_NOTE = 'Run the same command again to resume.';
+const IN_MEMORY_NOTE =
+  'They kept their state in memory only, so the same command starts with an empty state.';
 
-/** The folder of the traces, after the module that says how to check them, if there is one. */
-const tracesOf = ({ module }: LocalService, { path }: ServiceFolder): string =>
-  `${module === undefined ? '' : `${module} `}${word(path)}`;
+/** The arguments for checking traces: the service's module, if any, and the folder. */
+const traceArguments = ({ module }: LocalService, { path }: ServiceFolder): string =>
+  `${module === undefined ? '' : `${module} `}${shellQuote(path)}`;
 
-/** A path as a shell takes it. */
-const word = (path: string): string =>
+const shellQuote = (path: string): string =>
   /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 
-function howToUse(
+function usageLines(
   service: LocalService,
   folder: ServiceFolder,
   leader: string | undefined,
@@ -128,12 +129,15 @@ function howToUse(
   const { name, role } = service;
   const { service: file, administrator } = folder;
   const program = service.inProgram({ service: file, administrator });
-  const shell = service.inShell({ service: word(file), administrator: word(administrator) });
+  const shell = service.inShell({
+    service: shellQuote(file),
+    administrator: shellQuote(administrator),
+  });
   return [
     `The service ${name} runs on this machine:`,
     ...folder.servers.map((server) => {
-      const part = server.name === leader ? `  ${role?.verb}` : '';
-      return `  ${server.name}  ${HOST}:${server.port}${part}`;
+      const roleLabel = server.name === leader ? `  ${role?.verb}` : '';
+      return `  ${server.name}  ${HOST}:${server.port}${roleLabel}`;
     }),
     ...(role === undefined || leader !== undefined ? [] : [`  ${role.vacancy}`]),
     `Its keys, its data and the output of its servers are in ${folder.path}`,
@@ -143,14 +147,14 @@ function howToUse(
     ...(folder.isTraced
       ? [
           '',
-          'Check what they do while they do it:',
-          `  npx ironfleet monitor ${tracesOf(service, folder)}`,
+          'Check their steps while they run:',
+          `  npx ironfleet monitor ${traceArguments(service, folder)}`,
         ]
       : []),
     '',
     'Type "kill 1" to see what happens when server1 crashes, and "help" to see all commands.',
     ...(canReplace(folder)
-      ? ['"lose 1" deletes its disk, too; then "replace 1" puts a new server in its place.']
+      ? ['"lose 1" deletes its disk, too; then "replace 1" replaces it with a new server.']
       : []),
     'Ctrl-C stops all servers.',
   ];

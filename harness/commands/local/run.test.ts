@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readCommand } from './run.ts';
+import { parseCommand } from './run.ts';
 
 const SERVERS = ['server1', 'server2', 'server11'];
 
@@ -8,7 +8,7 @@ test.each([
   ['  STOP server2, 11 ', 'stop', ['server2', 'server11']],
   ['start all', 'start', SERVERS],
 ])('%j is a command', (line, action, servers) => {
-  expect(readCommand(line, SERVERS)).toEqual({ action, servers });
+  expect(parseCommand(line, SERVERS)).toEqual({ action, servers });
 });
 
 test.each([
@@ -16,8 +16,8 @@ test.each([
   ['toString', 'there is no command tostring'],
   ['stop', 'stop needs the number of a server, or all, such as: stop 1'],
   ['kill 1 3', 'there is no server 3; there are server1, server2, server11'],
-])('%j is refused with a reason', (line, reason) => {
-  expect(readCommand(line, SERVERS)).toEqual({ reason: expect.stringContaining(reason) });
+])('%j is rejected with a reason', (line, reason) => {
+  expect(parseCommand(line, SERVERS)).toEqual({ reason: expect.stringContaining(reason) });
 });
 
 test.each([
@@ -26,6 +26,6 @@ test.each([
   ['help kill', 'help'],
   ['?', 'help'],
   ['quit', 'exit'],
-])('%j is about no server', (line, command) => {
-  expect(readCommand(line, SERVERS)).toBe(command);
+])('%j is parsed without a server', (line, command) => {
+  expect(parseCommand(line, SERVERS)).toBe(command);
 });

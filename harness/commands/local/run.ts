@@ -1,8 +1,8 @@
 /**
- * # A service on this machine, from its start to its end
+ * # Running a service on this machine
  *
- * Starts the servers, tells what becomes of them, does what users type, and stops them all when it is
- * told to. A server that ends leaves the others running.
+ * Starts the servers, emits events about them, executes typed commands, and stops all servers on request. If one server
+ * exits, the others keep running.
  */
 
 import { join } from 'node:path';
@@ -10,29 +10,28 @@ import { readCredentials, serversByIndex } from '../../../impl/identity/identity
 import { RslAdministrator } from '../../../impl/rsl/client/administrator.ts';
 import { newcomer } from '../../../impl/rsl/client/newcomer.ts';
 import {
-  argsOf,
   canReplace,
+  deleteDisk,
   filesOf,
   isLost,
   KEY_BITS,
-  lose,
   type ServerFiles,
   type ServiceFolder,
+  serverArgs,
 } from './folder.ts';
-import { type End, GuardedProcess } from './guardedProcess.ts';
+import { GuardedProcess, type ProcessExit } from './guardedProcess.ts';
 import { freePorts, HOST } from './ports.ts';
 import type { LocalService } from './services.ts';
 
-/** How often the output of the servers is read, in milliseconds. */
-const READ_EVERY_MS = 100;
+const OUTPUT_POLL_MS = 100;
 
-/** How servers tell with how many others they are connected. */
-const REACH = /^Connected to (\d+) of/;
+/** The line in which a server reports its number of connected peers. */
+const CONNECTED_LINE = /^Connected to (\d+) of/;
 
-/** What happens, as users and programs are told. */
+/** An event of a local run, printed as text or JSON. */
 export type LocalEvent =
   | { readonly event: 'started'; readonly server: string; readonly pid: number | undefined }
-  /** A server has taken the part that one has at a time, such as to lead. */
+  /** A server has taken the service's exclusive role, such as leader. */
   | { readonly event: 'role'; readonly server: string; readonly role: string }
   /** The service can be used. */
   | { readonly event: 'ready' }
@@ -41,20 +40,20 @@ export type LocalEvent =
       readonly server: string;
       readonly code: number | null;
       readonly signal: string | null;
-      /** Whether this command ended it. */
+      /** True if this command stopped or killed the server. */
       readonly isWanted: boolean;
       /** The end of its output. */
       readonly lastLines: readonly string[];
       /** The servers that still run. */
       readonly running: readonly string[];
     }
-  /** A new server has taken the place of another. */
+  /** A new server has replaced another. */
   | { readonly event: 'replaced'; readonly server: string; readonly by: string }
   /** A server is not started, because its disk is lost. */
   | { readonly event: 'lost'; readonly server: string }
   /** The commands that may be typed, each with what it does. */
   | { readonly event: 'help'; readonly commands: Readonly<Record<string, string>> }
-  /** What was typed cannot be done. */
+  /** A typed command was rejected, or failed. */
   | { readonly event: 'refused'; readonly reason: string }
   | { readonly event: 'stopped' };
 
@@ -62,91 +61,91 @@ export class LocalRun {
   readonly #service: LocalService;
   readonly #folder: ServiceFolder;
   #servers: GuardedProcess[] = [];
-  readonly #tell: (event: LocalEvent) => void;
-  /** With how many others a server that is ready is connected, as it says. */
-  readonly #reached = new Map<GuardedProcess, number>();
+  readonly #emit: (event: LocalEvent) => void;
+  /** The number of connected peers that each ready server last reported. */
+  readonly #peerCounts = new Map<GuardedProcess, number>();
   #isReady = false;
-  /** Whether commands may still come, which can start servers again. */
-  #isTyping = true;
+  /** True while more commands may arrive, which could restart servers. */
+  #isInputOpen = true;
   #isStopping = false;
   #isReplacing = false;
   #signal: AbortSignal | undefined;
   #finish: (exitCode: 0 | 1 | 2) => void = () => {};
 
-  constructor(service: LocalService, folder: ServiceFolder, tell: (event: LocalEvent) => void) {
+  constructor(service: LocalService, folder: ServiceFolder, emit: (event: LocalEvent) => void) {
     this.#service = service;
     this.#folder = folder;
-    this.#tell = tell;
+    this.#emit = emit;
     for (const files of folder.servers) this.#add(files);
   }
 
   #add(files: ServerFiles): GuardedProcess {
-    const args = argsOf(this.#service, this.#folder, files);
+    const args = serverArgs(this.#service, this.#folder, files);
     const server = new GuardedProcess(files.name, files.log, args);
-    server.onLine = (line) => this.#read(server, line);
-    server.onEnd = (end) => this.#ended(server, end);
+    server.onLine = (line) => this.#onLine(server, line);
+    server.onExit = (exit) => this.#onExit(server, exit);
     this.#servers.push(server);
     return server;
   }
 
   /**
-   * Runs until the signal is aborted or no server is left; gives the exit code. Each line of `typed`
-   * is a command, such as `kill 1`.
+   * Runs until the signal is aborted or no server is left, and returns the exit code. Each line of `input` is a
+   * command, such as `kill 1`.
    */
-  async run(signal: AbortSignal, typed: AsyncIterable<string>): Promise<0 | 1 | 2> {
+  async run(signal: AbortSignal, input: AsyncIterable<string>): Promise<0 | 1 | 2> {
     this.#signal = signal;
     const finished = new Promise<0 | 1 | 2>((resolve) => {
       this.#finish = resolve;
       signal.addEventListener('abort', () => resolve(0));
       if (signal.aborted) resolve(0);
     });
-    const reading = setInterval(() => {
+    const pollTimer = setInterval(() => {
       for (const server of this.#servers) server.readOutput();
-    }, READ_EVERY_MS);
+    }, OUTPUT_POLL_MS);
     for (const server of this.#servers) this.#start(server);
-    void this.#obey(typed);
+    void this.#readCommands(input);
     const exitCode = await finished;
     this.#isStopping = true;
     await Promise.all(this.#servers.map((server) => server.stop()));
-    clearInterval(reading);
-    this.#tell({ event: 'stopped' });
+    clearInterval(pollTimer);
+    this.#emit({ event: 'stopped' });
     return exitCode;
   }
 
   #start(server: GuardedProcess): void {
     if (this.#service.isDurable && isLost(this.#filesOf(server))) {
-      this.#tell({ event: 'lost', server: server.name });
+      this.#emit({ event: 'lost', server: server.name });
       return;
     }
     server.start();
-    this.#tell({ event: 'started', server: server.name, pid: server.pid });
+    this.#emit({ event: 'started', server: server.name, pid: server.pid });
   }
 
-  #read(server: GuardedProcess, line: string): void {
+  #onLine(server: GuardedProcess, line: string): void {
     const { role } = this.#service;
     if (role?.line.test(line)) {
-      this.#tell({ event: 'role', server: server.name, role: role.verb });
+      this.#emit({ event: 'role', server: server.name, role: role.verb });
     }
-    const [, others = line === '[[READY]]' ? '0' : undefined] = REACH.exec(line) ?? [];
-    if (others === undefined) return;
-    this.#reached.set(server, Number(others));
-    this.#lookWhetherReady();
+    const [, peers = line === '[[READY]]' ? '0' : undefined] = CONNECTED_LINE.exec(line) ?? [];
+    if (peers === undefined) return;
+    this.#peerCounts.set(server, Number(peers));
+    this.#checkReady();
   }
 
   /** The service can be used when all servers that run are connected with each other. */
-  #lookWhetherReady(): void {
+  #checkReady(): void {
     const running = this.#servers.filter(({ isRunning }) => isRunning);
     if (this.#isReady || running.length === 0) return;
-    const others = running.length - 1;
-    this.#isReady = running.every((server) => (this.#reached.get(server) ?? -1) >= others);
-    if (this.#isReady) this.#tell({ event: 'ready' });
+    const peers = running.length - 1;
+    this.#isReady = running.every((server) => (this.#peerCounts.get(server) ?? -1) >= peers);
+    if (this.#isReady) this.#emit({ event: 'ready' });
   }
 
-  #ended(server: GuardedProcess, { code, signal, isWanted }: End): void {
-    this.#reached.delete(server);
+  #onExit(server: GuardedProcess, { code, signal, isWanted }: ProcessExit): void {
+    this.#peerCounts.delete(server);
     if (this.#isStopping && (code === 0 || signal === 'SIGTERM')) return;
     const running = this.#servers.filter(({ isRunning }) => isRunning);
-    this.#tell({
+    this.#emit({
       event: 'ended',
       server: server.name,
       code,
@@ -155,18 +154,18 @@ export class LocalRun {
       lastLines: server.lastLines,
       running: running.map(({ name }) => name),
     });
-    if (running.length > 0) this.#lookWhetherReady();
-    else if (!(this.#isReady || isWanted) || !this.#isTyping) this.#finish(code === 2 ? 2 : 1);
+    if (running.length > 0) this.#checkReady();
+    else if (!(this.#isReady || isWanted) || !this.#isInputOpen) this.#finish(code === 2 ? 2 : 1);
   }
 
-  async #obey(typed: AsyncIterable<string>): Promise<void> {
-    for await (const line of typed) this.#do(line.trim());
-    this.#isTyping = false;
+  async #readCommands(input: AsyncIterable<string>): Promise<void> {
+    for await (const line of input) this.#execute(line.trim());
+    this.#isInputOpen = false;
     if (!this.#servers.some(({ isRunning }) => isRunning)) this.#finish(1);
   }
 
-  #do(line: string): void {
-    const command = readCommand(
+  #execute(line: string): void {
+    const command = parseCommand(
       line,
       this.#servers.map(({ name }) => name),
     );
@@ -174,30 +173,35 @@ export class LocalRun {
     if (command === 'exit') this.#finish(0);
     else if (command === 'help') this.#help();
     else {
-      const reason = 'reason' in command ? command.reason : this.#objectionTo(command.action);
-      if (reason !== undefined) this.#tell({ event: 'refused', reason });
-      else if ('action' in command) this.#act(command);
+      const reason = 'reason' in command ? command.reason : this.#unsupportedReason(command.action);
+      if (reason !== undefined) this.#emit({ event: 'refused', reason });
+      else if ('action' in command) this.#applyAction(command);
     }
   }
 
   #help(): void {
-    const possible = Object.entries(ACTIONS).flatMap(([action, effect]) =>
-      this.#objectionTo(action as Action) === undefined ? [[`${action} 1`, effect]] : [],
+    const supported = Object.entries(ACTIONS).flatMap(([action, effect]) =>
+      this.#unsupportedReason(action as ServerAction) === undefined
+        ? [[`${action} 1`, effect]]
+        : [],
     );
-    const commands = { ...Object.fromEntries(possible), exit: 'stops all servers, as Ctrl-C does' };
-    this.#tell({ event: 'help', commands });
+    const commands = {
+      ...Object.fromEntries(supported),
+      exit: 'stops all servers, as Ctrl-C does',
+    };
+    this.#emit({ event: 'help', commands });
   }
 
-  /** Why something can be done to no server of this service, if so. */
-  #objectionTo(action: Action): string | undefined {
-    if (action === 'start' && !this.#service.isDurable) return FORGETFUL;
+  /** Returns why this service does not support an action, or `undefined` if it does. */
+  #unsupportedReason(action: ServerAction): string | undefined {
+    if (action === 'start' && !this.#service.isDurable) return CANNOT_RESTART;
     const isReplacing = action === 'lose' || action === 'replace';
-    return isReplacing && !canReplace(this.#folder) ? FIXED : undefined;
+    return isReplacing && !canReplace(this.#folder) ? CANNOT_REPLACE : undefined;
   }
 
-  #act({ action, servers }: Command): void {
+  #applyAction({ action, servers }: ConsoleCommand): void {
     for (const server of this.#servers.filter(({ name }) => servers.includes(name))) {
-      if (action === 'lose') void server.kill().then(() => lose(this.#filesOf(server)));
+      if (action === 'lose') void server.kill().then(() => deleteDisk(this.#filesOf(server)));
       else if (action === 'replace') void this.#replace(server);
       else if (action !== 'start') void server[action]();
       else if (!server.isRunning) this.#start(server);
@@ -208,100 +212,104 @@ export class LocalRun {
     return this.#folder.servers.find((files) => files.name === name) as ServerFiles;
   }
 
-  /** Puts a new server in the place of this one; only one at a time. */
+  /** Replaces a server with a new one. Only one replacement runs at a time. */
   async #replace(old: GuardedProcess): Promise<void> {
     if (this.#isReplacing) {
-      this.#tell({ event: 'refused', reason: 'another server is being replaced; wait for it' });
+      this.#emit({ event: 'refused', reason: 'another server is being replaced; wait for it' });
       return;
     }
     this.#isReplacing = true;
     const { servers } = this.#folder;
     const start = (files: ServerFiles): void => {
-      const known = this.#servers.find(({ name }) => name === files.name);
-      if (known === undefined) servers.push(files);
-      const server = known ?? this.#add(files);
+      const existing = this.#servers.find(({ name }) => name === files.name);
+      if (existing === undefined) servers.push(files);
+      const server = existing ?? this.#add(files);
       if (!server.isRunning) this.#start(server);
     };
     try {
-      const by = await replaceServer(this.#folder, this.#filesOf(old), start, this.#signal);
-      this.#tell({ event: 'replaced', server: old.name, by: by.name });
+      const replacement = await replaceServer(
+        this.#folder,
+        this.#filesOf(old),
+        start,
+        this.#signal,
+      );
+      this.#emit({ event: 'replaced', server: old.name, by: replacement.name });
       servers.splice(servers.indexOf(this.#filesOf(old)), 1);
       this.#servers = this.#servers.filter((server) => server !== old);
       await old.stop();
     } catch (error) {
-      if (!this.#isStopping) this.#tell({ event: 'refused', reason: (error as Error).message });
+      if (!this.#isStopping) this.#emit({ event: 'refused', reason: (error as Error).message });
     } finally {
       this.#isReplacing = false;
     }
   }
 }
 
-const FIXED =
+const CANNOT_REPLACE =
   'only a replicated service can get a new server for one whose disk is lost, and only if it has an '
-  + 'administrator; services of earlier releases have none, so begin anew with --fresh';
+  + 'administrator; services of earlier releases have none, so start from scratch with --fresh';
 
-const FORGETFUL =
-  'these servers keep their state in memory only, so one that is started again has forgotten what it '
-  + 'promised the others; stop them all with Ctrl-C, and begin anew';
+const CANNOT_RESTART =
+  'these servers keep their state in memory only, so a restarted server would forget what it '
+  + 'promised the others; stop them all with Ctrl-C, and start from scratch';
 
-// What may be typed while servers run. Such as `kill 1`, to see what becomes of the service when a server crashes.
+// Commands that can be typed while the servers run, such as `kill 1` to simulate a crash.
 
-/** What can be done to a server, as `help` explains it for the first one. */
+/** The actions on a server, with their help texts. */
 export const ACTIONS = {
-  kill: 'ends server1 at once, as a crash does',
-  stop: 'stops server1 in good order',
+  kill: 'kills server1, to simulate a crash',
+  stop: 'shuts server1 down cleanly',
   start: 'starts server1 again',
   lose: 'kills server1 and deletes its disk',
-  replace: 'puts a new server in the place of server1',
+  replace: 'replaces server1 with a new server',
 } as const;
 
-export type Action = keyof typeof ACTIONS;
+export type ServerAction = keyof typeof ACTIONS;
 
-export interface Command {
-  readonly action: Action;
+export interface ConsoleCommand {
+  readonly action: ServerAction;
   /** Names of servers, such as `server1`. */
   readonly servers: readonly string[];
 }
 
 /** Commands that are not about a server. */
-const OTHERS = { help: 'help', '?': 'help', exit: 'exit', quit: 'exit' } as const;
+const GENERAL_COMMANDS = { help: 'help', '?': 'help', exit: 'exit', quit: 'exit' } as const;
 
-const isIn = <Names extends object>(names: Names, word: string): word is keyof Names & string =>
+const isKeyOf = <Names extends object>(names: Names, word: string): word is keyof Names & string =>
   Object.hasOwn(names, word);
 
-/** A command on some of these servers or on all, or why it is none; nothing for a blank line. */
-export function readCommand(
+/** Parses a typed line. Returns a `reason` if it is invalid, and `undefined` if it is blank. */
+export function parseCommand(
   line: string,
   servers: readonly string[],
-): Command | 'help' | 'exit' | { readonly reason: string } | undefined {
+): ConsoleCommand | 'help' | 'exit' | { readonly reason: string } | undefined {
   const [first = '', ...rest] = line
     .trim()
     .toLowerCase()
     .split(/[\s,]+/);
   if (first === '') return undefined;
-  if (isIn(OTHERS, first)) return OTHERS[first];
-  if (!isIn(ACTIONS, first)) {
+  if (isKeyOf(GENERAL_COMMANDS, first)) return GENERAL_COMMANDS[first];
+  if (!isKeyOf(ACTIONS, first)) {
     return { reason: `there is no command ${first}; type help to see all commands` };
   }
-  const unknown = rest.find((name) => !servers.some((server) => isMeant(server, name)));
+  const unknown = rest.find((name) => !servers.some((server) => matchesServer(server, name)));
   if (unknown !== undefined) {
     return { reason: `there is no server ${unknown}; there are ${servers.join(', ')}` };
   }
-  const chosen = servers.filter((server) => rest.some((name) => isMeant(server, name)));
+  const chosen = servers.filter((server) => rest.some((name) => matchesServer(server, name)));
   return chosen.length > 0
     ? { action: first, servers: chosen }
     : { reason: `${first} needs the number of a server, or all, such as: ${first} 1` };
 }
 
-const isMeant = (server: string, name: string): boolean =>
+const matchesServer = (server: string, name: string): boolean =>
   ['all', server, server.replace('server', '')].includes(name);
 
-// A new server in the place of another. What `ironfleet rsl-admin replace` does, on this machine, where the new
-// server is started at once.
+// Replacing a server: like `ironfleet rsl-admin replace`, but the new server is started locally, right away.
 
 /**
- * Gives the files of the new server once it is a member and the old one is none. `start` is called before,
- * when they are there.
+ * Returns the new server's files once it has replaced the old one as a member. Calls `start` earlier, as soon as the
+ * files exist.
  */
 export async function replaceServer(
   folder: ServiceFolder,
@@ -312,13 +320,13 @@ export async function replaceServer(
   const key = readCredentials(folder.administrator);
   const administrator = await RslAdministrator.connect(folder.service, { key, signal });
   try {
-    const survey = await administrator.survey();
+    const cluster = await administrator.survey();
     const leaving = Number(old.name.replace('server', '')) - 1;
-    // One that an earlier attempt has let in is used again. A fresh one gets the port of the old one if that
-    // is gone, so that old service files still lead there.
-    const begun = serversByIndex(survey.service).get(survey.members?.learners[0] ?? -1);
-    const [port = 0] = begun ? [begun.port] : await freePorts(old.port, 1);
-    const joining = await newcomer(administrator, survey, {
+    // Reuse a learner that an earlier attempt added. A new server gets the old one's port if that is free, so that old
+    // service files still reach it.
+    const learner = serversByIndex(cluster.service).get(cluster.members?.learners[0] ?? -1);
+    const [port = 0] = learner ? [learner.port] : await freePorts(old.port, 1);
+    const joining = await newcomer(administrator, cluster, {
       address: { host: HOST, port },
       leaving,
       outputDir: folder.path,

@@ -3,8 +3,7 @@
  *
  *     node runModule.js ./poll.ts SERVICE PRIVATE …
  *
- * does what `node ./poll.ts SERVICE PRIVATE …` does, also with versions of Node that do not read
- * TypeScript.
+ * is equivalent to `node ./poll.ts SERVICE PRIVATE …`, but also works on versions of Node without TypeScript support.
  */
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -1,7 +1,7 @@
 /**
- * # What `ironfleet local` can run
+ * # The services that `ironfleet local` can run
  *
- * The services that come with the package, and that of a user's own module.
+ * The built-in services, and services defined by a user's module.
  */
 import { basename, extname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,66 +13,70 @@ import { isModule } from '../../system/registry.ts';
 /** Files that users of a running service need. */
 export interface UserFiles {
   readonly service: string;
-  /** The key of an administrator, where the service has one. */
+  /** The administrator's key file, if the service has one. */
   readonly administrator: string;
 }
 
-/** A part that one server has at a time. */
+/** A role that only one server has at a time. */
 export interface Role {
-  /** What a server prints when it begins. */
+  /** The line that a server prints when it takes the role. */
   readonly line: RegExp;
-  /** What it does then, such as `leads`. */
+  /** Describes the server with the role, such as `leads`. */
   readonly verb: string;
-  /** What happens while no server has it. */
+  /** The message to print while no server has the role. */
   readonly vacancy: string;
 }
 
-/** A client program, in arguments of `ironfleet`. */
+/** A load generator, as arguments of `ironfleet`. */
 export interface LoadCommand {
-  /** What comes before the service file. */
+  /** The arguments before the service file. */
   readonly command: readonly string[];
   readonly options: readonly string[];
-  /** Options with which it changes nothing. */
+  /** The options for a read-only run. */
   readonly reading: readonly string[];
-  /** An order of an administrator, in arguments of `ironfleet`, if the service takes any. */
+  /** Generates a random admin command as arguments of `ironfleet`, if the service accepts any. */
   order?(files: UserFiles, random: Random, servers: number): readonly string[];
 }
 
 export interface LocalService {
   readonly name: string;
   readonly serviceType: string;
-  /** What Node is given to run a server, before its files and options. */
+  /** The Node arguments that run a server, before its files and options. */
   readonly program: readonly string[];
   readonly options: readonly string[];
-  /** Options in place of those, with which servers are busy that have no clients. */
+  /** Replaces `options` in crash tests, to keep servers busy that have no clients. */
   readonly busyOptions?: readonly string[];
-  /** Whether servers take `data=DIR` and can be started again. */
+  /** True if servers accept `data=DIR` and can be restarted. */
   readonly isDurable: boolean;
   readonly role?: Role;
   /** The first port to try for the first server. */
   readonly port: number;
   readonly administrators: number;
-  /** The client program that keeps it busy, if there is one. */
+  /** The load generator, if there is one. */
   readonly load?: LoadCommand;
-  /** The module of a user's own service. */
+  /** The module of a user-defined service. */
   readonly module?: string;
-  /** How a program uses it, in lines of TypeScript. */
+  /** Returns example client code, as lines of TypeScript. */
   inProgram(files: UserFiles): readonly string[];
-  /** How a shell uses it, in arguments of `ironfleet`. */
+  /** Returns example commands, as arguments of `ironfleet`. */
   inShell(files: UserFiles): readonly string[];
 }
 
 export const CLI = fileURLToPath(new URL('../../cli.js', import.meta.url));
 const RUN_MODULE = fileURLToPath(new URL('./runModule.js', import.meta.url));
 
-/** As `impl/rsl/server.ts` prints it. */
+/** The line must match the one that `impl/rsl/server.ts` prints. */
 const LEADER: Role = {
   line: /^This replica leads now$/,
   verb: 'leads',
-  vacancy: 'the servers choose who leads when a client asks next',
+  vacancy: 'the servers elect a leader on the next client request',
 };
 
-const usesOf = (client: string, path: string, lines: readonly string[]): readonly string[] => [
+const clientExample = (
+  client: string,
+  path: string,
+  lines: readonly string[],
+): readonly string[] => [
   `import { ${client} } from 'ironfleet/client';`,
   `const client = await ${client}.connect(${/['\\]/.test(path) ? JSON.stringify(path) : `'${path}'`});`,
   ...lines,
@@ -80,9 +84,9 @@ const usesOf = (client: string, path: string, lines: readonly string[]): readonl
 ];
 
 const FOUR_CLIENTS = ['nthreads=4', 'inflight=1', 'quiet=true'];
-const KEYS = [...FOUR_CLIENTS, 'workload=m', 'numkeys=100'];
+const SHT_WORKLOAD = [...FOUR_CLIENTS, 'workload=m', 'numkeys=100'];
 
-/** What key-value stores of both types have in common. */
+/** Settings shared by both types of key-value store. */
 const KEY_VALUE_STORE = {
   program: [CLI, 'rsl-kv-server'],
   options: [],
@@ -103,7 +107,7 @@ const BUILT_IN: Readonly<Record<string, LocalService>> = {
     serviceType: 'IronRSLStore',
     port: 4051,
     inProgram: ({ service }) =>
-      usesOf('StoreClient', service, [
+      clientExample('StoreClient', service, [
         "await client.set('colour', 'blue');",
         "console.log(String(await client.get('colour')));",
       ]),
@@ -120,7 +124,7 @@ const BUILT_IN: Readonly<Record<string, LocalService>> = {
     serviceType: 'IronRSLKV',
     port: 4011,
     inProgram: ({ service }) =>
-      usesOf('KvClient', service, [
+      clientExample('KvClient', service, [
         "await client.set('colour', 'blue');",
         "console.log(await client.get('colour'));",
       ]),
@@ -145,7 +149,7 @@ const BUILT_IN: Readonly<Record<string, LocalService>> = {
     },
     administrators: 1,
     inProgram: ({ service }) =>
-      usesOf('CounterClient', service, ['console.log(await client.increment());']),
+      clientExample('CounterClient', service, ['console.log(await client.increment());']),
     inShell: ({ service }) => [
       `counter ${service}`,
       `rsl-counter-client ${service} duration=10 quiet=true`,
@@ -160,8 +164,8 @@ const BUILT_IN: Readonly<Record<string, LocalService>> = {
     port: 4031,
     load: {
       command: ['sht-client'],
-      options: [...KEYS, 'valuesize=100', 'setfraction=0.5'],
-      reading: [...KEYS, 'setfraction=0', 'deletefraction=0', 'setup=false'],
+      options: [...SHT_WORKLOAD, 'valuesize=100', 'setfraction=0.5'],
+      reading: [...SHT_WORKLOAD, 'setfraction=0', 'deletefraction=0', 'setup=false'],
       order({ service, administrator }, random, servers) {
         const first = random.below(80);
         const to = `server${1 + random.below(servers)}`;
@@ -178,7 +182,7 @@ const BUILT_IN: Readonly<Record<string, LocalService>> = {
     },
     administrators: 1,
     inProgram: ({ service }) =>
-      usesOf('ShtClient', service, [
+      clientExample('ShtClient', service, [
         "await client.set(5n, new TextEncoder().encode('five'));",
         'console.log(await client.get(5n));',
       ]),
@@ -209,32 +213,32 @@ const BUILT_IN: Readonly<Record<string, LocalService>> = {
   },
 };
 
-/** What users may call them, in the order in which help lists them. */
+/** The names of the built-in services, in the order of the help text. */
 export const BUILT_IN_NAMES = Object.keys(BUILT_IN);
 
-/** A built-in service by its name, or a user's by its module. Throws a {@link UsageError}. */
+/** Finds a built-in service by name, or loads one from a module. Throws a {@link UsageError} if there is none. */
 export async function findService(nameOrPath: string): Promise<LocalService> {
   const builtIn = Object.hasOwn(BUILT_IN, nameOrPath) ? BUILT_IN[nameOrPath] : undefined;
   if (builtIn !== undefined) return builtIn;
-  if (isModule(nameOrPath)) return ownService(nameOrPath);
-  const meant = closest(nameOrPath, BUILT_IN_NAMES);
+  if (isModule(nameOrPath)) return loadUserService(nameOrPath);
+  const suggestion = closest(nameOrPath, BUILT_IN_NAMES);
   throw new UsageError(
-    `There is no service "${nameOrPath}"${meant === undefined ? '.' : `; did you mean ${meant}?`} `
+    `There is no service "${nameOrPath}"${suggestion === undefined ? '.' : `; did you mean ${suggestion}?`} `
       + `Give one of ${BUILT_IN_NAMES.join(', ')}, or a module of your own, such as ./poll.ts`,
   );
 }
 
-/** What a module gives to `defineServer`, or the hosts of a system that it exports. */
-async function ownService(path: string): Promise<LocalService> {
+/** Loads the service that a module passes to `defineServer`, or the system that it exports. */
+async function loadUserService(path: string): Promise<LocalService> {
   const { loadSystem } = await import('../../system/load.ts');
   const { serving, clients, traces = {} } = await loadSystem(path);
   const serviceType = serving?.serviceType ?? Object.keys(traces)[0];
   if (serviceType === undefined) {
     throw new UsageError(
-      `${path} has no hosts that run; give a class to defineServer, or the system an \`implementation\``,
+      `${path} cannot run as servers; pass a class to defineServer, or give the system an \`implementation\``,
     );
   }
-  const own = {
+  const common = {
     module: resolve(path),
     name: basename(path, extname(path)),
     serviceType,
@@ -244,18 +248,18 @@ async function ownService(path: string): Promise<LocalService> {
   };
   if (serving !== undefined) {
     const program = [CLI, 'serve', resolve(path)];
-    return { ...own, program, options: [], isDurable: false, inProgram: () => [] };
+    return { ...common, program, options: [], isDurable: false, inProgram: () => [] };
   }
   return {
-    ...own,
+    ...common,
     program: [RUN_MODULE, resolve(path)],
     options: [],
     isDurable: true,
     administrators: 1,
     role: LEADER,
-    ...(clients && { load: { command: ['clients', own.module], options: [], reading: [] } }),
+    ...(clients && { load: { command: ['clients', common.module], options: [], reading: [] } }),
     inProgram: ({ service }) =>
-      usesOf('RslClient', service, [
+      clientExample('RslClient', service, [
         "console.log(await client.submit(new TextEncoder().encode('a request')));",
       ]),
   };
