@@ -50,7 +50,7 @@ export function init(folder: string, { force = false }: { readonly force?: boole
   );
   if (existing !== undefined && !force)
     throw new UsageError(`${file} already exists; edit it, or add --force to replace it`);
-  const { text, guessed: guesses, left: todos } = draftOf(project);
+  const { text, guesses, todos } = draftOf(project);
   prepareFile(file, 'the description');
   writeFileSync(file, text, { flag: force ? 'w' : 'wx' });
   if (!isInstalled(resolve(folder)))

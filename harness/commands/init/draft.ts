@@ -84,12 +84,12 @@ function requestLines(port: number, routes: readonly Route[]): readonly string[]
 }
 
 export function draftOf(project: NodeProject): Draft {
-  const notes: InitNotes = { guessed: [], left: [] };
+  const notes: InitNotes = { guesses: [], todos: [] };
   const main = mainModuleOf(project, notes);
   const servers = serversOf(project, notes);
   const environment = environmentOf(project, servers, notes);
   const routes = routesOf(project);
-  notes.left.unshift(
+  notes.todos.unshift(
     `Put the requests that may overlap into \`requests.concurrent\`.${routes.length > 0 ? ' Routes from your sources are there as comments.' : ''}`,
   );
   const imports = ['definePrograms', servers.sql, servers.hasRedis && 'redis'].filter(Boolean);

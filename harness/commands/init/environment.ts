@@ -89,7 +89,7 @@ const PORT_PATTERNS = [
 function portOf(
   project: NodeProject,
   example: ReadonlyMap<string, string>,
-  { guessed: guesses }: InitNotes,
+  { guesses }: InitNotes,
 ): number {
   const candidates = PORT_PATTERNS.flatMap((pattern) =>
     [...project.sources].map(([path, code]) => [path, pattern.exec(code)?.[1]] as const),
@@ -124,7 +124,7 @@ export function environmentOf(
   const example = new Map(Array.from(assignments, ([, name = '', value = '']) => [name, value]));
   const port = portOf(project, example, notes);
   if (listensOnLoopback(project))
-    notes.left.push("Let api listen on the host '0.0.0.0': requests come from other machines.");
+    notes.todos.push("Let api listen on the host '0.0.0.0': requests come from other machines.");
   const usedNames = [...project.sources.values(), prismaSchemaOf(project)].flatMap(namesIn);
   const names = new Set([...example.keys(), ...usedNames, 'PORT']);
   // Without a known name, the conventional ones are the best guess.
@@ -149,8 +149,8 @@ export function environmentOf(
   });
   const unset = [...example.keys()].filter((name) => valueFor(name) === undefined);
   if (values.some(([, value]) => value === FAKE_SECRET))
-    notes.guessed.push('secrets in `env` are made up');
+    notes.guesses.push('secrets in `env` are made up');
   if (unset.length > 0)
-    notes.left.push(`Set these variables in \`env\` if api needs them: ${unset.join(', ')}.`);
+    notes.todos.push(`Set these variables in \`env\` if api needs them: ${unset.join(', ')}.`);
   return { port, values: Object.fromEntries(values), unset };
 }

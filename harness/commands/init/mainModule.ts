@@ -73,10 +73,7 @@ function* candidatesOf(project: NodeProject, outDir: string): Generator<Candidat
 }
 
 /** Guesses the main module. Prefers TypeScript sources to build output, which may be missing or stale. */
-export function mainModuleOf(
-  project: NodeProject,
-  { guessed: guesses, left: todos }: InitNotes,
-): MainModule {
+export function mainModuleOf(project: NodeProject, { guesses, todos }: InitNotes): MainModule {
   const { compilerOptions = {}, include, files } = tsconfigOf(project);
   const { outDir = 'dist', rootDir = 'src', emitDecoratorMetadata } = compilerOptions;
   if (compilerOptions.outDir && !include && !files)

@@ -25,9 +25,9 @@ const manifest = z.object({
 /** The notes that `init` prints about the description that it writes. */
 export interface InitNotes {
   /** Each guess, with its source. */
-  readonly guessed: string[];
+  readonly guesses: string[];
   /** Tasks and checks that remain for the user. */
-  readonly left: string[];
+  readonly todos: string[];
 }
 
 const [MAX_FOLDERS, MAX_FILES, MAX_BYTES] = [2_000, 2_000, 500_000];

@@ -104,10 +104,7 @@ function warnOfUnsupported(project: NodeProject, todos: string[]): void {
   }
 }
 
-export function serversOf(
-  project: NodeProject,
-  { guessed: guesses, left: todos }: InitNotes,
-): DatabaseServers {
+export function serversOf(project: NodeProject, { guesses, todos }: InitNotes): DatabaseServers {
   const [sql, secondSql] = (['postgres', 'mariadb'] as const).filter((kind) =>
     evidenceOf(project, kind),
   );

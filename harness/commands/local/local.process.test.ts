@@ -56,7 +56,7 @@ class LocalCommand {
   }
 
   /** The process ids of the servers. */
-  get processes(): readonly number[] {
+  get pids(): readonly number[] {
     return this.events.flatMap(({ event, pid }) => (event === 'started' ? [Number(pid)] : []));
   }
 
@@ -78,7 +78,7 @@ describe('ironfleet local', () => {
   test('leaves no servers behind, even when killed, and resumes with the same keys', async () => {
     const first = new LocalCommand('lock', '--data', 'lock');
     await until(() => first.events.some(({ event }) => event === 'ready'));
-    const { processes: pids } = first;
+    const { pids } = first;
     expect(pids).toHaveLength(3);
     await first.waitFor({ event: 'role', role: 'holds the lock' });
     const { servers } = await first.waitFor({ event: 'ready', folder: 'lock' });

@@ -23,11 +23,11 @@ async function reportOf(service: string, path: string) {
   const lines: string[] = [];
   const print = (line: string) => lines.push(line.replace(/^\d\d:\d\d:\d\d/, 'now'));
   const report = new EventReport(await findService(service), folderIn(path), print);
-  return { report, said: () => lines.splice(0) };
+  return { report, takeLines: () => lines.splice(0) };
 }
 
 test('prints how to use a service, which server leads, and why a server exited', async () => {
-  const { report, said: takeLines } = await reportOf('kv', 'kv');
+  const { report, takeLines } = await reportOf('kv', 'kv');
   report.printEvent({ event: 'started', server: 'server1', pid: 1 });
   report.printEvent({ event: 'role', server: 'server2', role: 'leads' });
   expect(takeLines()).toEqual([]);
@@ -70,13 +70,13 @@ test('prints how to use a service, which server leads, and why a server exited',
 });
 
 test('prints that there is no leader yet', async () => {
-  const { report, said: takeLines } = await reportOf('counter', 'counter');
+  const { report, takeLines } = await reportOf('counter', 'counter');
   report.printEvent({ event: 'ready' });
   expect(takeLines()).toContain('  the servers elect a leader on the next client request');
 });
 
 test('quotes paths, so that examples can be pasted', async () => {
-  const { report, said: takeLines } = await reportOf('sht', "my 'kv'");
+  const { report, takeLines } = await reportOf('sht', "my 'kv'");
   report.printEvent({ event: 'ready' });
   const text = takeLines().join('\n');
   expect(text).toContain(`ShtClient.connect("my 'kv'/service.txt")`);
