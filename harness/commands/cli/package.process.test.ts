@@ -267,7 +267,7 @@ describe('the packed package', () => {
     writeFileSync(join(projectDir, 'forced.mjs'), forced);
     const { code, stderr } = await node('forced.mjs');
     expect(code).toBe(1);
-    expect(stderr).toContain('TypeError: A class of services has a static serviceName');
+    expect(stderr).toContain('TypeError: A service class must have a static serviceName');
   });
 
   test('runs the README example as a replicated service', async () => {
