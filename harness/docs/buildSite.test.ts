@@ -13,11 +13,11 @@ const PAGES = new Map([
 ]);
 const FILES = new Set([...PAGES.keys(), 'a.png']);
 
-test('links lead to files, and to places in pages', () => {
+test('accepts links to existing files and anchors', () => {
   expect(deadLinks(PAGES, FILES, '/docs/')).toEqual([]);
 });
 
-test('a link to no file, or to no place in its page, is dead', () => {
+test('reports links to missing files and anchors', () => {
   const page =
     '<a href="#R2"></a> <a href="b.html#R2"></a> <a href="c.html"></a> <a href="/a/b.html"></a>';
   const pages = new Map([...PAGES, ['a/d.html', page]]);

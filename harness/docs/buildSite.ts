@@ -1,4 +1,4 @@
-/** # The site as static files */
+/** # Builds the site as static files */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
@@ -8,13 +8,13 @@ import { writePages } from './writePages.ts';
 const FOLDER = join(ROOT, 'dist', 'docs');
 export const SITE = join(FOLDER, 'site');
 
-/** What VitePress finds in its folder. The rest is in modules that are checked like all others. */
-const FILES: Readonly<Record<string, string>> = {
+/** Stubs generated into `.vitepress`. The logic is in ordinary modules, which are checked like all other code. */
+const VITEPRESS_FILES: Readonly<Record<string, string>> = {
   'config.js': `import { readFileSync } from 'node:fs';
 import { siteConfig } from '../../harness/docs/config.js';
 export default siteConfig(JSON.parse(readFileSync(${JSON.stringify(join(FOLDER, 'data.json'))}, 'utf8')));
 `,
-  // The list of all pages is below the text where no script can open it.
+  // Without scripts the sidebar cannot be opened, so it is shown below the text.
   'theme/index.js': `import { h } from 'vue';
 import { useData } from 'vitepress';
 import theme from 'vitepress/theme-without-fonts';
@@ -33,7 +33,7 @@ export default {
 `,
 };
 
-/** `base` is the path below which the site will be served. */
+/** `base` is the URL path under which the site will be served. */
 export async function buildSite(base: string): Promise<void> {
   if (!/^\/(?:.*\/)?$/.test(base)) {
     throw new UsageError(`The path ${base} must begin and end with a slash`);
@@ -41,7 +41,7 @@ export async function buildSite(base: string): Promise<void> {
   const { build } = await loadVitePress();
   const data = await writePages(join(FOLDER, 'pages'), base);
   writeFileSync(join(FOLDER, 'data.json'), JSON.stringify(data));
-  for (const [name, text] of Object.entries(FILES)) {
+  for (const [name, text] of Object.entries(VITEPRESS_FILES)) {
     const file = join(FOLDER, '.vitepress', name);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);
@@ -65,7 +65,7 @@ async function loadVitePress(): Promise<VitePress> {
   }
 }
 
-/** Throws an Error that names each link which leads to no file, or to no place in its page. */
+/** Throws an error that lists every link to a missing file or anchor. */
 export function checkLinks(folder: string, base: string): void {
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' });
   const pages = new Map(
@@ -82,10 +82,10 @@ export function deadLinks(
   files: ReadonlySet<string>,
   base: string,
 ): readonly string[] {
-  const places = new Map(
+  const anchorsByPage = new Map(
     [...pages].map(([file, text]) => [
       file,
-      new Set(Array.from(text.matchAll(/ id="([^"]*)"/g), ([, id = '']) => decoded(id))),
+      new Set(Array.from(text.matchAll(/ id="([^"]*)"/g), ([, id = '']) => decodeEntities(id))),
     ]),
   );
   return [...pages].flatMap(([file, text]) =>
@@ -94,25 +94,25 @@ export function deadLinks(
     )
       .filter((link) => !/^\w+:/.test(link))
       .filter((link) => {
-        const [path = '', place = ''] = decoded(link).split('#').map(decodeURIComponent);
-        const target = fileAt(path, file, base);
+        const [path = '', anchor = ''] = decodeEntities(link).split('#').map(decodeURIComponent);
+        const target = resolveLink(path, file, base);
         if (!files.has(target)) return true;
-        return place !== '' && places.get(target)?.has(place) !== true;
+        return anchor !== '' && anchorsByPage.get(target)?.has(anchor) !== true;
       })
       .map((link) => `${file}: ${link}`),
   );
 }
 
-/** The file that a browser gets for a link in another. */
-function fileAt(path: string, from: string, base: string): string {
+/** Returns the file that a browser loads for a link to `path` in the page `from`. */
+function resolveLink(path: string, from: string, base: string): string {
   if (path === '') return from;
-  const whole = path.startsWith(base)
+  const resolved = path.startsWith(base)
     ? path.slice(base.length)
     : posix.join(posix.dirname(from), path);
-  return whole === '' || whole.endsWith('/') ? `${whole}index.html` : whole;
+  return resolved === '' || resolved.endsWith('/') ? `${resolved}index.html` : resolved;
 }
 
-const decoded = (text: string): string =>
+const decodeEntities = (text: string): string =>
   text
     .replace(/&quot;/g, '"')
     .replace(/&lt;/g, '<')

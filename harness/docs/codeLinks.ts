@@ -1,10 +1,10 @@
-/** # Where names in code lead */
+/** # Links from identifiers in code to their definitions */
 import type { CodeLink, CodeLinks } from './highlighting.ts';
 import { sectionsOf } from './literate.ts';
 import type { Sources } from './sources.ts';
-import type { Module } from './syntax.ts';
+import type { ParsedModule } from './syntax.ts';
 
-/** For each module that has a page. */
+/** Computes the links of every module that has a page. */
 export function codeLinks(sources: Sources, base: string): CodeLinks {
   const modules = sources.paths.filter((path) => path.endsWith('.ts'));
   return Object.fromEntries(
@@ -15,7 +15,7 @@ export function codeLinks(sources: Sources, base: string): CodeLinks {
         if (target === undefined) return [];
         return [{ start, end, properties: { href: hrefOf(target, base) } }];
       });
-      return [path, [...links, ...unnamedDefinitions(module)]];
+      return [path, [...links, ...inlineAnchors(module)]];
     }),
   );
 }
@@ -23,15 +23,15 @@ export function codeLinks(sources: Sources, base: string): CodeLinks {
 const hrefOf = (address: string, base: string): string =>
   `${base}${address.slice(1).replace('#', '.html#')}`;
 
-/** Definitions that have no heading, so that links lead to their names in the code. */
-function unnamedDefinitions(module: Module): readonly CodeLink[] {
+/** Returns anchors for the definitions that have no heading, so that links can point into the code. */
+function inlineAnchors(module: ParsedModule): readonly CodeLink[] {
   const seen = new Set(sectionsOf(module).map(({ name }) => name));
   return module.declarations.flatMap(({ names, start }) =>
     names.flatMap((name) => {
       if (seen.has(name)) return [];
       seen.add(name);
-      const at = start + module.text.slice(start).search(new RegExp(`\\b${name}\\b`));
-      return [{ start: at, end: at + name.length, properties: { id: name } }];
+      const offset = start + module.text.slice(start).search(new RegExp(`\\b${name}\\b`));
+      return [{ start: offset, end: offset + name.length, properties: { id: name } }];
     }),
   );
 }

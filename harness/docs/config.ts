@@ -1,11 +1,11 @@
 /** # The configuration of VitePress */
 
-import { type CodeLinks, colours, linksInCode } from './highlighting.ts';
-import { inBrowser } from './inBrowser.ts';
+import { browserShims } from './browserShims.ts';
+import { type CodeLinks, colours, linkTransformer } from './highlighting.ts';
 
-/** What follows from the pages. */
+/** The part of the configuration that is derived from the pages. */
 export interface SiteData {
-  /** The path below which the site is served. */
+  /** The URL path under which the site is served. */
   readonly base: string;
   readonly sidebar: readonly SidebarItem[];
   readonly code: CodeLinks;
@@ -26,37 +26,48 @@ export const siteConfig = ({ base, sidebar, code }: SiteData) => ({
   head: [['link', { rel: 'icon', href: 'data:,' }]],
   srcDir: 'pages',
   outDir: 'site',
-  // The style follows the system by itself.
+  // No theme switch: the stylesheet follows the system's colour scheme.
   appearance: false,
   vue: {
     template: {
       compilerOptions: { isCustomElement: (tag: string) => tag.startsWith('ironfleet-') },
     },
   },
-  markdown: { theme: colours, codeTransformers: [linksInCode(code)], config: colourIndentedCode },
-  // The index of the search is one file, which is loaded when a reader searches.
-  vite: { build: { chunkSizeWarningLimit: 1_000 }, plugins: [inBrowser()] },
+  markdown: {
+    theme: colours,
+    codeTransformers: [linkTransformer(code)],
+    config: colourIndentedCode,
+  },
+  // The search index is one large chunk, but it is loaded on demand.
+  vite: { build: { chunkSizeWarningLimit: 1_000 }, plugins: [browserShims()] },
   themeConfig: {
     sidebar,
     outline: 'deep',
     notFound: { title: 'There is no such page', quote: '', linkText: 'Start', linkLabel: 'Start' },
-    search: { provider: 'local', options: { _render: searchedText, miniSearch: ANSWERS_FIRST } },
+    search: {
+      provider: 'local',
+      options: { _render: renderForSearch, miniSearch: BOOST_WHY_PAGES },
+    },
   },
 });
 
-/** Pages that answer a question come before the sources that they explain. */
-const ANSWERS_FIRST = {
+/** Ranks the pages under `why/` above the sources that they explain. */
+const BOOST_WHY_PAGES = {
   searchOptions: { boostDocument: (page: string) => (page.includes('/why/') ? 4 : 1) },
 };
 
 interface Markdown {
   render(text: string, page: object): string;
-  readonly renderer: { readonly rules: Record<string, Rule> };
+  readonly renderer: { readonly rules: Record<string, RenderRule> };
 }
 
-type Rule = (tokens: readonly { info: string }[], index: number, ...rest: unknown[]) => string;
+type RenderRule = (
+  tokens: readonly { info: string }[],
+  index: number,
+  ...rest: unknown[]
+) => string;
 
-/** Manuals indent their commands. */
+/** Highlights indented code blocks as shell, because the manuals use them for commands. */
 function colourIndentedCode({ renderer: { rules } }: Markdown): void {
   rules['code_block'] = (tokens, index, ...rest) => {
     const token = tokens[index];
@@ -65,8 +76,8 @@ function colourIndentedCode({ renderer: { rules } }: Markdown): void {
   };
 }
 
-/** Code is found by the names of what it defines, which are headings. */
-const searchedText = (text: string, page: object, markdown: Markdown): string =>
+/** Omits code from the search index. Definitions are still found, because their names are headings. */
+const renderForSearch = (text: string, page: object, markdown: Markdown): string =>
   markdown.render(
     text.replace(/^```[\s\S]*?^```$|^<ironfleet-[\s\S]*?^<\/ironfleet-.*$/gm, ''),
     page,

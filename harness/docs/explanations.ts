@@ -1,147 +1,156 @@
 /**
- * # What explains what
+ * # Cross-references between actions, invariants and pages
  *
- * An action is explained by the invariants that refuse its mistakes, an invariant by the mistakes that it
- * refuses, and both by the pages that ask why.
+ * An action links to the invariants that kill its mutants, and an invariant lists the mutants that it kills. Both link
+ * to the hand-written pages that explain them.
  */
 import { toSlug } from '../search/explorer/withMutations.ts';
-import { type Invariant, invariantsOf, SERVICES, type ServiceName } from './invariants.ts';
-import { type KnownMistake, mistakesOf } from './mistakes.ts';
+import { type DocumentedService, type Invariant, invariantsOf, SERVICES } from './invariants.ts';
+import { type MutationSummary, mutationsOf } from './mutations.ts';
 import { filesIn, modulesIn, PAGES, read, type Sources, titleOf } from './sources.ts';
-import type { Declaration, Module } from './syntax.ts';
+import type { Declaration, ParsedModule } from './syntax.ts';
 
-/** How many mistakes are shown for an invariant. */
-const SHOWN = 3;
+/** Per invariant. */
+const MAX_MUTATIONS_SHOWN = 3;
 
-const RULE = /^<Rule at="([^"#]+)#([^"]+)" \/>$/gm;
-const NUMBERS = /^---\ninvariants: (.+)\n---\n/;
-const ACTION = /\bname: '(\w+)'/;
+const RULE_ELEMENT = /^<Rule at="([^"#]+)#([^"]+)" \/>$/gm;
+const FRONT_MATTER_INVARIANTS = /^---\ninvariants: (.+)\n---\n/;
+const ACTION_NAME = /\bname: '(\w+)'/;
 
 export class Explanations {
   readonly invariants: readonly Invariant[];
   readonly #sources: Sources;
-  readonly #mistakes: ReadonlyMap<ServiceName, readonly KnownMistake[]>;
+  readonly #mutations: ReadonlyMap<DocumentedService, readonly MutationSummary[]>;
   /** Where each action is defined, as `protocol/rsl/acceptor.ts#promise`, by its service and name. */
-  readonly #actions: ReadonlyMap<ServiceName, ReadonlyMap<string, string>>;
-  /** The pages that ask why a definition or an invariant is needed. */
-  readonly #reasons = new Map<string, readonly string[]>();
+  readonly #actions: ReadonlyMap<DocumentedService, ReadonlyMap<string, string>>;
+  /** Maps a definition or an invariant's number to the pages that explain it. */
+  readonly #pagesByTopic = new Map<string, readonly string[]>();
 
   constructor(sources: Sources) {
     this.#sources = sources;
     this.invariants = SERVICES.flatMap((service) => invariantsOf(service, sources));
     this.#actions = new Map(SERVICES.map((service) => [service, actionsOf(service, sources)]));
-    this.#mistakes = new Map(
+    this.#mutations = new Map(
       SERVICES.map((service) => {
         const actions = [...(this.#actions.get(service)?.keys() ?? [])];
-        return [service, mistakesOf(service, actions)];
+        return [service, mutationsOf(service, actions)];
       }),
     );
     for (const page of filesIn(PAGES, '.md')) {
-      const rules = Array.from(read(page).matchAll(RULE), ([, path = '', names = '']) =>
+      const rules = Array.from(read(page).matchAll(RULE_ELEMENT), ([, path = '', names = '']) =>
         names.split(',').map((name) => `${path}#${name}`),
       );
-      for (const reason of [
+      for (const topic of [
         ...this.explainedOn(page).map(({ number }) => number),
         ...rules.flat(),
       ]) {
-        this.#reasons.set(reason, [...(this.#reasons.get(reason) ?? []), page]);
+        this.#pagesByTopic.set(topic, [...(this.#pagesByTopic.get(topic) ?? []), page]);
       }
     }
   }
 
-  /** Where an invariant is stated. */
+  /** Returns the URL of an invariant's definition. */
   linkTo(number: string): string | undefined {
-    const invariant = this.invariants.find((one) => one.number === number);
+    const invariant = this.invariants.find((each) => each.number === number);
     return invariant && this.#sources.linkTo(invariant.path, number);
   }
 
-  /** What stands below a definition: what goes wrong otherwise, and why. */
-  belowDefinition(module: Module, name: string): string | undefined {
+  /** Returns the text shown below a definition: links to related invariants and explanatory pages. */
+  definitionFooter(module: ParsedModule, name: string): string | undefined {
     const declaration = module.declarations.find(({ names }) => names.includes(name));
     return paragraph([
-      declaration && this.#refusing(module, declaration),
-      ...this.#questions([`${module.path}#${name}`]),
+      declaration && this.#formatGuardingInvariants(module, declaration),
+      ...this.#pageLinks([`${module.path}#${name}`]),
     ]);
   }
 
-  /** The invariants that refuse mistakes in an action. */
-  #refusing({ path, text }: Module, { start, end }: Declaration): string | undefined {
-    const action = ACTION.exec(text.slice(start, end))?.[1];
-    const service = SERVICES.find((one) => path.startsWith(`protocol/${one}/`));
+  /** Returns a sentence that links to the invariants which kill mutants of this action. */
+  #formatGuardingInvariants(
+    { path, text }: ParsedModule,
+    { start, end }: Declaration,
+  ): string | undefined {
+    const action = ACTION_NAME.exec(text.slice(start, end))?.[1];
+    const service = SERVICES.find((each) => path.startsWith(`protocol/${each}/`));
     if (action === undefined || service === undefined) return undefined;
-    const numbers = (this.#mistakes.get(service) ?? [])
+    const numbers = (this.#mutations.get(service) ?? [])
       .filter(({ actions }) => actions.length === 1 && actions[0] === action)
-      .flatMap(({ refusedBy }) => refusedBy);
+      .flatMap(({ killedBy: refusedBy }) => refusedBy);
     const links = this.invariants
       .filter(({ number }) => numbers.includes(number))
       .map(({ number }) => `[${number}](${this.linkTo(number)})`);
-    return links.length === 0 ? undefined : `Mistakes here are refused by ${links.join(', ')}.`;
+    return links.length === 0 ? undefined : `Mutants of this action violate ${links.join(', ')}.`;
   }
 
-  /** The mistakes that show what an invariant is for: those that it alone refuses, if there are any. */
-  mistakesRefusedBy({ number, service }: Invariant): readonly KnownMistake[] {
-    const refused = (this.#mistakes.get(service) ?? []).filter(
-      ({ refusedBy, showsSoon }) => showsSoon && refusedBy.includes(number),
+  /** Returns the mutations that show why an invariant is needed, preferring those that no other clause kills. */
+  mutationsKilledBy({ number, service }: Invariant): readonly MutationSummary[] {
+    const killed = (this.#mutations.get(service) ?? []).filter(
+      ({ killedBy: refusedBy, isKilledQuickly: showsSoon }) =>
+        showsSoon && refusedBy.includes(number),
     );
-    const byItAlone = refused.filter(isRefusedByOne);
-    return byItAlone.length > 0 ? byItAlone : refused;
+    const killedExclusively = killed.filter(hasSingleKiller);
+    return killedExclusively.length > 0 ? killedExclusively : killed;
   }
 
-  /** What stands below an invariant: mistakes that it refuses, with the commands that show them, and why. */
-  belowInvariant(number: string): string | undefined {
-    const invariant = this.invariants.find((one) => one.number === number);
+  /**
+   * Returns the text shown below an invariant: commands that reproduce violations of it, and links to explanatory
+   * pages.
+   */
+  invariantFooter(number: string): string | undefined {
+    const invariant = this.invariants.find((each) => each.number === number);
     if (invariant === undefined) return undefined;
     const { service } = invariant;
-    const refused = this.mistakesRefusedBy(invariant);
-    const byItAlone = refused.filter(isRefusedByOne);
-    const mistakes = refused.slice(0, SHOWN);
-    const title = `Mistakes that it refuses${byItAlone.length > 0 ? '' : ', if nothing else does first'}:`;
-    const rules = byItAlone.flatMap(({ actions }) =>
+    const killed = this.mutationsKilledBy(invariant);
+    const killedExclusively = killed.filter(hasSingleKiller);
+    const mutations = killed.slice(0, MAX_MUTATIONS_SHOWN);
+    const title = `Mutants that it kills${killedExclusively.length > 0 ? '' : ', unless another check fails first'}:`;
+    const rules = killedExclusively.flatMap(({ actions }) =>
       actions.length === 1 ? (this.#actions.get(service)?.get(actions[0] ?? '') ?? []) : [],
     );
     return paragraph([
-      mistakes.length === 0 ? undefined : `${title}\n\n${commandsFor(service, mistakes)}\n\n`,
-      ...this.#questions([number, ...rules]),
+      mutations.length === 0 ? undefined : `${title}\n\n${commandsFor(service, mutations)}\n\n`,
+      ...this.#pageLinks([number, ...rules]),
     ]);
   }
 
-  /** The invariants that a page explains, as its front matter says. */
+  /** Returns the invariants named in a page's front matter. */
   explainedOn(page: string): readonly Invariant[] {
-    const numbers = NUMBERS.exec(read(page))?.[1]?.split(', ') ?? [];
+    const numbers = FRONT_MATTER_INVARIANTS.exec(read(page))?.[1]?.split(', ') ?? [];
     return numbers.map((number) => {
-      const found = this.invariants.find((one) => one.number === number);
-      if (found === undefined) throw new Error(`${page} names ${number}, which is no invariant`);
-      return found;
+      const invariant = this.invariants.find((each) => each.number === number);
+      if (invariant === undefined)
+        throw new Error(`${page} names ${number}, which is not an invariant`);
+      return invariant;
     });
   }
 
-  /** Links to the pages that ask why these definitions and invariants are needed. */
-  #questions(rules: readonly string[]): readonly string[] {
-    const pages = new Set(rules.flatMap((rule) => this.#reasons.get(rule) ?? []));
+  /** Returns links to the pages that explain these definitions and invariants. */
+  #pageLinks(rules: readonly string[]): readonly string[] {
+    const pages = new Set(rules.flatMap((rule) => this.#pagesByTopic.get(rule) ?? []));
     return [...pages].map((page) => `[${titleOf(page)}](${this.#sources.linkTo(page)})`);
   }
 }
 
-const isRefusedByOne = ({ refusedBy }: KnownMistake): boolean => refusedBy.length === 1;
+const hasSingleKiller = ({ killedBy: refusedBy }: MutationSummary): boolean =>
+  refusedBy.length === 1;
 
-const commandsFor = (service: ServiceName, mistakes: readonly KnownMistake[]): string =>
+const commandsFor = (service: DocumentedService, mutations: readonly MutationSummary[]): string =>
   [
     '```sh',
-    ...mistakes.map(({ name }) => `npx ironfleet explore ${service} --wrong ${toSlug(name)}`),
+    ...mutations.map(({ name }) => `npx ironfleet explore ${service} --wrong ${toSlug(name)}`),
     '```',
   ].join('\n');
 
 const paragraph = (parts: readonly (string | undefined)[]): string | undefined => {
-  const said = parts.filter((part) => part !== undefined);
-  return said.length === 0 ? undefined : said.join(' ');
+  const present = parts.filter((part) => part !== undefined);
+  return present.length === 0 ? undefined : present.join(' ');
 };
 
-const actionsOf = (service: ServiceName, sources: Sources): ReadonlyMap<string, string> =>
+const actionsOf = (service: DocumentedService, sources: Sources): ReadonlyMap<string, string> =>
   new Map(
     modulesIn(`protocol/${service}`).flatMap((path) => {
       const { text, declarations } = sources.module(path);
       return declarations.flatMap(({ names, start, end }) => {
-        const action = ACTION.exec(text.slice(start, end))?.[1];
+        const action = ACTION_NAME.exec(text.slice(start, end))?.[1];
         return action === undefined ? [] : [[action, `${path}#${names[0]}`] as const];
       });
     }),

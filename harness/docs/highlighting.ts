@@ -1,11 +1,11 @@
 /**
- * # Highlighted code
+ * # Syntax highlighting
  *
- * Names of the project lead to their definitions. Colours are variables of the style, so that code is read
- * once for both light and dark.
+ * The project's identifiers link to their definitions. Colours are CSS variables, so code is highlighted only once for
+ * the light and dark themes.
  */
 
-/** By the path of each module, the names in it that lead somewhere, or to which others lead. */
+/** The links and anchors in each module, by module path. */
 export type CodeLinks = Readonly<Record<string, readonly CodeLink[]>>;
 
 export interface CodeLink {
@@ -21,7 +21,7 @@ const COLOURS: Readonly<Record<string, readonly string[]>> = {
   number: ['constant.numeric', 'constant.language'],
 };
 
-/** A theme in the format of TextMate. */
+/** A TextMate theme. */
 export const colours = {
   name: 'ironfleet',
   type: 'light',
@@ -33,19 +33,19 @@ export const colours = {
   })),
 };
 
-/** What a transformer sees of the code that is being highlighted. */
-export interface Highlighted {
+/** The context that the highlighter passes to a transformer as `this`. */
+export interface TransformerContext {
   readonly options: { readonly meta?: { readonly __raw?: string }; decorations?: unknown[] };
 }
 
-/** The beginning of a block says which module it is from, and where it begins there. */
-export const placeOf = (path: string, offset: number): string => `at=${path}:${offset}`;
-const PLACE = /\bat=([\w./]+):(\d+)/;
+/** A code block's info string holds its module's path and its offset in that module. */
+export const formatLocation = (path: string, offset: number): string => `at=${path}:${offset}`;
+const LOCATION = /\bat=([\w./]+):(\d+)/;
 
-export const linksInCode = (code: CodeLinks) => ({
+export const linkTransformer = (code: CodeLinks) => ({
   name: 'links',
-  preprocess(this: Highlighted, text: string): void {
-    const [, path = '', offset] = PLACE.exec(this.options.meta?.__raw ?? '') ?? [];
+  preprocess(this: TransformerContext, text: string): void {
+    const [, path = '', offset] = LOCATION.exec(this.options.meta?.__raw ?? '') ?? [];
     const from = Number(offset);
     this.options.decorations = (code[path] ?? [])
       .filter(({ start, end }) => from <= start && end <= from + text.length)

@@ -1,32 +1,32 @@
-/** # The invariants of all services, as their modules state them */
+/** # Extracts the services' invariants from their source files */
 import { invariantModules } from './readingOrder.ts';
 import type { Sources } from './sources.ts';
 import type { Span } from './syntax.ts';
 
 export const SERVICES = ['lock', 'rsl', 'sht'] as const;
-export type ServiceName = (typeof SERVICES)[number];
+export type DocumentedService = (typeof SERVICES)[number];
 
 export interface Invariant {
   /** Such as R7. */
   readonly number: string;
-  readonly service: ServiceName;
+  readonly service: DocumentedService;
   readonly path: string;
   /** The comment that states it. */
   readonly doc: Span;
 }
 
-export const isNumber = (name: string): boolean => /^[A-Z]\d+$/.test(name);
+export const isInvariantNumber = (name: string): boolean => /^[A-Z]\d+$/.test(name);
 
-/** In the order of their numbers. */
-export function invariantsOf(service: ServiceName, sources: Sources): readonly Invariant[] {
+/** Returns a service's invariants, sorted by number. */
+export function invariantsOf(service: DocumentedService, sources: Sources): readonly Invariant[] {
   return invariantModules(`refinement/${service}`, (path) => sources.module(path))
     .flatMap((path) => {
       const module = sources.module(path);
       return module.declarations
         .flatMap(({ entries }) => entries)
-        .filter(({ name }) => isNumber(name))
+        .filter(({ name }) => isInvariantNumber(name))
         .map(({ name, doc }) => {
-          if (doc === undefined) throw new Error(`${path}: ${name} is not stated in a comment`);
+          if (doc === undefined) throw new Error(`${path}: ${name} has no doc comment`);
           return { number: name, service, path, doc };
         });
     })

@@ -4,22 +4,22 @@ import { chapters } from './readingOrder.ts';
 import { modulesIn, Sources } from './sources.ts';
 
 const sources = new Sources([]);
-const at = (path: string) => sources.module(path);
-const reading = chapters(at).flatMap(({ paths }) => paths);
+const moduleAt = (path: string) => sources.module(path);
+const readingOrder = chapters(moduleAt).flatMap(({ paths }) => paths);
 
-test('the reading order has all modules of the protocols and their invariants', () => {
+test('the reading order includes all protocol and invariant modules', () => {
   const all = ['lock', 'rsl', 'sht'].flatMap((service) => [
     ...modulesIn(`protocol/${service}`),
     ...modulesIn(`refinement/${service}`).filter((path) => path.includes('/invariants')),
   ]);
   expect(all.length).toBeGreaterThan(40);
-  expect(all.filter((path) => !reading.includes(path))).toEqual([]);
-  expect(new Set(reading).size).toBe(reading.length);
+  expect(all.filter((path) => !readingOrder.includes(path))).toEqual([]);
+  expect(new Set(readingOrder).size).toBe(readingOrder.length);
 });
 
-test.each(reading)('the page of %s leaves out no line, and repeats none', (path) => {
-  const { text, header, imports } = at(path);
-  const sections = sectionsOf(at(path));
+test.each(readingOrder)('the page of %s contains every source line exactly once', (path) => {
+  const { text, header, imports } = moduleAt(path);
+  const sections = sectionsOf(moduleAt(path));
   const spans = [
     ...(header ? [header] : []),
     ...imports,

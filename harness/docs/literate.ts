@@ -1,31 +1,31 @@
 /**
- * # A module as a page
+ * # Renders a module as a page
  *
- * Doc comments become prose, and the code between them stands as it is, under the names that it defines.
+ * Doc comments become prose. The code between them is shown verbatim, with the defined names as headings.
  */
 
-import { refusedBy } from './behaviours.ts';
-import { isNumber } from './invariants.ts';
+import { renderInvariantViolation } from './behaviours.ts';
+import { isInvariantNumber } from './invariants.ts';
 import { proseOf } from './prose.ts';
-import type { Site } from './site.ts';
-import type { Declaration, Module, Span } from './syntax.ts';
+import type { SiteContext } from './siteContext.ts';
+import type { Declaration, ParsedModule, Span } from './syntax.ts';
 
-/** Code with the comment above it, under a name if others look for it. */
+/** A span of code and its doc comment. A section with a name gets a heading that can be linked to. */
 interface Section {
   readonly name?: string;
   readonly doc?: Span;
   readonly code: Span;
 }
 
-export async function literatePage(module: Module, site: Site): Promise<string> {
+export async function literatePage(module: ParsedModule, site: SiteContext): Promise<string> {
   const { header, imports } = module;
   const [first, last] = [imports.at(0), imports.at(-1)];
   const sections: string[] = [];
   for (const section of sectionsOf(module)) {
-    sections.push(await sectionText(module, section, site));
+    sections.push(await renderSection(module, section, site));
   }
   return [
-    // Names in the module may be called as its title is.
+    // The title gets a fixed anchor, because a definition may have the same name.
     header && proseOf(module, header, site).replace(/^# .+/, '$& {#top}'),
     first
       && last
@@ -36,52 +36,56 @@ export async function literatePage(module: Module, site: Site): Promise<string> 
     .join('\n\n');
 }
 
-async function sectionText(
-  module: Module,
+async function renderSection(
+  module: ParsedModule,
   { name, doc, code }: Section,
-  site: Site,
+  site: SiteContext,
 ): Promise<string> {
   const { explanations } = site;
   const invariant = explanations.invariants.find(({ number }) => number === name);
-  const [mistake] = invariant ? explanations.mistakesRefusedBy(invariant) : [];
-  const below =
+  const [mutation] = invariant ? explanations.mutationsKilledBy(invariant) : [];
+  const footer =
     name === undefined
       ? undefined
-      : isNumber(name)
-        ? explanations.belowInvariant(name)
-        : explanations.belowDefinition(module, name);
+      : isInvariantNumber(name)
+        ? explanations.invariantFooter(name)
+        : explanations.definitionFooter(module, name);
   return [
     name && `## \`${name}\` {#${name}}`,
     doc && proseOf(module, doc, site),
     codeBlock(module, code),
-    invariant && mistake && (await refusedBy(invariant, mistake, site)),
-    below && `<div class="below">\n\n${below}\n\n</div>`,
+    invariant && mutation && (await renderInvariantViolation(invariant, mutation, site)),
+    footer && `<div class="below">\n\n${footer}\n\n</div>`,
   ]
     .filter((part) => part !== undefined)
     .join('\n\n');
 }
 
-/** Code as it stands. The highlighter learns from `at` where it is, and adds links. */
-export function codeBlock({ path, text }: Module, { start, end }: Span): string {
+/** Renders code verbatim. The highlighter uses the location in `at=` to add links. */
+export function codeBlock({ path, text }: ParsedModule, { start, end }: Span): string {
   const lineStart = text.lastIndexOf('\n', start) + 1;
   return `\`\`\`ts at=${path}:${lineStart}\n${text.slice(lineStart, end)}\n\`\`\``;
 }
 
-/** What is exported or explained has a section of its own, with what follows and is neither. */
-export function sectionsOf(module: Module): readonly Section[] {
+/**
+ * Splits a module into sections. Each exported or documented declaration starts one; the others join the previous
+ * section.
+ */
+export function sectionsOf(module: ParsedModule): readonly Section[] {
   const sections: Section[] = [];
   let end = module.imports.at(-1)?.end ?? module.header?.end ?? 0;
   for (const declaration of module.declarations) {
     const { doc, names, isExported } = declaration;
-    // Such as a comment that is about all that follows.
-    const between = firstCode(module.text, end);
-    if (doc !== undefined && between < doc.start) {
-      sections.push({ code: { start: between, end: module.text.lastIndexOf('\n', doc.start) } });
+    // Keep any text between declarations, such as a comment that introduces the rest of the file.
+    const gapStart = skipWhitespace(module.text, end);
+    if (doc !== undefined && gapStart < doc.start) {
+      sections.push({ code: { start: gapStart, end: module.text.lastIndexOf('\n', doc.start) } });
     }
-    const code = { start: firstCode(module.text, doc?.end ?? end), end: declaration.end };
+    const code = { start: skipWhitespace(module.text, doc?.end ?? end), end: declaration.end };
     end = declaration.end;
     const previous = sections.at(-1);
-    if (isTable(declaration)) sections.push(...entriesOf(module.text, declaration, code));
+    if (isInvariantTable(declaration))
+      sections.push(...invariantSections(module.text, declaration, code));
     else if (previous !== undefined && doc === undefined && !isExported) {
       sections.splice(-1, 1, { ...previous, code: { start: previous.code.start, end } });
     } else {
@@ -93,21 +97,22 @@ export function sectionsOf(module: Module): readonly Section[] {
   return sections;
 }
 
-const firstCode = (text: string, from: number): number => from + text.slice(from).search(/\S|$/);
+const skipWhitespace = (text: string, from: number): number =>
+  from + text.slice(from).search(/\S|$/);
 
-/** Whether it has invariants under their numbers. */
-const isTable = ({ entries }: Declaration): boolean =>
-  entries.length > 0 && entries.every(({ name }) => isNumber(name));
+/** True for an object whose keys are all invariant numbers. */
+const isInvariantTable = ({ entries }: Declaration): boolean =>
+  entries.length > 0 && entries.every(({ name }) => isInvariantNumber(name));
 
-/** A section for each invariant. The first one has the beginning of the table, too. */
-function entriesOf(
+/** Returns a section for the table's opening lines, and one per invariant. */
+function invariantSections(
   text: string,
   { entries, doc, end }: Declaration,
   { start }: Span,
 ): readonly Section[] {
-  const opening = entries[0]?.doc?.start ?? entries[0]?.start ?? end;
+  const firstEntryStart = entries[0]?.doc?.start ?? entries[0]?.start ?? end;
   return [
-    { ...(doc && { doc }), code: { start, end: text.lastIndexOf('\n', opening) } },
+    { ...(doc && { doc }), code: { start, end: text.lastIndexOf('\n', firstEntryStart) } },
     ...entries.map((entry, index) => ({
       name: entry.name,
       ...(entry.doc && { doc: entry.doc }),

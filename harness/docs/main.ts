@@ -19,13 +19,13 @@ interface Options {
 }
 
 async function run({ build = false, port, base }: Options): Promise<void> {
-  if (!build) await requireFree([port], 'end that program, or give another --port');
+  if (!build) await requireFree([port], 'stop that program, or choose another --port');
   await buildSite(base);
   if (build) process.stdout.write(`The site is in ${SITE}\n`);
   else await serve(port, base);
 }
 
-/** Until a signal comes. */
+/** Serves the site until a stop signal arrives. */
 async function serve(port: number, base: string): Promise<void> {
   const stop = stopSignal();
   const { preview } = await import('vite');
@@ -43,8 +43,8 @@ async function serve(port: number, base: string): Promise<void> {
 const program = new Command('npm run docs --')
   .description('build the documentation site and serve it on this machine')
   .option('--build', 'only build it')
-  .option('--port <number>', 'where to serve it', wholeNumber(1, 65_535), 4173)
-  .option('--base <path>', 'the path below which it will be served, such as /ironfleet/', '/')
+  .option('--port <number>', 'the port to listen on', wholeNumber(1, 65_535), 4173)
+  .option('--base <path>', 'the URL path under which it will be served, such as /ironfleet/', '/')
   .exitOverride()
   .action(run);
 try {

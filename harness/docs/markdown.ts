@@ -1,8 +1,8 @@
 /**
- * # Pages in markdown
+ * # Links in markdown pages
  *
- * Manuals and hand-written pages link files of the project, as they do when they are read beside the
- * source. On the site these links lead to the pages that show the files.
+ * Manuals and hand-written pages link to project files, so that they also work in the repository. For the site, these
+ * links are rewritten to point to the files' pages.
  */
 import { existsSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
@@ -10,33 +10,33 @@ import { ROOT, type Sources } from './sources.ts';
 
 const LINK = /(!?)\[((?:[^[\]]|\[[^\]]*\])*)\]\((?!\w+:)([^)#\s]*)(#[^)\s]+)?\)/g;
 
-/** Replaces something in what is neither a code block nor, unless it is a whole link, code. */
-const outsideOfCode = (text: string, change: (part: string) => string): string =>
+/** Applies `transform` to the text outside fenced and indented code blocks. */
+const mapOutsideCodeBlocks = (text: string, transform: (part: string) => string): string =>
   text
     .split(/(^```[\s\S]*?^```$|^ {4}.*$)/m)
-    .map((part, index) => (index % 2 === 0 ? change(part) : part))
+    .map((part, index) => (index % 2 === 0 ? transform(part) : part))
     .join('');
 
-/** Every file of the project that a page links. */
+/** Returns the project files that a page links to. */
 export const linksIn = (path: string, text: string): readonly string[] => {
-  const found: string[] = [];
-  outsideOfCode(text, (part) => {
+  const files: string[] = [];
+  mapOutsideCodeBlocks(text, (part) => {
     for (const [, , , target = ''] of part.matchAll(LINK)) {
-      if (target !== '') found.push(posix.join(posix.dirname(path), target));
+      if (target !== '') files.push(posix.join(posix.dirname(path), target));
     }
     return part;
   });
-  return found;
+  return files;
 };
 
-/** A page of the site, of a page of the project. */
+/** Rewrites links to files as links to their pages. A link to a file without a page becomes plain text. */
 export const rewriteLinks = (path: string, text: string, sources: Sources): string =>
-  outsideOfCode(text, (part) =>
-    part.replace(LINK, (whole: string, image: string, label: string, target: string, hash = '') => {
-      if (target === '') return whole;
+  mapOutsideCodeBlocks(text, (part) =>
+    part.replace(LINK, (match: string, image: string, label: string, target: string, hash = '') => {
+      if (target === '') return match;
       const file = posix.join(posix.dirname(path), target);
       if (image !== '') return `![${label}](/${file})`;
-      const link = sources.linkTo(fileOf(file));
+      const link = sources.linkTo(entryFileOf(file));
       if (link !== undefined) return `[${label}](${link}${hash})`;
       if (!existsSync(join(ROOT, file)))
         throw new Error(`${path} links ${target}, which does not exist`);
@@ -46,13 +46,13 @@ export const rewriteLinks = (path: string, text: string, sources: Sources): stri
     }),
   );
 
-/** The file that explains what is in a folder, for a link to the folder. */
-export function fileOf(path: string): string {
-  const clean = path.replace(/\/$/, '');
-  const isFolder = existsSync(join(ROOT, clean)) && statSync(join(ROOT, clean)).isDirectory();
-  if (!isFolder) return clean;
-  const main = [`${posix.basename(clean)}.ts`, 'host.ts', 'replica.ts'];
+/** Resolves a folder to its README or main module, if it has one. A file resolves to itself. */
+export function entryFileOf(path: string): string {
+  const trimmed = path.replace(/\/$/, '');
+  const isFolder = existsSync(join(ROOT, trimmed)) && statSync(join(ROOT, trimmed)).isDirectory();
+  if (!isFolder) return trimmed;
+  const main = [`${posix.basename(trimmed)}.ts`, 'host.ts', 'replica.ts'];
   const candidates = ['README.md', 'invariants.ts', ...main];
-  const found = candidates.find((name) => existsSync(join(ROOT, clean, name)));
-  return found === undefined ? clean : posix.join(clean, found);
+  const entry = candidates.find((name) => existsSync(join(ROOT, trimmed, name)));
+  return entry === undefined ? trimmed : posix.join(trimmed, entry);
 }

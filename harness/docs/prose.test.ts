@@ -5,9 +5,9 @@ import { Sources } from './sources.ts';
 
 const HOST = 'protocol/lock/host.ts';
 const sources = new Sources([HOST, 'protocol/framework/action.ts']);
-const site = { sources, explanations: new Explanations(sources), base: '/', files: '' };
+const site = { sources, explanations: new Explanations(sources), base: '/', publicFolder: '' };
 
-test('names in a comment lead to what they name, and other code leads nowhere', () => {
+test('links names in a comment to their definitions, and leaves other code spans unlinked', () => {
   const module = sources.module(HOST);
   const prose = module.header ? proseOf(module, module.header, site) : '';
   expect(prose).toContain('[`restart`](/protocol/lock/host#restart)');

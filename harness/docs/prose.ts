@@ -1,57 +1,64 @@
 /** # Comments as markdown */
 import { posix } from 'node:path';
-import type { Site } from './site.ts';
-import type { Module, Span } from './syntax.ts';
+import type { SiteContext } from './siteContext.ts';
+import type { ParsedModule, Span } from './syntax.ts';
 
 /** The text of a doc comment, with links from the names in it to their definitions. */
-export function proseOf(module: Module, { start, end }: Span, site: Site): string {
+export function proseOf(module: ParsedModule, { start, end }: Span, site: SiteContext): string {
   const text = module.text
     .slice(start, end)
     .replace(/^\/\*\*[ \n]?|\s*\*\/$/g, '')
     .replace(/^ *\* ?/gm, '');
   return text
     .split(/(?<=\n\n|^)((?: {4,}.*\n?)+)/)
-    .map((part) => (/^ {4}/.test(part) ? fenced(part) : linked(part, module, site)))
+    .map((part) => (/^ {4}/.test(part) ? toFencedBlock(part) : linkNames(part, module, site)))
     .join('');
 }
 
-/** Formulas and tables, which comments indent. */
-const fenced = (block: string): string =>
+/** Converts an indented block, such as a formula or a table, to a fenced one. */
+const toFencedBlock = (block: string): string =>
   `\`\`\`text\n${block.replace(/^ {4}/gm, '').trimEnd()}\n\`\`\`\n`;
 
-/** Markdown in which names lead to what they name, and nothing is taken for markup. */
-const linked = (text: string, module: Module, site: Site): string =>
+/** Links names to their definitions, and escapes characters that would be parsed as markup. */
+const linkNames = (text: string, module: ParsedModule, site: SiteContext): string =>
   text
     .replace(/\{@link ([\w.]+)\}/g, '`$1`')
     .split(/(`[^`]+`)/)
     .map((part, index) => {
-      if (index % 2 === 0) return withInvariants(escaped(part), site);
+      if (index % 2 === 0) return linkInvariants(escapeMarkup(part), site);
       const link = targetOf(module, part.slice(1, -1), site);
       return link === undefined ? part : `[${part}](${link})`;
     })
     .join('');
 
-const withInvariants = (text: string, { explanations }: Site): string =>
+const linkInvariants = (text: string, { explanations }: SiteContext): string =>
   text.replace(/\b[A-Z]\d+\b/g, (number) => {
     const link = explanations.linkTo(number);
     return link === undefined ? number : `[${number}](${link})`;
   });
 
 const ENTITIES: Readonly<Record<string, string>> = { '<': '&lt;', '{': '&#123;', '}': '&#125;' };
-const escaped = (text: string): string => text.replace(/[<{}]/g, (mark) => ENTITIES[mark] ?? mark);
+const escapeMarkup = (text: string): string =>
+  text.replace(/[<{}]/g, (character) => ENTITIES[character] ?? character);
 
-/** What a comment names: a file, from the root or beside the module, or a definition. */
-function targetOf(module: Module, code: string, site: Site): string | undefined {
+/** Resolves a code span to a URL. It may name a definition, or a file relative to the root or to the module. */
+function targetOf(module: ParsedModule, code: string, site: SiteContext): string | undefined {
   if (code.endsWith('.ts')) {
-    const besides = posix.join(posix.dirname(module.path), code);
-    return site.sources.linkTo(code) ?? site.sources.linkTo(besides);
+    const sibling = posix.join(posix.dirname(module.path), code);
+    return site.sources.linkTo(code) ?? site.sources.linkTo(sibling);
   }
   if (!/^[\w$]+$/.test(code)) return undefined;
-  return site.sources.definitionOf(module, messageNamed(module, code) ?? code);
+  return site.sources.definitionOf(module, messageDeclarationOf(module, code) ?? code);
 }
 
-/** The definition that lists a type of messages, which may be called as an action is. */
-function messageNamed({ text, declarations }: Module, type: string): string | undefined {
-  const at = text.indexOf(`readonly type: '${type}'`);
-  return declarations.find(({ start, end }) => start <= at && at < end)?.names[0];
+/**
+ * Returns the name of the declaration that defines this message type. An action may have the same name as the message
+ * type.
+ */
+function messageDeclarationOf(
+  { text, declarations }: ParsedModule,
+  type: string,
+): string | undefined {
+  const offset = text.indexOf(`readonly type: '${type}'`);
+  return declarations.find(({ start, end }) => start <= offset && offset < end)?.names[0];
 }

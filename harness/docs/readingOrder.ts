@@ -1,24 +1,26 @@
 /**
  * # The reading order
  *
- * `spec/README.md` lists what to read, in order. A module that it names may list further modules in its header. The site
- * follows these lists, so that the order stands once.
+ * `spec/README.md` lists the modules to read, in order, and each may list further modules in its header. The site
+ * follows these lists, so the order is defined only once.
  */
 import { posix } from 'node:path';
 import { read, titleOf } from './sources.ts';
-import type { Module } from './syntax.ts';
+import type { ParsedModule } from './syntax.ts';
 
 export interface Chapter {
   readonly title: string;
   readonly paths: readonly string[];
 }
 
-const ORDER = 'spec/README.md';
+const READING_ORDER_FILE = 'spec/README.md';
 
-/** The lists below the heading, each with the modules that it links, and those that they list. */
-export function chapters(moduleAt: (path: string) => Module): readonly Chapter[] {
-  const text = /^## Reading order\n([\s\S]*?)^## /m.exec(read(ORDER))?.[1];
-  if (text === undefined) throw new Error(`${ORDER} has no reading order`);
+/**
+ * Returns one chapter per list under "Reading order": the linked modules, each followed by the modules in its header.
+ */
+export function chapters(moduleAt: (path: string) => ParsedModule): readonly Chapter[] {
+  const text = /^## Reading order\n([\s\S]*?)^## /m.exec(read(READING_ORDER_FILE))?.[1];
+  if (text === undefined) throw new Error(`${READING_ORDER_FILE} has no reading order`);
   const lists = text.split(/\n(?=1\. )/).slice(1);
   return lists.map((list) => {
     const [items = ''] = list.split('\n\n', 1);
@@ -30,7 +32,7 @@ export function chapters(moduleAt: (path: string) => Module): readonly Chapter[]
   });
 }
 
-/** The modules that the header of a module lists, in this order. */
+/** Returns the modules listed in a module's header, in order. */
 export function modulesListedIn(path: string, text: string): readonly string[] {
   const [header = ''] = text.split('*/', 1);
   return [...header.matchAll(/^ \* (?:\d+\.|-) `([\w/]+\.ts)`: /gm)].map(([, name = '']) =>
@@ -38,10 +40,10 @@ export function modulesListedIn(path: string, text: string): readonly string[] {
   );
 }
 
-/** The invariants of a service, in the order of its table. */
+/** Returns the modules that define a service's invariants, in the order of its `invariants` table. */
 export function invariantModules(
   folder: string,
-  moduleAt: (path: string) => Module,
+  moduleAt: (path: string) => ParsedModule,
 ): readonly string[] {
   const path = posix.join(folder, 'invariants.ts');
   const { declarations, references, imported } = moduleAt(path);

@@ -8,7 +8,7 @@ const linksIn = ({ link, items = [] }: SidebarItem): readonly string[] => [
   ...items.flatMap(linksIn),
 ];
 
-test('the sidebar has each page once, by the address under which VitePress finds the next one', () => {
+test('the sidebar lists each page once, with the URL that VitePress needs for next-page links', () => {
   const links = sidebar(new Sources([])).flatMap(linksIn);
   expect(links).toContain('/spec/');
   expect(links.filter((link) => link.endsWith('/index'))).toEqual([]);

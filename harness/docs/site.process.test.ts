@@ -13,7 +13,7 @@ let site: ChildProcess;
 let address: string;
 let browser: Browser;
 
-/** Builds the site, as readers do, and waits until it is served. */
+/** Builds the site as `npm run docs` does, and waits until it is served. */
 beforeAll(async () => {
   const [port = 0] = await freePorts(4_300, 1);
   site = spawn(process.execPath, [PROGRAM, '--port', String(port)], {
@@ -34,7 +34,7 @@ afterAll(async () => {
   site.kill('SIGKILL');
 });
 
-/** A page that fails the test where its scripts do. */
+/** Opens a page. A script error or a request to another site fails the test. */
 async function open(path: string, options: BrowserContextOptions = {}): Promise<Page> {
   const context = await browser.newContext({ reducedMotion: 'reduce', ...options });
   const page = await context.newPage();
@@ -56,25 +56,26 @@ test('on a phone no page is wider than the screen', async () => {
     path.replace('dist/docs/site/', ''),
   );
   expect(files.length).toBeGreaterThan(100);
-  const wide: string[] = [];
+  const tooWide: string[] = [];
   const plain = await open('', { ...PHONE, javaScriptEnabled: false });
   const scripted = await open('', PHONE);
   const visit = async (page: Page, path: string): Promise<void> => {
     const [, body = ''] = read(`dist/docs/site/${path}`).split(/(?=<body>)/);
     expect(body, path).not.toBe('');
-    // All pages have the same styles. Another body takes a seventh of the time of a visit, but waits for no image.
+    // All pages share their styles. Swapping the body is seven times faster than navigating, but does not wait for
+    // images.
     if (page === scripted || body.includes('<img')) await page.goto(address + path);
     else await page.evaluate(replaceBody, body);
     const width = await page.evaluate(() => document.documentElement.scrollWidth);
-    if (width > PHONE.viewport.width) wide.push(`${path}: ${width}`);
+    if (width > PHONE.viewport.width) tooWide.push(`${path}: ${width}`);
   };
   for (const path of files) await visit(plain, path);
   for (const path of files.filter((each) => /^(?:why|step)\//.test(each)))
     await visit(scripted, path);
-  expect(wide).toEqual([]);
+  expect(tooWide).toEqual([]);
 });
 
-test('a question is answered with a diagram, or with a table where no script runs', async () => {
+test('a counterexample is shown as a diagram, or as a table without scripts', async () => {
   const scripted = await open('why/promise.html');
   await scripted.getByRole('option', { name: 'b accept' }).waitFor();
   expect(await scripted.getByRole('table').isVisible()).toBe(false);
@@ -86,21 +87,25 @@ test('a question is answered with a diagram, or with a table where no script run
   expect(red).toBeLessThan(50);
 });
 
-test('an invariant shows a mistake that it refuses, and asks for it only then', async () => {
+test('the counterexample of an invariant is fetched only when it is expanded', async () => {
   const page = await open('refinement/lock/invariants.html');
-  const asked: string[] = [];
-  page.on('request', (request) => asked.push(request.url()));
-  await page.getByText('See it refuse the mistake “keeps the lock that it grants”').click();
+  const requestedUrls: string[] = [];
+  page.on('request', (request) => requestedUrls.push(request.url()));
+  await page
+    .getByText('Show a counterexample for the mutant “keeps the lock that it grants”')
+    .click();
   await page.getByRole('option', { name: 'a grant' }).waitFor();
-  expect(asked.filter((url) => url.endsWith('.json'))).toHaveLength(1);
+  expect(requestedUrls.filter((url) => url.endsWith('.json'))).toHaveLength(1);
 });
 
-test('code is shown in whole lines, and without scripts a link leads to all pages', async () => {
+test('code lines are not clipped, and the menu works without scripts', async () => {
   const wide = await open('protocol/rsl/proposer.html', { viewport: { width: 1280, height: 800 } });
-  const cut = await wide
+  const clippedBlocks = await wide
     .locator('.vp-doc pre')
-    .evaluateAll((blocks) => blocks.filter((one) => one.scrollWidth > one.clientWidth).length);
-  expect(cut).toBe(0);
+    .evaluateAll(
+      (blocks) => blocks.filter((block) => block.scrollWidth > block.clientWidth).length,
+    );
+  expect(clippedBlocks).toBe(0);
   const plain = await open('protocol/rsl/proposer.html', { ...PHONE, javaScriptEnabled: false });
   await plain.getByRole('link', { name: 'Menu' }).click();
   const { y = -1 } =
@@ -118,18 +123,18 @@ test('the lock can be stepped, and the search finds definitions', async () => {
   await page.waitForURL(/protocol\/rsl\/acceptor\.html#quorumCheckpoint$/);
 });
 
-test('a port in use is reported, and Ctrl-C ends the site', async () => {
-  const taken = createServer().listen(0, '127.0.0.1');
-  await once(taken, 'listening');
-  const { port } = Object(taken.address()) as { readonly port: number };
+test('a port in use is reported, and Ctrl-C stops the server', async () => {
+  const portHolder = createServer().listen(0, '127.0.0.1');
+  await once(portHolder, 'listening');
+  const { port } = Object(portHolder.address()) as { readonly port: number };
   const second = spawn(process.execPath, [PROGRAM, '--port', String(port)]);
   const errors = second.stderr.setEncoding('utf8').toArray();
   const [code] = await once(second, 'exit');
   expect([code, (await errors).join('')]).toEqual([
     2,
-    `ERROR - Port ${port} is in use by another program; end that program, or give another --port\n`,
+    `ERROR - Port ${port} is in use by another program; stop that program, or choose another --port\n`,
   ]);
-  taken.close();
+  portHolder.close();
   site.kill('SIGINT');
   expect(await once(site, 'exit')).toEqual([0, null]);
 });

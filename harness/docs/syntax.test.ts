@@ -25,7 +25,7 @@ const TABLE = {
 
 const module = parseModule('spec/votes/vote.ts', TEXT);
 
-test('a module has declarations with their comments', () => {
+test('parses declarations with their doc comments', () => {
   const [vote, state] = module.declarations;
   expect([vote?.names, vote?.isExported, state?.names, state?.isExported]).toEqual([
     ['vote'],
@@ -37,14 +37,14 @@ test('a module has declarations with their comments', () => {
   expect(state?.doc).toBeUndefined();
 });
 
-test('an imported name leads to its module and the name there', () => {
+test('maps an imported name to its module and exported name', () => {
   expect([...module.imported]).toEqual([
     ['check', ['spec/framework/verdict.ts', 'clause']],
     ['Verdict', ['spec/framework/verdict.ts', 'Verdict']],
   ]);
 });
 
-test('names are told from properties, and from parameters that hide them', () => {
+test('distinguishes references from properties and shadowing parameters', () => {
   const lines = (name: string) =>
     module.references
       .filter((reference) => reference.name === name)
@@ -59,7 +59,7 @@ test('names are told from properties, and from parameters that hide them', () =>
   expect(lines('other')).toEqual([]);
 });
 
-test('what opens a module is not about its first definition', () => {
+test('does not attach the header to the first declaration', () => {
   const { header, declarations } = parseModule(
     'a/b.ts',
     '/** # Ballots */\nexport type Ballot = 1;',
@@ -68,7 +68,7 @@ test('what opens a module is not about its first definition', () => {
   expect(declarations[0]?.doc).toBeUndefined();
 });
 
-test('entries of a table have comments, too', () => {
+test('parses the doc comments of object properties', () => {
   const { entries = [] } = module.declarations.find(({ names }) => names[0] === 'TABLE') ?? {};
   expect(entries.map(({ name, doc }) => [name, doc !== undefined])).toEqual([
     ['R1', true],
@@ -76,6 +76,6 @@ test('entries of a table have comments, too', () => {
   ]);
 });
 
-test('what is no module is refused, with its path', () => {
+test('reports a syntax error with the path of the file', () => {
   expect(() => parseModule('a/b.ts', 'const const')).toThrow(/^a\/b\.ts: /);
 });

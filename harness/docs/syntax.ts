@@ -1,13 +1,13 @@
 /**
- * # What a module defines, and where it names it
+ * # A module's declarations and references
  *
- * Pages link each name to its definition. So the names must be told from properties, and from variables
- * that hide them.
+ * Pages link each identifier to its definition, so references must be distinguished from property names and from local
+ * variables that shadow them.
  */
 import { dirname, posix } from 'node:path';
 import { parseSync } from 'vite';
 
-/** A part of a text, by its offsets. */
+/** A range of offsets in a text. */
 export interface Span {
   readonly start: number;
   readonly end: number;
@@ -18,52 +18,52 @@ export interface Declaration extends Span {
   readonly isExported: boolean;
   /** The doc comment right above it. */
   readonly doc?: Span;
-  /** The entries of a table, where it is one. */
-  readonly entries: readonly Entry[];
-  /** Functions in it that have a name and a comment, such as handlers of messages. */
-  readonly methods: readonly Entry[];
+  /** Its properties, if it is initialised with an object literal. */
+  readonly entries: readonly ObjectMember[];
+  /** The methods nested in it that have a doc comment, such as message handlers. */
+  readonly methods: readonly ObjectMember[];
 }
 
-/** An entry of an object, such as an invariant under its number. */
-export interface Entry extends Span {
+/** A property or method of an object literal, such as an invariant keyed by its number. */
+export interface ObjectMember extends Span {
   readonly name: string;
   readonly doc?: Span;
 }
 
-/** A name in the code that is defined at the top of this module, or imported. */
+/** A use of a top-level or imported name. */
 export interface Reference extends Span {
   readonly name: string;
 }
 
-export interface Module {
+export interface ParsedModule {
   readonly path: string;
   readonly text: string;
-  /** The comment with which it opens. */
+  /** The doc comment at the start of the file. */
   readonly header?: Span;
   readonly imports: readonly Span[];
-  /** The module and the name that an imported name stands for. */
+  /** Maps each imported local name to its module and its exported name. */
   readonly imported: ReadonlyMap<string, readonly [path: string, name: string]>;
   readonly declarations: readonly Declaration[];
   readonly references: readonly Reference[];
 }
 
-interface Node extends Span {
+interface AstNode extends Span {
   readonly type: string;
   readonly [field: string]: unknown;
 }
 
-const isNode = (value: unknown): value is Node =>
+const isNode = (value: unknown): value is AstNode =>
   typeof value === 'object' && value !== null && 'type' in value;
 
-const nodesIn = (value: unknown): readonly Node[] =>
+const nodesIn = (value: unknown): readonly AstNode[] =>
   (Array.isArray(value) ? value : [value]).filter(isNode);
 
-export function parseModule(path: string, text: string): Module {
+export function parseModule(path: string, text: string): ParsedModule {
   const { program, comments, errors } = parseSync(path, text);
   const [error] = errors;
   if (error !== undefined) throw new Error(`${path}: ${error.message}`);
   const blocks = comments.filter(({ type, value }) => type === 'Block' && value.startsWith('*'));
-  // What opens the module is not about its first definition, even if that follows at once.
+  // The header is never the doc comment of the first declaration, even if that follows immediately.
   const [header, docs] =
     blocks[0]?.start === 0 ? [blocks[0], blocks.slice(1)] : [undefined, blocks];
   const docBefore = ({ start }: Span): { readonly doc?: Span } => {
@@ -96,14 +96,14 @@ export function parseModule(path: string, text: string): Module {
 
 function importedBy(
   path: string,
-  { source, specifiers }: Node,
+  { source, specifiers }: AstNode,
 ): (readonly [string, readonly [string, string]])[] {
   const from = isNode(source) ? String(source['value']) : '';
   if (!from.startsWith('.')) return [];
   const module = posix.join(dirname(path), from);
   return nodesIn(specifiers).flatMap(({ imported, local }) =>
     nameOf(imported).flatMap((name) =>
-      nameOf(local).map((known) => [known, [module, name]] as const),
+      nameOf(local).map((localName) => [localName, [module, name]] as const),
     ),
   );
 }
@@ -120,63 +120,63 @@ const boundBy = (pattern: unknown): readonly string[] =>
   });
 
 /** The names that a statement declares. */
-const declaredBy = ({ type, id, declarations }: Node): readonly string[] =>
+const declaredBy = ({ type, id, declarations }: AstNode): readonly string[] =>
   type === 'VariableDeclaration'
-    ? nodesIn(declarations).flatMap((one) => boundBy(one['id']))
+    ? nodesIn(declarations).flatMap((each) => boundBy(each['id']))
     : nameOf(id);
 
-function entriesOf({ declarations }: Node): readonly Entry[] {
-  const [init] = nodesIn(declarations).map((one) => one['init']);
+function entriesOf({ declarations }: AstNode): readonly ObjectMember[] {
+  const [init] = nodesIn(declarations).map((each) => each['init']);
   if (!isNode(init) || init.type !== 'ObjectExpression') return [];
   return nodesIn(init['properties']).flatMap(({ start, end, key }) =>
     nameOf(key).map((name) => ({ name, start, end })),
   );
 }
 
-const methodsIn = (node: Node): readonly Entry[] => [
+const methodsIn = (node: AstNode): readonly ObjectMember[] => [
   ...(node['method'] === true
     ? nameOf(node['key']).map((name) => ({ name, start: node.start, end: node.end }))
     : []),
   ...Object.values(node).flatMap((value) => nodesIn(value).flatMap(methodsIn)),
 ];
 
-/** The names that a node defines for what is inside of it. */
-function definedIn(node: Node): readonly string[] {
+/** The names that a node brings into scope for its children. */
+function definedIn(node: AstNode): readonly string[] {
   const { params, typeParameters, body, init, left, param, key, type } = node;
   const statements = type === 'BlockStatement' ? nodesIn(body) : nodesIn([init, left]);
   return [
     ...boundBy(params),
     ...boundBy(param),
-    ...nodesIn(typeParameters).flatMap((all) =>
-      nodesIn(all['params']).flatMap((one) => nameOf(one['name'])),
+    ...nodesIn(typeParameters).flatMap((list) =>
+      nodesIn(list['params']).flatMap((each) => nameOf(each['name'])),
     ),
     ...(type === 'TSMappedType' ? nameOf(key) : []),
-    ...statements.flatMap((one) =>
-      /^(?:Variable|Function|Class)Declaration$/.test(one.type) ? declaredBy(one) : [],
+    ...statements.flatMap((each) =>
+      /^(?:Variable|Function|Class)Declaration$/.test(each.type) ? declaredBy(each) : [],
     ),
   ];
 }
 
-/** Fields whose names stand for themselves: properties, keys, and what is being declared. */
+/** AST fields whose identifiers are not references: properties, keys, and names being declared. */
 const NOT_REFERENCES = new Set(['property', 'key', 'id', 'imported', 'label']);
 
-function referencesIn(body: readonly Node[]): readonly Reference[] {
-  const found = new Map<number, Reference>();
-  const visit = (node: Node, hidden: ReadonlySet<string>): void => {
+function referencesIn(body: readonly AstNode[]): readonly Reference[] {
+  const references = new Map<number, Reference>();
+  const visit = (node: AstNode, shadowed: ReadonlySet<string>): void => {
     const [name] = node.type === 'Identifier' ? nameOf(node) : [];
-    if (name !== undefined && !hidden.has(name)) {
-      found.set(node.start, { name, start: node.start, end: node.start + name.length });
+    if (name !== undefined && !shadowed.has(name)) {
+      references.set(node.start, { name, start: node.start, end: node.start + name.length });
     }
     const defined = definedIn(node);
-    const inside = defined.length === 0 ? hidden : new Set([...hidden, ...defined]);
+    const shadowedInside = defined.length === 0 ? shadowed : new Set([...shadowed, ...defined]);
     for (const [field, value] of Object.entries(node)) {
-      const isPart = node['computed'] !== true && NOT_REFERENCES.has(field);
+      const isNameField = node['computed'] !== true && NOT_REFERENCES.has(field);
       for (const child of nodesIn(value)) {
-        if (!isPart || child.type !== 'Identifier') visit(child, inside);
-        else for (const type of nodesIn(child['typeAnnotation'])) visit(type, inside);
+        if (!isNameField || child.type !== 'Identifier') visit(child, shadowedInside);
+        else for (const type of nodesIn(child['typeAnnotation'])) visit(type, shadowedInside);
       }
     }
   };
   for (const node of body) visit(node, new Set());
-  return [...found.values()].sort((a, b) => a.start - b.start);
+  return [...references.values()].sort((a, b) => a.start - b.start);
 }

@@ -1,2 +1,2 @@
-/** # What stands in for `ironfleet/harness` in a browser: the description alone, without campaigns and commands */
+/** # Browser shim for `ironfleet/harness`: only the description, no campaigns or commands */
 export const defineSystem = <Description>(description: Description) => ({ description });

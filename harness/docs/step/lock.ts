@@ -1,4 +1,4 @@
-/** # The lock, to be stepped by hand */
+/** # The lock service in the interactive stepper */
 
 import type { Host } from '../../../protocol/lock/host.ts';
 import hostSource from '../../../protocol/lock/host.ts?raw';
@@ -9,12 +9,12 @@ import { mutationsNamed } from '../../search/campaign/mutation.ts';
 import { SystemModel } from '../../search/explorer/systemModel.ts';
 import { withoutInvariants } from '../../search/explorer/variant.ts';
 import { MUTATIONS } from '../../services/lock/mistakes.ts';
-import { type SteppedSystem, sourceText } from './system.ts';
+import { type SteppedSystem, sourceText } from './steppedSystem.ts';
 
 const HOSTS = ['a', 'b', 'c'];
 
-/** Two hosts come to hold the lock in a few steps; with the last one, none does any more. */
-const OFFERED = mutationsNamed(MUTATIONS, [
+/** Each lets two hosts hold the lock within a few steps, except the last, which can lose the lock for good. */
+const SELECTABLE_MUTATIONS = mutationsNamed(MUTATIONS, [
   'keeps the lock that it grants',
   'takes the lock back when its offer is accepted',
   'accepts its own epoch again',
@@ -24,31 +24,35 @@ const OFFERED = mutationsNamed(MUTATIONS, [
 
 export const lock: SteppedSystem = {
   name: 'lock',
-  wrong: OFFERED.map(({ name, refusedBy }) => [name, `a host ${name}`, refusedBy === 'liveness']),
+  mutations: SELECTABLE_MUTATIONS.map(({ name, refusedBy }) => [
+    name,
+    `a host ${name}`,
+    refusedBy === 'liveness',
+  ]),
   model(rule) {
-    const mistake = OFFERED.find(({ name }) => name === rule);
-    const { settings: { durable = true } = {} } = Object(mistake?.options);
-    // More epochs than a reader has patience for.
+    const mutation = SELECTABLE_MUTATIONS.find(({ name }) => name === rule);
+    const { settings: { durable = true } = {} } = Object(mutation?.options);
+    // More epochs than a reader will ever step through.
     const parameters = { maxEpoch: 1_000_000, retryPeriod: 0, compatible: false, durable };
-    const all = lockSystem(HOSTS, parameters);
-    const protocol = mistake?.change(all.protocol) ?? all.protocol;
-    // Other invariants are refused before two hosts hold the lock, which is what matters to a reader.
-    const { L3 = () => undefined } = all.systemInvariants;
+    const system = lockSystem(HOSTS, parameters);
+    const protocol = mutation?.change(system.protocol) ?? system.protocol;
+    // Check only L3. Other invariants would fail before two hosts hold the lock, which is what the reader should see.
+    const { L3 = () => undefined } = system.systemInvariants;
     return new SystemModel(
-      { ...withoutInvariants(all), systemInvariants: { L3 }, protocol },
+      { ...withoutInvariants(system), systemInvariants: { L3 }, protocol },
       { separate: true, showSpec: ({ history }) => `${history.last} in epoch ${history.length}` },
     );
   },
-  specification: 'the lock is held by, or on its way to, ',
+  specificationLabel: 'the lock is held by, or on its way to, ',
   goal: (hosts) => hosts.some((host) => (host as Host).held && (host as Host).epoch > HOSTS.length),
-  tellHost(state) {
+  formatHost(state) {
     const { held, epoch, offeredAt } = state as Host;
     if (held) return [{ field: 'held', text: `holds the lock in epoch ${epoch}` }];
-    const had = epoch === 0 ? 'remembers no epoch' : `had the lock in epoch ${epoch}`;
+    const epochText = epoch === 0 ? 'remembers no epoch' : `had the lock in epoch ${epoch}`;
     const offer = { field: 'offeredAt', text: `offers epoch ${epoch + 1}` };
-    return [{ field: 'epoch', text: had }, ...(offeredAt === undefined ? [] : [offer])];
+    return [{ field: 'epoch', text: epochText }, ...(offeredAt === undefined ? [] : [offer])];
   },
-  tellAction(action, { dst }) {
+  formatAction(action, { dst }) {
     return {
       grant: `grant the lock to ${dst}`,
       offer: 'offer it again',

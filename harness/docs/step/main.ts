@@ -1,9 +1,9 @@
 /**
- * # Step a small system by hand
+ * # Entry point of the interactive stepper
  *
- * For pages of the documentation. To be bundled with the plugin of `../inBrowser.ts`.
+ * Used by the documentation pages. Must be bundled with the plugin in `../browserShims.ts`.
  */
-import type { SteppedSystem } from './system.ts';
+import type { SteppedSystem } from './steppedSystem.ts';
 import { StepView } from './view.ts';
 
 const SYSTEMS: Readonly<Record<'lock' | 'paxos', () => Promise<SteppedSystem>>> = {
@@ -11,11 +11,11 @@ const SYSTEMS: Readonly<Record<'lock' | 'paxos', () => Promise<SteppedSystem>>> 
   paxos: async () => (await import('./paxos.ts')).paxos,
 };
 
-/** Draws a system into an element, for a reader to choose its steps. */
+/** Renders a stepper for the system into `container`. */
 export async function startStepping(
-  place: HTMLElement,
+  container: HTMLElement,
   system: keyof typeof SYSTEMS,
 ): Promise<void> {
-  const root = place.shadowRoot ?? place.attachShadow({ mode: 'open' });
+  const root = container.shadowRoot ?? container.attachShadow({ mode: 'open' });
   new StepView(root, await SYSTEMS[system]());
 }

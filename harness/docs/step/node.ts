@@ -1,36 +1,36 @@
 /**
- * # What stands in for Node's modules in a browser
+ * # Browser shim for Node's built-in modules
  *
- * Steps of a small system need none of it: its states fit in memory, and its sources are in the bundle.
+ * The stepper never calls them: its states fit in memory, and its sources are in the bundle.
  */
-const missing = (): never => {
-  throw new Error('this is only there in Node');
+const unavailable = (): never => {
+  throw new Error('this function is only available in Node');
 };
 
 export {
-  missing as closeSync,
+  unavailable as closeSync,
   // biome-ignore lint/style/noDefaultExport: Node's modules have one.
-  missing as default,
-  missing as dirname,
-  missing as existsSync,
-  missing as fileURLToPath,
-  missing as join,
-  missing as mkdtempSync,
-  missing as openSync,
-  missing as promiseHooks,
-  missing as readdirSync,
-  missing as readFileSync,
-  missing as readlinkSync,
-  missing as readSync,
-  missing as relative,
-  missing as rmSync,
-  missing as Session,
-  missing as sep,
-  missing as syncBuiltinESMExports,
-  missing as tmpdir,
-  missing as writeSync,
+  unavailable as default,
+  unavailable as dirname,
+  unavailable as existsSync,
+  unavailable as fileURLToPath,
+  unavailable as join,
+  unavailable as mkdtempSync,
+  unavailable as openSync,
+  unavailable as promiseHooks,
+  unavailable as readdirSync,
+  unavailable as readFileSync,
+  unavailable as readlinkSync,
+  unavailable as readSync,
+  unavailable as relative,
+  unavailable as rmSync,
+  unavailable as Session,
+  unavailable as sep,
+  unavailable as syncBuiltinESMExports,
+  unavailable as tmpdir,
+  unavailable as writeSync,
 };
 
-// These two are made when their module is loaded.
+// These two are called at import time, so they must not throw.
 export const createContext = (): undefined => undefined;
 export class Script {}

@@ -2,25 +2,25 @@ import { describe, expect, test } from 'vitest';
 import type { Host } from '../../../protocol/lock/host.ts';
 import { lock } from './lock.ts';
 import { paxos } from './paxos.ts';
+import type { SteppedSystem } from './steppedSystem.ts';
 import { Stepper } from './stepper.ts';
-import type { SteppedSystem } from './system.ts';
 
-const begin = (system: SteppedSystem, rule?: string) => new Stepper(system, rule);
+const newStepper = (system: SteppedSystem, rule?: string) => new Stepper(system, rule);
 
 /** Takes the only step of a host with this action. */
-function take(stepper: ReturnType<typeof begin>, who: string, action: string) {
-  const found = stepper
+function take(stepper: ReturnType<typeof newStepper>, who: string, action: string) {
+  const matches = stepper
     .choices()
     .filter((choice) => choice.who === who && choice.action === action);
-  expect(found).toHaveLength(1);
-  for (const choice of found) stepper.take(choice);
+  expect(matches).toHaveLength(1);
+  for (const choice of matches) stepper.take(choice);
 }
 
 describe.each([lock, paxos])('$name, stepped by hand', (system) => {
-  test('each wrong rule does harm, and the last step only is refused', () => {
-    expect(system.wrong.length).toBeGreaterThan(0);
-    for (const [name, , stops = false] of system.wrong) {
-      const stepper = begin(system, name);
+  test('each mutant reaches a violation or a dead end, at the last step only', () => {
+    expect(system.mutations.length).toBeGreaterThan(0);
+    for (const [name, , breaksLiveness = false] of system.mutations) {
+      const stepper = newStepper(system, name);
       const steps = stepper.example();
       expect([name, steps.length > 1]).toEqual([name, true]);
       for (const step of steps) {
@@ -28,21 +28,21 @@ describe.each([lock, paxos])('$name, stepped by hand', (system) => {
         step();
       }
       expect([name, stepper.refusal !== undefined, stepper.isDeadEnd]).toEqual([
-        ...[name, !stops, stops],
+        ...[name, !breaksLiveness, breaksLiveness],
       ]);
       const { steps: shown, refusal, notes } = stepper.behaviour();
-      const wrong = shown.find(({ note }) => note === 'against the rule');
-      const [rule] = notes.actions[wrong?.action ?? ''] ?? [];
-      expect([name, rule?.text !== undefined]).toEqual([name, !stops]);
-      if (stops) continue;
+      const mutatedStep = shown.find(({ note }) => note === 'against the rule');
+      const [rule] = notes.actions[mutatedStep?.action ?? ''] ?? [];
+      expect([name, rule?.text !== undefined]).toEqual([name, !breaksLiveness]);
+      if (breaksLiveness) continue;
       expect(stepper.choices()).toEqual([]);
       expect([shown.length, refusal?.step]).toEqual([steps.length, steps.length - 1]);
       expect(refusal?.note).toBeDefined();
     }
   });
 
-  test('the right rules lead to something worth seeing', () => {
-    const stepper = begin(system);
+  test('the correct protocol reaches its goal', () => {
+    const stepper = newStepper(system);
     for (const step of stepper.example()) step();
     expect(system.goal(stepper.hosts.map(([, state]) => state))).toBe(true);
     expect(stepper.refusal).toBeUndefined();
@@ -50,17 +50,17 @@ describe.each([lock, paxos])('$name, stepped by hand', (system) => {
   });
 });
 
-test('each mistake of the lock that is refused lets two hosts hold it', () => {
-  for (const [name, , stops = false] of lock.wrong) {
-    const stepper = begin(lock, name);
+test('each unsafe mutant of the lock lets two hosts hold it', () => {
+  for (const [name, , breaksLiveness = false] of lock.mutations) {
+    const stepper = newStepper(lock, name);
     for (const step of stepper.example()) step();
     const holders = stepper.hosts.filter(([, state]) => (state as Host).held);
-    expect([name, holders.length]).toEqual([name, stops ? 0 : 2]);
+    expect([name, holders.length]).toEqual([name, breaksLiveness ? 0 : 2]);
   }
 });
 
-test('a host says why it ignores a message', () => {
-  const stepper = begin(paxos);
+test('an ignored message is annotated with the reason', () => {
+  const stepper = newStepper(paxos);
   take(stepper, 'a', 'propose');
   take(stepper, 'b', 'lead');
   take(stepper, 'b', 'accept');
@@ -72,8 +72,8 @@ test('a host says why it ignores a message', () => {
   expect(notes.actions['ignores accept']).toHaveLength(1);
 });
 
-test('where all messages are lost, no leader can go on', () => {
-  const stepper = begin(paxos);
+test('losing all messages is a dead end', () => {
+  const stepper = newStepper(paxos);
   take(stepper, 'a', 'propose');
   take(stepper, 'b', 'lead');
   take(stepper, 'c', 'lead');
@@ -82,9 +82,9 @@ test('where all messages are lost, no leader can go on', () => {
   expect(stepper.isDeadEnd).toBe(true);
 });
 
-test('hosts crash only where they keep on disk what they must not forget', () => {
+test('only durable hosts can crash', () => {
   const canCrash = (rule?: string) =>
-    begin(lock, rule)
+    newStepper(lock, rule)
       .choices()
       .some(({ action }) => action === 'restart');
   expect(canCrash()).toBe(true);
@@ -92,7 +92,7 @@ test('hosts crash only where they keep on disk what they must not forget', () =>
 });
 
 test('a packet is in flight until it is delivered or lost, and the network may duplicate it', () => {
-  const stepper = begin(lock);
+  const stepper = newStepper(lock);
   const fates = () => stepper.behaviour().packets.map(({ fate }) => fate);
   take(stepper, 'a', 'grant');
   take(stepper, 'a', 'offer');

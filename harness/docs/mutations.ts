@@ -1,23 +1,22 @@
-/** # What refuses the mistakes that the project knows */
+/** # The hand-written mutations, and the clauses that kill them */
 import type { PacketAction, Protocol } from '../../protocol/framework/action.ts';
 import { type Mutation, mutationsNamed } from '../search/campaign/mutation.ts';
 import { MUTATIONS as lock } from '../services/lock/mistakes.ts';
 import { MUTATIONS as rsl } from '../services/rsl/mistakes.ts';
 import { MISTAKES as sht } from '../services/sht/mistakes.ts';
-import { isNumber, type ServiceName } from './invariants.ts';
+import { type DocumentedService, isInvariantNumber } from './invariants.ts';
 
-export interface KnownMistake {
+export interface MutationSummary {
   readonly name: string;
-  /** One of these does: the numbers of invariants, and other clauses. */
-  readonly refusedBy: readonly string[];
-  /** The names of the actions that are wrong. */
+  /** Invariant numbers and other clauses, one of which the mutant violates. */
+  readonly killedBy: readonly string[];
+  /** The names of the mutated actions. */
   readonly actions: readonly string[];
-  /** Whether the explorer finds soon what is wrong. */
-  readonly showsSoon: boolean;
+  readonly isKilledQuickly: boolean;
 }
 
-/** They show only in instances that the explorer does not reach within a minute. */
-const SHOW_LATE = new Set(
+/** The explorer does not reach a violation for these mutations within a minute. */
+const SLOW_TO_KILL = new Set(
   mutationsNamed(rsl, [
     'loses the vote at which its log is truncated',
     'supplies its state under the ballot in which it was asked',
@@ -28,40 +27,40 @@ const SHOW_LATE = new Set(
   ]).map(({ name }) => name),
 );
 
-/** A mistake that one of more clauses may refuse explains none of them. */
-const FEW = 5;
+/** A mutation that may violate more clauses than this is not a good example for any of them. */
+const MAX_CLAUSES = 5;
 
-/** The mistakes of a service that its invariants refuse; first those for which fewest clauses come into question. */
-export function mistakesOf(
-  service: ServiceName,
+/** Returns a service's mutations that violate an invariant, those with the fewest candidate clauses first. */
+export function mutationsOf(
+  service: DocumentedService,
   actions: readonly string[],
-): readonly KnownMistake[] {
+): readonly MutationSummary[] {
   switch (service) {
     case 'lock':
-      return explained(lock, actions);
+      return summarise(lock, actions);
     case 'rsl':
-      return explained(rsl, actions);
+      return summarise(rsl, actions);
     case 'sht':
-      return explained(sht, actions);
+      return summarise(sht, actions);
   }
 }
 
-const explained = <State, Message>(
-  mistakes: readonly Mutation<State, Message>[],
+const summarise = <State, Message>(
+  mutations: readonly Mutation<State, Message>[],
   actions: readonly string[],
-): readonly KnownMistake[] =>
-  mistakes
-    .filter(({ clauses }) => clauses.length <= FEW)
+): readonly MutationSummary[] =>
+  mutations
+    .filter(({ clauses }) => clauses.length <= MAX_CLAUSES)
     .map(({ name, clauses, change }) => ({
       name,
-      refusedBy: [...new Set(clauses.map((clause) => clause.replace(/^([A-Z]\d+): .*/, '$1')))],
+      killedBy: [...new Set(clauses.map((clause) => clause.replace(/^([A-Z]\d+): .*/, '$1')))],
       actions: actionsChangedBy(change, actions),
-      showsSoon: !SHOW_LATE.has(name),
+      isKilledQuickly: !SLOW_TO_KILL.has(name),
     }))
-    .filter(({ refusedBy }) => refusedBy.some(isNumber))
-    .sort((a, b) => a.refusedBy.length - b.refusedBy.length);
+    .filter(({ killedBy: refusedBy }) => refusedBy.some(isInvariantNumber))
+    .sort((a, b) => a.killedBy.length - b.killedBy.length);
 
-/** Which actions a mistake replaces. */
+/** Finds the actions that a mutation replaces, by applying it to a stub protocol. */
 function actionsChangedBy<State, Message>(
   change: Mutation<State, Message>['change'],
   names: readonly string[],
@@ -74,7 +73,7 @@ function actionsChangedBy<State, Message>(
     }),
   );
   const init = (): never => {
-    throw new Error('this protocol is only looked at');
+    throw new Error('the stub protocol cannot be run');
   };
   const describe = String;
   const protocol: Protocol<State, Message> = { name: '', hosts: [], actions, init, describe };

@@ -1,4 +1,4 @@
-/** # Steps that do not simply follow the protocol, in words for a reader */
+/** # Annotations for steps that ignore a message or break the protocol */
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
@@ -11,12 +11,13 @@ import {
 import type { Source } from '../../search/campaign/sourceLocation.ts';
 import type { Note, Notes, PageBehaviour, PageStep } from '../../views/report/pageData.ts';
 import { noteAt } from '../../views/report/sourceNotes.ts';
-import type { SteppedSystem } from './system.ts';
+import type { SteppedSystem } from './steppedSystem.ts';
 
-const IGNORES = 'ignores ';
+const IGNORED_PREFIX = 'ignores ';
 
-/** Whether a step on a page is one that was ignored; `note` says why, if that is known. */
-export const isNamedIgnored = ({ action = '' }: PageStep): boolean => action.startsWith(IGNORES);
+/** True if the step is annotated as ignoring its message. Its `note` holds the reason, if known. */
+export const isMarkedIgnored = ({ action = '' }: PageStep): boolean =>
+  action.startsWith(IGNORED_PREFIX);
 
 /** Whether a host received a packet, and did nothing. */
 export const isIgnored = ({
@@ -27,35 +28,35 @@ export const isIgnored = ({
 }: Pick<TakenStep, 'packet' | 'sends' | 'before' | 'after'>): boolean =>
   packet !== undefined && sends.length === 0 && equal(before, after);
 
-/** Says which messages hosts ignored and why, and which steps the right protocol does not allow. */
-export function nameSteps(
+/** Marks the steps that ignore a message, with the reason, and those that the correct protocol does not allow. */
+export function annotateSteps(
   page: PageBehaviour,
   record: BehaviourRecord,
-  right: AnyProtocol,
-  { sources, tellHost }: Pick<SteppedSystem, 'sources' | 'tellHost'>,
+  correctProtocol: AnyProtocol,
+  { sources, formatHost: tellHost }: Pick<SteppedSystem, 'sources' | 'formatHost'>,
 ): PageBehaviour {
   const actions: Record<string, Notes['actions'][string]> = {
     ...page.notes.actions,
-    [RESTART]: sources.flatMap(ruleOfRestart),
+    [RESTART]: sources.flatMap(restartNotes),
   };
-  const steps = page.steps.map(({ note: _, ...step }, place): PageStep => {
-    const taken = takenAt(record, place);
+  const steps = page.steps.map(({ note: _, ...step }, index): PageStep => {
+    const taken = takenAt(record, index);
     if (taken === undefined) return step;
-    if (!allows(right, taken)) return { ...step, note: 'against the rule' };
+    if (!allows(correctProtocol, taken)) return { ...step, note: 'against the rule' };
     if (!isIgnored(taken)) return step;
     const { type = taken.action } = page.packets[step.received ?? -1] ?? {};
-    const action = `${IGNORES}${type}`;
+    const action = `${IGNORED_PREFIX}${type}`;
     actions[action] = actions[taken.action] ?? [];
-    const needed = new Set(step.dependsOn?.map(({ field }) => field));
-    const reasons = tellHost(taken.before).filter(({ field }) => needed.has(field));
+    const fieldsRead = new Set(step.dependsOn?.map(({ field }) => field));
+    const reasons = tellHost(taken.before).filter(({ field }) => fieldsRead.has(field));
     const note = `it ${reasons.map(({ text }) => text).join(' and ')}`;
     return { ...step, action, ...(reasons.length > 0 && { note }) };
   });
   return { ...page, steps, notes: { ...page.notes, actions } };
 }
 
-/** What a host keeps when it restarts: a function of a protocol, or a list in a description. */
-function ruleOfRestart(source: Source): readonly Note[] {
+/** Finds the code that defines what survives a restart: a protocol's `restart` or a description's `durable` list. */
+function restartNotes(source: Source): readonly Note[] {
   const line = source.lines.findIndex((text) => /^export const restart\b|^ {2}durable:/.test(text));
   return line < 0 ? [] : [noteAt({ source, line })];
 }
