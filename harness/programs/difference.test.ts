@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Sessions } from '../testing/sessions.ts';
+import { SqlSessions } from '../testing/sessions.ts';
 import { differenceOf } from './difference.ts';
 
 const step = (time: number, text?: string) => ({
@@ -26,7 +26,7 @@ test('the end of a long step is shown if only one run has it', () => {
 
 test('statements, results and lock waits are compared, but not the text of a volatile reply', () => {
   const run = (parameter: string, result: string, holder = 2) =>
-    new Sessions().run(1, 'SELECT $1', [holder], [parameter]).reply(1, result).steps;
+    new SqlSessions().run(1, 'SELECT $1', [holder], [parameter]).reply(1, result).steps;
   for (const other of [run('2', 'a'), run('1', 'b'), run('1', 'a', 3)])
     expect(differenceOf(run('1', 'a'), other)).toBeDefined();
   const volatile = (result: string) =>

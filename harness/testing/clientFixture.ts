@@ -52,5 +52,5 @@ export function clientFixture(options: RslClientOptions = {}, allReply = false) 
     }
     sentNow();
   };
-  return { timers, replicas, client, ask: request, submit, sentNow, warmUp };
+  return { timers, replicas, client, request, submit, sentNow, warmUp };
 }

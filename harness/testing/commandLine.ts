@@ -7,7 +7,7 @@
 import { setMaxListeners } from 'node:events';
 import { vi } from 'vitest';
 import { runCommand } from '../commands/cli/runCommand.ts';
-import type { Ended } from './serverProcess.ts';
+import type { ProcessResult } from './serverProcess.ts';
 
 const STREAMS = ['stdout', 'stderr'] as const;
 const EVENTS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'exit'] as const;
@@ -18,13 +18,13 @@ setMaxListeners(0);
 let lastRun: Promise<unknown> = Promise.resolve();
 
 /** Runs a command to completion. Calls are serialised. */
-export function ironfleet(...args: readonly string[]): Promise<Ended> {
+export function ironfleet(...args: readonly string[]): Promise<ProcessResult> {
   const result = lastRun.then(() => run(args));
   lastRun = result.catch(() => {});
   return result;
 }
 
-async function run(args: readonly string[]): Promise<Ended> {
+async function run(args: readonly string[]): Promise<ProcessResult> {
   const { argv, exitCode } = process;
   const listeners = EVENTS.map((event) => [event, new Set(process.rawListeners(event))] as const);
   const output = { stdout: '', stderr: '' };

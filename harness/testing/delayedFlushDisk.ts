@@ -33,7 +33,7 @@ export function runOnDelayedFlushDisks(seed: number): number {
       disks.push(disk);
       return disk;
     });
-    const steps = run.wander();
+    const steps = run.runRandomly();
     run.restart('after a power cut');
     run.requireProgress();
     return steps;

@@ -37,7 +37,7 @@ interface FloodProgress {
   /** Requests answered: the maximum over all servers. */
   readonly calls: number;
   /** Requests that left the process: the maximum over all servers. */
-  readonly taken: number;
+  readonly sent: number;
 }
 
 /** The test's handle on a flooding process. */
@@ -54,8 +54,8 @@ export class Flooder {
   }
 
   async until(predicate: (progress: FloodProgress) => boolean): Promise<FloodProgress> {
-    await until(() => this.#process.hasEnded || predicate(this.progress));
-    if (this.#process.hasEnded) throw new Error(`the flooder has exited: ${this.#process.stderr}`);
+    await until(() => this.#process.hasExited || predicate(this.progress));
+    if (this.#process.hasExited) throw new Error(`the flooder has exited: ${this.#process.stderr}`);
     return this.progress;
   }
 
@@ -107,7 +107,7 @@ function flood(socket: Socket, { value, table }: FloodOptions): () => FloodProgr
   const { length } = request(1);
   return () => {
     const sent = Math.floor((socket.bytesWritten - socket.writableLength) / length);
-    return { calls: answered, taken: sent };
+    return { calls: answered, sent };
   };
 }
 
@@ -118,7 +118,7 @@ async function main(serviceFile: string, json: string): Promise<void> {
   setInterval(() => {
     const all = floods.map((progress) => progress());
     const max = (name: keyof FloodProgress) => Math.max(...all.map((each) => each[name]));
-    const progress = { calls: max('calls'), taken: max('sent') };
+    const progress = { calls: max('calls'), sent: max('sent') };
     process.stdout.write(`${JSON.stringify(progress)}\n`);
   }, 20);
   process.once('SIGTERM', () => process.exit(0));

@@ -164,9 +164,9 @@ export const COUNTER_WORKLOAD: HistoryWorkload = {
 /** A call's invocation time, and the delays until it takes effect and is answered, if it ever is. */
 export interface GeneratedCall {
   readonly request: Bytes;
-  readonly made: number;
-  readonly effect: number;
-  readonly reply: number;
+  readonly invokedAt: number;
+  readonly effectDelay: number;
+  readonly replyDelay: number;
   readonly fate: 'answered' | 'effective' | 'lost';
 }
 
@@ -179,9 +179,9 @@ export const arbitraryCall = (
 ): fc.Arbitrary<GeneratedCall> =>
   fc.record({
     request,
-    made: fc.nat(12),
-    effect: fc.nat(4),
-    reply: fc.nat(4),
+    invokedAt: fc.nat(12),
+    effectDelay: fc.nat(4),
+    replyDelay: fc.nat(4),
     fate: fc.oneof(
       { weight: answeredWeight, arbitrary: fc.constant('answered' as const) },
       { weight: 1, arbitrary: fc.constantFrom('effective' as const, 'lost' as const) },
@@ -195,18 +195,14 @@ export function observedHistory(
 ): readonly HistoryCall[] {
   const history = new Map<GeneratedCall, HistoryCall>();
   let { initial: state } = application;
-  const inOrder = calls.toSorted((a, b) => a.made + a.effect - (b.made + b.effect));
+  const inOrder = calls.toSorted(
+    (a, b) => a.invokedAt + a.effectDelay - (b.invokedAt + b.effectDelay),
+  );
   for (const call of inOrder) {
-    const {
-      made: invokedAt,
-      effect: effectDelay,
-      reply: replyDelay,
-      fate: outcome,
-      request,
-    } = call;
+    const { invokedAt, effectDelay, replyDelay, fate, request } = call;
     let reply: Bytes | undefined;
-    if (outcome !== 'lost') ({ state, reply } = application.handle(state, request));
-    const isAnswered = outcome === 'answered';
+    if (fate !== 'lost') ({ state, reply } = application.handle(state, request));
+    const isAnswered = fate === 'answered';
     history.set(call, {
       client: `client${calls.indexOf(call)}`,
       invoked: invokedAt,

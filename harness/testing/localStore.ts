@@ -12,7 +12,7 @@ import { ServersOutdatedError } from '../../impl/client/errors.ts';
 import type { KeyEvent, Keyspace, KeyspaceOwner, StoreFeatures } from '../../impl/resp/keyspace.ts';
 import { RespServer } from '../../impl/resp/respServer.ts';
 import { encodeManagement, type ManagementRequest } from '../../spec/apps/storeMessages.ts';
-import { vacantPorts } from './serverProcess.ts';
+import { freePorts } from './serverProcess.ts';
 
 export class LocalStore implements StoreFeatures {
   isReady = false;
@@ -29,7 +29,7 @@ export class LocalStore implements StoreFeatures {
   /** With `login`, the service has users. */
   static async serve(login?: StoreFeatures['login'], password?: string): Promise<LocalStore> {
     const store = new LocalStore(login);
-    [store.port = 0] = await vacantPorts(1);
+    [store.port = 0] = await freePorts(1);
     const execute: Keyspace['execute'] = (request, done, user) =>
       done(
         store.#execute(

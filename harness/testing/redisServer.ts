@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
-import { vacantPorts } from './serverProcess.ts';
+import { freePorts } from './serverProcess.ts';
 
 export class RedisServer {
   readonly url: string;
@@ -21,7 +21,7 @@ export class RedisServer {
   }
 
   static async start(): Promise<RedisServer> {
-    const [port = 0] = await vacantPorts(1);
+    const [port = 0] = await freePorts(1);
     const server = new RedisServer(port);
     await server.client.ping();
     return server;

@@ -1,8 +1,8 @@
 /**
- * # Hosts of the hash table that run in a test, and are checked
+ * # Monitored SHT hosts for client tests
  *
- * The hosts that run in production, in the simulator's world, with time and chance that a test controls.
- * Between hosts nothing is lost.
+ * Runs the production hosts in the simulator, with time and randomness controlled by the test. No packets are lost
+ * between hosts.
  */
 import type { ClientNetwork, NetworkListener } from '../../impl/client/network.ts';
 import { ShtHost } from '../../impl/sht/host.ts';
@@ -23,26 +23,26 @@ import { Random } from '../simulation/random.ts';
 import type { VirtualTimers } from '../simulation/virtualTimers.ts';
 import { TimedConnections, type Timing } from './timedConnections.ts';
 
-/** A message as a client handed it to a connection. */
+/** A message that a client wrote to a connection. */
 interface SentByClient {
   readonly host: number;
   readonly client: EndPoint;
   readonly message: ReturnType<typeof parse>;
 }
 
-export interface RunningOptions {
+export interface RunningShtOptions {
   readonly parameters?: Partial<Parameters>;
   readonly administrators?: readonly EndPoint[];
-  /** How long a message takes at most, in milliseconds. */
+  /** The maximum message delay, in milliseconds. */
   readonly delay?: number;
-  /** How much longer it takes from host to host. */
+  /** The additional delay between hosts. */
   readonly hostDelay?: number;
   readonly seed?: number;
-  /** Whether hosts tell clients that they take several requests in one message; earlier releases do not. */
-  readonly takesAsks?: boolean;
-  /** Whether hosts send no answer again, as those of the original. */
+  /** Whether hosts announce that they accept batched requests. Earlier releases do not. */
+  readonly supportsBatches?: boolean;
+  /** If true, hosts do not resend the reply to a repeated request, as in IronFleet. */
   readonly neverAgain?: boolean;
-  /** A host closes the connection over which it is sent a longer message, in bytes. */
+  /** A host closes any connection on which it receives a longer message. */
   readonly longestMessage?: number;
 }
 
@@ -61,17 +61,16 @@ const worldOf = (configuration: ShtConfiguration, parameters: Parameters) =>
 export class RunningShtHosts {
   readonly sent: SentByClient[] = [];
   readonly #world: ReturnType<typeof worldOf>;
-  /** What each host has yet to receive. */
   readonly #inboxes: readonly FramedPacket[][] = HOST_NAMES.map(() => []);
   readonly #paused = new Set<number>();
   readonly #timing: Timing;
-  readonly #options: RunningOptions;
+  readonly #options: RunningShtOptions;
   readonly #clients = new Map<EndPoint, TimedConnections>();
-  /** When the latest message arrives from one host at another. */
+  /** The arrival time of the latest message on each link between hosts. */
   readonly #arrivals = new Map<string, number>();
-  readonly #alarms: (() => void)[] = [];
+  readonly #cancelTimers: (() => void)[] = [];
 
-  constructor(timers: VirtualTimers, options: RunningOptions = {}) {
+  constructor(timers: VirtualTimers, options: RunningShtOptions = {}) {
     const { parameters, administrators, delay = 10, seed = 7 } = options;
     this.#options = options;
     this.#timing = { timers, delay, random: new Random(seed) };
@@ -88,21 +87,21 @@ export class RunningShtHosts {
     return this.#world.monitor.spec.executed;
   }
 
-  /** The network of a client with this name. Its connections are up at once. */
+  /** Returns the network for a client. Its connections open immediately. */
   network(client: EndPoint): (listener: NetworkListener) => ClientNetwork {
     const {
-      takesAsks = true,
+      supportsBatches = true,
       parameters,
-      longestMessage = Number.POSITIVE_INFINITY,
+      longestMessage: maxMessageBytes = Number.POSITIVE_INFINITY,
     } = this.#options;
     const { timers } = this.#timing;
-    const greeting = parameters?.compatible ? undefined : { takesAsks };
+    const hello = parameters?.compatible ? undefined : { takesAsks: supportsBatches };
     const connections = new TimedConnections(this.#timing, {
       names: HOST_NAMES.map((id) => `host ${id}`),
-      greetingOf: (_, times) => (times === 1 ? greeting : undefined),
+      helloOf: (_, times) => (times === 1 ? hello : undefined),
       sent: (host, bytes) => this.sent.push({ host, client, message: parse(bytes, false) }),
       arrived: (host, bytes) => {
-        if (bytes.length <= longestMessage) {
+        if (bytes.length <= maxMessageBytes) {
           this.#receive(host, this.#world.send(client, HOST_NAMES[host] as EndPoint, bytes));
           return;
         }
@@ -117,11 +116,13 @@ export class RunningShtHosts {
     };
   }
 
-  /** The numbers under which clients have asked, in the order in which they were sent. */
-  get numbersSent(): readonly number[] {
+  /** The sequence numbers of the clients' requests, in the order sent. */
+  get seqnosSent(): readonly number[] {
     return this.sent.flatMap(({ message }) => {
       if (message?.type === 'single') return message.seqno;
-      return message?.type === 'ask' ? message.requests.map((_, at) => message.seqno + at) : [];
+      return message?.type === 'ask'
+        ? message.requests.map((_, index) => message.seqno + index)
+        : [];
     });
   }
 
@@ -130,7 +131,7 @@ export class RunningShtHosts {
     return this.#clients.get(client) as TimedConnections;
   }
 
-  /** A paused host receives, but does nothing. */
+  /** A paused host queues packets but takes no steps. */
   pause(host: number, paused: boolean): void {
     if (paused) this.#paused.add(host);
     else this.#paused.delete(host);
@@ -141,15 +142,18 @@ export class RunningShtHosts {
     const { src, dst, msg } = packet;
     const host = HOST_NAMES.indexOf(dst);
     if (host < 0) {
-      this.#clients.get(dst)?.answer(HOST_NAMES.indexOf(src), msg);
+      this.#clients.get(dst)?.reply(HOST_NAMES.indexOf(src), msg);
       return;
     }
     const { timers, random, delay } = this.#timing;
-    const way = `${src} ${dst}`;
-    const at = Math.max(this.#arrivals.get(way) ?? 0, timers.now() + random.below(delay + 1));
-    this.#arrivals.set(way, at);
+    const link = `${src} ${dst}`;
+    const arrivalTime = Math.max(
+      this.#arrivals.get(link) ?? 0,
+      timers.now() + random.below(delay + 1),
+    );
+    this.#arrivals.set(link, arrivalTime);
     const { hostDelay = 0 } = this.#options;
-    timers.after(at - timers.now() + hostDelay, () => this.#receive(host, packet));
+    timers.after(arrivalTime - timers.now() + hostDelay, () => this.#receive(host, packet));
   }
 
   #receive(host: number, packet: FramedPacket): void {
@@ -157,7 +161,7 @@ export class RunningShtHosts {
     this.#run(host);
   }
 
-  /** Has a host do all that there is to do now. */
+  /** Steps a host until it is idle, and sets a timer for its next deadline. */
   #run(host: number): void {
     if (this.#paused.has(host)) return;
     const { timers } = this.#timing;
@@ -172,8 +176,8 @@ export class RunningShtHosts {
         if (isAcknowledgement || !isSilent) this.#deliver(packet);
       }
     }
-    this.#alarms[host]?.();
+    this.#cancelTimers[host]?.();
     const wait = world.deadline(host) - timers.now();
-    this.#alarms[host] = timers.after(wait, () => this.#run(host));
+    this.#cancelTimers[host] = timers.after(wait, () => this.#run(host));
   }
 }

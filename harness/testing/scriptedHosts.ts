@@ -1,9 +1,8 @@
 /**
- * # A host that does as the test says
+ * # A scripted host
  *
- * For tests of whoever runs hosts: a host whose steps and deadlines are the test's, a network that
- * is a list, and a clock that stands still until the test moves it. What happens is written down in
- * order, whoever did it.
+ * For testing the code that runs hosts: a host whose steps and deadlines the test defines, a network backed by an
+ * array, and a manual clock. All events are recorded in order in one shared list.
  */
 import {
   type HostNetwork,
@@ -35,10 +34,10 @@ export class ScriptedHost implements Host {
   }
 }
 
-export class ListedNetwork implements HostNetwork {
+export class FakeNetwork implements HostNetwork {
   readonly packets: ReceivedPacket[] = [];
   onWaiting = (): void => {};
-  /** Whether a flush brings what was sent straight back. */
+  /** If true, a flush delivers one incoming packet for each packet sent. */
   echoes = false;
   readonly #events: string[];
   #sent = 0;
@@ -73,41 +72,40 @@ export class ListedNetwork implements HostNetwork {
   }
 }
 
-/** A host, its network, its clock and what came of them. */
-export class Stage {
-  /** The wake of each step, `record` and `release` with the number of packets. */
+/** A host with its network, clock and event log. */
+export class HostLoopFixture {
+  /** The wake reason of each step, `record` for a recorder flush, and `release <packets>` for a network flush. */
   readonly events: string[] = [];
   readonly host = new ScriptedHost();
-  readonly network = new ListedNetwork(this.events);
+  readonly network = new FakeNetwork(this.events);
   readonly recorder: StepRecorder = {
     watch: (io) => io,
     endStep: (action) => void this.events.push(action),
     flush: () => void this.events.push('record'),
   };
-  /** What the clock shows. */
   now = 0;
-  readonly #stopper = new AbortController();
+  readonly #abortController = new AbortController();
 
   run(options: Partial<RunOptions> = {}, host: Host = this.host): Promise<RunSummary> {
     return runHost(host, this.network, {
       recorder: this.recorder,
-      signal: this.#stopper.signal,
+      signal: this.#abortController.signal,
       clock: () => this.now,
       ...options,
     });
   }
 
   stop(): void {
-    this.#stopper.abort();
+    this.#abortController.abort();
   }
 
-  /** How often this happened. */
+  /** Returns how often `event` occurred. */
   count(event: string): number {
     return this.events.filter((each) => each === event).length;
   }
 }
 
-/** Lets the event loop go round a few times. */
-export async function turns(count = 5): Promise<void> {
+/** Waits for `count` iterations of the event loop. */
+export async function eventLoopTurns(count = 5): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 }

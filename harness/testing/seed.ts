@@ -1,17 +1,17 @@
 /**
  * # The seed of property tests
  *
- * Property tests draw the same values on every run, so that what passed once passes again. To try
- * others, set `TEST_SEED` to another number.
+ * Property tests generate the same values on every run, so that results are reproducible. Set `TEST_SEED` to try other
+ * values.
  */
 import fc from 'fast-check';
 
-/** Any number would do. */
-const USUAL = 20_151_004;
+/** An arbitrary number. */
+const DEFAULT_SEED = 20_151_004;
 
-const asked = process.env['TEST_SEED'];
-const seed = asked === undefined ? USUAL : Number(asked);
+const override = process.env['TEST_SEED'];
+const seed = override === undefined ? DEFAULT_SEED : Number(override);
 if (!Number.isSafeInteger(seed)) {
-  throw new RangeError(`TEST_SEED must be a whole number, not "${asked}"`);
+  throw new RangeError(`TEST_SEED must be an integer, not "${override}"`);
 }
 fc.configureGlobal({ ...fc.readConfigureGlobal(), seed });

@@ -1,11 +1,11 @@
-/** # A certificate for servers that are no servers of a service */
+/** # A certificate for third-party servers, such as Redis */
 import { generateKeyPair, X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { selfSign } from '../../impl/identity/certificate.ts';
 
-/** Makes a file with a key as long as those of our servers, and a certificate that it signs itself. */
+/** Writes a self-signed certificate and its key, of the same size as our servers' keys. Returns the file's path. */
 export async function selfSignedFile(directory: string): Promise<string> {
   const DAY_MS = 86_400_000;
   const keys = await promisify(generateKeyPair)('rsa', { modulusLength: 2048 });

@@ -1,4 +1,4 @@
-/** # Deliberate bugs in the code around the hosts, which only campaigns of whole programs reach */
+/** # Deliberate bugs in the server code around the hosts, which only campaigns of complete programs exercise */
 import type { Patch } from './mutants/mutant.ts';
 
 const TIMEKEEPER = 'impl/store/timekeeper.ts';
@@ -55,7 +55,7 @@ export const SERVER_BUGS = {
   },
 } as const satisfies Readonly<Record<string, Patch>>;
 
-/** Those of the store's time, watches and locks. */
+/** Bugs in the store's clock, watches and locks. */
 export const STORE_BUGS = {
   'time is taken from the wall clock': {
     file: TIMEKEEPER,

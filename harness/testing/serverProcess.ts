@@ -1,8 +1,7 @@
 /**
- * # Programs as processes
+ * # Running programs as child processes
  *
- * Runs the command line, servers and other programs as a user would, each a process of its own. They
- * run what `tsc -b` has built.
+ * Runs the CLI, servers and other programs as a user would, each in its own process, from the output of `tsc -b`.
  */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,7 +9,7 @@ import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { until } from './transports.ts';
 
-/** The command line, as built, whether this runs as it is written or as it was built. */
+/** The path of the compiled CLI, whether this module runs from source or from `dist`. */
 export const CLI = fileURLToPath(
   new URL(
     import.meta.url.endsWith('.ts') ? '../../dist/harness/cli.js' : '../cli.js',
@@ -18,26 +17,25 @@ export const CLI = fileURLToPath(
   ),
 );
 
-/** How a process ended, and what it printed. */
-export interface Ended {
+export interface ProcessResult {
   /** Its exit code, or the signal that killed it. */
   readonly code: number | string;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** Runs `ironfleet` to its end. */
-export const ironfleet = (...args: readonly string[]): Promise<Ended> =>
+/** Runs `ironfleet` to completion. */
+export const ironfleet = (...args: readonly string[]): Promise<ProcessResult> =>
   new Promise((resolve) => {
     const child = execFile(process.execPath, [CLI, ...args], (_error, stdout, stderr) => {
       resolve({ code: child.exitCode ?? child.signalCode ?? 'nothing', stdout, stderr });
     });
   });
 
-/** All processes that have been started and have not ended. */
+/** All child processes that are still running. */
 const running = new Set<ChildProcess>();
 
-/** Kills what a test has left running. */
+/** Kills the processes that a test has left running. */
 export function killServers(): void {
   for (const child of running) child.kill('SIGKILL');
 }
@@ -46,9 +44,9 @@ export class ServerProcess {
   stdout = '';
   stderr = '';
   readonly #child: ChildProcess;
-  readonly #ended: Promise<Ended>;
+  readonly #exited: Promise<ProcessResult>;
 
-  /** `prefix` is a command that runs another in its place, if there is one. */
+  /** `prefix` is an optional wrapper command that execs the program, such as `taskset`. */
   constructor(
     args: readonly string[],
     env: NodeJS.ProcessEnv = {},
@@ -70,7 +68,7 @@ export class ServerProcess {
     child.once('exit', () => {
       if (child.stdout.isPaused()) child.stdout.destroy();
     });
-    this.#ended = once(child, 'close').then(([code, signal]) => {
+    this.#exited = once(child, 'close').then(([code, signal]) => {
       running.delete(child);
       return { code: code ?? signal, stdout: this.stdout, stderr: this.stderr };
     });
@@ -80,7 +78,7 @@ export class ServerProcess {
     return this.#child.pid ?? 0;
   }
 
-  /** Stops it in the midst of whatever it does, until it is resumed. */
+  /** Suspends the process until `resume` is called. */
   pause(): void {
     this.#child.kill('SIGSTOP');
   }
@@ -89,55 +87,56 @@ export class ServerProcess {
     this.#child.kill('SIGCONT');
   }
 
-  /** From now on nobody reads what the server prints. */
+  /** Stops reading the server's stdout. */
   stopReading(): void {
     this.#child.stdout?.pause();
   }
 
-  /** Waits until the server has printed this, or has ended. */
-  async printed(text: string | RegExp): Promise<void> {
-    const has = () =>
+  /** Waits until `text` appears on stdout. Throws if the server exits first. */
+  async waitForOutput(text: string | RegExp): Promise<void> {
+    const hasPrinted = () =>
       typeof text === 'string' ? this.stdout.includes(text) : text.test(this.stdout);
-    await until(() => has() || !running.has(this.#child));
-    if (!has()) throw new Error(`the server ended without printing ${text}: ${this.stderr}`);
+    await until(() => hasPrinted() || !running.has(this.#child));
+    if (!hasPrinted())
+      throw new Error(`the server exited without printing ${text}: ${this.stderr}`);
   }
 
-  /** Sends it a signal and waits for its end. */
-  stop(signal: 'SIGINT' | 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<Ended> {
+  /** Sends a signal and waits for the process to exit. */
+  stop(signal: 'SIGINT' | 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<ProcessResult> {
     this.#child.kill(signal);
-    return this.#ended;
+    return this.#exited;
   }
 
-  get hasEnded(): boolean {
+  get hasExited(): boolean {
     return !running.has(this.#child);
   }
 
-  /** Waits for its end. */
-  get ended(): Promise<Ended> {
-    return this.#ended;
+  /** Resolves when the process has exited. */
+  get ended(): Promise<ProcessResult> {
+    return this.#exited;
   }
 }
 
-/** Below the ports that systems give to outgoing connections. */
+/** Below the ephemeral port range. */
 const PORTS = { first: 10_000, end: 32_000 };
-/** Workers that run tests beside each other take every 16th port, each worker its own. */
+/** Parallel test workers use every 16th port, each at its own offset. */
 const LANES = 16;
 const lane = Number(process.env['VITEST_POOL_ID'] ?? 0) % LANES;
-/** Other test runs on this machine most likely begin elsewhere. */
+/** Depends on the pid, so that other test runs on this machine probably start elsewhere. */
 let nextPort = PORTS.first + (process.pid % 1_000) * LANES + lane;
 
-/** Free ports of loopback, which are not given out again soon. */
-export async function vacantPorts(count: number): Promise<readonly number[]> {
+/** Returns free loopback ports, which will not be returned again soon. */
+export async function freePorts(count: number): Promise<readonly number[]> {
   const ports: number[] = [];
   while (ports.length < count) {
     const port = nextPort;
     nextPort = port + LANES < PORTS.end ? port + LANES : PORTS.first + lane;
-    if (await isVacant(port)) ports.push(port);
+    if (await isPortFree(port)) ports.push(port);
   }
   return ports;
 }
 
-const isVacant = (port: number): Promise<boolean> =>
+const isPortFree = (port: number): Promise<boolean> =>
   new Promise((resolve, reject) => {
     const server = createServer().once('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'EADDRINUSE') resolve(false);
@@ -146,8 +145,8 @@ const isVacant = (port: number): Promise<boolean> =>
     server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
   });
 
-/** The sum of what is counted under a name in the summaries of servers that have ended. */
-export function summedIn(ended: readonly Ended[], name: string): number {
-  const counted = new RegExp(`^Summary: .*\\b${name} (\\d+)`, 'm');
-  return ended.reduce((sum, { stdout }) => sum + Number(counted.exec(stdout)?.[1] ?? 0), 0);
+/** Sums a counter over the `Summary:` lines of servers that have exited. */
+export function sumOfCounter(results: readonly ProcessResult[], name: string): number {
+  const pattern = new RegExp(`^Summary: .*\\b${name} (\\d+)`, 'm');
+  return results.reduce((sum, { stdout }) => sum + Number(pattern.exec(stdout)?.[1] ?? 0), 0);
 }

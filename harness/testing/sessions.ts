@@ -1,4 +1,4 @@
-/** # Made-up behaviours with statements, for the tests of their views */
+/** # Hand-built behaviours with SQL statements, for testing the views that display them */
 import { SystemViolation } from '../../refinement/framework/violation.ts';
 import type { BehaviourRecord, RecordedResult } from '../evidence/record/record.ts';
 import type { Judge } from '../programs/judge.ts';
@@ -6,7 +6,7 @@ import { recordOf } from '../programs/record.ts';
 import type { Output, Step, WorldOrder } from '../programs/world/messages.ts';
 
 /** The program `api` sends statements to the server `db`, on numbered connections. */
-export class Sessions {
+export class SqlSessions {
   readonly steps: Step[] = [];
   #packets = 0;
 
@@ -17,7 +17,7 @@ export class Sessions {
     return this;
   }
 
-  /** The server receives a statement, and returns its result or waits for the locks of these connections. */
+  /** Adds a statement on connection `number`. `result` is its result, or the connections whose locks it waits for. */
   run(number: number, text: string, result: string | number[], parameters: string[] = []): this {
     this.#add('api', { action: 'timer', sent: [{ to: 'db', text: '50 bytes', hash: 1 }] });
     const output: Output[] = [{ type: 'wire', event: { type: 'statement', text, parameters } }];
@@ -37,10 +37,10 @@ export class Sessions {
     return this.#add('api', { received: this.#packets - 1, cause: this.steps.length - 1 });
   }
 
-  /** The record in which the server's last step violates this sentence. */
+  /** Returns a behaviour record in which the server's last step violates the clause `sentence`. */
   violating(sentence: string): BehaviourRecord {
     const step = this.steps.findLastIndex(({ program }) => program === 'db');
-    const refusal = new SystemViolation(
+    const violation = new SystemViolation(
       { host: 'db', step, action: 'receive' },
       { failed: sentence },
     );
@@ -50,14 +50,14 @@ export class Sessions {
     ];
     const steps = this.steps.slice(0, step + 1);
     const judge = { steps, observations: [], states: [], causes: [], tellState: () => '' };
-    // A record reads no more of an order and a judge than this.
-    const [order, judged] = [{ machines } as unknown as WorldOrder, judge as unknown as Judge];
-    return recordOf('bank', order, judged, refusal);
+    // The casts are safe because building a record reads no other fields.
+    const [setup, checker] = [{ machines } as unknown as WorldOrder, judge as unknown as Judge];
+    return recordOf('bank', setup, checker, violation);
   }
 }
 
 /** Two sessions read a balance, and each writes what it has computed from that. */
-export const lostUpdate = (sessions = new Sessions(), owner = "'ann'"): Sessions =>
+export const lostUpdate = (sessions = new SqlSessions(), owner = "'ann'"): SqlSessions =>
   sessions
     .run(1, 'BEGIN', 'BEGIN')
     .run(2, 'BEGIN', 'BEGIN')

@@ -1,8 +1,8 @@
 /**
  * # Scenes of a hash table
  *
- * Three hosts in the middle of things, and the packets sent so far. Everything that an invariant is about is there, and
- * right. Tests change one thing, and check which invariants do not hold.
+ * A scene is a hand-built global state: three busy hosts and the packets sent so far. The base scene exercises every
+ * invariant and satisfies them all. Tests change one detail and check which invariants are violated.
  */
 import { expect, test } from 'vitest';
 import type { Host } from '../../protocol/sht/host.ts';
@@ -13,7 +13,7 @@ import { bytesOf } from '../../refinement/sht/definitions.ts';
 import { Ghost, type ShtSetting } from '../../refinement/sht/ghost.ts';
 import { invariants } from '../../refinement/sht/invariants.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
-import { HOSTS, host, PARAMETERS, type Parts, table } from './shtHosts.ts';
+import { HOSTS, type HostOverrides, host, PARAMETERS, table } from './shtHosts.ts';
 import {
   expectAllClausesTested,
   expectViolated,
@@ -22,19 +22,18 @@ import {
   violationsInScene,
 } from './violatedInvariants.ts';
 
-export interface Scene {
+export interface ShtScene {
   readonly packets: readonly Packet<Message>[];
   readonly hosts: readonly Host[];
 }
 
-/** The service that a scene is of. */
-function settingOf({ hosts }: Scene): ShtSetting {
+/** Returns the configuration and parameters of a scene's hosts. */
+function settingOf({ hosts }: ShtScene): ShtSetting {
   const { administrators, parameters } = (hosts[0] as Host).constants;
   return { configuration: { hosts: HOSTS, administrators }, parameters };
 }
 
-/** A packet with a single message. */
-export const says = (
+export const singlePacket = (
   src: EndPoint,
   dst: EndPoint,
   seqno: number,
@@ -47,7 +46,7 @@ const ack = (src: EndPoint, dst: EndPoint, seqno: number): Packet<Message> => ({
   msg: { type: 'ack', seqno },
 });
 
-/** What a host remembers of a peer that has not acknowledged these. */
+/** Builds a host's state for a peer that has not acknowledged these packets. */
 export function peerWith(
   accepted: number,
   acked: number,
@@ -64,14 +63,13 @@ export const delegation = (low: bigint, high: bigint, ...entries: [bigint, strin
   table: table(...entries),
 });
 
-const REPLY = says('a', 'x', 1, { type: 'reply', key: 1n, value: 'one' });
-/** On its way to b. */
-export const FLYING = says('a', 'b', 1, delegation(10n, 20n, [12n, 'k']));
-/** Accepted by c, where it waits. */
-export const LANDED = says('a', 'c', 1, delegation(20n, 30n));
-const ASKED = says('x', 'b', 1, { type: 'get', key: 1n });
+const REPLY = singlePacket('a', 'x', 1, { type: 'reply', key: 1n, value: 'one' });
+export const IN_FLIGHT_DELEGATION = singlePacket('a', 'b', 1, delegation(10n, 20n, [12n, 'k']));
+/** Accepted by c but not yet processed. */
+export const ACCEPTED_DELEGATION = singlePacket('a', 'c', 1, delegation(20n, 30n));
+const GET_REQUEST = singlePacket('x', 'b', 1, { type: 'get', key: 1n });
 /** Sent to client y, which has not acknowledged it. */
-const REDIRECT = says('c', 'y', 1, { type: 'redirect', key: 5n, owner: 'a' });
+const REDIRECT = singlePacket('c', 'y', 1, { type: 'redirect', key: 5n, owner: 'a' });
 
 const MAP = [
   { low: 0n, owner: 'a' },
@@ -80,20 +78,20 @@ const MAP = [
   { low: 30n, owner: 'a' },
 ];
 
-const state = (me: EndPoint, parts: Parts): Host => host(parts, PARAMETERS, {}, me);
+const state = (me: EndPoint, parts: HostOverrides): Host => host(parts, PARAMETERS, {}, me);
 
-/** Host a is handing keys to b and c, and is to hand on more; clients have been answered. */
-export const MOVING: Scene = {
+/** Host a is delegating keys to b and c, and has another move queued. Some clients have been answered. */
+export const MOVING: ShtScene = {
   packets: [
-    says('x', 'a', 1, { type: 'set', key: 1n, value: 'one' }),
+    singlePacket('x', 'a', 1, { type: 'set', key: 1n, value: 'one' }),
     ack('a', 'x', 1),
     REPLY,
-    FLYING,
-    LANDED,
+    IN_FLIGHT_DELEGATION,
+    ACCEPTED_DELEGATION,
     ack('c', 'a', 1),
-    ASKED,
+    GET_REQUEST,
     ack('b', 'x', 1),
-    says('y', 'c', 1, { type: 'get', key: 5n }),
+    singlePacket('y', 'c', 1, { type: 'get', key: 5n }),
     REDIRECT,
   ],
   hosts: [
@@ -102,17 +100,17 @@ export const MOVING: Scene = {
       delegationMap: MAP,
       peers: new Map([
         ['x', peerWith(1, 0, REPLY)],
-        ['b', peerWith(0, 0, FLYING)],
-        ['c', peerWith(0, 0, LANDED)],
+        ['b', peerWith(0, 0, IN_FLIGHT_DELEGATION)],
+        ['c', peerWith(0, 0, ACCEPTED_DELEGATION)],
       ]),
       orders: [{ range: { low: 30n, high: KEY_INF }, recipient: 'b' }],
       numDelegations: 3,
       resentAt: 7,
       noted: new Map([['b', 1]]),
     }),
-    state('b', { received: ASKED, peers: new Map([['x', peerWith(1, 0)]]) }),
+    state('b', { received: GET_REQUEST, peers: new Map([['x', peerWith(1, 0)]]) }),
     state('c', {
-      received: LANDED,
+      received: ACCEPTED_DELEGATION,
       peers: new Map([
         ['a', peerWith(1, 0)],
         ['y', peerWith(1, 0, REDIRECT)],
@@ -121,38 +119,45 @@ export const MOVING: Scene = {
   ],
 };
 
-/** The scene in which these packets were sent as well. */
-export const plus = ({ packets, hosts }: Scene, ...more: readonly Packet<Message>[]): Scene => ({
+/** Returns the scene with additional sent packets. */
+export const withPackets = (
+  { packets, hosts }: ShtScene,
+  ...more: readonly Packet<Message>[]
+): ShtScene => ({
   packets: [...packets, ...more],
   hosts,
 });
 
-/** The scene in which some parts of a host are others. */
-export const but = ({ packets, hosts }: Scene, me: EndPoint, parts: Partial<Host>): Scene => ({
+/** Returns the scene with fields of host `me` overridden. */
+export const withHost = (
+  { packets, hosts }: ShtScene,
+  me: EndPoint,
+  parts: Partial<Host>,
+): ShtScene => ({
   packets,
   hosts: hosts.map((h) => (h.constants.me === me ? { ...h, ...parts } : h)),
 });
 
-/** The scene in which a host has told somebody something more. */
-export function told(
-  scene: Scene,
+/** Returns the scene after host `src` has also sent these messages to `dst`. */
+export function withSent(
+  scene: ShtScene,
   src: EndPoint,
   dst: EndPoint,
   ...contents: readonly Content[]
-): Scene {
+): ShtScene {
   const { peers } = scene.hosts.find(({ constants }) => constants.me === src) as Host;
   const { accepted, acked, unacked } = peers.get(dst) ?? peerWith(0, 0);
   const before = unacked.map((msg) => ({ src, dst, msg }));
   const from = acked + unacked.length + 1;
-  const sent = contents.map((content, index) => says(src, dst, from + index, content));
+  const sent = contents.map((content, index) => singlePacket(src, dst, from + index, content));
   const peer = peerWith(accepted, acked, ...before, ...sent);
-  return plus(but(scene, src, { peers: new Map([...peers, [dst, peer]]) }), ...sent);
+  return withPackets(withHost(scene, src, { peers: new Map([...peers, [dst, peer]]) }), ...sent);
 }
 
 /** The scene in which host a delegates [30, ∞) to c, with these entries. */
-export function moved(...entries: [bigint, string][]): Scene {
-  const scene = told(MOVING, 'a', 'c', delegation(30n, KEY_INF, ...entries));
-  return but(scene, 'a', {
+export function withDelegation(...entries: [bigint, string][]): ShtScene {
+  const scene = withSent(MOVING, 'a', 'c', delegation(30n, KEY_INF, ...entries));
+  return withHost(scene, 'a', {
     table: table([1n, 'one']),
     delegationMap: MAP.with(3, { low: 30n, owner: 'b' }),
     orders: [],
@@ -160,25 +165,29 @@ export function moved(...entries: [bigint, string][]): Scene {
   });
 }
 
-function ghostOf({ packets, hosts }: Scene, setting: ShtSetting): Ghost {
+function ghostOf({ packets, hosts }: ShtScene, setting: ShtSetting): Ghost {
   const ghost = new Ghost(setting, hosts);
   for (const packet of packets) ghost.onExternalPacket(packet);
   return ghost;
 }
 
-const momentOf = ({ packets, hosts: states }: Scene) => ({ packets, states });
+const toGenericScene = ({ packets, hosts: states }: ShtScene) => ({ packets, states });
 
-/** Every invariant that a scene breaks, evaluated for everything. */
-export const brokenIn = (scene: Scene, setting = settingOf(scene)): readonly string[] =>
-  violationsInScene(invariants, momentOf(scene), ghostOf(scene, setting));
+/** Checks the entire scene and returns the violated invariants. */
+export const violationsIn = (scene: ShtScene, setting = settingOf(scene)): readonly string[] =>
+  violationsInScene(invariants, toGenericScene(scene), ghostOf(scene, setting));
 
 /**
- * Every invariant that a step breaks. If a packet was received in it, the invariants of the host are among them; then the
- * host also sends everything that its sender has not acknowledged.
+ * Returns the step invariants that a step violates. If the step received `packet`, the host invariants are checked too,
+ * assuming that the host sends every message that the packet's sender has not acknowledged.
  */
-export function brokenBy(before: Host, after: Host, packet?: Packet<Message>): readonly string[] {
-  const found = violatedInvariants(invariants.stepInvariants, before, after);
-  if (packet === undefined) return found;
+export function violationsOfStep(
+  before: Host,
+  after: Host,
+  packet?: Packet<Message>,
+): readonly string[] {
+  const violations = violatedInvariants(invariants.stepInvariants, before, after);
+  if (packet === undefined) return violations;
   const { me, parameters } = before.constants;
   const index = HOSTS.indexOf(me);
   const states = HOSTS.map((id) => (id === me ? before : state(id, {})));
@@ -187,39 +196,43 @@ export function brokenBy(before: Host, after: Host, packet?: Packet<Message>): r
   const sends = unacked.map((msg) => ({ src: me, dst: packet.src, msg }));
   ghost.onStep({ host: index, action: 'receive', before, packet, step: { state: after, sends } });
   return [
-    ...found,
+    ...violations,
     ...violatedInvariants(invariants.hostInvariants, after, { states, ghost }, index),
   ];
 }
 
 /**
- * A clause and what breaks it: a scene, or a host before and after a step, and what it received. The number of its
- * invariant comes first, followed by the others that do not hold either.
+ * A clause and a counterexample: a scene, or a host before and after a step with the packet that it received. `numbers`
+ * lists the clause's invariant first, then all others that are violated.
  */
-type Wrong = readonly [
+type ViolationCase = readonly [
   numbers: string,
   clause: string,
-  wrong: Scene | readonly [before: Host, after: Host, packet?: Packet<Message>],
+  counterexample: ShtScene | readonly [before: Host, after: Host, packet?: Packet<Message>],
 ];
 
-function expectWrong(numbers: string, because: string, wrong: Wrong[2]): void {
-  expectViolated('hosts' in wrong ? brokenIn(wrong) : brokenBy(...wrong), numbers, because);
-  if (!('hosts' in wrong)) return;
-  const ghost = ghostOf(MOVING, settingOf(wrong));
+function expectViolation(numbers: string, clause: string, counterexample: ViolationCase[2]): void {
+  expectViolated(
+    'hosts' in counterexample ? violationsIn(counterexample) : violationsOfStep(...counterexample),
+    numbers,
+    clause,
+  );
+  if (!('hosts' in counterexample)) return;
+  const ghost = ghostOf(MOVING, settingOf(counterexample));
   const after = violationsAfterSteps(
     invariants,
-    momentOf(MOVING),
-    momentOf(wrong),
+    toGenericScene(MOVING),
+    toGenericScene(counterexample),
     ghost,
     (packet) => ghost.onExternalPacket(packet),
   );
-  expect(after).toContain(`${numbers.split(' ')[0]}: ${because}`);
+  expect(after).toContain(`${numbers.split(' ')[0]}: ${clause}`);
 }
 
-/** Tests that every clause of a module of invariants is seen to fail. */
-export function testClauses(module: URL, rows: readonly Wrong[]): void {
-  test.each(rows)('%s: ✗ %s', expectWrong);
-  test('every clause is seen to fail', () => {
-    expectAllClausesTested(module, ...rows.map(([, because]) => [because] as const));
+/** Defines tests that make every clause of an invariant module fail. */
+export function testClauses(module: URL, rows: readonly ViolationCase[]): void {
+  test.each(rows)('%s: ✗ %s', expectViolation);
+  test('every clause has a counterexample', () => {
+    expectAllClausesTested(module, ...rows.map(([, clause]) => [clause] as const));
   });
 }

@@ -1,8 +1,8 @@
 /**
  * # Behaviours of a protocol, for tests
  *
- * The hosts and clients of a campaign under every kind of fault, for as many steps as a test wants.
- * The same seed gives the same behaviour.
+ * Runs a campaign's hosts and clients under every kind of fault, for a given number of steps. The same seed produces
+ * the same behaviour.
  */
 import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
@@ -25,27 +25,27 @@ const FAULTS: FaultPlan = {
   restart: 0.03,
 };
 
-export interface Observer<State, Message> {
-  /** A host takes a step, or starts again. */
+export interface SimulationObserver<State, Message> {
+  /** Called when a host takes a step or restarts. */
   act?(act: SystemStep<State, Message>): void;
-  /** A client or a stranger sends a packet. */
-  hear?(packet: Packet<Message>): void;
-  /** The monitor has accepted what happened. */
+  /** Called when a client or a stranger sends a packet. */
+  onExternalPacket?(packet: Packet<Message>): void;
+  /** Called after the monitor has accepted the event. */
   passed?(): void;
 }
 
-/** Throws the first refusal; gives the hosts as they are at the end. */
+/** Returns the world in its final state. Throws the first violation. */
 export function simulate<State, Message, Ghost, Spec>(
   service: SimulatedProtocol<State, Message, Ghost, Spec>,
   seed: number,
   steps: number,
-  observer: Observer<State, Message> = {},
+  observer: SimulationObserver<State, Message> = {},
 ): ProtocolWorld<State, Message, Ghost, Spec> {
-  const { expect: _, ...unpromising } = service;
-  const world = new ProtocolWorld(unpromising);
+  const { expect: _, ...withoutLiveness } = service;
+  const world = new ProtocolWorld(withoutLiveness);
   world.listener = {
     event: (event) => {
-      if (event.type === 'send') observer.hear?.(event.parcel);
+      if (event.type === 'send') observer.onExternalPacket?.(event.parcel);
     },
     told: (act) => observer.act?.(act as SystemStep<State, Message>),
     passed: () => observer.passed?.(),

@@ -1,9 +1,9 @@
 /**
- * # Stores in random runs
+ * # Random runs of a durable store
  *
- * Packets come, the host receives them and writes records of its own and whole states, in any order;
- * the power goes, the process is killed, flushes fail. The run keeps account of what the host was
- * based on, and refuses a recovery that lacks any of it.
+ * Packets arrive, and the host receives them and writes its own records and snapshots, in random order. Meanwhile the
+ * power is cut, the process is killed and flushes fail. The run tracks the records that the host has acted on, and
+ * reports a violation if a recovery loses any of them.
  */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { Disk } from '../../impl/storage/disk.ts';
@@ -16,7 +16,7 @@ import { Ledger } from './ledger.ts';
 
 export const IDENTITY = { service: 'IronLedger', host: 'server1', parameters: { size: 3 } };
 
-/** What a recovery is refused for. */
+/** The clauses that a recovery can violate. */
 export const CLAUSES = {
   lost: 'all that the host was based on is recovered',
   changed: 'records are recovered as they were written, in their order',
@@ -29,10 +29,10 @@ const LONG_BYTES = 48;
 
 export type Files = ReadonlyMap<string, Uint8Array>;
 
-/** A disk on which stores are tried. */
+/** A disk that can simulate a power cut. */
 export interface RunDisk extends Disk {
   readonly files: Files;
-  /** The files that are found after a power cut now. */
+  /** Returns the files that would survive a power cut now. */
   afterPowerCut(random: Random): Files;
 }
 
@@ -45,25 +45,25 @@ export class StoreRun {
   disk: RunDisk;
   store: DurableStore;
   #queue: WriteAhead;
-  /** Records of packets that are about to be written, and all that have been. */
+  /** The records of the batch that is about to be written. */
   #writing: readonly string[] = [];
   #written: string[] = [];
   readonly #received = new Set<string>();
-  /** How many of the written records the host was based on. */
-  known = 0;
-  /** The most records that were written together. */
+  /** The number of written records that the host has acted on, and that must therefore be recovered. */
+  requiredRecords = 0;
+  /** The largest number of records written together. */
   longestBatch = 1;
-  /** The files at some earlier times. */
-  readonly snapshots: Files[] = [];
+  /** Copies of the files at some earlier times. */
+  readonly earlierFiles: Files[] = [];
   #completions: (() => void)[] = [];
   #count = 0;
   #steps = 0;
   #hasFailed = false;
-  /** How likely a flush fails. */
+  /** The probability that a flush fails. */
   failures = 0;
-  /** How likely the power goes before an operation of the disk, and what is found then. */
-  powerCuts = 0;
-  #found: Files | undefined;
+  /** The probability of a power cut before each disk operation. */
+  powerCutRate = 0;
+  #filesAfterPowerCut: Files | undefined;
 
   constructor(
     seed: number,
@@ -71,12 +71,12 @@ export class StoreRun {
   ) {
     this.random = new Random(seed);
     this.#makeDisk = makeDisk;
-    this.disk = this.#diskOf(new Map());
+    this.disk = this.#createDisk(new Map());
     [this.store, this.#queue] = this.#open();
   }
 
-  /** Many steps, and some restarts among them: after kills, failures and power cuts. */
-  wander(): number {
+  /** Takes random steps, with restarts after kills, failures and power cuts. Returns the total number of steps. */
+  runRandomly(): number {
     for (let restarts = this.random.below(6); restarts >= 0; restarts--) {
       const steps = this.random.below(80);
       for (let count = 0; count < steps && !this.#hasFailed; count++) this.#step();
@@ -86,29 +86,30 @@ export class StoreRun {
     return this.#steps;
   }
 
-  /** Starts again. Throws a {@link RecoveryViolation} if the host is not as it was. */
+  /** Reopens the store. Throws a {@link RecoveryViolation} if the host's records are not recovered. */
   restart(how: 'after a kill' | 'after a power cut'): void {
-    if (how === 'after a power cut') this.#found ??= this.disk.afterPowerCut(this.random);
+    if (how === 'after a power cut')
+      this.#filesAfterPowerCut ??= this.disk.afterPowerCut(this.random);
     try {
       [this.store, this.#queue] = this.#open();
     } catch (error) {
-      if (error instanceof UsageError) throw this.#refusal(CLAUSES.refused);
-      if (this.#found === undefined) throw error;
-      this.restart('after a power cut'); // The power went again meanwhile.
+      if (error instanceof UsageError) throw this.#violation(CLAUSES.refused);
+      if (this.#filesAfterPowerCut === undefined) throw error;
+      this.restart('after a power cut'); // The power was cut again during recovery.
       return;
     }
     const { records } = this.#ledger;
     this.#check(records, 0);
     this.#written = [...records];
     for (const record of records) this.#received.add(record);
-    this.known = records.length;
+    this.requiredRecords = records.length;
   }
 
   /**
-   * Whether the store would open with these files. Throws a {@link RecoveryViolation} if the host would
-   * then have forgotten more than this many records.
+   * Returns whether the store opens with these files. Throws a {@link RecoveryViolation} if it opens but has lost more
+   * than `maxLost` records.
    */
-  opensWith(files: Files, mayForget = 0): boolean {
+  opensWith(files: Files, maxLost = 0): boolean {
     const ledger = new Ledger();
     try {
       DurableStore.open(new SimulatedDisk({}, files), IDENTITY, 'new').recover(ledger);
@@ -116,19 +117,19 @@ export class StoreRun {
       if (error instanceof UsageError) return false;
       throw error;
     }
-    this.#check(ledger.records, mayForget);
+    this.#check(ledger.records, maxLost);
     return true;
   }
 
-  #check(records: readonly string[], mayForget: number): void {
+  #check(records: readonly string[], maxLost: number): void {
     const isPrefix = records.every((record, index) => record === this.#written[index]);
-    if (!isPrefix) throw this.#refusal(CLAUSES.changed);
-    if (records.length < this.known - mayForget) throw this.#refusal(CLAUSES.lost);
+    if (!isPrefix) throw this.#violation(CLAUSES.changed);
+    if (records.length < this.requiredRecords - maxLost) throw this.#violation(CLAUSES.lost);
   }
 
   /**
-   * Saves a whole state and writes a batch, in a store that has just started. Throws a {@link RecoveryViolation} unless both
-   * are done when the last flush has ended. A store that does nothing loses nothing, so it would pass all other checks.
+   * Saves a snapshot and writes a batch in a freshly opened store. Throws a {@link RecoveryViolation} unless both are
+   * done after the last flush. A store that does nothing loses nothing, so it would pass all other checks.
    */
   requireProgress(): void {
     let isSaved = false;
@@ -139,32 +140,36 @@ export class StoreRun {
     this.#endTurn();
     this.store.work(Number.POSITIVE_INFINITY);
     while (this.#completions.length > 0) this.#completions.shift()?.();
-    if (!isSaved || this.#queue.ready === 0) throw this.#refusal(CLAUSES.stalled);
+    if (!isSaved || this.#queue.ready === 0) throw this.#violation(CLAUSES.stalled);
   }
 
-  /** The end of a turn in which nothing came. */
-  rest(): void {
+  /** Ends an event loop turn in which no packet arrived. */
+  idle(): void {
     this.store.rest();
   }
 
-  #diskOf(files: Files): RunDisk {
+  #createDisk(files: Files): RunDisk {
     const before = (operation: string): void => {
       if (operation === 'flush' && this.random.happens(this.failures)) throw new Error('EIO');
-      if (this.#found === undefined && !this.random.happens(this.powerCuts)) return;
-      this.#found ??= disk.afterPowerCut(this.random);
-      throw new Error('The power is gone');
+      if (this.#filesAfterPowerCut === undefined && !this.random.happens(this.powerCutRate)) return;
+      this.#filesAfterPowerCut ??= disk.afterPowerCut(this.random);
+      throw new Error('Simulated power cut');
     };
-    const disk = this.#makeDisk({ before, flushing: (end) => this.#completions.push(end) }, files);
+    const disk = this.#makeDisk(
+      { before, flushing: (complete) => this.#completions.push(complete) },
+      files,
+    );
     return disk;
   }
 
   #open(): [DurableStore, WriteAhead] {
-    if (this.#found !== undefined) this.disk = this.#diskOf(this.#found);
-    this.#found = undefined;
+    if (this.#filesAfterPowerCut !== undefined)
+      this.disk = this.#createDisk(this.#filesAfterPowerCut);
+    this.#filesAfterPowerCut = undefined;
     this.#ledger.records = [];
     this.#completions = [];
     this.#hasFailed = false;
-    const { failures } = this;
+    const { failures: flushFailureRate } = this;
     this.failures = 0;
     const id = `id${this.random.below(1e9)}`;
     const store = DurableStore.open(this.disk, IDENTITY, id, { longLogBytes: 2000 });
@@ -172,7 +177,7 @@ export class StoreRun {
       this.#hasFailed = true;
     };
     store.recover(this.#ledger);
-    this.failures = failures;
+    this.failures = flushFailureRate;
     const queue = new WriteAhead(this.#ledger, store, LONG_BYTES);
     queue.onWrite = (packets) => {
       this.#writing = packets.map(({ bytes }) => Buffer.from(bytes).toString());
@@ -194,7 +199,7 @@ export class StoreRun {
   }
 
   #arrive(): void {
-    this.#queue.push({ src: 'client', bytes: Buffer.from(this.#record()) });
+    this.#queue.push({ src: 'client', bytes: Buffer.from(this.#nextRecord()) });
   }
 
   #endTurn(): void {
@@ -210,12 +215,12 @@ export class StoreRun {
     if (packet === undefined) return;
     const record = Buffer.from(packet.bytes).toString();
     this.#received.add(record);
-    this.known = Math.max(this.known, this.#written.indexOf(record) + 1);
+    this.requiredRecords = Math.max(this.requiredRecords, this.#written.indexOf(record) + 1);
   }
 
-  /** A record of the host's own, which may come while a batch is on its way. */
+  /** Writes one of the host's own records, possibly while a batch is being flushed. */
   #write(): void {
-    const record = this.#record();
+    const record = this.#nextRecord();
     this.#written.push(record);
     try {
       this.store.write([Buffer.from(record.slice(0, 2)), Buffer.from(record.slice(2))]);
@@ -224,21 +229,21 @@ export class StoreRun {
       return;
     }
     this.#received.add(record);
-    this.known = this.#written.length;
+    this.requiredRecords = this.#written.length;
   }
 
   #save(): void {
-    if (this.random.happens(0.5)) this.snapshots.push(this.disk.files);
+    if (this.random.happens(0.5)) this.earlierFiles.push(this.disk.files);
     if (!this.store.isQuiet || !(this.store.isLong || this.random.happens(0.4))) return;
     this.#ledger.records = this.#written.filter((record) => this.#received.has(record));
     this.store.save(this.#ledger.chunks());
   }
 
-  #record(): string {
+  #nextRecord(): string {
     return `${++this.#count}:${'x'.repeat(this.random.below(60))}`;
   }
 
-  #refusal(failed: string): RecoveryViolation {
+  #violation(failed: string): RecoveryViolation {
     return new RecoveryViolation(
       { host: IDENTITY.host, step: this.#steps, action: 'starts again' },
       { failed },
@@ -246,23 +251,23 @@ export class StoreRun {
   }
 }
 
-/** What may happen to a file while nothing runs; gives nothing where the file is gone. */
+/** Corrupts a file while the server is down. Returns `undefined` if the file is deleted. */
 type Damage = (run: StoreRun, bytes: Uint8Array, name: string) => Uint8Array | undefined;
 
 const DAMAGES = {
   'cut off': ({ random }, bytes) => bytes.subarray(0, random.below(bytes.length)),
   'with a flipped bit': ({ random }, bytes) => {
     const flipped = bytes.slice();
-    const at = random.below(flipped.length);
-    flipped[at] = (flipped[at] ?? 0) ^ (1 << random.below(8));
+    const offset = random.below(flipped.length);
+    flipped[offset] = (flipped[offset] ?? 0) ^ (1 << random.below(8));
     return flipped;
   },
   removed: () => undefined,
-  'as it was earlier': ({ snapshots, random }, bytes, name) =>
-    snapshots[random.below(snapshots.length + 1)]?.get(name) ?? bytes,
+  'as it was earlier': ({ earlierFiles, random }, bytes, name) =>
+    earlierFiles[random.below(earlierFiles.length + 1)]?.get(name) ?? bytes,
   'of another store': (run, bytes, name) => {
     const other = new StoreRun(run.random.below(1e9));
-    other.wander();
+    other.runRandomly();
     return other.disk.files.get(name) ?? bytes;
   },
 } satisfies Record<string, Damage>;
@@ -270,7 +275,7 @@ const DAMAGES = {
 export type DamageName = keyof typeof DAMAGES;
 export const DAMAGE_NAMES = Object.keys(DAMAGES) as readonly DamageName[];
 
-/** The files, one of them damaged. */
+/** Returns a copy of `files` with one random file damaged. */
 export function damaged(run: StoreRun, files: Files, damage: DamageName): Files {
   const name = run.random.pick([...files.keys()]);
   const bytes = DAMAGES[damage](run, files.get(name) ?? new Uint8Array(), name);

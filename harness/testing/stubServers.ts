@@ -14,7 +14,7 @@ import {
 import { signService } from '../../impl/identity/signService.ts';
 import type { Transport } from '../../impl/network/transport.ts';
 import type { TransportLimits } from '../../impl/network/transportLimits.ts';
-import { Bench } from './transports.ts';
+import { TransportFixture } from './transports.ts';
 
 /** Requests and replies have the same layout and differ only in their case tag. */
 const message = tuple({ case: u64, number: u64, bytes: byteArray(Number.POSITIVE_INFINITY) });
@@ -24,7 +24,7 @@ const REPLY = 6;
 export class StubServers {
   /** The index of the server that replies. */
   leader = 0;
-  readonly #bench: Bench;
+  readonly #bench: TransportFixture;
   readonly #transports: (Transport | undefined)[] = [];
   readonly #requests: string[][];
   readonly #limits: Partial<TransportLimits>;
@@ -38,7 +38,7 @@ export class StubServers {
   ) {
     this.#founders = founders;
     this.#limits = limits;
-    this.#bench = new Bench(identities, useSsl);
+    this.#bench = new TransportFixture(identities, useSsl);
     this.#requests = identities.map(() => []);
   }
 

@@ -1,7 +1,7 @@
 /**
- * # A terminal to run a program in
+ * # A pseudo-terminal to run a program in
  *
- * Made by `script` of util-linux, which most systems have.
+ * Uses `script` from util-linux, which is widely installed.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,16 +10,16 @@ import { until } from './transports.ts';
 
 export const hasTerminals = spawnSync('script', ['--version']).error === undefined;
 
-/** Keys that a terminal acts on itself. */
+/** Control characters that the terminal driver handles. */
 export const CTRL_C = '\u0003';
 export const CTRL_S = '\u0013';
 export const CTRL_Q = '\u0011';
 
 export class Terminal {
-  /** What has been shown. */
-  shown = '';
+  /** Everything displayed so far. */
+  output = '';
   readonly #child: ChildProcess;
-  readonly #ended: Promise<unknown>;
+  readonly #closed: Promise<unknown>;
 
   constructor(command: readonly string[]) {
     const line = `exec ${command.map((word) => `'${word}'`).join(' ')}`;
@@ -27,12 +27,12 @@ export class Terminal {
       stdio: ['pipe', 'pipe', 'inherit'],
     });
     this.#child.stdout?.setEncoding('utf8').on('data', (text: string) => {
-      this.shown += text;
+      this.output += text;
     });
-    this.#ended = once(this.#child, 'close');
+    this.#closed = once(this.#child, 'close');
   }
 
-  /** The program that runs in it. */
+  /** The pid of the program in the terminal. */
   get pid(): number {
     const { pid = 0 } = this.#child;
     return Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ')[0]);
@@ -42,19 +42,19 @@ export class Terminal {
     this.#child.stdin?.write(keys);
   }
 
-  /** Waits until this has been shown. */
-  async shows(text: string): Promise<void> {
-    await until(() => this.shown.includes(text) || this.#child.exitCode !== null);
-    if (!this.shown.includes(text)) throw new Error(`"${text}" is not in ${this.shown}`);
+  /** Waits until `text` is displayed. Throws if the program exits first. */
+  async waitForOutput(text: string): Promise<void> {
+    await until(() => this.output.includes(text) || this.#child.exitCode !== null);
+    if (!this.output.includes(text)) throw new Error(`"${text}" is not in ${this.output}`);
   }
 
-  /** The exit code of the program; 128 and the signal if one ended it. */
-  async ended(): Promise<number | null> {
-    await this.#ended;
+  /** Returns the program's exit code, or 128 plus the number of the signal that killed it. */
+  async waitForExit(): Promise<number | null> {
+    await this.#closed;
     return this.#child.exitCode;
   }
 
-  /** Closes it, as a window is closed. */
+  /** Closes the terminal, like closing its window. */
   close(): void {
     this.#child.kill('SIGKILL');
   }

@@ -1,19 +1,19 @@
-/** # A folder for the files of tests */
+/** # Temporary folders for tests */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach } from 'vitest';
 import { killServers } from './serverProcess.ts';
 
-/** An empty folder for the tests of a file. After the last one, servers are killed and it is removed. */
+/** Creates a folder shared by the tests of a file. After the last test, kills all servers and removes it. */
 export function testFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   afterAll(() => remove(folder));
   return folder;
 }
 
-/** The same, but servers are killed and the folder is emptied after each test. */
-export function folderOfEachTest(): string {
+/** Like {@link testFolder}, but kills the servers and empties the folder after each test. */
+export function perTestFolder(): string {
   const folder = testFolder();
   afterEach(() => {
     remove(folder);

@@ -1,8 +1,8 @@
 /**
  * # Keys for tests
  *
- * Tests need hundreds of RSA keys, and a fresh one takes a processor up to a second. These are of one family, as
- * those of a load generator are: all different, and made in a few milliseconds each.
+ * Tests need hundreds of RSA keys, and generating one takes up to a second of CPU time. Like the load generator, this
+ * module takes them from one key family: all are distinct, and each costs a few milliseconds.
  */
 import { createPublicKey } from 'node:crypto';
 import { type Credentials, credentialsOf } from '../../impl/identity/certificate.ts';
@@ -10,7 +10,7 @@ import { KeyFamily } from '../load/identityGenerator.ts';
 
 let family: Promise<KeyFamily> | undefined;
 
-/** Credentials with a key that has not been given out before. */
+/** Returns credentials with a new, unique key. */
 export async function testCredentials(name = 'client'): Promise<Credentials> {
   family ??= KeyFamily.create();
   const privateKey = (await family).next();

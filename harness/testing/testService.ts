@@ -1,18 +1,18 @@
 /**
- * # Services of server processes
+ * # A service of real server processes
  *
- * Makes the files of a service and runs its servers as a user would, each a process of its own, on
- * loopback. They run what `tsc -b` has built.
+ * Creates a service's files and runs its servers as a user would, each in its own process, on loopback, from the output
+ * of `tsc -b`.
  */
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { privateFileName } from '../../impl/identity/createCerts.ts';
 import { readServiceIdentity, type ServiceIdentity } from '../../impl/identity/identity.ts';
 import { privateFileText, serviceFileText } from '../../impl/identity/identityText.ts';
-import { CLI, ServerProcess, vacantPorts } from './serverProcess.ts';
+import { CLI, freePorts, ServerProcess } from './serverProcess.ts';
 import { testCredentials } from './testKeys.ts';
 
-/** The services that come with the package, each with the command of its server. */
+/** The server command of each built-in service. */
 const COMMANDS = {
   IronLock: 'lock-server',
   IronRSLCounter: 'rsl-counter-server',
@@ -23,26 +23,26 @@ const COMMANDS = {
 export type ServiceType = keyof typeof COMMANDS;
 
 interface ServiceOptions {
-  /** How many servers, and how many administrators. */
+  /** The number of servers. */
   readonly count?: number;
   readonly administrators?: number;
   /** The names of its users, if it has any. */
   readonly users?: readonly string[];
   readonly useSsl?: boolean;
-  /** What Node is given to run a server, before the files: unless given, the command line's. */
+  /** The Node arguments that run a server, before the file arguments. Defaults to the CLI's server command. */
   readonly program?: readonly string[];
 }
 
 interface StartOptions {
   readonly env?: NodeJS.ProcessEnv;
-  /** A command that runs another in its place. */
+  /** A wrapper command that execs the server, such as `taskset`. */
   readonly prefix?: readonly string[];
-  /** Instead of the service's own. */
+  /** Overrides the service file. */
   readonly serviceFile?: string;
 }
 
-/** Options of a server by its number, counted from 1, or the same for all. */
-type OptionsOf = readonly string[] | ((number: number) => readonly string[]);
+/** Options for all servers, or a function of the server's number (from 1). */
+type ServerArguments = readonly string[] | ((number: number) => readonly string[]);
 
 export class TestService {
   readonly type: ServiceType;
@@ -64,7 +64,7 @@ export class TestService {
     this.#program = program;
   }
 
-  /** Makes the files of a service in a directory, for servers on vacant ports of loopback. */
+  /** Writes the service and key files into `directory`, assigning free loopback ports to the servers. */
   static async create(
     type: ServiceType,
     directory: string,
@@ -76,7 +76,7 @@ export class TestService {
       host,
       port,
     });
-    const ports = await vacantPorts(count);
+    const ports = await freePorts(count);
     const servers = await Promise.all(
       ports.map((port, index) => identity(`server${index + 1}`, '127.0.0.1', port)),
     );
@@ -107,12 +107,12 @@ export class TestService {
     return readServiceIdentity(this.serviceFile);
   }
 
-  /** Of the server with this number, counted from 1. A replica deletes it when it is ready. */
+  /** Servers are numbered from 1. A replica deletes this file once it is ready. */
   privateKeyFile(number: number): string {
     return this.#file(`server${number}.private`);
   }
 
-  /** Of the administrator with this number, counted from 1. */
+  /** Returns an administrator's private key file. Administrators are numbered from 1. */
   administratorFile(number: number): string {
     return this.#file(`admin${number}.private`);
   }
@@ -129,7 +129,7 @@ export class TestService {
     return this.#numbers.map((number) => this.traceFile(number));
   }
 
-  /** What Node is given to run a server with this private key file. */
+  /** Returns the Node arguments that run a server with this private key file. */
   commandLine(
     privateKeyFile: string,
     options: readonly string[] = [],
@@ -150,11 +150,11 @@ export class TestService {
   }
 
   /** Starts all servers, and waits until they are ready. */
-  async startAll(options: OptionsOf = []): Promise<readonly ServerProcess[]> {
+  async startAll(options: ServerArguments = []): Promise<readonly ServerProcess[]> {
     const servers = this.#numbers.map((number) =>
       this.start(number, typeof options === 'function' ? options(number) : options),
     );
-    await Promise.all(servers.map((server) => server.printed('[[READY]]')));
+    await Promise.all(servers.map((server) => server.waitForOutput('[[READY]]')));
     return servers;
   }
 

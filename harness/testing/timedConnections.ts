@@ -1,7 +1,7 @@
 /**
  * # Simulated connections whose messages arrive in virtual time
  *
- * One client's connections with the servers of a service. The test says when they break and when they
+ * One client's connections to the servers of a service. The test controls when they break and when their send buffers
  * are full.
  */
 import type { TransferProgress } from '../../impl/network/socketWriter.ts';
@@ -12,42 +12,42 @@ import type { VirtualTimers } from '../simulation/virtualTimers.ts';
 export interface Timing {
   readonly timers: VirtualTimers;
   readonly random: Random;
-  /** How long a message takes at most, in milliseconds. */
+  /** The maximum message delay, in milliseconds. */
   readonly delay: number;
 }
 
-/** What servers do about the messages of the client. */
-interface Servers {
+/** The server side of the connections. */
+interface ServerHooks {
   readonly names: readonly string[];
-  /** How many of them the client knows at first, if not all. */
+  /** The number of servers that the client initially knows. Defaults to all. */
   readonly founders?: number;
-  readonly greetingOf?: HelloOf;
-  /** A message is handed to the connection with a server. */
+  readonly helloOf?: HelloOf;
+  /** Called when the client writes a message to a connection. */
   sent(server: number, message: Uint8Array): void;
   arrived(server: number, message: Uint8Array): void;
 }
 
-const SAYS_NOTHING: HelloOf = () => undefined;
+const NO_HELLO: HelloOf = () => undefined;
 
 export class TimedConnections extends SimulatedConnections {
-  /** How often the client asked for a new connection in place of another. */
+  /** The number of times that the client has requested a reconnect. */
   renewals = 0;
   readonly #timing: Timing;
-  readonly #servers: Servers;
+  readonly #servers: ServerHooks;
   readonly #full = new Set<number>();
   readonly #movements: TransferProgress[] = [];
-  /** When the latest message arrives at each server, and from it. */
+  /** The arrival time of the latest message to and from each server. */
   readonly #arrivals = new Map<string, number>();
 
-  constructor(timing: Timing, servers: Servers) {
-    super(servers.names, servers.founders, servers.greetingOf ?? SAYS_NOTHING);
+  constructor(timing: Timing, servers: ServerHooks) {
+    super(servers.names, servers.founders, servers.helloOf ?? NO_HELLO);
     this.#timing = timing;
     this.#servers = servers;
   }
 
   override send(server: number, message: Uint8Array): boolean {
     if (!this.open.includes(server)) {
-      throw new Error('nothing can be sent where there is no connection');
+      throw new Error('cannot send: the server is not connected');
     }
     this.#servers.sent(server, message);
     this.#deliver(server, 'to', () => this.#servers.arrived(server, message));
@@ -67,44 +67,47 @@ export class TimedConnections extends SimulatedConnections {
     return this.#movements[server];
   }
 
-  /** What the client has sent still arrives. */
+  /** Messages that the client has already sent still arrive. */
   override close(): void {
     this.listener = undefined;
   }
 
-  /** Whether there is no room on a connection. */
-  fill(server: number, isFull: boolean): void {
+  /** Marks a connection's send buffer as full or drained. */
+  setFull(server: number, isFull: boolean): void {
     const isDrained = this.#full.delete(server) && !isFull && this.open.includes(server);
     if (isFull) this.#full.add(server);
     if (isDrained) this.listener?.drained(server);
   }
 
-  /** Bytes of a long message move now on the connection with this server. */
-  move(server: number): void {
+  /** Simulates progress of a long message on the connection to this server. */
+  recordProgress(server: number): void {
     this.#movements[server] = { at: this.#timing.timers.now(), msPerByte: 0 };
   }
 
-  /** Sends the client any bytes at all, which arrive at once. */
-  babble(server: number, message: Uint8Array): void {
+  /** Delivers arbitrary bytes to the client immediately. */
+  inject(server: number, message: Uint8Array): void {
     if (this.open.includes(server)) this.listener?.received(server, message);
   }
 
-  /** Sends the client a message; `arrives` is called before the client gets it. */
-  answer(server: number, message: Uint8Array, arrives = (): void => {}): void {
+  /** Sends the client a message. `onArrival` is called just before the client receives it. */
+  reply(server: number, message: Uint8Array, onArrival = (): void => {}): void {
     this.#deliver(server, 'from', () => {
-      arrives();
+      onArrival();
       this.listener?.received(server, message);
     });
   }
 
-  /** Has a message arrive a little later than the one before it, unless the connection breaks. */
-  #deliver(server: number, way: 'to' | 'from', arrive: () => void): void {
+  /** Delivers a message after a random delay and in FIFO order, unless the connection breaks first. */
+  #deliver(server: number, direction: 'to' | 'from', arrive: () => void): void {
     const { timers, random, delay } = this.#timing;
     const now = timers.now();
-    const at = Math.max(this.#arrivals.get(`${way} ${server}`) ?? 0, now + random.below(delay + 1));
-    this.#arrivals.set(`${way} ${server}`, at);
+    const arrivalTime = Math.max(
+      this.#arrivals.get(`${direction} ${server}`) ?? 0,
+      now + random.below(delay + 1),
+    );
+    this.#arrivals.set(`${direction} ${server}`, arrivalTime);
     const connection = this.generationOf(server);
-    timers.after(at - now, () => {
+    timers.after(arrivalTime - now, () => {
       if (connection !== undefined && this.generationOf(server) === connection) arrive();
     });
   }

@@ -1,8 +1,8 @@
 /**
  * # Traces for tests
  *
- * What lock servers record, made without a network and always the same; and traces changed by hand
- * and sealed again, which is what somebody would do who wants to be believed.
+ * Deterministic traces of lock servers, recorded without a network, and a helper that edits and reseals a trace as a
+ * forger would.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ import { SealChain } from '../../impl/trace/traceFormat.ts';
 import { Expansion } from '../evidence/trace/expansion.ts';
 import { endPoint, RECORDED_HOSTS, RecordedLock } from './recordedHosts.ts';
 
-/** Calls `use` with a new directory, which is gone afterwards. */
+/** Calls `use` with a temporary directory, and removes it afterwards. */
 export function withDirectory<T>(use: (directory: string) => T): T {
   const directory = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   try {
@@ -23,11 +23,8 @@ export function withDirectory<T>(use: (directory: string) => T): T {
 
 export const STRANGER = endPoint('e');
 
-/**
- * A line of a trace without its seal, for tests to change as they like; each has only some of
- * these.
- */
-export interface Line {
+/** A trace line without its seal. Each kind of line has only some of these fields. */
+export interface EditableTraceLine {
   action: string;
   io: Record<string, unknown>[];
   state: Record<string, unknown>;
@@ -37,8 +34,8 @@ export interface Line {
   [field: string]: unknown;
 }
 
-/** Changes a trace, whose lines say all in full, and seals it again. */
-export function forge(path: string, change: (lines: Line[]) => void): void {
+/** Lets `change` edit the expanded lines of a trace, then reseals the file. */
+export function forge(path: string, change: (lines: EditableTraceLine[]) => void): void {
   const lines = linesOf(path);
   change(lines);
   const chain = new SealChain();
@@ -46,8 +43,8 @@ export function forge(path: string, change: (lines: Line[]) => void): void {
   writeFileSync(path, sealed.join(''));
 }
 
-/** The lines of a trace without their seals and what they leave out. */
-export function linesOf(path: string): Line[] {
+/** Reads the lines of a trace without their seals, expanding repeated payloads and state deltas. */
+export function linesOf(path: string): EditableTraceLine[] {
   const expansion = new Expansion();
   return readFileSync(path, 'utf8')
     .trimEnd()
@@ -64,10 +61,7 @@ export function linesOf(path: string): Line[] {
     });
 }
 
-/**
- * Calls `use` with the traces of three hosts that have passed the lock around, and heard from a
- * stranger.
- */
+/** Calls `use` with the traces of three hosts that have passed the lock around and received a stranger's packet. */
 export const withTraces = <T>(use: (paths: [string, string, string], lock: RecordedLock) => T): T =>
   withDirectory((directory) => {
     const lock = new RecordedLock(directory);

@@ -1,8 +1,8 @@
 /**
- * # Services for tests of the transport
+ * # A fixture for transport tests
  *
- * Servers of a service, all in this process, on ports that the system chooses; and peers that talk
- * to them in bytes of the test's choice. All that is opened here, {@link Bench.close} closes.
+ * Runs a service's servers in this process on ephemeral ports, with raw peers that can send them arbitrary bytes.
+ * {@link TransportFixture.close} closes everything that was opened.
  */
 import { once } from 'node:events';
 import { createServer, connect as dial, type Server, type Socket } from 'node:net';
@@ -31,14 +31,14 @@ export const makeIdentities = (count: number): Promise<PrivateIdentity[]> =>
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
 /** A service and the transports and sockets that a test opens in it. */
-export class Bench {
+export class TransportFixture {
   readonly identities: readonly PrivateIdentity[];
   readonly service: ServiceIdentity;
   readonly log: string[] = [];
   readonly #transports: Transport[] = [];
   readonly #sockets: Socket[] = [];
   readonly #listeners: Server[] = [];
-  /** Those of the service. A server's port is 0 until it is started or {@link vacate}d. */
+  /** The service's servers. A port is 0 until {@link start} or {@link assignFreePort} sets it. */
   readonly #servers: Mutable<ServerIdentity>[];
 
   constructor(identities: readonly PrivateIdentity[], useSsl: boolean) {
@@ -70,21 +70,21 @@ export class Bench {
     return transport;
   }
 
-  /** Gives the server with this index another name in the service than in its certificate. */
+  /** Renames a server in the service, so that its name differs from its certificate's. */
   rename(index: number, friendlyName: string): void {
     this.#server(index).friendlyName = friendlyName;
   }
 
-  /** Gives the server with this index a port on which nobody listens yet. */
-  async vacate(index: number): Promise<void> {
+  /** Assigns the server a port that has no listener yet. */
+  async assignFreePort(index: number): Promise<void> {
     const server = await this.listen(index, () => {});
     server.close();
     await once(server, 'close');
   }
 
-  /** Listens in place of the server with this index, as no transport would. */
+  /** Replaces the server with a raw TCP listener. */
   async listen(index: number, accept: (socket: Socket) => void): Promise<Server> {
-    const server = createServer((socket) => accept(this.#keep(socket)));
+    const server = createServer((socket) => accept(this.#track(socket)));
     this.#listeners.push(server);
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -93,14 +93,14 @@ export class Bench {
     return server;
   }
 
-  /** A bare connection to a server. */
+  /** Opens a raw TCP connection to a server. */
   async dial(transport: Transport): Promise<Socket> {
-    const socket = this.#keep(dial({ host: '127.0.0.1', port: transport.port ?? 0 }));
+    const socket = this.#track(dial({ host: '127.0.0.1', port: transport.port ?? 0 }));
     await once(socket, 'connect');
     return socket;
   }
 
-  /** A bare connection whose peer claims this key, as peers without TLS do. */
+  /** Opens a raw connection and claims `key`, as peers without TLS do. */
   async dialAs(key: Uint8Array, transport: Transport): Promise<Socket> {
     const socket = await this.dial(transport);
     socket.write(encodeFrame(key));
@@ -119,14 +119,14 @@ export class Bench {
     return server;
   }
 
-  #keep(socket: Socket): Socket {
+  #track(socket: Socket): Socket {
     socket.on('error', () => {});
     this.#sockets.push(socket);
     return socket;
   }
 }
 
-/** Sends a text at once. */
+/** Sends `text` and flushes. */
 export function sendText(from: Transport, dst: string, text: string): void {
   from.send(dst, Buffer.from(text));
   from.flush();
@@ -134,15 +134,15 @@ export function sendText(from: Transport, dst: string, text: string): void {
 
 export const textOf = (packet: ReceivedPacket): string => Buffer.from(packet.bytes).toString();
 
-/** Waits until something holds; the test's own time limit is what ends it otherwise. */
-export async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 2));
+/** Polls until `condition` holds. Only the test's timeout limits the wait. */
+export async function until(condition: () => boolean): Promise<void> {
+  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 2));
 }
 
-/** Waits until the connection is gone, in whatever way. */
-export const gone = (socket: Socket): Promise<void> => until(() => socket.closed);
+/** Waits until the socket closes, for any reason. */
+export const untilClosed = (socket: Socket): Promise<void> => until(() => socket.closed);
 
-/** The next packet, as soon as there is one. */
+/** Waits for the next packet. */
 export async function nextPacket(transport: Transport): Promise<ReceivedPacket> {
   await until(() => transport.waiting > 0);
   const packet = transport.receive();

@@ -28,7 +28,7 @@ export const client = turn('fromClient');
 export const server = turn('fromServer');
 export const hex = (digits: string): Buffer => Buffer.from(digits.replaceAll(' ', ''), 'hex');
 
-function lineOf(event: WireEvent): string {
+function formatEvent(event: WireEvent): string {
   if (event.type === 'result') return `${event.outcome}: ${event.text}`;
   if (event.type !== 'statement') return `${event.type}: ${event.text}`;
   const { text, parameters } = event;
@@ -39,7 +39,7 @@ export const withoutProtocol = (lines: readonly string[]): string[] =>
   lines.filter((line) => !line.startsWith('protocol: ') || line.includes('not decoded'));
 
 export const feed = (decoder: Decoder, ...turns: readonly Turn[]): string[] =>
-  turns.flatMap(({ from, bytes }) => decoder[from](bytes).map(lineOf));
+  turns.flatMap(({ from, bytes }) => decoder[from](bytes).map(formatEvent));
 
 /** Feeds chunks of these sizes in rotation. Each is overwritten afterwards, as a reused buffer would be. */
 function linesInChunks(kind: DatabaseKind, turns: readonly Turn[], sizes: readonly number[]) {
@@ -58,8 +58,11 @@ function linesInChunks(kind: DatabaseKind, turns: readonly Turn[], sizes: readon
   return lines;
 }
 
-/** Returns the events as lines, after checking that no split changes them, and that no damage makes the decoder throw. */
-export function decoded(kind: DatabaseKind, ...turns: readonly Turn[]): string[] {
+/**
+ * Returns the events as lines. Also checks that chunk boundaries do not matter, and that corrupt bytes never make the
+ * decoder throw.
+ */
+export function decodeChecked(kind: DatabaseKind, ...turns: readonly Turn[]): string[] {
   const lines = feed(WIRES[kind].newDecoder(), ...turns);
   const sizes = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1 });
   fc.assert(
@@ -70,8 +73,8 @@ export function decoded(kind: DatabaseKind, ...turns: readonly Turn[]): string[]
     fc.property(fc.nat(turns.length - 1), fc.nat(), fc.nat(255), (index, offset, byte) => {
       const damaged = turns.map(({ from, bytes }, i) => {
         if (i !== index) return { from, bytes };
-        const at = offset % bytes.length;
-        return { from, bytes: Buffer.from(bytes).fill(byte, at, at + 1) };
+        const position = offset % bytes.length;
+        return { from, bytes: Buffer.from(bytes).fill(byte, position, position + 1) };
       });
       let open = 0;
       for (const line of feed(WIRES[kind].newDecoder(), ...damaged)) {
@@ -88,13 +91,13 @@ export function decoded(kind: DatabaseKind, ...turns: readonly Turn[]): string[]
 export async function recordingProxy(kind: DatabaseKind, { socket }: PlainServer) {
   const connections: Turn[][] = [];
   const sockets: Socket[] = [];
-  const proxy = createServer((near) => {
-    const [far, turns] = [connect(socket), [] as Turn[]];
+  const proxy = createServer((clientSide) => {
+    const [serverSide, turns] = [connect(socket), [] as Turn[]];
     connections.push(turns);
-    sockets.push(near, far);
-    near.on('data', (bytes: Buffer) => turns.push(client(bytes))).pipe(far);
-    far.on('data', (bytes: Buffer) => turns.push(server(bytes))).pipe(near);
-    for (const each of [near, far]) each.on('error', () => {});
+    sockets.push(clientSide, serverSide);
+    clientSide.on('data', (bytes: Buffer) => turns.push(client(bytes))).pipe(serverSide);
+    serverSide.on('data', (bytes: Buffer) => turns.push(server(bytes))).pipe(clientSide);
+    for (const each of [clientSide, serverSide]) each.on('error', () => {});
   });
   // `pg` finds a socket by this name.
   const path = join(temporaryFolder(), '.s.PGSQL.5432');
@@ -105,7 +108,8 @@ export async function recordingProxy(kind: DatabaseKind, { socket }: PlainServer
   });
   return {
     path,
-    lines: (connection = 0) => withoutProtocol(decoded(kind, ...(connections[connection] ?? []))),
+    lines: (connection = 0) =>
+      withoutProtocol(decodeChecked(kind, ...(connections[connection] ?? []))),
     decoder(connection = 0): Decoder {
       const decoder = WIRES[kind].newDecoder();
       feed(decoder, ...(connections[connection] ?? []));
@@ -114,7 +118,7 @@ export async function recordingProxy(kind: DatabaseKind, { socket }: PlainServer
   };
 }
 
-/** Opens a monitor until the test ends. */
+/** Opens a monitor connection, which is closed when the test ends. */
 export async function openMonitor(kind: DatabaseKind, { socket, login }: PlainServer) {
   const monitor = WIRES[kind].newMonitor();
   const connection = connect(socket);
@@ -138,7 +142,7 @@ export async function openMonitor(kind: DatabaseKind, { socket, login }: PlainSe
   return {
     monitor,
     run,
-    /** Of the latest exchange. */
+    /** Returns the number of round trips in the latest exchange. */
     roundTrips: () => writes,
     /** Returns each value, or the kind of the failure. */
     evaluate: async (...queries: readonly Query[]): Promise<unknown[]> =>

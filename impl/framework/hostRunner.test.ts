@@ -1,20 +1,20 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import {
-  type ListedNetwork,
+  eventLoopTurns,
+  type FakeNetwork,
+  HostLoopFixture,
   type ScriptedHost,
-  Stage,
-  turns,
 } from '../../harness/testing/scriptedHosts.ts';
 import type { Io } from './io.ts';
 import { IoOrderViolation } from './orderedIo.ts';
 
-let stage: Stage;
+let stage: HostLoopFixture;
 let host: ScriptedHost;
-let network: ListedNetwork;
+let network: FakeNetwork;
 let events: string[];
 
 beforeEach(() => {
-  stage = new Stage();
+  stage = new HostLoopFixture();
   ({ host, network, events } = stage);
 });
 
@@ -30,7 +30,7 @@ describe('running a host', () => {
     };
     network.arrive(3);
     const done = stage.run();
-    await turns();
+    await eventLoopTurns();
     expect(events).toEqual(['packet', 'packet', 'packet', 'record', 'release 3']);
     stage.stop();
     expect(await done).toEqual({
@@ -50,7 +50,7 @@ describe('running a host', () => {
       else if (--due === 0) host.deadline = Number.POSITIVE_INFINITY;
     };
     void stage.run();
-    await turns();
+    await eventLoopTurns();
     expect(events).toEqual([
       ...['packet', 'packet', 'packet'],
       ...['deadline', 'deadline', 'record', 'release 0'],
@@ -64,7 +64,7 @@ describe('running a host', () => {
       if (wake === 'packet') io.receive();
     };
     void stage.run();
-    await turns(3);
+    await eventLoopTurns(3);
     const steps = events.filter((event) => event === 'packet' || event === 'deadline');
     const runs = steps.join(' ').match(/(packet ?)+|(deadline ?)+/g) ?? [];
     const lengths = runs.map((run) => run.trim().split(' ').length);
@@ -82,7 +82,7 @@ describe('running a host', () => {
     Object.assign(network, { flushEarly: () => events.push('early') });
     network.arrive();
     void stage.run({ recorder: undefined });
-    await turns();
+    await eventLoopTurns();
     expect(events).toEqual(['packet', 'early', 'deadline', 'release 0']);
   });
 
@@ -99,7 +99,7 @@ describe('running a host', () => {
     };
     network.arrive();
     void stage.run();
-    await turns();
+    await eventLoopTurns();
     const steps = events.filter((event) => event === 'packet' || event === 'deadline');
     expect(steps).toEqual(['packet', 'packet', 'packet', 'deadline']);
   });
@@ -114,7 +114,7 @@ describe('running a host', () => {
     };
     network.arrive(2);
     void stage.run();
-    await turns();
+    await eventLoopTurns();
     expect(actions).toEqual(['receive 0', 'deal with it', 'receive 1', 'deal with it']);
     expect(events).toEqual(['packet', 'packet', 'packet', 'deadline', 'record', 'release 0']);
   });
@@ -127,7 +127,7 @@ describe('running a host', () => {
       stage.now += 10;
     };
     void stage.run();
-    await turns();
+    await eventLoopTurns();
     expect(stage.count('deadline')).toBe(2);
     expect(timer).not.toHaveBeenCalled();
     timer.mockRestore();
@@ -136,7 +136,7 @@ describe('running a host', () => {
   test('a host that always has work does not block the event loop', async () => {
     host.deadline = Number.NEGATIVE_INFINITY;
     const done = stage.run();
-    await turns(3);
+    await eventLoopTurns(3);
     stage.stop();
     const { steps } = await done;
     const batches = stage.count('record');
@@ -152,7 +152,7 @@ describe('running a host', () => {
       else network.arrive();
     };
     void stage.run();
-    await turns(6);
+    await eventLoopTurns(6);
     const steps = events.filter((event) => event === 'packet' || event === 'deadline');
     expect(steps.slice(0, 5)).toEqual(['deadline', 'packet', 'deadline', 'packet', 'deadline']);
   });
@@ -166,16 +166,16 @@ describe('running a host', () => {
     };
     network.arrive();
     void stage.run();
-    await turns(10);
+    await eventLoopTurns(10);
     expect(stage.count('packet')).toBe(4);
   });
 
   test('an idle host sets no timer and takes no step', async () => {
     const timer = vi.spyOn(globalThis, 'setTimeout');
     const done = stage.run();
-    await turns(3);
+    await eventLoopTurns(3);
     events.length = 0;
-    await turns(50);
+    await eventLoopTurns(50);
     expect(events).toEqual([]);
     expect(timer).not.toHaveBeenCalled();
     timer.mockRestore();
@@ -185,11 +185,11 @@ describe('running a host', () => {
 
   test('a stopped run takes no further step', async () => {
     const done = stage.run();
-    await turns();
+    await eventLoopTurns();
     network.arrive();
     stage.stop();
     network.arrive();
-    await turns();
+    await eventLoopTurns();
     expect(await done).toMatchObject({ steps: 0 });
   });
 
@@ -203,7 +203,7 @@ describe('running a host', () => {
       host.deadline = Number.POSITIVE_INFINITY;
     };
     const done = stage.run({}, Object.assign(host, { leave }));
-    await turns();
+    await eventLoopTurns();
     events.length = 0;
     stage.stop();
     expect(events).toEqual(['leave', 'deadline', 'record', 'release 1']);

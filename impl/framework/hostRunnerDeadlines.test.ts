@@ -1,19 +1,19 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import {
-  type ListedNetwork,
+  eventLoopTurns,
+  type FakeNetwork,
+  HostLoopFixture,
   type ScriptedHost,
-  Stage,
-  turns,
 } from '../../harness/testing/scriptedHosts.ts';
 
-let stage: Stage;
+let stage: HostLoopFixture;
 let host: ScriptedHost;
-let network: ListedNetwork;
+let network: FakeNetwork;
 let events: string[];
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-  stage = new Stage();
+  stage = new HostLoopFixture();
   ({ host, network, events } = stage);
 });
 
@@ -24,10 +24,10 @@ afterEach(() => {
 
 /** Advances the clock, and the timers with it. */
 async function advance(ms: number): Promise<void> {
-  await turns();
+  await eventLoopTurns();
   stage.now += ms;
   vi.advanceTimersByTime(ms);
-  await turns();
+  await eventLoopTurns();
 }
 
 describe('deadlines', () => {

@@ -1,16 +1,16 @@
 import dns from 'node:dns';
 import { afterEach, expect, test, vi } from 'vitest';
 import {
-  Bench,
   makeIdentities,
   nextPacket,
   sendText,
+  TransportFixture,
   textOf,
   until,
 } from '../../harness/testing/transports.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 
-let bench: Bench;
+let bench: TransportFixture;
 
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -18,9 +18,9 @@ afterEach(async () => {
 });
 
 /** Two servers. The second is addressed by host name. */
-async function benchWithName(useSsl: boolean): Promise<Bench> {
+async function benchWithName(useSsl: boolean): Promise<TransportFixture> {
   const identities = (await makeIdentities(2)) as [PrivateIdentity, PrivateIdentity];
-  return new Bench([identities[0], { ...identities[1], host: 'two.example' }], useSsl);
+  return new TransportFixture([identities[0], { ...identities[1], host: 'two.example' }], useSsl);
 }
 
 /** Makes every host name resolve to two addresses. */
@@ -34,7 +34,7 @@ function mockTwoAddresses(): void {
 test.each([true, false])('logs the error for each address (TLS: %s)', async (useSsl) => {
   bench = await benchWithName(useSsl);
   const server = await bench.start(0, { host: '127.0.0.1' });
-  await bench.vacate(1);
+  await bench.assignFreePort(1);
   mockTwoAddresses();
   sendText(server, bench.identities[1]?.endPoint ?? '', 'hello');
   await until(() => bench.log.length > 0);

@@ -1,13 +1,13 @@
 import { connect as connectTls } from 'node:tls';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import {
-  Bench,
-  gone,
   makeIdentities,
   nextPacket,
   sendText,
+  TransportFixture,
   textOf,
   until,
+  untilClosed,
 } from '../../harness/testing/transports.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
@@ -16,7 +16,7 @@ import type { Transport } from './transport.ts';
 
 let identities: PrivateIdentity[];
 let impostor: PrivateIdentity;
-let bench: Bench;
+let bench: TransportFixture;
 
 beforeAll(async () => {
   const allIdentities = await makeIdentities(3);
@@ -41,7 +41,7 @@ async function expectUndisturbed(first: Transport, second: Transport): Promise<v
 
 describe('over TLS', () => {
   test('a server with the wrong key is rejected, and nothing is sent to it', async () => {
-    bench = new Bench(identities, true);
+    bench = new TransportFixture(identities, true);
     const server = await bench.start(0, { limits: { redialMs: [1, 2] } });
     const other = await bench.start(1, { me: impostor });
     sendText(server, endPoint(1), 'secret');
@@ -53,7 +53,7 @@ describe('over TLS', () => {
   });
 
   test('a server with the wrong name is rejected, whichever side dials', async () => {
-    bench = new Bench(identities, true);
+    bench = new TransportFixture(identities, true);
     const [first, second] = (await bench.startAll()) as [Transport, Transport];
     bench.rename(1, 'Wrong.Name');
     sendText(first, endPoint(1), 'to a wrong name');
@@ -65,21 +65,21 @@ describe('over TLS', () => {
   });
 
   test('a client without a certificate is rejected without affecting other peers', async () => {
-    bench = new Bench(identities, true);
+    bench = new TransportFixture(identities, true);
     const [first, second] = (await bench.startAll()) as [Transport, Transport];
     await expectUndisturbed(first, second);
     const port = first.port ?? 0;
     const socket = connectTls({ host: '127.0.0.1', port, rejectUnauthorized: false });
     socket.on('error', () => {});
     socket.write(encodeFrame(Uint8Array.of(1)));
-    await gone(socket);
+    await untilClosed(socket);
     expect(first.counters.refused.noCertificate).toBe(1);
     expect(first.waiting).toBe(0);
     await expectUndisturbed(first, second);
   });
 
   test('an unknown peer is a client, or is rejected if only servers are accepted', async () => {
-    bench = new Bench(identities, true);
+    bench = new TransportFixture(identities, true);
     const [open, closed] = [await bench.start(0), await bench.start(1, { acceptClients: false })];
     const client = bench.client({ me: impostor });
     sendText(client, endPoint(0), 'hello');
@@ -91,16 +91,16 @@ describe('over TLS', () => {
   });
 
   test('a peer without TLS is rejected without affecting other peers', async () => {
-    bench = new Bench(identities, true);
+    bench = new TransportFixture(identities, true);
     const [first, second] = (await bench.startAll()) as [Transport, Transport];
     const socket = await bench.dialAs(identities[1]?.publicKey ?? Uint8Array.of(), first);
-    await gone(socket);
+    await untilClosed(socket);
     expect(first.counters.refused.brokenHandshake).toBe(1);
     await expectUndisturbed(first, second);
   });
 
   test('an unreadable private key is a usage error', async () => {
-    bench = new Bench(identities, true);
+    bench = new TransportFixture(identities, true);
     const me = { ...impostor, pkcs12: Uint8Array.of(1, 2, 3) };
     await expect(bench.start(0, { me })).rejects.toThrow(UsageError);
   });
@@ -108,29 +108,29 @@ describe('over TLS', () => {
 
 describe('without TLS', () => {
   test('a peer that uses TLS is rejected, because its first bytes read as an oversized key', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0);
     const port = server.port ?? 0;
     const socket = connectTls({ host: '127.0.0.1', port, rejectUnauthorized: false });
     socket.on('error', () => {});
-    await gone(socket);
+    await untilClosed(socket);
     expect(server.counters.refused.brokenHandshake).toBe(1);
     expect(bench.log.join()).toMatch(/instead of its key, a frame claims/);
   });
 
   test('a key has at most 0xFFFFF bytes', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0);
     await bench.dialAs(new Uint8Array(0xfffff), server);
     await until(() => server.counters.connectionsOpened === 1);
     const socket = await bench.dialAs(new Uint8Array(0x100000), server);
-    await gone(socket);
+    await untilClosed(socket);
     expect(server.counters.refused.brokenHandshake).toBe(1);
     expect(server.counters.connectionsOpened).toBe(1);
   });
 
   test('frames that arrive together with the key are received', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0);
     const socket = await bench.dial(server);
     const key = identities[1]?.publicKey ?? Uint8Array.of();

@@ -1,13 +1,13 @@
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { onFrames } from '../../harness/testing/originalSockets.ts';
 import {
-  Bench,
-  gone,
   makeIdentities,
   nextPacket,
   sendText,
+  TransportFixture,
   textOf,
   until,
+  untilClosed,
 } from '../../harness/testing/transports.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame } from './frame.ts';
@@ -16,7 +16,7 @@ import type { Transport } from './transport.ts';
 import { DEFAULT_LIMITS } from './transportLimits.ts';
 
 let identities: PrivateIdentity[];
-let bench: Bench;
+let bench: TransportFixture;
 
 beforeAll(async () => {
   identities = await makeIdentities(2);
@@ -47,7 +47,7 @@ describe.each([
   ['without TLS', false],
 ])('servers %s', (_, useSsl) => {
   test('with the same parameters connect at startup and deliver only messages to the host', async () => {
-    bench = new Bench(identities, useSsl);
+    bench = new TransportFixture(identities, useSsl);
     const warnings: string[] = [];
     const [one, two] = [await start(0, PARAMETERS, warnings), await start(1, PARAMETERS, warnings)];
     await until(() => one.reached.size === 1 && two.reached.size === 1);
@@ -68,7 +68,7 @@ describe.each([
       'compatible=false',
     ],
   ])('%s reject each other and count the dropped messages', async (_, other, theirs, mine) => {
-    bench = new Bench(identities, useSsl);
+    bench = new TransportFixture(identities, useSsl);
     const warnings: [string[], string[]] = [[], []];
     const [one, two] = [
       await start(0, PARAMETERS, warnings[0]),
@@ -91,7 +91,7 @@ describe.each([
 
 describe('a server', () => {
   test('that was rejected is accepted after a restart with the right parameters', async () => {
-    bench = new Bench(identities, true);
+    bench = new TransportFixture(identities, true);
     const one = await start(0, PARAMETERS);
     const wrong = await start(1, { ...PARAMETERS, window: 7 });
     await until(() => one.refusal(endPoint(1)) !== undefined);
@@ -104,7 +104,7 @@ describe('a server', () => {
   });
 
   test('that was rejected is accepted after a restart as a program without hellos', async () => {
-    bench = new Bench(identities, true);
+    bench = new TransportFixture(identities, true);
     const one = await start(0, PARAMETERS);
     const wrong = await start(1, { ...PARAMETERS, window: 7 });
     await until(() => one.refusal(endPoint(1)) !== undefined);
@@ -117,7 +117,7 @@ describe('a server', () => {
   });
 
   test('that was rejected is accepted if it restarts and sends nothing', async () => {
-    bench = new Bench(identities, true);
+    bench = new TransportFixture(identities, true);
     const limits = { greetingMs: 300, redialRefusedMs: 10 };
     const one = await bench.start(0, { limits, terms: { parameters: PARAMETERS, warn: () => {} } });
     const wrong = await start(1, { ...PARAMETERS, window: 7 });
@@ -130,7 +130,7 @@ describe('a server', () => {
   });
 
   test('that sends no hello is accepted, with one warning', async () => {
-    bench = new Bench(identities, true);
+    bench = new TransportFixture(identities, true);
     const warnings: string[] = [];
     const original = await bench.start(1);
     const one = await start(0, PARAMETERS, warnings);
@@ -147,7 +147,7 @@ describe('a server', () => {
   });
 
   test('with compatible=true sends the bytes of the original', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const bytes: Buffer[] = [];
     await bench.listen(1, (socket) => socket.on('data', (chunk: Buffer) => bytes.push(chunk)));
     const one = await start(0, { compatible: true });
@@ -173,7 +173,7 @@ describe('a client', () => {
   }
 
   test('that sends a hello receives the parameters and the maximum request length', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await start(0, PARAMETERS);
     const { hellos } = await connectWithHello(server, 'one');
     await until(() => hellos.length === 1);
@@ -182,7 +182,7 @@ describe('a client', () => {
   });
 
   test('over the client limit is disconnected, with the reason if it sends a hello', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const limits = { clients: 1, refusals: 2, greetingMs: 300 };
     const server = await bench.start(0, {
       limits,
@@ -191,21 +191,21 @@ describe('a client', () => {
     await connectWithHello(server, 'one');
     await until(() => server.counters.connectionsOpened === 1);
     const { socket, hellos } = await connectWithHello(server, 'two');
-    await gone(socket);
+    await untilClosed(socket);
     expect(hellos).toEqual([
       expect.objectContaining({ refusal: 'the limit of 1 clients is reached' }),
     ]);
     const silent = await bench.dialAs(Buffer.from('three'), server);
     const withoutHello = await bench.dialAs(Buffer.from('four'), server);
     withoutHello.write(encodeFrame(Buffer.from('a message')));
-    await gone(withoutHello);
+    await untilClosed(withoutHello);
     expect(silent.closed).toBe(false);
-    await gone(silent);
+    await untilClosed(silent);
     expect(server.counters.refused.tooManyClients).toBe(3);
   });
 
   test('that the host rejects receives the reason, if it supports hellos', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await start(0, PARAMETERS);
     const { socket, hellos } = await connectWithHello(server, 'one');
     await until(() => hellos.length === 1);
@@ -214,19 +214,19 @@ describe('a client', () => {
     for (const name of ['one', 'two', 'unknown']) {
       server.refuse(endPointOf(Buffer.from(name)), 'the table is closed');
     }
-    await gone(socket);
+    await untilClosed(socket);
     expect(hellos[1]).toMatchObject({ refusal: 'the table is closed' });
     expect(silent.closed).toBe(false);
   });
 
   test('that sends too many hellos is disconnected', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await start(0, PARAMETERS);
     const { socket } = await connectWithHello(server, 'one');
     for (let count = 0; count < 32; count++) {
       for (const frame of encodeHello({})) socket.write(encodeFrame(frame));
     }
-    await gone(socket);
+    await untilClosed(socket);
     expect(bench.log.join()).toContain('it sends too many hellos');
   });
 });

@@ -2,13 +2,13 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import {
-  Bench,
-  gone,
   makeIdentities,
   nextPacket,
   sendText,
+  TransportFixture,
   textOf,
   until,
+  untilClosed,
 } from '../../harness/testing/transports.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
@@ -22,7 +22,7 @@ import { DEFAULT_LIMITS } from './transportLimits.ts';
 const FUZZ_CONNECTIONS = Math.ceil(Number(process.env['FUZZ_RUNS'] ?? 50_000) / 500);
 
 let identities: PrivateIdentity[];
-let bench: Bench;
+let bench: TransportFixture;
 
 beforeAll(async () => {
   identities = await makeIdentities(2);
@@ -37,7 +37,7 @@ const key = (name: string): Uint8Array => Buffer.from(name);
 
 describe('an address', () => {
   test('that is in use is reported in one line', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const other = createServer().listen(0, '127.0.0.1');
     await once(other, 'listening');
     const { port } = other.address() as AddressInfo;
@@ -51,7 +51,7 @@ describe('an address', () => {
   });
 
   test('that is not local is reported in one line', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const attempt = bench.start(0, { host: '192.0.2.1' }); // Reserved for documentation.
     await expect(attempt).rejects.toThrow(/^Cannot listen on 192\.0\.2\.1:0: .* with addr=$/);
   });
@@ -124,7 +124,7 @@ describe('a host name that resolves', () => {
 
 describe('peers that do not complete the handshake', () => {
   test.each([true, false])('do not block others (TLS: %s)', async (useSsl) => {
-    bench = new Bench(identities, useSsl);
+    bench = new TransportFixture(identities, useSsl);
     const server = await bench.start(0);
     for (let count = 0; count < 20; count++) await bench.dial(server);
     const other = await bench.start(1);
@@ -134,16 +134,16 @@ describe('peers that do not complete the handshake', () => {
   });
 
   test.each([true, false])('time out (TLS: %s)', async (useSsl) => {
-    bench = new Bench(identities, useSsl);
+    bench = new TransportFixture(identities, useSsl);
     const server = await bench.start(0, { limits: { openingMs: 20 } });
     const silent = await Promise.all(Array.from({ length: 20 }, () => bench.dial(server)));
-    await Promise.all(silent.map(gone));
+    await Promise.all(silent.map(untilClosed));
     expect(server.counters.refused.tooSlow).toBe(20);
     expect(bench.log).toHaveLength(10); // The log is rate-limited.
   });
 
   test('evict only each other, oldest first', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0, { limits: { openings: 2 } });
     for (let count = 0; count < 3; count++) {
       await bench.dialAs(key(`in good faith ${count}`), server);
@@ -151,7 +151,7 @@ describe('peers that do not complete the handshake', () => {
     }
     const silent = [];
     for (let count = 0; count < 5; count++) silent.push(await bench.dial(server));
-    await Promise.all(silent.slice(0, 3).map(gone));
+    await Promise.all(silent.slice(0, 3).map(untilClosed));
     expect(server.counters.refused.crowdedOut).toBe(3);
     const other = await bench.start(1);
     sendText(other, endPoint(0), 'not crowded out');
@@ -159,7 +159,7 @@ describe('peers that do not complete the handshake', () => {
   });
 
   test('open no connection, wherever they break off', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0);
     const keyFrame = encodeFrame(key('someone'));
     for (let length = 0; length < keyFrame.length; length++) {
@@ -173,14 +173,14 @@ describe('peers that do not complete the handshake', () => {
 
 describe('clients', () => {
   test('are limited in number; servers are exempt, and a disconnect frees a slot', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0, { limits: { clients: 2 } });
     const sockets = [
       await bench.dialAs(key('one'), server),
       await bench.dialAs(key('two'), server),
     ];
     await until(() => server.counters.connectionsOpened === 2);
-    await gone(await bench.dialAs(key('three'), server));
+    await untilClosed(await bench.dialAs(key('three'), server));
     expect(server.counters.refused.tooManyClients).toBe(1);
     const other = await bench.start(1);
     sendText(other, endPoint(0), 'a server');
@@ -192,7 +192,7 @@ describe('clients', () => {
   });
 
   test('that connect repeatedly lose their oldest connections', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0, { limits: { connectionsPerPeer: 2 } });
     const sockets = [];
     for (let count = 0; count < 5; count++) {
@@ -205,14 +205,14 @@ describe('clients', () => {
   });
 
   test('that send an oversized frame are disconnected, but earlier frames are delivered', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0, { limits: { clientPayloadBytes: 1000 } });
     const [bad, good] = [
       await bench.dialAs(key('bad'), server),
       await bench.dialAs(key('good'), server),
     ];
     bad.write(Buffer.concat([encodeFrame(key('before')), encodeFrame(new Uint8Array(1001))]));
-    await gone(bad);
+    await untilClosed(bad);
     good.write(encodeFrame(new Uint8Array(1000)));
     const packets = [await nextPacket(server), await nextPacket(server)];
     expect(packets.map(({ src }) => src)).toEqual([
@@ -224,7 +224,7 @@ describe('clients', () => {
   });
 
   test('that never finish a long frame are disconnected at the total memory limit', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0, { limits: { heldBytes: 1_000_000 } });
     const [small, large] = [
       await bench.dialAs(key('a'), server),
@@ -232,27 +232,27 @@ describe('clients', () => {
     ];
     small.write(encodeFrame(new Uint8Array(1000)).subarray(0, 900));
     large.write(encodeFrame(new Uint8Array(2_000_000)).subarray(0, 1_900_000));
-    await gone(large);
+    await untilClosed(large);
     small.write(new Uint8Array(108));
     expect((await nextPacket(server)).bytes).toHaveLength(1000);
     expect(bench.log.join()).toMatch(/all connections together hold too much/);
   });
 
   test('that disconnect in mid-frame are counted', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0);
     const frame = encodeFrame(new Uint8Array(1000));
     for (const cut of [frame.length, 3, 900]) {
       const socket = await bench.dialAs(key('a'), server);
       socket.end(frame.subarray(0, cut));
-      await gone(socket);
+      await untilClosed(socket);
     }
     await until(() => server.counters.connectionsClosed === 3);
     expect([server.counters.framesIn, server.counters.droppedTruncated]).toEqual([1, 2]);
   });
 
   test('that flood delay only themselves', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0, { limits: { inboxBytes: 10_000 } });
     const flooder = await bench.dialAs(key('flooder'), server);
     const flood = Buffer.concat(
@@ -279,7 +279,7 @@ describe('clients', () => {
   });
 
   test('that send arbitrary bytes do not harm the server', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0, { limits: { clientPayloadBytes: 300 } });
     server.onWaiting = () => {
       while (server.receive());

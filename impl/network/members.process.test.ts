@@ -1,9 +1,9 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import {
-  Bench,
   makeIdentities,
   nextPacket,
   sendText,
+  TransportFixture,
   textOf,
   until,
 } from '../../harness/testing/transports.ts';
@@ -18,7 +18,7 @@ import { DEFAULT_LIMITS } from './transportLimits.ts';
 
 /** Three servers, the administrator, and a client. */
 let identities: readonly PrivateIdentity[];
-let bench: Bench;
+let bench: TransportFixture;
 let initial: ServiceIdentity;
 const warnings: string[] = [];
 
@@ -29,8 +29,8 @@ beforeAll(async () => {
 /** The service begins with the first two servers. */
 beforeEach(async () => {
   warnings.length = 0;
-  bench = new Bench(identities, true);
-  for (const index of [0, 1, 2]) await bench.vacate(index);
+  bench = new TransportFixture(identities, true);
+  for (const index of [0, 1, 2]) await bench.assignFreePort(index);
   const { servers } = bench.service;
   initial = { ...bench.service, servers: servers.slice(0, 2), administrators: servers.slice(3, 4) };
 });

@@ -1,12 +1,12 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import {
-  Bench,
-  gone,
   makeIdentities,
   nextPacket,
   sendText,
+  TransportFixture,
   textOf,
   until,
+  untilClosed,
 } from '../../harness/testing/transports.ts';
 import type { ReceivedPacket } from '../framework/io.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
@@ -21,7 +21,7 @@ const KEY = Buffer.from('a key');
 const CLIENT = endPointOf(KEY);
 
 let identities: PrivateIdentity[];
-let bench: Bench;
+let bench: TransportFixture;
 /** Server 0. */
 let leader: Transport;
 let follower: Transport;
@@ -31,7 +31,7 @@ beforeAll(async () => {
 });
 
 beforeEach(() => {
-  bench = new Bench(identities, false);
+  bench = new TransportFixture(identities, false);
 });
 
 afterEach(async () => {
@@ -42,8 +42,8 @@ const endPoint = (index: number): string => identities[index]?.endPoint ?? '';
 
 /** Starts both servers. Requests that start with "read" are for the leader only. */
 async function start(limits: Partial<TransportLimits> = {}): Promise<void> {
-  await bench.vacate(0);
-  await bench.vacate(1);
+  await bench.assignFreePort(0);
+  await bench.assignFreePort(1);
   [leader, follower] = (await bench.startAll({ terms: TERMS, limits })) as [Transport, Transport];
   for (const server of [leader, follower]) {
     server.receiver = {
@@ -147,7 +147,7 @@ describe('a client that is relayed', () => {
     client.send('x'.repeat(8000));
     await nextPacket(follower);
     client.send('too much');
-    await gone(client.socket);
+    await untilClosed(client.socket);
     expect(follower.counters.droppedQueueFull).toBe(1);
     expect(follower.waiting).toBe(0);
   });
@@ -159,7 +159,7 @@ describe('a client that is relayed', () => {
     await nextPacket(follower);
     follower.receiver = { leader: endPoint(1) };
     follower.flush();
-    await gone(client.socket);
+    await untilClosed(client.socket);
     expect(idle.socket.closed).toBe(true); // It is the same client.
   });
 

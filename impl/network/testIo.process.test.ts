@@ -4,21 +4,21 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Bench, makeIdentities, until } from '../../harness/testing/transports.ts';
+import { makeIdentities, TransportFixture, until } from '../../harness/testing/transports.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 import { privateFileText, serviceFileText } from '../identity/identityText.ts';
 import { testIo } from './testIo.ts';
 
 let identities: PrivateIdentity[];
-let bench: Bench;
+let bench: TransportFixture;
 let directory: string;
 
 beforeAll(async () => {
   identities = await makeIdentities(2);
-  bench = new Bench(identities, true);
-  await bench.vacate(0);
-  await bench.vacate(1);
+  bench = new TransportFixture(identities, true);
+  await bench.assignFreePort(0);
+  await bench.assignFreePort(1);
   directory = await mkdtemp(join(tmpdir(), 'test-io-'));
 });
 

@@ -2,10 +2,10 @@ import type { Socket } from 'node:net';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { testCredentials } from '../../harness/testing/testKeys.ts';
 import {
-  Bench,
   makeIdentities,
   nextPacket,
   sendText,
+  TransportFixture,
   textOf,
   until,
 } from '../../harness/testing/transports.ts';
@@ -16,7 +16,7 @@ import { encodeHello } from './hello.ts';
 import type { Transport } from './transport.ts';
 
 let identities: PrivateIdentity[];
-let bench: Bench;
+let bench: TransportFixture;
 
 beforeAll(async () => {
   identities = await makeIdentities(3);
@@ -42,8 +42,10 @@ function collect(socket: Socket): string[] {
 }
 
 /** Starts the first server alone, without TLS. */
-async function startOne(options: Parameters<Bench['start']>[1] = {}): Promise<Transport> {
-  bench = new Bench(identities, false);
+async function startOne(
+  options: Parameters<TransportFixture['start']>[1] = {},
+): Promise<Transport> {
+  bench = new TransportFixture(identities, false);
   return bench.start(0, options);
 }
 
@@ -52,7 +54,7 @@ describe.each([
   ['without TLS', false],
 ])('a service %s', (_, useSsl) => {
   test('sends delayable messages after a short delay, or with the next urgent one', async () => {
-    bench = new Bench(identities, useSsl);
+    bench = new TransportFixture(identities, useSsl);
     const [from, to] = (await bench.startAll()) as [Transport, Transport];
     sendText(from, endPoint(1), 'first');
     await nextPacket(to);
@@ -78,7 +80,7 @@ describe.each([
   });
 
   test('dials a server on demand, and reports when it is connected', async () => {
-    bench = new Bench(identities, useSsl);
+    bench = new TransportFixture(identities, useSsl);
     const server = await bench.start(0);
     expect(server.connect(endPoint(1))).toBe(false);
     await bench.start(1);
@@ -87,7 +89,7 @@ describe.each([
   });
 
   test('answers a client on the connection that the client has opened', async () => {
-    bench = new Bench(identities, useSsl);
+    bench = new TransportFixture(identities, useSsl);
     const servers = await bench.startAll();
     const me = await testCredentials();
     const client = bench.client({ me });
@@ -102,7 +104,7 @@ describe.each([
   });
 
   test('delivers payloads of any size intact and in order', async () => {
-    bench = new Bench(identities, useSsl);
+    bench = new TransportFixture(identities, useSsl);
     const [first, second] = (await bench.startAll()) as [Transport, Transport];
     const sizes = [0, 1, 3_000_000, 0, 70_000, 65_536, 65_537, 5];
     for (const [index, size] of sizes.entries()) {
@@ -127,7 +129,7 @@ describe('sending', () => {
 
   test('to a peer that starts a little later gets through', async () => {
     const server = await startOne({ limits: { tries: 1000 } });
-    await bench.vacate(1);
+    await bench.assignFreePort(1);
     sendText(server, endPoint(1), 'early');
     await until(() => server.counters.dialsFailed === 1);
     const late = await bench.start(1);
@@ -139,7 +141,7 @@ describe('sending', () => {
 
   test('drops a message after three failed dials, but keeps trying the peer', async () => {
     const server = await startOne({ limits: { redialMs: [1, 2] } });
-    await bench.vacate(1);
+    await bench.assignFreePort(1);
     sendText(server, endPoint(1), 'lost');
     await until(() => server.counters.droppedAfterRetries === 1);
     expect(server.counters.dialsFailed).toBe(3);
@@ -150,7 +152,7 @@ describe('sending', () => {
 
   test('does not dial a dead peer more often because more is sent', async () => {
     const server = await startOne({ limits: { redialMs: [3_600_000, 3_600_000] } });
-    await bench.vacate(1);
+    await bench.assignFreePort(1);
     for (let count = 0; count < 1000; count++) sendText(server, endPoint(1), 'hello?');
     await until(() => server.counters.dialsFailed === 1);
     for (let count = 0; count < 1000; count++) sendText(server, endPoint(1), 'hello?');
@@ -174,7 +176,7 @@ describe('sending', () => {
 
   test('marks a server as gone and wakes the host when a reconnect is refused', async () => {
     const server = await startOne({ limits: { redialMs: [1, 2], tries: 1000 } });
-    await bench.vacate(1);
+    await bench.assignFreePort(1);
     sendText(server, endPoint(1), 'are you there?');
     await until(() => server.counters.dialsFailed > 1);
     expect(server.isGone(endPoint(1))).toBe(false); // It has not started yet.
@@ -240,7 +242,7 @@ describe('sending', () => {
 
   test('uses an incoming connection for messages that wait for a dial', async () => {
     const server = await startOne({ limits: { redialMs: [3_600_000, 3_600_000] } });
-    await bench.vacate(1);
+    await bench.assignFreePort(1);
     sendText(server, endPoint(1), 'queued');
     await until(() => server.counters.dialsFailed === 1);
     const late = await bench.start(1);

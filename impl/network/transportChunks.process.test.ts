@@ -2,10 +2,10 @@ import { afterEach, beforeAll, expect, test } from 'vitest';
 import { FaultyProxy } from '../../harness/testing/faultyProxy.ts';
 import { testCredentials } from '../../harness/testing/testKeys.ts';
 import {
-  Bench,
   makeIdentities,
   nextPacket,
   sendText,
+  TransportFixture,
   textOf,
   until,
 } from '../../harness/testing/transports.ts';
@@ -16,7 +16,7 @@ import type { PrivateIdentity } from '../identity/identity.ts';
 import type { Transport } from './transport.ts';
 
 let identities: PrivateIdentity[];
-let bench: Bench;
+let bench: TransportFixture;
 
 beforeAll(async () => {
   identities = await makeIdentities(2);
@@ -37,7 +37,7 @@ const message = (count: number): ChunkedMessage => ({
 
 /** Starts two servers and waits for their hellos. The first connects through a proxy that can cut the link. */
 async function connectPair(): Promise<[Transport, Transport, FaultyProxy]> {
-  bench = new Bench(identities, true);
+  bench = new TransportFixture(identities, true);
   // The receiver cannot dial: its copy of the service does not have the sender's port.
   const copies = bench.service.servers.map((server) => ({ ...server }));
   const receiver = await bench.start(1, { terms, service: { ...bench.service, servers: copies } });
@@ -93,7 +93,7 @@ test('only one chunked message is in flight, and peers without chunk support get
   expect(sender.receive()?.bytes).toHaveLength(5_000_002);
   link.close();
   await bench.close();
-  bench = new Bench(identities, false);
+  bench = new TransportFixture(identities, false);
   const [old, older] = (await bench.startAll()) as [Transport, Transport];
   old.sendInPieces(endPoint(1), begin);
   old.flush();

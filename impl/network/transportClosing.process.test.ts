@@ -1,17 +1,17 @@
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import {
-  Bench,
-  gone,
   makeIdentities,
   nextPacket,
   sendText,
+  TransportFixture,
   until,
+  untilClosed,
 } from '../../harness/testing/transports.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import type { Transport } from './transport.ts';
 
 let identities: PrivateIdentity[];
-let bench: Bench;
+let bench: TransportFixture;
 
 beforeAll(async () => {
   identities = await makeIdentities(3);
@@ -24,26 +24,28 @@ afterEach(async () => {
 const endPoint = (index: number): string => identities[index]?.endPoint ?? '';
 
 /** Starts the first server alone, without TLS. */
-async function startOne(options: Parameters<Bench['start']>[1] = {}): Promise<Transport> {
-  bench = new Bench(identities, false);
+async function startOne(
+  options: Parameters<TransportFixture['start']>[1] = {},
+): Promise<Transport> {
+  bench = new TransportFixture(identities, false);
   return bench.start(0, options);
 }
 
 describe('closing', () => {
   test('delivers what has been flushed, and leaves nothing open', async () => {
-    bench = new Bench(identities, true);
+    bench = new TransportFixture(identities, true);
     const limits = { closingMs: 3_600_000 };
     const [first, second] = (await bench.startAll({ limits })) as [Transport, Transport];
     sendText(first, endPoint(1), 'hello');
     await nextPacket(second);
-    await bench.vacate(2);
+    await bench.assignFreePort(2);
     sendText(first, endPoint(2), 'undeliverable');
     const silent = await bench.dial(first);
     const lastMessage = new Uint8Array(20_000_000); // Larger than the kernel's buffers.
     first.send(endPoint(1), lastMessage);
     first.flush();
     await first.close();
-    await gone(silent);
+    await untilClosed(silent);
     expect((await nextPacket(second)).bytes).toHaveLength(lastMessage.length);
     await bench.close();
     await until(() => !process.getActiveResourcesInfo().some((name) => name.startsWith('TCP')));

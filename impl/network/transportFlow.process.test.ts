@@ -3,13 +3,13 @@ import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { FaultyProxy } from '../../harness/testing/faultyProxy.ts';
 import { testCredentials } from '../../harness/testing/testKeys.ts';
 import {
-  Bench,
-  gone,
   makeIdentities,
   nextPacket,
   sendText,
+  TransportFixture,
   textOf,
   until,
+  untilClosed,
 } from '../../harness/testing/transports.ts';
 import type { Credentials } from '../identity/certificate.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
@@ -19,7 +19,7 @@ import { DEFAULT_LIMITS, FRAME_OVERHEAD, limitsWith } from './transportLimits.ts
 
 let identities: PrivateIdentity[];
 let me: Credentials;
-let bench: Bench;
+let bench: TransportFixture;
 
 beforeAll(async () => {
   [identities, me] = await Promise.all([makeIdentities(2), testCredentials()]);
@@ -36,7 +36,7 @@ describe.each([
   ['without TLS', false],
 ])('%s', (_, useSsl) => {
   test('servers may send longer messages than clients', async () => {
-    bench = new Bench(identities, useSsl);
+    bench = new TransportFixture(identities, useSsl);
     const limits = { clientPayloadBytes: 100_000, payloadBytes: 200_000 };
     const [server, other] = (await bench.startAll({ limits })) as [Transport, Transport];
     const client = bench.client({ me });
@@ -62,7 +62,7 @@ describe.each([
   });
 
   test('a held client gets backpressure and loses no messages', async () => {
-    bench = new Bench(identities, useSsl);
+    bench = new TransportFixture(identities, useSsl);
     const server = await bench.start(0, { limits: { inboxBytes: 100_000 } });
     // A large outbox, so that the client itself drops nothing.
     const client = bench.client({ me, limits: { outboxBytes: 1e9 } });
@@ -96,13 +96,13 @@ describe.each([
 
 describe('a client that is held', () => {
   test('and disconnects still has its messages delivered on release', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const server = await bench.start(0);
     const key = Buffer.from('client');
     server.hold(endPointOf(key));
     const socket = await bench.dialAs(key, server);
     socket.end(Buffer.concat(['one', 'two'].map((text) => encodeFrame(Buffer.from(text)))));
-    await gone(socket);
+    await untilClosed(socket);
     await until(() => server.counters.connectionsClosed === 1);
     expect(server.waiting).toBe(0);
     let woken = 0;
@@ -118,7 +118,7 @@ describe('a client that is held', () => {
 
 describe('clients', () => {
   test('each have a send quota, and may exceed it while shared capacity remains', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const limits = { clientOutboxBytes: 1000, clientsOutboxBytes: 10_000 };
     const server = await bench.start(0, { limits });
     const keys = ['one', 'two'].map((name) => Buffer.from(name));
@@ -142,7 +142,7 @@ describe('clients', () => {
 
 describe('a long payload', () => {
   test('uses no memory before it arrives, whatever its declared length', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const limits = { clientPayloadBytes: 2 ** 40 };
     const server = await bench.start(0, { limits });
     const before = process.memoryUsage().arrayBuffers;
@@ -161,7 +161,7 @@ describe('a long payload', () => {
   });
 
   test('keeps its connection while the transfer makes progress', async () => {
-    bench = new Bench(identities, false);
+    bench = new TransportFixture(identities, false);
     const receiver = await bench.start(1);
     const link = await FaultyProxy.open({ host: '127.0.0.1', port: receiver.port ?? 0 });
     const servers = bench.service.servers.map((server) => ({ ...server, port: link.port }));

@@ -8,7 +8,7 @@ import { Redis } from 'ioredis';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import { RedisServer } from '../../harness/testing/redisServer.ts';
 import { selfSignedFile } from '../../harness/testing/selfSigned.ts';
-import { vacantPorts } from '../../harness/testing/serverProcess.ts';
+import { freePorts } from '../../harness/testing/serverProcess.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
 import { type ServiceType, TestService } from '../../harness/testing/testService.ts';
 import { KvClient } from '../rsl/client/keyValueClient.ts';
@@ -26,7 +26,7 @@ afterAll(() => {
 async function serve(type: ServiceType, options: readonly string[] = []) {
   const folder = mkdtempSync(join(directory, type));
   const service = await TestService.create(type, folder);
-  const ports = await vacantPorts(service.count + 1);
+  const ports = await freePorts(service.count + 1);
   const http = ports.pop();
   await service.startAll((number) => [
     `resp=${ports[number - 1]}`,
@@ -145,7 +145,7 @@ describe('the store', () => {
       mkdtempSync(join(directory, 'users')),
       options,
     );
-    const [port] = await vacantPorts(1);
+    const [port] = await freePorts(1);
     await service.startAll([`resp=${port}`]);
     const store = await StoreClient.connect(service.identity, {
       key: service.administratorFile(1),

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, test } from 'vitest';
 import { selfSignedFile } from '../../harness/testing/selfSigned.ts';
-import { vacantPorts } from '../../harness/testing/serverProcess.ts';
+import { freePorts } from '../../harness/testing/serverProcess.ts';
 import { until } from '../../harness/testing/transports.ts';
 import type { StoreReply, StoreRequest } from '../apps/storeMessages.ts';
 import type { KeyspaceOwner } from './keyspace.ts';
@@ -46,7 +46,7 @@ afterEach(() => {
 
 async function serve(settings: Partial<RespSettings> = {}, lookMs?: number) {
   keys = new ManualKeyspace();
-  const [port = 0] = await vacantPorts(1);
+  const [port = 0] = await freePorts(1);
   const defaults = { address: { host: '127.0.0.1', port }, password: undefined, tls: undefined };
   const warn = (line: string): void => void warnings.push(line);
   const server = await RespServer.open({ ...defaults, ...settings }, keys, warn, lookMs);
@@ -320,7 +320,7 @@ describe('a misconfigured server', () => {
     );
     const tls = { cert: '/dev/null', key: '/nowhere' };
     await expect(serve({ tls })).rejects.toThrow('respcert= and respkey= cannot be used');
-    const [free = 0] = await vacantPorts(1);
+    const [free = 0] = await freePorts(1);
     await serve({ address: { host: '0.0.0.0', port: free } });
     expect(warnings).toEqual([expect.stringContaining('set resppassword=')]);
   });

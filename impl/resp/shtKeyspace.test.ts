@@ -18,7 +18,7 @@ test('concurrent commands are batched into one message to the host', () => {
   }
   timers.pass(30);
   expect(hosts.sent).toMatchObject([{ message: { type: 'ask', seqno: 1 } }]);
-  expect(hosts.numbersSent).toHaveLength(100);
+  expect(hosts.seqnosSent).toHaveLength(100);
   expect(replies).toHaveLength(100);
   expect(new Set(replies.map((reply) => (reply as { type: string }).type))).toEqual(
     new Set(['stored', 'notFound']),

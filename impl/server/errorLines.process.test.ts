@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { CLI, type Ended, ServerProcess } from '../../harness/testing/serverProcess.ts';
+import { CLI, type ProcessResult, ServerProcess } from '../../harness/testing/serverProcess.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
 import { TestService } from '../../harness/testing/testService.ts';
 
@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 
 /** Parses a JSON log and returns its error messages. */
-function errorsOf({ stdout, stderr }: Ended): readonly string[] {
+function errorsOf({ stdout, stderr }: ProcessResult): readonly string[] {
   const lines = `${stdout}${stderr}`.trimEnd().split('\n');
   const entries = lines.map((line) => JSON.parse(line));
   return entries.filter(({ level }) => level === 'error').map(({ message }) => message);

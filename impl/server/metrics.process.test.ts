@@ -1,21 +1,21 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { vacantPorts } from '../../harness/testing/serverProcess.ts';
-import { folderOfEachTest } from '../../harness/testing/testFolder.ts';
+import { freePorts } from '../../harness/testing/serverProcess.ts';
+import { perTestFolder } from '../../harness/testing/testFolder.ts';
 import { type ServiceType, TestService } from '../../harness/testing/testService.ts';
 import { KvClient } from '../rsl/client/keyValueClient.ts';
 import { StoreClient } from '../rsl/client/storeClient.ts';
 import { ShtClient } from '../sht/client/client.ts';
 
-const directory = folderOfEachTest();
+const directory = perTestFolder();
 
 const fetchText = async (port: number, path: string): Promise<string> =>
   (await fetch(`http://127.0.0.1:${port}${path}`)).text();
 
 async function startAll(type: ServiceType, options: readonly string[] = []) {
   const service = await TestService.create(type, join(directory, type));
-  const ports = await vacantPorts(service.count);
+  const ports = await freePorts(service.count);
   const servers = await service.startAll((number) => [
     `http=${ports[number - 1]}`,
     `data=${join(directory, type, `${number}.data`)}`,

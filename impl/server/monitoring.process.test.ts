@@ -1,6 +1,6 @@
 import { request } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
-import { vacantPorts } from '../../harness/testing/serverProcess.ts';
+import { freePorts } from '../../harness/testing/serverProcess.ts';
 import { portAddress } from './extraPort.ts';
 import { type Answers, openMonitoring } from './serverMonitor.ts';
 
@@ -32,7 +32,7 @@ describe('the monitoring server', () => {
   });
 
   async function startServer(overrides: Partial<Answers> = {}): Promise<number> {
-    const [port = 0] = await vacantPorts(1);
+    const [port = 0] = await freePorts(1);
     open.push(await openMonitoring({ host: '127.0.0.1', port }, { ...answers, ...overrides }));
     return port;
   }

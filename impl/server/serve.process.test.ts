@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream';
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { Bench, makeIdentities, until } from '../../harness/testing/transports.ts';
+import { makeIdentities, TransportFixture, until } from '../../harness/testing/transports.ts';
 import { NO_LIMIT } from '../../spec/framework/parameter.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { Host, Io, WakeReason } from '../framework/io.ts';
@@ -183,8 +183,8 @@ describe('a running server', () => {
 
 describe('a server of a service whose servers change', () => {
   test('says who they are now', async () => {
-    const bench = new Bench([me, other], true);
-    for (const index of [0, 1]) await bench.vacate(index);
+    const bench = new TransportFixture([me, other], true);
+    for (const index of [0, 1]) await bench.assignFreePort(index);
     const { servers } = bench.service;
     const first = {
       ...bench.service,
@@ -211,9 +211,9 @@ describe('a server of a service whose servers change', () => {
 describe('two servers', () => {
   /** Starts both, each with its own idea of the service and of the options. */
   async function startBoth(change: (settings: Partial<ServerSettings>) => Partial<ServerSettings>) {
-    const bench = new Bench([me, other], false);
-    await bench.vacate(0);
-    await bench.vacate(1);
+    const bench = new TransportFixture([me, other], false);
+    await bench.assignFreePort(0);
+    await bench.assignFreePort(1);
     const { service } = bench;
     const sharedOptions = { compatible: false, window: 7 };
     const mine = { service, sharedOptions, quorum: 2, port: service.servers[0]?.port };

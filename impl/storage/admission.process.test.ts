@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Ledger } from '../../harness/testing/ledger.ts';
-import { Bench, makeIdentities, until } from '../../harness/testing/transports.ts';
+import { makeIdentities, TransportFixture, until } from '../../harness/testing/transports.ts';
 import type { PrivateIdentity, ServerIdentity } from '../identity/identity.ts';
 import { serve } from '../server/serve.ts';
 
@@ -28,8 +28,8 @@ let servers: readonly ServerIdentity[];
 beforeAll(async () => {
   root = mkdtempSync(join(tmpdir(), 'admission-'));
   identities = await makeIdentities(3);
-  const bench = new Bench(identities, false);
-  for (const place of identities.keys()) await bench.vacate(place);
+  const bench = new TransportFixture(identities, false);
+  for (const place of identities.keys()) await bench.assignFreePort(place);
   servers = bench.service.servers;
 });
 

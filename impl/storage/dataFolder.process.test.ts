@@ -18,7 +18,7 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Ledger } from '../../harness/testing/ledger.ts';
-import { ListedNetwork } from '../../harness/testing/scriptedHosts.ts';
+import { FakeNetwork } from '../../harness/testing/scriptedHosts.ts';
 import { makeIdentities } from '../../harness/testing/transports.ts';
 import { TransientUsageError } from '../commandLine/usageError.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
@@ -67,7 +67,7 @@ const open = (identity: Partial<StoreIdentity> = {}, path = folder): Promise<Dat
 async function serveOnce(record: string): Promise<readonly string[]> {
   const data = await open();
   const ledger = new Ledger();
-  data.recover(ledger, new ListedNetwork([]), (line) => printed.push(line));
+  data.recover(ledger, new FakeNetwork([]), (line) => printed.push(line));
   const records = [...ledger.records];
   data.store.write([Buffer.from(record)]);
   data.close();
@@ -123,7 +123,7 @@ describe('a data folder', () => {
   test('is neither written nor spoken for by a server that has lost it', async () => {
     const data = await open();
     const events: string[] = [];
-    const network = data.recover(new Ledger(), new ListedNetwork(events), () => {});
+    const network = data.recover(new Ledger(), new FakeNetwork(events), () => {});
     data.store.write([Buffer.from('a')]);
     // Another server has come and gone.
     const woken = new Promise<void>((done) => {
@@ -200,7 +200,7 @@ describe('a data folder', () => {
   test('is opened with a parameter of a later release, which does not change from then on', async () => {
     await serveOnce('a');
     const data = await open({ parameters: { size: 3, pace: 1 } });
-    data.recover(new Ledger(), new ListedNetwork([]), () => {});
+    data.recover(new Ledger(), new FakeNetwork([]), () => {});
     data.close();
     await expect(open({ parameters: { size: 3, pace: 2 } })).rejects.toThrow('made with pace=1');
   });
@@ -267,7 +267,7 @@ describe('a data folder', () => {
   test('is not admitted when it cannot be noted that the server has data', async () => {
     const settings = { folder, keyFile: join(root, 'missing', 'key') };
     const data = await DataFolder.open(settings, IDENTITY, (line) => warnings.push(line));
-    data.recover(new Ledger(), new ListedNetwork([]), () => {});
+    data.recover(new Ledger(), new FakeNetwork([]), () => {});
     data.close();
     expect(data.peers.isAdmitted).toBe(false);
     expect(data.unnoted).toContain('ENOENT');

@@ -1,13 +1,13 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { SimulatedDisk } from '../../harness/simulation/simulatedDisk.ts';
 import { Ledger } from '../../harness/testing/ledger.ts';
-import { ListedNetwork } from '../../harness/testing/scriptedHosts.ts';
+import { FakeNetwork } from '../../harness/testing/scriptedHosts.ts';
 import { DurableNetwork } from './durableNetwork.ts';
 import { DurableStore } from './durableStore.ts';
 
 let flushes: (() => void)[];
 let events: string[];
-let arrived: ListedNetwork;
+let arrived: FakeNetwork;
 let network: DurableNetwork;
 let failing: boolean;
 
@@ -22,7 +22,7 @@ beforeEach(() => {
   const store = DurableStore.open(disk, { service: 's', host: 'h', parameters: {} }, 'id');
   const ledger = new Ledger();
   store.recover(ledger);
-  arrived = new ListedNetwork(events);
+  arrived = new FakeNetwork(events);
   network = new DurableNetwork(arrived, ledger, store);
   network.onWaiting = () => events.push('woken');
 });

@@ -19,8 +19,8 @@ describe('a store', () => {
     for (const seed of SEEDS) {
       const run = new StoreRun(seed);
       run.failures = 0.02;
-      run.powerCuts = 0.01;
-      run.wander();
+      run.powerCutRate = 0.01;
+      run.runRandomly();
       run.restart('after a power cut');
     }
   });
@@ -33,8 +33,8 @@ describe('a store', () => {
     let refused = 0;
     for (const seed of SEEDS) {
       const run = new StoreRun(seed);
-      run.wander();
-      run.rest();
+      run.runRandomly();
+      run.idle();
       if (!run.opensWith(damaged(run, run.disk.files, damage))) refused++;
     }
     expect(refused).toBeGreaterThan(0);
@@ -44,7 +44,7 @@ describe('a store', () => {
   test('forgets one batch at most if the power goes and a file is damaged, too', () => {
     for (const seed of SEEDS) {
       const run = new StoreRun(seed);
-      run.wander();
+      run.runRandomly();
       const files = run.disk.afterPowerCut(run.random);
       const damage = run.random.pick(['cut off', 'with a flipped bit'] as const);
       // A record of the host's own may have been flushed together with the batch.
@@ -81,7 +81,7 @@ describe('a store', () => {
     const folder = mkdtempSync(join(tmpdir(), 'store-'));
     for (const seed of SEEDS.slice(0, 15)) {
       const run = new StoreRun(seed);
-      run.wander();
+      run.runRandomly();
       const files = damaged(run, run.disk.files, run.random.pick(DAMAGE_NAMES));
       const path = join(folder, `${seed}`);
       mkdirSync(path);

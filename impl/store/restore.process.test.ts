@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { ironfleet } from '../../harness/testing/commandLine.ts';
-import { killServers, vacantPorts } from '../../harness/testing/serverProcess.ts';
+import { freePorts, killServers } from '../../harness/testing/serverProcess.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
 import { testCredentials } from '../../harness/testing/testKeys.ts';
 import { TestService } from '../../harness/testing/testService.ts';
@@ -79,7 +79,7 @@ describe('a backup with users', () => {
 
   test('serves new keys and no replaced one, to clients that came before a quorum without the first leader', async () => {
     const service = await withUsers('restored', 3, ['shop', 'added']);
-    const [port] = await vacantPorts(1);
+    const [port] = await freePorts(1);
     const restore = `restore=${backup}`;
     await start(service, 2, [restore, `resp=127.0.0.1:${port}`], clockAhead(-3_600_000));
     const [shop, added, kept, admin, ...replaced] = await Promise.all(

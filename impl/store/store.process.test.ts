@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ironfleet } from '../../harness/testing/commandLine.ts';
-import { vacantPorts } from '../../harness/testing/serverProcess.ts';
+import { freePorts } from '../../harness/testing/serverProcess.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
 import { testCredentials } from '../../harness/testing/testKeys.ts';
 import { TestService } from '../../harness/testing/testService.ts';
@@ -39,7 +39,7 @@ describe('a store without users', () => {
       count: 1,
       useSsl: false,
     });
-    [redisPort] = await vacantPorts(1);
+    [redisPort] = await freePorts(1);
     await service.startAll([`data=${join(directory, 'data')}`, `resp=127.0.0.1:${redisPort}`]);
     store = await connect(service);
     await store.ready();
@@ -142,14 +142,14 @@ test('new requests are refused until all servers have been seen', async () => {
   const service = await TestService.create('IronRSLStore', join(directory, 'three'), {
     useSsl: false,
   });
-  await Promise.all([1, 2].map((number) => service.start(number).printed('[[READY]]')));
+  await Promise.all([1, 2].map((number) => service.start(number).waitForOutput('[[READY]]')));
   const store = await connect(service);
   await store.set('old', 'served');
   await expect(store.set('new', '', { ttl: 60_000 })).rejects.toMatchObject({
     fate: 'not executed',
     message: expect.stringMatching(/start, upgrade or replace Test.IronRSLStore.server3/),
   });
-  await service.start(3).printed('All servers know the requests of version 2');
+  await service.start(3).waitForOutput('All servers know the requests of version 2');
   await store.set('new', '', { ttl: 60_000 });
 });
 

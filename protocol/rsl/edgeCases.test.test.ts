@@ -8,12 +8,7 @@ import {
   request,
   votesOf,
 } from '../../harness/testing/rslReplicas.ts';
-import {
-  guardOfReceiving,
-  guardOfTaking,
-  receive,
-  take,
-} from '../../harness/testing/singleSteps.ts';
+import { localGuard, packetGuard, receive, take } from '../../harness/testing/singleSteps.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { counter } from '../../spec/apps/counter.ts';
 import { vote } from './acceptor.ts';
@@ -56,15 +51,13 @@ describe('at maxInteger', () => {
       replica({ executor: { ...EXECUTED, operationsComplete: MAX_INTEGER } }),
     ],
   ])('an action is disabled unless %s', (because, action, r) => {
-    expect(guardOfTaking(action, r, 0, { forget: [] })).toEqual({ failed: because });
+    expect(localGuard(action, r, 0, { forget: [] })).toEqual({ failed: because });
   });
 
   test('an acceptor still votes', () => {
     const msg = { type: '2a', ballot: VIEW, operation: MAX_INTEGER, batch: [] };
-    expect(guardOfReceiving(vote, replica(), 'a', msg)).toBeUndefined();
-    expect(
-      guardOfReceiving(vote, replica(), 'a', { ...msg, operation: MAX_INTEGER + 1 }),
-    ).toBeDefined();
+    expect(packetGuard(vote, replica(), 'a', msg)).toBeUndefined();
+    expect(packetGuard(vote, replica(), 'a', { ...msg, operation: MAX_INTEGER + 1 })).toBeDefined();
   });
 
   test.each([
@@ -79,15 +72,15 @@ describe('at maxInteger', () => {
 describe('a leader', () => {
   test('hands over only its own view', () => {
     const r = replica(leaderParts(2, ballot(3, 0)));
-    expect(guardOfTaking(handOver, r)).toEqual({ failed: 'this replica leads and proposes' });
+    expect(localGuard(handOver, r)).toEqual({ failed: 'this replica leads and proposes' });
   });
 
   test('does not count a vote from another ballot', () => {
     const { election, proposer } = leaderParts(2);
     const r = replica({ election, proposer: { ...proposer, proposed: new Map([[5, []]]) } });
     const answer = (seqno) => ({ type: 'accepted', ballot: ballot(seqno, 1), operation: 5 });
-    expect(guardOfReceiving(learnAccepted, r, 'c', answer(2))).toBeUndefined();
-    expect(guardOfReceiving(learnAccepted, r, 'c', answer(3))).toEqual({
+    expect(packetGuard(learnAccepted, r, 'c', answer(2))).toBeUndefined();
+    expect(packetGuard(learnAccepted, r, 'c', answer(3))).toEqual({
       failed: 'it is for a proposal of this replica',
     });
   });
@@ -99,7 +92,7 @@ test.each([
 ])('ignores a stale chosen message for ballot %j and operation %i', (announced, operation) => {
   const r = replica({ learner: { chosen: { ballot: VIEW, before: 7 } } });
   const msg = { type: 'chosen', ballot: announced, operation };
-  expect(guardOfReceiving(onChosen, r, 'a', msg)).toEqual({
+  expect(packetGuard(onChosen, r, 'a', msg)).toEqual({
     failed: 'more is chosen than this replica knows',
   });
 });
@@ -117,7 +110,7 @@ test.each([
   ],
 ])('state transfer is disabled unless %s', (because, action, msg) => {
   const r = replica({ executor: { ...EXECUTED, maxBallotReflected: ballot(3, 0) } });
-  expect(guardOfReceiving(action, r, 'a', msg)).toEqual({ failed: because });
+  expect(packetGuard(action, r, 'a', msg)).toEqual({ failed: because });
 });
 
 const SUPPLY = { type: 'appStateSupply', ballot: VIEW, operation: 3, app: 0n };
@@ -137,7 +130,7 @@ test.each([
     { type: '2b', ballot: VIEW, operation: 2 * PARAMETERS.maxLogLength, batch: [] },
   ],
 ])('a replica ignores a message unless %s', (because, action, r, msg) => {
-  expect(guardOfReceiving(action, r, 'a', msg)).toEqual({ failed: because });
+  expect(packetGuard(action, r, 'a', msg)).toEqual({ failed: because });
 });
 
 test('a vote counts as chosen only in the ballot that the leader announced', () => {
@@ -146,8 +139,8 @@ test('a vote counts as chosen only in the ballot that the leader announced', () 
       acceptor: { votes: votesOf([0, 1, 'x']) },
       learner: { chosen: { ballot: ballot(seqno, 0), before: 1 } },
     });
-  expect(guardOfTaking(decide, withChosenBallot(1))).toBeUndefined();
-  expect(guardOfTaking(decide, withChosenBallot(2))).toBeDefined();
+  expect(localGuard(decide, withChosenBallot(1))).toBeUndefined();
+  expect(localGuard(decide, withChosenBallot(2))).toBeDefined();
 });
 
 describe('a request', () => {
@@ -158,8 +151,8 @@ describe('a request', () => {
     ['z', receiveRequest],
   ])('of %s is accepted unless it is too long', (client, action) => {
     const r = replica({ executor: EXECUTED });
-    expect(guardOfReceiving(action, r, client, requestOfLength(MAX_REQUEST_BYTES))).toBeUndefined();
-    expect(guardOfReceiving(action, r, client, requestOfLength(MAX_REQUEST_BYTES + 1))).toEqual({
+    expect(packetGuard(action, r, client, requestOfLength(MAX_REQUEST_BYTES))).toBeUndefined();
+    expect(packetGuard(action, r, client, requestOfLength(MAX_REQUEST_BYTES + 1))).toEqual({
       failed: 'the request is not too long',
     });
   });
@@ -184,7 +177,7 @@ test('a compatible replica chooses which reply to evict from a full cache', () =
     [...take(run, r, undefined, choice).state.executor.replyCache.keys()].sort().join(''),
   );
   expect(cachedClients.sort()).toEqual(['xy', 'xz', 'yz']);
-  expect(guardOfTaking(run, r, 0, { forget: [] })).toEqual({
+  expect(localGuard(run, r, 0, { forget: [] })).toEqual({
     failed: 'the reply cache is within its limit',
   });
 });
@@ -203,7 +196,7 @@ test.each([
       },
       { ...PARAMETERS, maxLogLength: 9 },
     );
-    expect(guardOfTaking(sendHeartbeat, r, 699)).toEqual(because && { failed: because });
+    expect(localGuard(sendHeartbeat, r, 699)).toEqual(because && { failed: because });
   },
 );
 
@@ -226,7 +219,7 @@ describe('a replica that waits', () => {
       retry: { time: 500, view: VIEW, operation: 3, tries: 0, ...retry },
     });
   const enabledActions = (r, now) =>
-    ACTIONS.filter((action) => guardOfTaking(action, r, now, { ask: 'a' }) === undefined);
+    ACTIONS.filter((action) => localGuard(action, r, now, { ask: 'a' }) === undefined);
 
   test.each([
     ['nothing', IDLE, [noteProgress, noteProgress, noteProgress]],

@@ -10,7 +10,7 @@ import {
   type ReplicaOverrides,
   withPart,
 } from '../../harness/testing/rslReplicas.ts';
-import { guardOfTaking, take } from '../../harness/testing/singleSteps.ts';
+import { localGuard, take } from '../../harness/testing/singleSteps.ts';
 import { u64 } from '../../spec/framework/bytes.ts';
 import { truncate } from './acceptor.ts';
 import { configurationErrors } from './configuration.ts';
@@ -129,7 +129,7 @@ describe('the quorum', () => {
     ['does not exist if the configuration is unknown', [0, 20, 0, 20, 0], undefined],
   ])('for a checkpoint %s', (_, lastCheckpointed, to) => {
     const r = replicaAt(7, { acceptor: { lastCheckpointed } });
-    if (to === undefined) expect(guardOfTaking(truncate, r)).toBeDefined();
+    if (to === undefined) expect(localGuard(truncate, r)).toBeDefined();
     else expect(take(truncate, r).state.acceptor.logTruncationPoint).toBe(to);
   });
 });
@@ -145,9 +145,9 @@ describe('a leader', () => {
     });
 
   test('needs promises from the voters of the next operation', () => {
-    expect(guardOfTaking(startPhase2, inPhase1(7, 'a', 'b'))).toBeUndefined();
-    expect(guardOfTaking(startPhase2, inPhase1(7, 'b', 'd'))).toBeDefined();
-    expect(guardOfTaking(startPhase2, inPhase1(8, 'a', 'b'))).toBeDefined();
+    expect(localGuard(startPhase2, inPhase1(7, 'a', 'b'))).toBeUndefined();
+    expect(localGuard(startPhase2, inPhase1(7, 'b', 'd'))).toBeDefined();
+    expect(localGuard(startPhase2, inPhase1(8, 'a', 'b'))).toBeDefined();
   });
 
   test('fills the log up to a change', () => {
@@ -159,12 +159,12 @@ describe('a leader', () => {
       };
     expect(take(fillGap, inPhase2(7)).sends.map(({ dst }) => dst)).toEqual(['a', 'b', 'c', 'd']);
     const after = inPhase2(8, inPhase1(6, 'b', 'd'));
-    expect(guardOfTaking(fillGap, after)).toEqual({ failed: 'a later operation waits' });
+    expect(localGuard(fillGap, after)).toEqual({ failed: 'a later operation waits' });
   });
 
   test('cannot be a joining replica', () => {
     const joining = member([], { election: { view: ballot(2, 3) } }, 'd');
-    expect(guardOfTaking(startPhase1, joining)).toEqual({
+    expect(localGuard(startPhase1, joining)).toEqual({
       failed: 'this replica knows the members',
     });
   });
@@ -174,11 +174,11 @@ describe('a replica that is joining', () => {
   test('requests a state until it has one', () => {
     const parts = { acceptor: { lastCheckpointed: [1, 0, 0, 0, 0] } };
     const joining = member([], { ...parts, retry: { view: ballot(1, 0), tries: 1 } }, 'd');
-    expect(guardOfTaking(noteProgress, joining, 50)).toEqual({
+    expect(localGuard(noteProgress, joining, 50)).toEqual({
       failed: 'the replica is not stuck',
     });
     expect(take(requestSnapshot, joining, 50, { ask: 'c' }).sends).toHaveLength(1);
-    expect(guardOfTaking(requestSnapshot, joining, 50, { ask: 'e' })).toBeDefined();
+    expect(localGuard(requestSnapshot, joining, 50, { ask: 'e' })).toBeDefined();
   });
 });
 
@@ -188,7 +188,7 @@ describe('a replica that is removed', () => {
       acceptor: { lastCheckpointed: [8, 20, 20, 20, 0] },
       retry: { view: ballot(1, 0), operation: 8 },
     };
-    expect(guardOfTaking(noteProgress, replicaAt(8, parts, 'a'), 50)).toBeUndefined();
-    expect(guardOfTaking(noteProgress, replicaAt(8, parts, 'b'), 50)).toBeDefined();
+    expect(localGuard(noteProgress, replicaAt(8, parts, 'a'), 50)).toBeUndefined();
+    expect(localGuard(noteProgress, replicaAt(8, parts, 'b'), 50)).toBeDefined();
   });
 });

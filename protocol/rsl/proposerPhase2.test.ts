@@ -15,7 +15,7 @@ import {
   votesOf,
   withPart,
 } from '../../harness/testing/rslReplicas.ts';
-import { guardOfTaking, take } from '../../harness/testing/singleSteps.ts';
+import { localGuard, take } from '../../harness/testing/singleSteps.ts';
 import type { Ballot } from './ballot.ts';
 import type { Parameters } from './configuration.ts';
 import type { Request, Votes } from './messages.ts';
@@ -113,7 +113,7 @@ const PROPOSE_VOTED_DISABLED: readonly Row[] = [
 
 describe('rsl: proposeVoted', () => {
   test.each(PROPOSE_VOTED_DISABLED)('is disabled unless %s', (because, r) => {
-    expect(guardOfTaking(proposeVoted, r)).toEqual({ failed: because });
+    expect(localGuard(proposeVoted, r)).toEqual({ failed: because });
   });
 
   test.each([
@@ -150,7 +150,7 @@ const PROPOSE_BATCH_DISABLED: readonly Row[] = [
 
 describe('rsl: proposeBatch', () => {
   test.each(PROPOSE_BATCH_DISABLED)('is disabled unless %s', (because, r) => {
-    expect(guardOfTaking(proposeBatch, r, NOW)).toEqual({ failed: because });
+    expect(localGuard(proposeBatch, r, NOW)).toEqual({ failed: because });
   });
 
   test.each([
@@ -211,7 +211,7 @@ const FILL_GAP_DISABLED: readonly Row[] = [
 
 describe('rsl: fillGap', () => {
   test.each(FILL_GAP_DISABLED)('is disabled unless %s', (because, r) => {
-    expect(guardOfTaking(fillGap, r)).toEqual({ failed: because });
+    expect(localGuard(fillGap, r)).toEqual({ failed: because });
   });
 });
 
@@ -234,7 +234,7 @@ const START_BATCH_TIMER_DISABLED: readonly Row[] = [
 
 describe('rsl: startBatchTimer', () => {
   test.each(START_BATCH_TIMER_DISABLED)('is disabled unless %s', (because, r) => {
-    expect(guardOfTaking(startBatchTimer, r, NOW)).toEqual({ failed: because });
+    expect(localGuard(startBatchTimer, r, NOW)).toEqual({ failed: because });
   });
 });
 
@@ -272,7 +272,7 @@ const ANNOUNCE_CHOSEN_DISABLED: readonly Row[] = [
 
 describe('rsl: announceChosen', () => {
   test.each(ANNOUNCE_CHOSEN_DISABLED)('is disabled unless %s', (because, r) => {
-    expect(guardOfTaking(announceChosen, r, NOW)).toEqual({ failed: because });
+    expect(localGuard(announceChosen, r, NOW)).toEqual({ failed: because });
   });
 });
 

@@ -9,7 +9,7 @@ import {
   request,
   votesOf,
 } from '../../harness/testing/rslReplicas.ts';
-import { guardOfReceiving, guardOfTaking, take } from '../../harness/testing/singleSteps.ts';
+import { localGuard, packetGuard, take } from '../../harness/testing/singleSteps.ts';
 import type { Application } from '../../spec/apps/application.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { counter, INCREMENT } from '../../spec/apps/counter.ts';
@@ -116,23 +116,23 @@ const GIVE_UP_DISABLED: readonly (readonly [because: string, r: Replica])[] = [
 
 describe('rsl: reads', () => {
   test.each(RECEIVE_DISABLED)('are not received unless %s', (because, r, msg) => {
-    expect(guardOfReceiving(receiveRead(readable), r, 'x', msg)).toEqual({ failed: because });
+    expect(packetGuard(receiveRead(readable), r, 'x', msg)).toEqual({ failed: because });
   });
 
   test.each(START_DISABLED)('start no round unless %s', (because, r) => {
-    expect(guardOfTaking(startRound, r, NOW)).toEqual({ failed: because });
+    expect(localGuard(startRound, r, NOW)).toEqual({ failed: because });
   });
 
   test.each(COLLECT_DISABLED)('are not confirmed unless %s', (because, r, src, msg) => {
-    expect(guardOfReceiving(collectConfirmation, r, src, msg)).toEqual({ failed: because });
+    expect(packetGuard(collectConfirmation, r, src, msg)).toEqual({ failed: because });
   });
 
   test.each(ANSWER_DISABLED)('are not answered unless %s', (because, r) => {
-    expect(guardOfTaking(answerReads(readable), r)).toEqual({ failed: because });
+    expect(localGuard(answerReads(readable), r)).toEqual({ failed: because });
   });
 
   test.each(GIVE_UP_DISABLED)('are not given up unless %s', (because, r) => {
-    expect(guardOfTaking(giveUpReads, r, NOW - 1)).toEqual({ failed: because });
+    expect(localGuard(giveUpReads, r, NOW - 1)).toEqual({ failed: because });
   });
 
   test('wait for all operations with a vote that a promise reports', () => {
@@ -146,9 +146,9 @@ describe('rsl: reads', () => {
 
   test('are not confirmed by a member that has promised a higher ballot', () => {
     const r = replica({ acceptor: { maxBallot: ballot(1, 2) } });
-    expect(
-      guardOfReceiving(confirm, r, 'b', { type: 'confirm', ballot: BALLOT, round: 1 }),
-    ).toEqual({ failed: 'its ballot is not below the promise' });
+    expect(packetGuard(confirm, r, 'b', { type: 'confirm', ballot: BALLOT, round: 1 })).toEqual({
+      failed: 'its ballot is not below the promise',
+    });
   });
 
   test('fall back to ordinary requests, unless they are already executed', () => {

@@ -8,12 +8,7 @@ import {
   table,
   waiting,
 } from '../../harness/testing/shtHosts.ts';
-import {
-  guardOfReceiving,
-  guardOfTaking,
-  receive,
-  take,
-} from '../../harness/testing/singleSteps.ts';
+import { localGuard, packetGuard, receive, take } from '../../harness/testing/singleSteps.ts';
 import { serve } from './batchedRequests.ts';
 import { evictClientsIfFull, SEQNO_GAP } from './forgetting.ts';
 import { mayDelegate, peerAt } from './host.ts';
@@ -61,7 +56,7 @@ describe('a client that sends a batch', () => {
   test('gets no more answers than it may leave unacknowledged', () => {
     const h = host({ delegationMap: MAP, peers: new Map([['x', peer(2, 0, answers(1, 2))]]) });
     expect(serveBatch(h, batch(3, GET, GET, GET, GET)).state.peers.get('x')?.accepted).toBe(4);
-    expect(guardOfReceiving(serve, h, 'x', batch(4, GET))).toEqual({
+    expect(packetGuard(serve, h, 'x', batch(4, GET))).toEqual({
       failed: 'no request before it is missing',
     });
   });
@@ -83,7 +78,7 @@ describe('a host at its peer limit', () => {
     ],
   ])('decides whether to accept a message from %s', (_, src, knownPeer, because) => {
     const h = host({ peers: new Map([...clients, ...(knownPeer ? [[src, knownPeer]] : [])]) });
-    const violation = guardOfReceiving(accept, h, src, single(1, GET));
+    const violation = packetGuard(accept, h, src, single(1, GET));
     expect(violation).toEqual(because && { failed: because });
   });
 
@@ -156,7 +151,7 @@ describe('a host that moves keys', () => {
   test('keeps the keys if no sequence number is left; compatible mode still counts a delegation', () => {
     const peers = new Map([['c', peer(0, 50)]]);
     const h = host({ ...ownerParts, peers, orders: [command(3n, 5n)] });
-    expect(guardOfTaking(delegate, h)).toEqual({ failed: 'the recipient of an order has room' });
+    expect(localGuard(delegate, h)).toEqual({ failed: 'the recipient of an order has room' });
     const received = waiting('x', { type: 'shard', ...command(3n, 6n) });
     const original = host({ ...ownerParts, peers, received }, COMPATIBLE);
     expect(take(shard, original)).toEqual({
@@ -193,7 +188,7 @@ test.each([
   ['a value that is too long', { type: 'set', key: 3n, value: '123456789' }, undefined],
 ])('a host at its limits decides whether to reject %s', (_, content, because) => {
   const parts = { delegationMap: MAP, numDelegations: 18, received: waiting('x', content) };
-  const violation = guardOfTaking(refuse, host(parts, { ...PARAMETERS, maxStoreBytes: 1 }));
+  const violation = localGuard(refuse, host(parts, { ...PARAMETERS, maxStoreBytes: 1 }));
   expect(violation).toEqual(because && { failed: because });
 });
 
@@ -202,7 +197,7 @@ describe('a compatible host ignores', () => {
     ['a batch', batch(1, GET)],
     ['a request for numbers', { type: 'numbersRequest' }],
   ])('%s', (_, msg) => {
-    expect(guardOfReceiving(ignore, host({}, COMPATIBLE), 'x', msg)).toBeUndefined();
+    expect(packetGuard(ignore, host({}, COMPATIBLE), 'x', msg)).toBeUndefined();
   });
 
   test.each([
@@ -210,7 +205,7 @@ describe('a compatible host ignores', () => {
     ['a value that is too long', { type: 'set', key: 3n, value: '123456789' }],
   ])('%s', (_, content) => {
     const h = host({ delegationMap: MAP, received: waiting('x', content) }, COMPATIBLE);
-    expect(guardOfTaking(discard, h)).toBeUndefined();
+    expect(localGuard(discard, h)).toBeUndefined();
   });
 });
 
@@ -223,7 +218,7 @@ test.each([
   ['a batch', 'x', batch(3, GET)],
 ])('a host may not ignore %s', (_, src, msg) => {
   const h = host({ forgotten: 9, peers: new Map([['x', peer(2, 0, answers(1))]]) });
-  expect(guardOfReceiving(ignore, h, src, msg)).toBeDefined();
+  expect(packetGuard(ignore, h, src, msg)).toBeDefined();
 });
 
 test('a protocol needs hosts, and only durable ones restart', () => {

@@ -13,7 +13,7 @@ import {
   waiting,
 } from '../../harness/testing/shtHosts.ts';
 import { simulate } from '../../harness/testing/simulate.ts';
-import { guardOfTaking, take } from '../../harness/testing/singleSteps.ts';
+import { localGuard, take } from '../../harness/testing/singleSteps.ts';
 import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
@@ -43,7 +43,7 @@ const DISCARD_DISABLED: readonly [because: string, h: Host][] = [
 
 describe('sht: discard', () => {
   test.each(DISCARD_DISABLED)('is disabled unless %s', (because, h) => {
-    expect(guardOfTaking(discard, h)).toEqual({ failed: because });
+    expect(localGuard(discard, h)).toEqual({ failed: because });
   });
 
   test.each<[string, Host]>([
@@ -105,7 +105,7 @@ const stepsIn = (config: ShtConfig): readonly SystemStep<Host, Message>[] => {
   for (const seed of [1, 2, 3]) {
     simulate(shtProtocol(config), seed, 600, {
       act: (act) => steps.push(deepFreeze(act)),
-      hear: deepFreeze,
+      onExternalPacket: deepFreeze,
     });
   }
   return steps;

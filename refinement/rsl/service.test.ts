@@ -126,7 +126,7 @@ describe.each(SERVICES)('a service of $replicas', (config) => {
     const sent: Packet<Message>[] = [];
     const { monitor } = simulate(rslProtocol(config), 4, 1500, {
       act: ({ step }) => sent.push(...step.sends),
-      hear: (packet) => sent.push(packet),
+      onExternalPacket: (packet) => sent.push(packet),
     });
     expect(monitor.seen.specSteps).toBeGreaterThan(3);
     const { parameters } = config;

@@ -1,6 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { delegation, FLYING, LANDED, MOVING } from '../../harness/testing/shtScenes.ts';
+import {
+  ACCEPTED_DELEGATION,
+  delegation,
+  IN_FLIGHT_DELEGATION,
+  MOVING,
+} from '../../harness/testing/shtScenes.ts';
 import {
   assign,
   type DelegationMap,
@@ -108,15 +113,17 @@ describe('delegations', () => {
   const [a, b, c] = MOVING.hosts as readonly [Host, Host, Host];
 
   test('are in flight until they are accepted, and then wait at the recipient', () => {
-    expect(inFlight(a, b)).toEqual([FLYING.msg.content]);
+    expect(inFlight(a, b)).toEqual([IN_FLIGHT_DELEGATION.msg.content]);
     // It is unacknowledged, but it has arrived.
     expect(inFlight(a, c)).toEqual([]);
     expect(inFlight(b, a)).toEqual([]);
-    expect(waitingAt(c)).toBe(LANDED.msg.content);
+    expect(waitingAt(c)).toBe(ACCEPTED_DELEGATION.msg.content);
     expect(waitingAt(b)).toBeUndefined();
   });
 
   test('from a stranger are ignored', () => {
-    expect(waitingAt({ ...c, received: { ...LANDED, src: 'mallory' } })).toBeUndefined();
+    expect(
+      waitingAt({ ...c, received: { ...ACCEPTED_DELEGATION, src: 'mallory' } }),
+    ).toBeUndefined();
   });
 });

@@ -3,7 +3,7 @@ import type { ShtConfig } from '../../harness/services/sht/configuration.ts';
 import { shtProtocol } from '../../harness/services/sht/hosts.ts';
 import { SERVICES } from '../../harness/services/sht/testing/services.ts';
 import { HOSTS, host, PARAMETERS } from '../../harness/testing/shtHosts.ts';
-import { MOVING, peerWith, says } from '../../harness/testing/shtScenes.ts';
+import { MOVING, peerWith, singlePacket } from '../../harness/testing/shtScenes.ts';
 import { simulate } from '../../harness/testing/simulate.ts';
 import { receive } from '../../harness/testing/singleSteps.ts';
 import type { Step } from '../../protocol/framework/action.ts';
@@ -25,7 +25,7 @@ const reply = (value: string | undefined, key = 1n): Content => ({ type: 'reply'
 /** Returns host a, which owns all keys, with a message from client x waiting. */
 const hostWaitingWith = (content: Content): Host =>
   host(
-    { received: says('x', 'a', 1, content), peers: new Map([['x', peerWith(1, 0)]]) },
+    { received: singlePacket('x', 'a', 1, content), peers: new Map([['x', peerWith(1, 0)]]) },
     PARAMETERS,
     {},
     'a',
@@ -125,7 +125,7 @@ describe('batched requests', () => {
 });
 
 describe('packet correspondence (B4)', () => {
-  const request = says('x', 'a', 1, GET);
+  const request = singlePacket('x', 'a', 1, GET);
   const before = hostWaitingWith(GET);
   const step = answerStep(before, 'x', reply(undefined));
   const packet = sentIn(step);
@@ -148,11 +148,14 @@ describe('packet correspondence (B4)', () => {
 
   test.each<[string, ...Packet<Message>[]]>([
     ['nothing was sent'],
-    ['another client sent it', says('y', 'a', 1, GET)],
-    ['it was sent to another host', says('x', 'b', 1, GET)],
-    ['it was sent with another sequence number', says('x', 'a', 2, GET)],
-    ['it was sent with another key', says('x', 'a', 1, { ...GET, key: 2n })],
-    ['another request was sent', says('x', 'a', 1, { type: 'set', key: 1n, value: undefined })],
+    ['another client sent it', singlePacket('y', 'a', 1, GET)],
+    ['it was sent to another host', singlePacket('x', 'b', 1, GET)],
+    ['it was sent with another sequence number', singlePacket('x', 'a', 2, GET)],
+    ['it was sent with another key', singlePacket('x', 'a', 1, { ...GET, key: 2n })],
+    [
+      'another request was sent',
+      singlePacket('x', 'a', 1, { type: 'set', key: 1n, value: undefined }),
+    ],
   ])('fails for an executed request if %s', (_, ...external) => {
     const unsent = { failed: 'what was executed was sent by its client to that server' };
     expect(corresponds(packet, ghostAfter(before, step, ...external))).toEqual(unsent);
@@ -163,7 +166,7 @@ describe('packet correspondence (B4)', () => {
     const ghost = ghostAfter(before, step, request);
     for (let seqno = 2; seqno < 9; seqno++) {
       const next = { ...hostWaitingWith(GET), peers: new Map([['x', peerWith(seqno, seqno - 1)]]) };
-      next.received = says('x', 'a', seqno, GET);
+      next.received = singlePacket('x', 'a', seqno, GET);
       ghost.onExternalPacket(next.received);
       const later = answerStep(next, 'x', reply(undefined));
       ghost.onStep({ host: 0, action: 'get', before: next, packet: undefined, step: later });
@@ -187,7 +190,7 @@ describe('the ghost state', () => {
   test('is independent of its copies', () => {
     const service = shtProtocol(SERVICES[2] as ShtConfig);
     const copies: { readonly copy: Ghost; readonly spec: State; readonly wasSent: boolean }[] = [];
-    const last = says('client1', 'a', 1, GET);
+    const last = singlePacket('client1', 'a', 1, GET);
     let events = 0;
     const { monitor } = simulate(
       {

@@ -4,7 +4,7 @@ import { shtProtocol } from '../../harness/services/sht/hosts.ts';
 import { MISTAKES, SAFE } from '../../harness/services/sht/mistakes.ts';
 import { SERVICES } from '../../harness/services/sht/testing/services.ts';
 import type { ProtocolChange } from '../../harness/simulation/protocolChanges.ts';
-import { brokenIn } from '../../harness/testing/shtScenes.ts';
+import { violationsIn } from '../../harness/testing/shtScenes.ts';
 import { simulate } from '../../harness/testing/simulate.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import type { Message } from '../../protocol/sht/messages.ts';
@@ -36,7 +36,7 @@ function findsViolation(
   const setting = { configuration: constants, parameters: config.parameters };
   const behaviour = { setting, packets, hosts, executed };
   // A mutant's initial state may already violate an invariant.
-  if (brokenIn(behaviour, setting).length > 0) return true;
+  if (violationsIn(behaviour, setting).length > 0) return true;
   let steps = 0;
   const watched = {
     ...service,
@@ -50,17 +50,17 @@ function findsViolation(
         const spec = abstractState(behaviour);
         expect(difference(spec, ghost.history.state)).toBeUndefined();
         expect(corresponds(behaviour, spec)).toBeUndefined();
-        expect(brokenIn(behaviour, setting)).toEqual([]);
+        expect(violationsIn(behaviour, setting)).toEqual([]);
       },
       sometimes: () => ({}),
     }),
   } satisfies typeof service;
   try {
-    simulate(watched, seed, STEPS, { hear: (packet) => packets.push(packet) });
+    simulate(watched, seed, STEPS, { onExternalPacket: (packet) => packets.push(packet) });
     return false;
   } catch (error) {
     if (!(error instanceof BoundaryViolation)) throw error;
-    expect(brokenIn(behaviour, setting)).toEqual([]);
+    expect(violationsIn(behaviour, setting)).toEqual([]);
     return true;
   }
 }

@@ -2,16 +2,16 @@ import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { ServerProcess, vacantPorts } from '../../testing/serverProcess.ts';
-import { folderOfEachTest } from '../../testing/testFolder.ts';
+import { freePorts, ServerProcess } from '../../testing/serverProcess.ts';
+import { perTestFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { until } from '../../testing/transports.ts';
 
-const directory = folderOfEachTest();
+const directory = perTestFolder();
 
 test('a durable server waits for each of its ports, and opens the service port last', async () => {
   const service = await TestService.create('IronRSLStore', directory, { count: 1 });
-  const ports = (await vacantPorts(3)) as [number, number, number];
+  const ports = (await freePorts(3)) as [number, number, number];
   const blockers = ports.map((port): [number, Server] => [
     port,
     createServer().listen(port, '127.0.0.1'),
@@ -28,7 +28,7 @@ test('a durable server waits for each of its ports, and opens the service port l
     await until(() => new RegExp(`ERROR - .*:${busyPort}: .*tries again\\n`).test(server.stderr));
     blocker.close();
   }
-  await server.printed('[[READY]]');
+  await server.waitForOutput('[[READY]]');
   const reportedPorts = [...server.stderr.matchAll(/:(\d+): .*tries again\n/g)].map(([, digits]) =>
     Number(digits),
   );
@@ -51,7 +51,7 @@ test.each(TYPES)('a server of %s waits for its files, and then for its data', as
   const service = await TestService.create(type, disk, { count: 1 });
   const command = service.commandLine(service.privateKeyFile(1), [`data=${join(disk, 'data')}`]);
   const first = new ServerProcess(command);
-  await first.printed('[[READY]]');
+  await first.waitForOutput('[[READY]]');
   expect((await first.stop()).code).toBe(0);
 
   renameSync(disk, `${disk}.late`);
@@ -59,7 +59,7 @@ test.each(TYPES)('a server of %s waits for its files, and then for its data', as
   await until(() => /service file .* no such file.*tries again\n/.test(server.stderr));
   expect(existsSync(disk)).toBe(false);
   renameSync(`${disk}.late`, disk);
-  await server.printed('[[READY]]');
+  await server.waitForOutput('[[READY]]');
   expect((await server.stop()).code).toBe(0);
 });
 
@@ -73,7 +73,7 @@ test.each(TYPES)(
     const start = (option: string) =>
       new ServerProcess(service.commandLine(service.privateKeyFile(1), [option]));
     const first = start(data);
-    await first.printed('[[READY]]');
+    await first.waitForOutput('[[READY]]');
     await first.stop();
 
     writeFileSync(config, `${data}\n`);
@@ -81,7 +81,7 @@ test.each(TYPES)(
     const server = start(`config=${config}`);
     await until(() => server.stderr.includes('tries again'));
     renameSync(`${disk}.late`, disk);
-    await server.printed(/Recovered the data in .*# the second disk/);
+    await server.waitForOutput(/Recovered the data in .*# the second disk/);
     expect((await server.stop()).stderr).toContain('is used because it exists');
     expect(existsSync(join(disk, 'volume'))).toBe(false);
   },

@@ -15,10 +15,10 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import {
-  type Ended,
+  freePorts,
   killServers,
+  type ProcessResult,
   ServerProcess,
-  vacantPorts,
 } from '../../testing/serverProcess.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
@@ -153,7 +153,7 @@ function readmeExamples(folder: string, count: number): readonly string[] {
 }
 
 /** Runs Node in the user's project. */
-const node = (...args: readonly string[]): Promise<Ended> =>
+const node = (...args: readonly string[]): Promise<ProcessResult> =>
   new Promise((resolve) => {
     const child = execFile(
       process.execPath,
@@ -271,7 +271,7 @@ describe('the packed package', () => {
   });
 
   test('runs the README example as a replicated service', async () => {
-    const addresses = (await vacantPorts(3)).map(
+    const addresses = (await freePorts(3)).map(
       (port, index) => `addr${index + 1}=127.0.0.1 port${index + 1}=${port}`,
     );
     const settings = `name=Local type=IronRSLPoll outputdir=ironfleet-poll ${addresses.join(' ')}`;
@@ -284,7 +284,7 @@ describe('the packed package', () => {
       return new ServerProcess([join(projectDir, 'poll.js'), ...files, ...options], {});
     };
     const servers = [start(1), start(2, 'verbose=true'), start(3)];
-    await Promise.all(servers.map((each) => each.printed('[[READY]]')));
+    await Promise.all(servers.map((each) => each.waitForOutput('[[READY]]')));
     const voted = await node('vote.js');
     expect(voted).toEqual({ code: 0, stdout: 'tea: 1\ncoffee: 1\ntea: 2\n', stderr: '' });
     await servers[0]?.stop('SIGKILL');
@@ -367,7 +367,7 @@ describe('a user-defined system', () => {
       program,
     });
     const servers = await service.startAll((number) => [`trace=${service.traceFile(number)}`]);
-    await Promise.all(servers.map((each) => each.printed('Connected to 1 of 1')));
+    await Promise.all(servers.map((each) => each.waitForOutput('Connected to 1 of 1')));
     for (const { code, stdout } of await Promise.all(servers.map((each) => each.stop('SIGTERM')))) {
       expect(code).toBe(0);
       expect(stdout).toMatch(/Summary: steps \d+/);

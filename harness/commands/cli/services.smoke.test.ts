@@ -2,11 +2,11 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ironfleet } from '../../testing/commandLine.ts';
 import { CLI, ServerProcess } from '../../testing/serverProcess.ts';
-import { folderOfEachTest } from '../../testing/testFolder.ts';
+import { perTestFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { until } from '../../testing/transports.ts';
 
-const directory = folderOfEachTest();
+const directory = perTestFolder();
 
 const trace = (number: number): string => join(directory, `${number}.trace`);
 const SERVER_NUMBERS = [1, 2, 3];
@@ -25,7 +25,7 @@ async function startClient(
   options: readonly string[],
 ) {
   const client = new ServerProcess([CLI, command, serviceFile, 'rate=200', ...options]);
-  await client.printed(/^#req \d 20 /m);
+  await client.waitForOutput(/^#req \d 20 /m);
   return client;
 }
 
@@ -46,7 +46,9 @@ describe('three servers over TLS, and programs that use them', () => {
     const servers = SERVER_NUMBERS.map((number) =>
       service.start(number, ['hold=1', `trace=${trace(number)}`]),
     );
-    await Promise.all(servers.map((server) => server.printed(/(I hold the lock!\n[\s\S]*){3}/)));
+    await Promise.all(
+      servers.map((server) => server.waitForOutput(/(I hold the lock!\n[\s\S]*){3}/)),
+    );
     await expectLegal(servers);
   });
 
@@ -55,7 +57,7 @@ describe('three servers over TLS, and programs that use them', () => {
     const servers = SERVER_NUMBERS.map((number) =>
       service.start(number, [`trace=${trace(number)}`]),
     );
-    await Promise.all(servers.map((server) => server.printed('[[READY]]')));
+    await Promise.all(servers.map((server) => server.waitForOutput('[[READY]]')));
     const history = join(directory, 'clients.history');
     const options = ['sleep=0', 'duration=0', `history=${history}`];
     await stop(await startClient('rsl-kv-client', service, options));
@@ -68,7 +70,7 @@ describe('three servers over TLS, and programs that use them', () => {
     const servers = SERVER_NUMBERS.map((number) =>
       service.start(number, [`trace=${trace(number)}`]),
     );
-    await Promise.all(servers.map((server) => server.printed('[[READY]]')));
+    await Promise.all(servers.map((server) => server.waitForOutput('[[READY]]')));
     const history = join(directory, 'table.history');
     const options = ['workload=m', 'nthreads=2', 'duration=0', `history=${history}`];
     const client = await startClient('sht-client', service, [...options, 'numkeys=100']);

@@ -39,21 +39,21 @@ describe.skipIf(!hasTerminals)('a server in a terminal', () => {
   test('keeps serving while the terminal is stopped, and reports dropped lines', async () => {
     const trace = join(directory, 'stopped.trace');
     const terminal = new Terminal([process.execPath, ...serverCommand(trace)]);
-    await terminal.shows('I hold the lock!');
+    await terminal.waitForOutput('I hold the lock!');
     terminal.type(CTRL_S);
     // Enough to overflow the output buffer: each short output line corresponds to a long trace line.
     await waitForGrowth(trace, 60_000_000);
     terminal.type(CTRL_Q);
-    await terminal.shows('lines are left out here');
+    await terminal.waitForOutput('lines are left out here');
     terminal.type(CTRL_C);
-    expect(await terminal.ended()).toBe(0);
-    expect(terminal.shown).toContain('[[EXIT]]');
+    expect(await terminal.waitForExit()).toBe(0);
+    expect(terminal.output).toContain('[[EXIT]]');
   });
 
   test('exits on SIGTERM while the terminal is stopped', async () => {
     const trace = join(directory, 'ended.trace');
     const terminal = new Terminal([process.execPath, ...serverCommand(trace)]);
-    await terminal.shows('I hold the lock!');
+    await terminal.waitForOutput('I hold the lock!');
     const { pid } = terminal;
     terminal.type(CTRL_S);
     await waitForGrowth(trace, 1_000_000);
@@ -66,7 +66,7 @@ describe.skipIf(!hasTerminals)('a server in a terminal', () => {
   test('shuts down cleanly when the terminal is closed', async () => {
     const trace = join(directory, 'closed.trace');
     const terminal = new Terminal([process.execPath, ...serverCommand(trace, 'hold=5')]);
-    await terminal.shows('I hold the lock!');
+    await terminal.waitForOutput('I hold the lock!');
     const { pid } = terminal;
     terminal.close();
     await until(() => !existsSync(`/proc/${pid}`));
@@ -77,7 +77,7 @@ describe.skipIf(!hasTerminals)('a server in a terminal', () => {
 test('a server without a terminal, as under nohup, keeps running after SIGHUP', async () => {
   const trace = join(directory, 'nohup.trace');
   const child = new ServerProcess(serverCommand(trace, 'hold=5'));
-  await child.printed('I hold the lock!');
+  await child.waitForOutput('I hold the lock!');
   process.kill(child.pid, 'SIGHUP');
   await waitForGrowth(trace, 10_000);
   expect((await child.stop()).code).toBe(0);

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ironfleet } from '../../testing/commandLine.ts';
-import { folderOfEachTest } from '../../testing/testFolder.ts';
+import { perTestFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-const directory = folderOfEachTest();
+const directory = perTestFolder();
 
 test('status queries all servers, and names one that has stopped', async () => {
   const service = await TestService.create('IronSHT', directory);

@@ -27,13 +27,13 @@ test('servers that serve, are killed and start again are checked meanwhile', asy
   const monitor = ironfleet('monitor', '--json', ...service.traceFiles);
   const servers = [...(await service.startAll(options))];
   const clients = load(service);
-  await monitor.printed(/"steps":\d{3}/);
+  await monitor.waitForOutput(/"steps":\d{3}/);
   await servers[1]?.stop('SIGKILL');
   servers[1] = service.start(2, options(2));
-  await servers[1].printed('[[READY]]');
-  await monitor.printed('"server":"server2","event":"has started again"');
+  await servers[1].waitForOutput('[[READY]]');
+  await monitor.waitForOutput('"server":"server2","event":"has started again"');
   expect((await clients.stop('SIGINT')).code).toBe(0);
-  expect(monitor.hasEnded).toBe(false);
+  expect(monitor.hasExited).toBe(false);
   await Promise.all(servers.map((server) => server.stop()));
   const { code, stdout, stderr } = await monitor.ended;
   expect([code, stderr]).toEqual([0, '']);
@@ -53,7 +53,7 @@ test('a wrong step is refused and shown, and the servers serve on', async () => 
   const monitor = ironfleet('monitor', '--report', folder, first, second, forged);
   const chain = new SealChain();
   // It follows a copy, in which the 100th step says that many more operations are complete.
-  for (let passed = 0; !monitor.hasEnded; await pause(50)) {
+  for (let passed = 0; !monitor.hasExited; await pause(50)) {
     const whole = readFileSync(third, 'utf8').split('\n').slice(passed, -1);
     const copied = whole.map((line, index) => {
       const { seal: _, ...content } = JSON.parse(line);
@@ -67,7 +67,7 @@ test('a wrong step is refused and shown, and the servers serve on', async () => 
   expect([code, stdout]).toEqual([1, expect.stringContaining(`REFUSED: ${forged}, line 101`)]);
   expect(stdout).toMatch(/at +\.complete/);
   expect(readdirSync(folder)).not.toEqual([]);
-  expect(servers.map(({ hasEnded }) => hasEnded)).toEqual([false, false, false]);
+  expect(servers.map(({ hasExited: hasEnded }) => hasEnded)).toEqual([false, false, false]);
   expect((await clients.stop('SIGINT')).code).toBe(0);
 });
 
@@ -75,7 +75,7 @@ test('it ends at Ctrl-C, and says what it has checked', async () => {
   const service = await TestService.create('IronLock', join(directory, 'lock'));
   await service.startAll((number) => ['hold=5', `trace=${service.traceFile(number)}`]);
   const monitor = ironfleet('monitor', service.directory);
-  await monitor.printed(/\d steps checked, all allowed/);
+  await monitor.waitForOutput(/\d steps checked, all allowed/);
   const { code, stdout } = await monitor.stop('SIGINT');
   expect([code, stdout]).toEqual([0, expect.stringMatching(/^LEGAL: what service Test/m)]);
   expect(stdout).not.toContain('killed');

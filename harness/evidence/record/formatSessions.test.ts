@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { lostUpdate, Sessions } from '../../testing/sessions.ts';
+import { lostUpdate, SqlSessions } from '../../testing/sessions.ts';
 import { formatSessions } from './formatSessions.ts';
 
-const format = (sessions: Sessions, columns = 100): string =>
+const format = (sessions: SqlSessions, columns = 100): string =>
   formatSessions(sessions.violating('no money is lost'), columns) ?? '';
 
 test('a lost update reads as in a textbook', () => {
@@ -32,7 +32,7 @@ test('a lost update reads as in a textbook', () => {
 });
 
 test('setup and polling are left out and counted, and so is old work', () => {
-  const sessions = new Sessions().run(3, 'SET NAMES utf8', 'ERROR 42601: syntax error');
+  const sessions = new SqlSessions().run(3, 'SET NAMES utf8', 'ERROR 42601: syntax error');
   for (let n = 0; n < 30; n++) {
     sessions.run(3, 'SELECT id FROM jobs WHERE due < $1', '0 rows', [`${1_700_000_000_000 + n}`]);
     sessions.run(3, 'INSERT INTO log VALUES ($1)', 'INSERT 0 1', [`${n}`]);
@@ -44,7 +44,7 @@ test('setup and polling are left out and counted, and so is old work', () => {
 });
 
 test('sessions that do not fit side by side are labelled, and no line is too wide', () => {
-  const sessions = new Sessions();
+  const sessions = new SqlSessions();
   const all = [1, 2, 3, 4, 5];
   for (const number of all)
     sessions.run(number, `SELECT ${'f(x) + '.repeat(90)}${number} FOR UPDATE`, []);
@@ -57,7 +57,7 @@ test('sessions that do not fit side by side are labelled, and no line is too wid
 });
 
 test('the earlier run of a violating statement is shown, and later connections reuse a column', () => {
-  const sessions = new Sessions().run(1, 'CALL charge(7)', 'OK');
+  const sessions = new SqlSessions().run(1, 'CALL charge(7)', 'OK');
   for (let n = 10; n < 40; n++) sessions.run(2, `CALL charge(${n})`, 'OK');
   const text = format(sessions.run(3, 'CALL charge(7)', 'OK'));
   expect(text).toMatch(/│ db ← api #1, #2, #3\n/);
@@ -66,14 +66,14 @@ test('the earlier run of a violating statement is shown, and later connections r
 
 test('a wide row keeps the columns that statements compare or set', () => {
   const row = `{id: 1, note: 'a, balance: b', T_created: 0, T_balance: 100, bio: '${'x'.repeat(90)}'}`;
-  const sessions = new Sessions()
+  const sessions = new SqlSessions()
     .run(1, 'SELECT * FROM t WHERE id = 1', row)
     .run(1, 'UPDATE t SET balance = 90', 'UPDATE 1');
   expect(format(sessions)).toContain('→ {id: 1, …, T_balance: 100, …}');
 });
 
 test("a client's statements share a column, and one that races with nobody needs none", () => {
-  const sessions = new Sessions().run(1, 'CREATE TABLE t ()', 'CREATE TABLE');
+  const sessions = new SqlSessions().run(1, 'CREATE TABLE t ()', 'CREATE TABLE');
   for (const [index, connection] of [1, 2, 2, 1, 1].entries())
     sessions.run(connection, `CALL f${index}()`, 'OK');
   const record = sessions.violating('no money is lost');
@@ -93,7 +93,7 @@ test("a client's statements share a column, and one that races with nobody needs
 });
 
 test('a result that its program never received is marked', () => {
-  const sessions = new Sessions().run(1, 'COMMIT', 'COMMIT');
+  const sessions = new SqlSessions().run(1, 'COMMIT', 'COMMIT');
   sessions.steps.pop();
   const { steps } = sessions.run(2, 'SELECT n FROM t', '0 rows');
   expect(format(sessions)).not.toContain('not received');
@@ -102,11 +102,11 @@ test('a result that its program never received is marked', () => {
 });
 
 test('control characters are shown by their codes', () => {
-  const text = format(new Sessions().run(1, 'SELECT \x1b[2J, $1', '\x07', ["'\u202e'"]));
+  const text = format(new SqlSessions().run(1, 'SELECT \x1b[2J, $1', '\x07', ["'\u202e'"]));
   expect(text).toContain(String.raw`SELECT \u001b[2J, '\u202e'`);
   expect(text).toContain(String.raw`→ \u0007`);
 });
 
 test('there is no table if no statement matters', () => {
-  expect(format(new Sessions().run(1, 'SELECT 1', '{n: 1}'))).toBe('');
+  expect(format(new SqlSessions().run(1, 'SELECT 1', '{n: 1}'))).toBe('');
 });

@@ -4,7 +4,13 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { checkTraces, type TraceReport } from '../../released/builtIn.ts';
 import { RecordedLock } from '../../testing/recordedHosts.ts';
-import { forge, type Line, STRANGER, withDirectory, withTraces } from '../../testing/traces.ts';
+import {
+  type EditableTraceLine,
+  forge,
+  STRANGER,
+  withDirectory,
+  withTraces,
+} from '../../testing/traces.ts';
 import { TraceRefusal } from './reader.ts';
 import { describeReport, reportJson, verdictOf } from './report.ts';
 
@@ -18,23 +24,23 @@ function refusalIn(report: TraceReport): readonly [boundary: string, clause: str
 }
 
 /** The first step of this action. */
-function stepOf(lines: readonly Line[], action: string): Line {
+function stepOf(lines: readonly EditableTraceLine[], action: string): EditableTraceLine {
   const line = lines.find((candidate) => candidate.action === action);
   if (line === undefined) throw new Error(`no host took ${action}`);
   return line;
 }
 
 /** The operation of this kind in a step. */
-function ioOf(line: Line, op: string): Record<string, unknown> {
+function ioOf(line: EditableTraceLine, op: string): Record<string, unknown> {
   const operation = line.io.find((candidate) => candidate['op'] === op);
   if (operation === undefined) throw new Error(`no ${op} in ${line.action}`);
   return operation;
 }
 
 /** Ends a trace after so many steps, as a server does that can record no more. */
-function endEarly(lines: Line[], steps: number): void {
+function endEarly(lines: EditableTraceLine[], steps: number): void {
   lines.splice(steps + 1);
-  lines.push({ end: true, steps, early: 'no space left' } as unknown as Line);
+  lines.push({ end: true, steps, early: 'no space left' } as unknown as EditableTraceLine);
 }
 
 describe('what lock servers recorded', () => {
@@ -151,7 +157,7 @@ const ORDER = 'a step receives, then reads the clock at most once, then sends: R
 const SEVEN = '00000000000000000000000000000007';
 
 describe('a trace that was changed and sealed again', () => {
-  test.each<[string, (lines: Line[]) => unknown, string, string]>([
+  test.each<[string, (lines: EditableTraceLine[]) => unknown, string, string]>([
     [
       'a recorded state has another epoch',
       (lines) => Object.assign(stepOf(lines, 'accept').state, { epoch: 7 }),

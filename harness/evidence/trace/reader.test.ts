@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { RECORDED_HOSTS, RecordedLock } from '../../testing/recordedHosts.ts';
-import { forge, type Line, STRANGER, withDirectory } from '../../testing/traces.ts';
+import { type EditableTraceLine, forge, STRANGER, withDirectory } from '../../testing/traces.ts';
 import { LineReader } from './lines.ts';
 import { type RecordedStep, TraceReader, TraceRefusal } from './reader.ts';
 
@@ -139,7 +139,7 @@ describe('reading a trace', () => {
     });
   });
 
-  test.each<[string, (lines: Line[]) => void, RegExp]>([
+  test.each<[string, (lines: EditableTraceLine[]) => void, RegExp]>([
     ['no host', ([header]) => Object.assign(header ?? {}, { host: 3 }), /no host 3/],
     [
       'one name twice',
@@ -173,7 +173,11 @@ describe('reading a trace', () => {
       (lines) => Object.assign(lines.at(-1) ?? {}, { steps: 1 }),
       /not 1/,
     ],
-    ['more after the end', (lines) => lines.push(lines[1] as Line), /something follows/],
+    [
+      'more after the end',
+      (lines) => lines.push(lines[1] as EditableTraceLine),
+      /something follows/,
+    ],
   ])('refuses %s, however well sealed', (_, change, problem) => {
     withTrace((path) => {
       forge(path, change);

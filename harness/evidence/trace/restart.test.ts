@@ -15,7 +15,7 @@ import { marshal } from '../../../impl/lock/messages.ts';
 import type { Host } from '../../../protocol/lock/host.ts';
 import { lockRefinement } from '../../../refinement/lock/service.ts';
 import { RECORDED_HOSTS, RecordedLock } from '../../testing/recordedHosts.ts';
-import { forge, type Line, withDirectory } from '../../testing/traces.ts';
+import { type EditableTraceLine, forge, withDirectory } from '../../testing/traces.ts';
 import { checkTracesOf, type TraceReport } from './checkTraces.ts';
 import { type TracedService, tracedService } from './service.ts';
 
@@ -50,7 +50,10 @@ const TRANSFER = { src: A, bytes: marshal({ type: 'transfer', epoch: 2 }) };
 /** What comes of the traces of hosts that have done this. */
 const checked = (
   act: (lock: RecordedLock) => void,
-  { service = DURABLE, change }: { service?: TracedService; change?: (lines: Line[]) => void } = {},
+  {
+    service = DURABLE,
+    change,
+  }: { service?: TracedService; change?: (lines: EditableTraceLine[]) => void } = {},
 ): TraceReport =>
   withDirectory((directory) => {
     const lock = new RecordedLock(directory, 0);
@@ -169,8 +172,10 @@ describe('a server that starts again', () => {
   });
 
   test('is refused if it has written a packet that was never sent', () => {
-    const change = (lines: Line[]): void => {
-      const written = lines.find((line) => 'write' in line) as Line & { packets: Line[] };
+    const change = (lines: EditableTraceLine[]): void => {
+      const written = lines.find((line) => 'write' in line) as EditableTraceLine & {
+        packets: EditableTraceLine[];
+      };
       for (const packet of written.packets) packet['bytes'] = '00000000000000000000000000000009';
     };
     const { refusal } = checked(killedInBetween(1, { held: true, epoch: 2 }), { change });

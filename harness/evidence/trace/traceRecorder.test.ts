@@ -2,13 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { marshal } from '../../../impl/lock/messages.ts';
 import { system } from '../../services/lock/system.ts';
 import { RECORDED_HOSTS, RecordedLock } from '../../testing/recordedHosts.ts';
-import { forge, type Line, STRANGER, withDirectory } from '../../testing/traces.ts';
+import { type EditableTraceLine, forge, STRANGER, withDirectory } from '../../testing/traces.ts';
 import type { BehaviourRecord } from '../record/record.ts';
 import { checkTracesOf, type TraceReport } from './checkTraces.ts';
 
 const recorded = (
   act: (lock: RecordedLock) => void,
-  change?: (lines: Line[]) => void,
+  change?: (lines: EditableTraceLine[]) => void,
 ): TraceReport & { readonly record: BehaviourRecord } =>
   withDirectory((directory) => {
     const lock = new RecordedLock(directory);

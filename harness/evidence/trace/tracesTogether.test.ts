@@ -3,7 +3,7 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { encodeHello } from '../../../impl/network/hello.ts';
 import { checkTraces } from '../../released/builtIn.ts';
 import { endPoint, RecordedLock } from '../../testing/recordedHosts.ts';
-import { forge, type Line, withDirectory, withTraces } from '../../testing/traces.ts';
+import { type EditableTraceLine, forge, withDirectory, withTraces } from '../../testing/traces.ts';
 import { describeReport } from './report.ts';
 
 describe('traces that do not belong together', () => {
@@ -29,7 +29,7 @@ describe('traces that do not belong together', () => {
     });
   });
 
-  test.each<[string, (header: Line) => unknown, RegExp]>([
+  test.each<[string, (header: EditableTraceLine) => unknown, RegExp]>([
     [
       'another service',
       (header) => Object.assign(header, { service: 'Other' }),
@@ -43,7 +43,7 @@ describe('traces that do not belong together', () => {
     ['another ring', (header) => header.hosts.reverse(), /agree on hosts$/],
   ])('are pointed out: one of %s', (_, change, message) => {
     withTraces((paths) => {
-      forge(paths[2], ([header]) => change(header as Line));
+      forge(paths[2], ([header]) => change(header as EditableTraceLine));
       expect(usageError(paths)).toMatch(message);
     });
   });

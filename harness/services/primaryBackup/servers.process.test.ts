@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test, vi } from 'vitest';
-import { killServers, ServerProcess, vacantPorts } from '../../testing/serverProcess.ts';
+import { freePorts, killServers, ServerProcess } from '../../testing/serverProcess.ts';
 
 const CLI = fileURLToPath(new URL('../../../dist/harness/cli.js', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'ironfleet-'));
@@ -17,7 +17,7 @@ afterEach(() => {
 
 /** Starts two counter servers, each recording a trace. */
 async function startServers(...options) {
-  const ports = await vacantPorts(2);
+  const ports = await freePorts(2);
   const addresses = ports.flatMap((port, n) => [`addr${n + 1}=127.0.0.1`, `port${n + 1}=${port}`]);
   const settings = ['name=My', 'type=PrimaryBackup', `outputdir=${folder}`, ...addresses];
   execFileSync(process.execPath, [CLI, 'create-certs', ...settings]);
@@ -28,7 +28,7 @@ async function startServers(...options) {
     const trace = `trace=${pathOf(`${number}.trace`)}`;
     return new ServerProcess([CLI, 'serve', 'primary-backup', ...files, trace, ...options], {});
   });
-  await Promise.all(servers.map((each) => each.printed('Connected to 1 of 1')));
+  await Promise.all(servers.map((each) => each.waitForOutput('Connected to 1 of 1')));
   return servers;
 }
 

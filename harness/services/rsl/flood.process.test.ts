@@ -7,10 +7,10 @@ import { RslClient } from '../../../impl/rsl/client/client.ts';
 import { Flooder } from '../../testing/flooder.ts';
 import { OriginalClient } from '../../testing/originalClient.ts';
 import type { ServerProcess } from '../../testing/serverProcess.ts';
-import { folderOfEachTest } from '../../testing/testFolder.ts';
+import { perTestFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-const directory = folderOfEachTest();
+const directory = perTestFolder();
 let replicas: readonly ServerProcess[];
 /** Closed after each test. */
 let closeables: { close(): unknown }[];
@@ -84,7 +84,7 @@ describe.each(MODES)('replicas over TLS, %s', (_, options) => {
       await honest.submit(SET);
       peak = Math.max(peak, residentMiB());
     }
-    const { taken = 0, calls: answeredAfter = 0 } = flooder.progress ?? {};
+    const { sent: taken = 0, calls: answeredAfter = 0 } = flooder.progress ?? {};
     // The honest client waits only behind the flooder's queued requests, not behind all that it has sent.
     expect((answeredAfter - answeredBefore) / CALLS).toBeLessThan(1_500);
     // The flooder's unserved requests wait in the operating system's buffers, which are bounded.

@@ -8,7 +8,11 @@ import type { CampaignOptions, TestCase } from '../../search/campaign/services.t
 import { checkArbitraryStates } from '../../simulation/arbitraryStates.ts';
 import { HEX_STRANGERS, hexClientName, hexHostNames } from '../../simulation/names.ts';
 import { Random } from '../../simulation/random.ts';
-import { expectShrinks, firstRefused, testSimulation } from '../../testing/simulationSuite.ts';
+import {
+  expectShrinks,
+  firstCounterexample,
+  testSimulation,
+} from '../../testing/simulationSuite.ts';
 import { arbitraryReplicas } from './arbitraryReplicas.ts';
 import type { RslSettings } from './campaign.ts';
 import { rslHostCampaign } from './campaign.ts';
@@ -27,8 +31,8 @@ describe('simulated implementation replicas', () => {
   testSimulation(rslHostCampaign, {
     runs: 4,
     steps: 200,
-    promised: 6,
-    isPromised: ({ parameters }) => parameters.maxInteger === Number.MAX_SAFE_INTEGER,
+    livenessRuns: 6,
+    expectsProgress: ({ parameters }) => parameters.maxInteger === Number.MAX_SAFE_INTEGER,
   });
 
   test('receive packets from all clients and strangers, which never use the name of a replica', () => {
@@ -59,7 +63,7 @@ describe('simulated implementation replicas', () => {
 
 test('a buggy replica causes the same violation after shrinking', () => {
   const options = { hosts: 3, compatible: false, settings: { application: 'counter' } };
-  const failure = firstRefused(rslHostCampaign, options, (config) => {
+  const failure = firstCounterexample(rslHostCampaign, options, (config) => {
     const service = rslHosts(config);
     const createHost = (me: string) => {
       const replica = service.createHost(me);

@@ -12,7 +12,11 @@ import {
   type TestCase,
 } from '../../search/campaign/services.ts';
 import type { ProtocolChange } from '../../simulation/protocolChanges.ts';
-import { expectShrinks, firstRefused, testSimulation } from '../../testing/simulationSuite.ts';
+import {
+  expectShrinks,
+  firstCounterexample,
+  testSimulation,
+} from '../../testing/simulationSuite.ts';
 import { rslProtocolCampaign } from './campaign.ts';
 import type { RslConfig } from './configuration.ts';
 import { MUTATIONS } from './mistakes.ts';
@@ -49,8 +53,8 @@ describe('the simulated RSL protocol', () => {
   testSimulation(rslProtocolCampaign, {
     runs: 6,
     steps: 300,
-    promised: 10,
-    isPromised: checksLiveness,
+    livenessRuns: 10,
+    expectsProgress: checksLiveness,
   });
 
   test('records client requests as events that can be removed from a schedule', () => {
@@ -123,7 +127,7 @@ describe('a mutated RSL protocol', () => {
     'is killed, and shrinks to a violation of the same invariant: $name',
     ({ change }) => {
       const options = { hosts: 3, settings: { durable: true } };
-      const failure = firstRefused(
+      const failure = firstCounterexample(
         rslProtocolCampaign,
         options,
         (config) => mutatedBehaviours(config, change),

@@ -9,7 +9,7 @@ import { INCREMENT } from '../../../spec/apps/counter.ts';
 import { encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import { checkTraces, type TraceReport } from '../../released/builtIn.ts';
 import { endPoint, RecordedReplicas } from '../../testing/recordedHosts.ts';
-import { forge, type Line, withDirectory } from '../../testing/traces.ts';
+import { type EditableTraceLine, forge, withDirectory } from '../../testing/traces.ts';
 
 const CLIENTS = ['1', '2', '3', '4'].map(endPoint);
 
@@ -83,12 +83,12 @@ describe('the trace check of RSL servers', () => {
   });
 
   /** The last recorded step of this action. */
-  const lastStep = (lines: readonly Line[], action: string): Line => {
+  const lastStep = (lines: readonly EditableTraceLine[], action: string): EditableTraceLine => {
     const line = lines.findLast((each) => each.action === action);
     if (line === undefined) throw new Error(`no ${action}`);
     return line;
   };
-  const verdictAfterEdit = (edit: (lines: Line[]) => void): string =>
+  const verdictAfterEdit = (edit: (lines: EditableTraceLine[]) => void): string =>
     verdictOf(
       recordAndCheck(CounterService, DEFAULT, INCREMENT, ([path = '']) => forge(path, edit)),
     );
@@ -140,7 +140,7 @@ describe('the trace check of RSL servers', () => {
   );
 
   test('is tested above for every recorded field', () => {
-    const compare = (lines: readonly Line[]): void => {
+    const compare = (lines: readonly EditableTraceLine[]): void => {
       const recorded = Object.keys(lastStep(lines, 'startBatchTimer').state);
       expect(new Set(recorded)).toEqual(new Set(fields.map(([field]) => field)));
     };

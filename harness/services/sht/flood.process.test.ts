@@ -3,11 +3,11 @@ import { describe, expect, test } from 'vitest';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { Flooder } from '../../testing/flooder.ts';
 import type { ServerProcess } from '../../testing/serverProcess.ts';
-import { summedIn } from '../../testing/serverProcess.ts';
-import { folderOfEachTest } from '../../testing/testFolder.ts';
+import { sumOfCounter } from '../../testing/serverProcess.ts';
+import { perTestFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-const directory = folderOfEachTest();
+const directory = perTestFolder();
 
 /** The memory that servers have, all together, in MiB. */
 const residentMiB = (hosts: readonly ServerProcess[]): number =>
@@ -47,13 +47,13 @@ describe.each(MODES)('hosts over TLS, %s', (_, options) => {
     expect((calls - answered) / CALLS).toBeLessThan(1_500);
     expect(most - before).toBeLessThan(250);
     // Who acknowledges nothing is answered no more, but what it says is still heard.
-    const { taken } = await silent.until((said) => said.calls >= 1_024 && said.taken > 10_000);
-    await silent.until((said) => said.taken > taken + 10_000);
+    const { sent: taken } = await silent.until((said) => said.calls >= 1_024 && said.sent > 10_000);
+    await silent.until((said) => said.sent > taken + 10_000);
     expect((await silent.stop()).calls).toBe(1_024);
     await flooder.stop();
     honest.close();
     const ended = await Promise.all(hosts.map((host) => host.stop()));
     expect(ended.map(({ code, stderr }) => [code, stderr])).toEqual([[0, '']]);
-    expect(summedIn(ended, 'notListening')).toBeGreaterThan(0);
+    expect(sumOfCounter(ended, 'notListening')).toBeGreaterThan(0);
   });
 });

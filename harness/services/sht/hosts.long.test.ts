@@ -21,7 +21,12 @@ const run = ({ config, plan }: TestCase<ShtConfig>, keep = {}): BehaviourOutcome
   shtHostCampaign.behaviours(config).run(plan, keep);
 
 describe('running hosts, simulated', () => {
-  testSimulation(shtHostCampaign, { runs: 4, steps: 200, promised: 6, isPromised: isEndless });
+  testSimulation(shtHostCampaign, {
+    runs: 4,
+    steps: 200,
+    livenessRuns: 6,
+    expectsProgress: isEndless,
+  });
 
   test('are spoken to by clients and strangers under names of bytes, never under their own', () => {
     const places: Record<string, number> = {};

@@ -8,11 +8,11 @@ import {
   shardBytes,
 } from '../../testing/originalShtClient.ts';
 import { framed, word } from '../../testing/originalSockets.ts';
-import { summedIn } from '../../testing/serverProcess.ts';
-import { folderOfEachTest } from '../../testing/testFolder.ts';
+import { sumOfCounter } from '../../testing/serverProcess.ts';
+import { perTestFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 
-const directory = folderOfEachTest();
+const directory = perTestFolder();
 
 const KEYS = Array.from({ length: 200 }, (_, index) => BigInt(index));
 
@@ -99,10 +99,10 @@ describe('hosts over TLS that do only what the original does', () => {
     }
     const ended = await Promise.all(hosts.map((host) => host.stop()));
     expect(ended.map(({ code, stderr }) => [code, stderr])).toEqual(hosts.map(() => [0, '']));
-    expect(summedIn(ended, 'delegate')).toBe(0);
-    expect(summedIn(ended, 'adopt')).toBe(3);
-    expect(summedIn(ended, 'keysAdopted')).toBe(150);
-    expect(summedIn(ended, 'refuse')).toBe(0);
+    expect(sumOfCounter(ended, 'delegate')).toBe(0);
+    expect(sumOfCounter(ended, 'adopt')).toBe(3);
+    expect(sumOfCounter(ended, 'keysAdopted')).toBe(150);
+    expect(sumOfCounter(ended, 'refuse')).toBe(0);
     const { code, stdout } = await ironfleet('check-trace', '--json', ...service.traceFiles);
     expect([code, JSON.parse(stdout).verdict]).toEqual([0, 'legal']);
   });

@@ -2,7 +2,11 @@ import { describe, expect, test } from 'vitest';
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
 import type { ProtocolChange } from '../../simulation/protocolChanges.ts';
-import { expectShrinks, firstRefused, testSimulation } from '../../testing/simulationSuite.ts';
+import {
+  expectShrinks,
+  firstCounterexample,
+  testSimulation,
+} from '../../testing/simulationSuite.ts';
 import { shtProtocolCampaign } from './campaign.ts';
 import { isEndless, type ShtConfig } from './configuration.ts';
 import { MISTAKES } from './mistakes.ts';
@@ -16,8 +20,8 @@ describe('the protocol of the hash table, simulated', () => {
   testSimulation(shtProtocolCampaign, {
     runs: 6,
     steps: 300,
-    promised: 10,
-    isPromised: isEndless,
+    livenessRuns: 10,
+    expectsProgress: isEndless,
   });
 });
 
@@ -27,7 +31,9 @@ describe('a wrong protocol of the hash table', () => {
       ...protocol,
       actions: protocol.actions.filter(({ name }) => name !== 'resend'),
     });
-    const found = firstRefused(shtProtocolCampaign, OPTIONS, (config) => changed(config, mute));
+    const found = firstCounterexample(shtProtocolCampaign, OPTIONS, (config) =>
+      changed(config, mute),
+    );
     expect(found.refusal.boundary).toBe('liveness');
     expect(found.refusal.clause).toContain('all that hosts hand on lands in time');
     const again = found.behaviours.replay(found.schedule).refusal;
@@ -42,7 +48,7 @@ describe('a wrong protocol of the hash table', () => {
     const { change } = MISTAKES.find(({ name }) => name === what) ?? {};
     if (change === undefined) throw new Error(`nothing ${what}`);
     expectShrinks(
-      firstRefused(shtProtocolCampaign, OPTIONS, (config) => changed(config, change)),
+      firstCounterexample(shtProtocolCampaign, OPTIONS, (config) => changed(config, change)),
       40,
     );
   });

@@ -17,12 +17,12 @@ import {
 } from '../../testing/originalShtClient.ts';
 import { framed, word } from '../../testing/originalSockets.ts';
 import type { ServerProcess } from '../../testing/serverProcess.ts';
-import { summedIn } from '../../testing/serverProcess.ts';
-import { folderOfEachTest } from '../../testing/testFolder.ts';
+import { sumOfCounter } from '../../testing/serverProcess.ts';
+import { perTestFolder } from '../../testing/testFolder.ts';
 import { TestService } from '../../testing/testService.ts';
 import { until } from '../../testing/transports.ts';
 
-const directory = folderOfEachTest();
+const directory = perTestFolder();
 /** What is to be closed in the end. */
 let opened: { close(): unknown }[];
 
@@ -157,10 +157,10 @@ describe.each([
     const ended = await Promise.all(hosts.map((host) => host.stop()));
     expect(ended.map(({ code, stderr }) => [code, stderr])).toEqual(hosts.map(() => [0, '']));
     // An order, and a value that is too long; a delegation and answers.
-    expect(summedIn(ended, 'refuse')).toBe(2 * hosts.length);
-    expect(summedIn(ended, 'discard')).toBe(5 * hosts.length);
-    expect(summedIn(ended, 'malformed')).toBeGreaterThan(500);
-    if (!useSsl) expect(summedIn(ended, 'tellBeginning')).toBeGreaterThan(100);
+    expect(sumOfCounter(ended, 'refuse')).toBe(2 * hosts.length);
+    expect(sumOfCounter(ended, 'discard')).toBe(5 * hosts.length);
+    expect(sumOfCounter(ended, 'malformed')).toBeGreaterThan(500);
+    if (!useSsl) expect(sumOfCounter(ended, 'tellBeginning')).toBeGreaterThan(100);
     const { code, stdout } = await ironfleet('check-trace', '--json', ...service.traceFiles);
     expect([code, JSON.parse(stdout).verdict]).toEqual([0, 'legal']);
   });

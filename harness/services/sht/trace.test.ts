@@ -6,7 +6,7 @@ import { SERVICE_TYPE } from '../../../impl/sht/server.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { checkTraces, type TraceReport } from '../../released/builtIn.ts';
 import { endPoint, RECORDED_HOSTS, RecordedHosts } from '../../testing/recordedHosts.ts';
-import { forge, type Line, withDirectory } from '../../testing/traces.ts';
+import { type EditableTraceLine, forge, withDirectory } from '../../testing/traces.ts';
 import { shtTrace } from './trace.ts';
 
 const [A = '', B = '', C = ''] = RECORDED_HOSTS;
@@ -118,10 +118,10 @@ describe('what servers of the hash table record', () => {
     expect(report.actions['ignore']).toBeGreaterThan(0);
   });
 
-  const changing = (change: (lines: Line[]) => void): string =>
+  const changing = (change: (lines: EditableTraceLine[]) => void): string =>
     why(checked(DEFAULT, ([path = '']) => forge(path, change)));
 
-  const last = (lines: readonly Line[], action: string): Line => {
+  const last = (lines: readonly EditableTraceLine[], action: string): EditableTraceLine => {
     const line = lines.findLast((each) => each.action === action);
     if (line === undefined) throw new Error(`no ${action}`);
     return line;

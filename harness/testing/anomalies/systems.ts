@@ -1,4 +1,8 @@
-/** # Four anomalies of Express with PostgreSQL, each described by `requests` and by `clients`, and each also repaired */
+/**
+ * # Four transaction anomalies of an Express API on PostgreSQL
+ *
+ * Each is checked with `requests` and with `clients`, in a broken and a repaired version.
+ */
 import { fileURLToPath } from 'node:url';
 import { definePrograms, postgres } from 'ironfleet/harness';
 
@@ -10,8 +14,8 @@ interface Anomaly<State> {
   handle(state: State, request: string): { readonly state: State; readonly reply: number };
 }
 
-/** The compiler copies neither the API nor its schema. */
-const sourceOf = (name: string): string =>
+/** Resolves a path in the source tree, because the compiler copies neither the API nor its schema to `dist`. */
+const sourcePath = (name: string): string =>
   fileURLToPath(new URL(name, import.meta.url.replace(/\/dist(?=\/harness\/testing\/)/, '')));
 
 async function call(request: string): Promise<unknown> {
@@ -19,12 +23,12 @@ async function call(request: string): Promise<unknown> {
   const response = await fetch(`http://api${path}`, { method });
   const text = await response.text();
   if (text.includes('deadlock')) return text;
-  // Faults cause all other errors.
+  // All other errors are caused by injected faults.
   if (response.status === 500) throw new Error(text);
   return method === 'GET' ? Number(text) : response.status;
 }
 
-function describe<State>(anomaly: string, parts: Anomaly<State>) {
+function defineAnomaly<State>(anomaly: string, parts: Anomaly<State>) {
   const { concurrent, after = [], initial, handle } = parts;
   const checks = {
     requests: { requests: { to: 'http://api', concurrent, after } },
@@ -43,8 +47,8 @@ function describe<State>(anomaly: string, parts: Anomaly<State>) {
       definePrograms<undefined, string, State>({
         name: `${anomaly} by ${by}${REPAIRED && ', repaired'}`,
         programs: {
-          db: postgres({ prepare: sourceOf('schema.sql') }),
-          api: { run: sourceOf('api.js'), env: { REPAIRED } },
+          db: postgres({ prepare: sourcePath('schema.sql') }),
+          api: { run: sourcePath('api.js'), env: { REPAIRED } },
         },
         ...check,
       });
@@ -53,14 +57,14 @@ function describe<State>(anomaly: string, parts: Anomaly<State>) {
 }
 
 export const ANOMALIES = [
-  ...describe('lost update', {
+  ...defineAnomaly('lost update', {
     concurrent: ['POST /deposit'],
     after: ['GET /balance'],
     initial: 100,
     handle: (state, request) =>
       request === 'GET /balance' ? { state, reply: state } : { state: state + 1, reply: 200 },
   }),
-  ...describe('write skew', {
+  ...defineAnomaly('write skew', {
     concurrent: ['POST /leave/ann', 'POST /leave/bob'],
     initial: ['ann', 'bob'],
     handle(state, request) {
@@ -68,12 +72,12 @@ export const ANOMALIES = [
       return others.length > 0 ? { state: others, reply: 200 } : { state, reply: 409 };
     },
   }),
-  ...describe('deadlock', {
+  ...defineAnomaly('deadlock', {
     concurrent: ['POST /transfer/1/2', 'POST /transfer/2/1'],
     initial: 0,
     handle: (state) => ({ state, reply: 200 }),
   }),
-  ...describe<readonly string[]>('check, then insert', {
+  ...defineAnomaly<readonly string[]>('check, then insert', {
     concurrent: ['POST /signup/ann', 'POST /signup/bob'],
     initial: [],
     handle: (state, request) =>

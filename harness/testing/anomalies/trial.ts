@@ -10,20 +10,25 @@ import { formatGaps, gapsIn } from '../../search/campaign/gaps.ts';
 import { campaignAt } from '../../system/system.ts';
 import type { ANOMALIES } from './systems.ts';
 
-type Described = (typeof ANOMALIES)[number]['broken'];
+type AnomalySystem = (typeof ANOMALIES)[number]['broken'];
 
 const MODULE = fileURLToPath(new URL(`systems${extname(import.meta.url)}`, import.meta.url));
 
-export interface Trial {
+export interface AnomalyTrialResult {
   readonly behaviours: number;
-  /** Shrunk. */
+  /** The shrunk counterexample, if any. */
   readonly failure: CampaignFailure | undefined;
-  /** What keeps the campaign from being green, if there is no failure. */
+  /** The coverage gaps that fail the campaign even without a counterexample. */
   readonly fatalGaps: string;
 }
 
 /** `onFound` is called before shrinking begins. */
-export function trial(system: Described, seed: number, runs: number, onFound?: () => void): Trial {
+export function runTrial(
+  system: AnomalySystem,
+  seed: number,
+  runs: number,
+  onFound?: () => void,
+): AnomalyTrialResult {
   let isFound = false;
   const onShrink = (): void => {
     if (!isFound) onFound?.();
@@ -34,15 +39,15 @@ export function trial(system: Described, seed: number, runs: number, onFound?: (
   return { behaviours: tally.behaviours, failure, fatalGaps };
 }
 
-/** How many statements the database receives in the behaviour of a failure. */
-export function statementsIn(
-  { description }: Described,
+/** Returns the number of statements that the database receives in a counterexample. */
+export function countStatements(
+  { description }: AnomalySystem,
   { config, plan }: CampaignFailure,
 ): number {
   // The types of a description matter only to its own functions.
   const deployment = new Deployment(description as AnyPrograms, MODULE);
-  const { judge } = run(deployment, deployment.schema.parse(config), plan.seed, undefined);
-  return judge.steps
+  const { judge: checker } = run(deployment, deployment.schema.parse(config), plan.seed, undefined);
+  return checker.steps
     .flatMap(({ output }) => output)
     .filter((each) => each.type === 'wire' && each.event.type === 'statement').length;
 }

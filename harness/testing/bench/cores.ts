@@ -1,26 +1,25 @@
 /**
- * # What more cores are good for
+ * # Scaling with more cores
  *
- * How many requests a second a service could serve if each of its servers had a core of its own. That can be
- * said on fewer cores, too: by the processor time that each server takes for a request, of which the busiest
- * server has one second in each. Clients are left out of account; they run elsewhere.
+ * Estimates a service's throughput if each server had its own core. The estimate also works on fewer cores: it is the
+ * inverse of the busiest server's CPU time per request. Clients are not counted, because they would run elsewhere.
  *
- * The replicated store is asked in three ways: the leader only; all servers alike, which relay their clients to
- * the leader; and all but the leader, to see what a relayed request costs it. The hash table has all keys on
- * one host, or a third on each of three, with as many requests in flight for each host.
+ * Requests to the replicated store go to the leader only; to all servers equally, which relay them to the leader; or to
+ * all but the leader, to show what a relayed request costs it. The hash table has all keys on one host, or a third on
+ * each of three, with the same number of requests in flight per host.
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
+import { startService } from './services.ts';
 import {
   alternate,
-  type Bench,
-  type Figure,
-  type Rate,
+  type Benchmark,
+  formatStats,
+  type ReportTable,
   ratio,
-  show,
-  type Table,
-} from './figures.ts';
-import { startService } from './services.ts';
-import { SETS, startLoad, type Target } from './storeLoad.ts';
+  type Stats,
+  type Throughput,
+} from './stats.ts';
+import { type LoadTarget, SETS, startLoad } from './storeLoad.ts';
 
 const CLIENTS = 200;
 const SERVERS = 3;
@@ -28,10 +27,16 @@ const KEYS = 10_000;
 const RUNS = 5;
 const WARM_UP_MS = 5000;
 
-/** Sets small values; gives what the busiest server could serve, and the time of each in place of its share. */
-async function startCores(target: Target, inFlight = 1): Promise<() => Promise<Rate>> {
-  const asked = { ...SETS, clients: CLIENTS, inFlight, warmUpMs: 300, measuredMs: 2000 };
-  const measure = await startLoad(target, asked, KEYS);
+/**
+ * Starts a load of small sets. In its results, `rate` is the busiest server's capacity, and `shares` each server's CPU
+ * time per request.
+ */
+async function startCapacityLoad(
+  target: LoadTarget,
+  inFlight = 1,
+): Promise<() => Promise<Throughput>> {
+  const workload = { ...SETS, clients: CLIENTS, inFlight, warmUpMs: 300, measuredMs: 2000 };
+  const measure = await startLoad(target, workload, KEYS);
   await measure({ warmUpMs: WARM_UP_MS, measuredMs: 100 });
   return async () => {
     const { rate, shares } = await measure();
@@ -40,43 +45,43 @@ async function startCores(target: Target, inFlight = 1): Promise<() => Promise<R
   };
 }
 
-const COLUMNS = ['asked', 'µs of each server for a request', 'requests a second', 'ratio'];
+const COLUMNS = ['requests go to', 'µs of each server for a request', 'requests a second', 'ratio'];
 
-const linesOf = (first: Figure, ways: Readonly<Record<string, Figure>>) =>
-  Object.entries(ways).map(([way, figure]) => {
+const linesOf = (baseline: Stats, variants: Readonly<Record<string, Stats>>) =>
+  Object.entries(variants).map(([variant, figure]) => {
     const times = figure.shares.map((time) => (1e6 * time).toFixed(1)).join(', ');
-    return [way, times, show(figure), ratio(figure, first)];
+    return [variant, times, formatStats(figure), ratio(figure, baseline)];
   });
 
-async function benchStore(): Promise<Table> {
+async function benchStore(): Promise<ReportTable> {
   const { target } = await startService('IronRSLKV');
-  const ways = await alternate(
+  const variants = await alternate(
     {
-      'the leader': await startCores(target),
-      'all servers, which relay': await startCores({ ...target, relayedBy: 'all' }),
-      'the others, which relay': await startCores({ ...target, relayedBy: 'others' }),
+      'the leader': await startCapacityLoad(target),
+      'all servers, which relay': await startCapacityLoad({ ...target, relayedBy: 'all' }),
+      'the others, which relay': await startCapacityLoad({ ...target, relayedBy: 'others' }),
     },
     RUNS,
   );
   return {
     title: `Key-value store, a core for each of ${SERVERS} servers, ${CLIENTS} clients; the leader first:`,
     columns: COLUMNS,
-    lines: linesOf(ways['the leader'], ways),
+    lines: linesOf(variants['the leader'], variants),
   };
 }
 
-async function benchTable(): Promise<Table> {
+async function benchTable(): Promise<ReportTable> {
   const start = async (count: number) =>
-    startCores((await startService('IronSHT', { count })).target, count);
-  const ways = await alternate(
+    startCapacityLoad((await startService('IronSHT', { count })).target, count);
+  const variants = await alternate(
     { 'one host': await start(1), 'three hosts': await start(SERVERS) },
     RUNS,
   );
   return {
     title: `Hash table, a core for each host, ${showCount(KEYS)} keys, ${CLIENTS} clients; target 2.5:`,
     columns: COLUMNS,
-    lines: linesOf(ways['one host'], ways),
+    lines: linesOf(variants['one host'], variants),
   };
 }
 
-export const benchCores: Bench = async () => [await benchStore(), await benchTable()];
+export const benchCores: Benchmark = async () => [await benchStore(), await benchTable()];

@@ -1,8 +1,8 @@
 /**
  * # Real database servers
  *
- * What a start costs beside PGlite's, whether two processes have the same behaviours, and whether anything grows in a
- * long campaign. `databases=20,500` compares 20 seeds of each server, and watches 500 behaviours.
+ * Compares start-up cost with PGlite's, checks that two processes produce the same behaviours, and looks for leaks in a
+ * long campaign. `databases=20,500` compares 20 seeds for each server, and monitors 500 behaviours.
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
@@ -16,23 +16,23 @@ import type { AnyPrograms } from '../../programs/description.ts';
 import { Random } from '../../simulation/random.ts';
 import { FOLDER } from '../durability/systems.ts';
 import { ROOT } from '../pages.ts';
+import { processTree, treeCpuSeconds, treeResidentBytes } from './processTree.ts';
 import {
   alternate,
   type BenchOptions,
-  beside,
-  type Row,
+  formatComparison,
+  formatStats,
+  type ReportRow,
+  type ReportTable,
   row,
-  show,
-  type Table,
-} from './figures.ts';
-import { processTree, treeResidentBytes, treeSeconds } from './processTree.ts';
+} from './stats.ts';
 
 const [SEEDS, BEHAVIOURS] = [100, 10_000];
-/** Processor time is counted in hundredths of a second, so each measurement has several starts. */
+/** CPU time has a resolution of 10 ms, so each measurement covers several starts. */
 const [RUNS, STARTS] = [5, 10];
 
-/** A behaviour with the server alone, long enough for it to listen. */
-function startOf(db: AnyPrograms['programs'][string]): () => number {
+/** Returns a function that measures the CPU milliseconds of a behaviour in which the server only starts and listens. */
+function startupBenchmark(db: AnyPrograms['programs'][string]): () => number {
   const description = { name: 'start', programs: { db } };
   const deployment = new Deployment(description, `${ROOT}/harness/examples/jobs/jobs.ts`);
   const scenario = {
@@ -40,49 +40,51 @@ function startOf(db: AnyPrograms['programs'][string]): () => number {
     ...{ healsAt: 0, endsAt: 250 },
   };
   const start = (seed: number): void => {
-    const { refusal } = run(deployment, scenario, seed, undefined);
-    if (refusal) throw refusal;
+    const { refusal: violation } = run(deployment, scenario, seed, undefined);
+    if (violation) throw violation;
   };
   start(0);
   return () => {
-    const began = treeSeconds();
+    const startedAt = treeCpuSeconds();
     for (let seed = 1; seed <= STARTS; seed++) start(seed);
-    return (1_000 * (treeSeconds() - began)) / STARTS;
+    return (1_000 * (treeCpuSeconds() - startedAt)) / STARTS;
   };
 }
 
-export async function benchDatabaseStarts(): Promise<readonly Row[]> {
-  const pglite = startOf({ run: './postgres.ts', prepare: './schema.ts' });
-  const rows: Row[] = [];
+export async function benchDatabaseStarts(): Promise<readonly ReportRow[]> {
+  const pglite = startupBenchmark({ run: './postgres.ts', prepare: './schema.ts' });
+  const rows: ReportRow[] = [];
   for (const kind of DATABASE_KINDS) {
     const { ours, other } = await alternate(
-      { ours: startOf({ database: { kind } }), other: pglite },
+      { ours: startupBenchmark({ database: { kind } }), other: pglite },
       RUNS,
     );
-    const what = `${DATABASES[kind].title}: ms of processor time a start`;
-    rows.push(row(what, show(ours), beside('PGlite', ours, other)));
+    const label = `${DATABASES[kind].title}: ms of processor time a start`;
+    rows.push(row(label, formatStats(ours), formatComparison('PGlite', ours, other)));
   }
   return rows;
 }
 
-/** Two processes at once, each with its own `prepare`. One takes the seeds backwards, so that leftovers would show. */
+/**
+ * Runs two processes concurrently, each with its own `prepare`. One runs the seeds in reverse, to expose leaked state.
+ */
 export async function benchSameBehaviours({
   quick,
   numbers,
-}: BenchOptions): Promise<readonly Row[]> {
+}: BenchOptions): Promise<readonly ReportRow[]> {
   const [count = quick ? 5 : SEEDS] = numbers;
   const seeds = Array.from({ length: count }, (_, index) => index + 1);
   const module = JSON.stringify(new URL('../durability/digests.js', import.meta.url));
-  const rows: Row[] = [];
+  const rows: ReportRow[] = [];
   for (const kind of DATABASE_KINDS) {
-    const digestsOf = async (some: readonly number[]): Promise<readonly string[]> => {
-      const source = `import(${module}).then(({ digestsOf }) => console.log(digestsOf('${kind}', [${some}]).join()))`;
+    const digestsOf = async (seedList: readonly number[]): Promise<readonly string[]> => {
+      const source = `import(${module}).then(({ digestsOf }) => console.log(digestsOf('${kind}', [${seedList}]).join()))`;
       return (await promisify(execFile)(process.execPath, ['-e', source])).stdout.trim().split(',');
     };
     const [one, other] = await Promise.all([digestsOf(seeds), digestsOf(seeds.toReversed())]);
     const same = one.filter((digest, index) => digest === other.at(-1 - index)).length;
-    const what = `${DATABASES[kind].title}: seeds with the same behaviour in two processes`;
-    rows.push(row(what, `${same} of ${count}`));
+    const label = `${DATABASES[kind].title}: seeds with the same behaviour in two processes`;
+    rows.push(row(label, `${same} of ${count}`));
   }
   return rows;
 }
@@ -91,7 +93,7 @@ export async function benchSameBehaviours({
 export async function benchDatabaseGrowth({
   quick,
   numbers,
-}: BenchOptions): Promise<readonly Table[]> {
+}: BenchOptions): Promise<readonly ReportTable[]> {
   const [, count = quick ? 100 : BEHAVIOURS] = numbers;
   const programs = {
     db: postgres({ prepare: './schema.sql', crashes: true }),
@@ -102,11 +104,11 @@ export async function benchDatabaseGrowth({
   const lines: string[][] = [];
   for (let seed = 1; seed <= count; seed++) {
     const scenario = deployment.draw(new Random(seed), undefined);
-    const { order, refusal } = run(deployment, scenario, seed, undefined);
-    if (refusal) throw refusal;
+    const { order: setup, refusal: violation } = run(deployment, scenario, seed, undefined);
+    if (violation) throw violation;
     await nextTurn();
     if (seed % Math.ceil(count / 10) !== 0) continue;
-    const folder = order.machines[0]?.database?.temporary ?? '';
+    const folder = setup.machines[0]?.database?.temporary ?? '';
     const kilobytes = Number.parseInt(`${execFileSync('du', ['-sk', folder])}`, 10);
     const used = [processTree().length, readdirSync('/proc/self/fd').length];
     lines.push(

@@ -1,10 +1,10 @@
 /**
- * # A bare echo
+ * # A bare echo server
  *
- * Answers requests of one length with replies of another, as each request says in its first bytes, and with
- * one write for all that came together: what a server in Node could do at most here if it had nothing to do.
+ * An upper bound on the throughput of a Node server on this machine. The first bytes of a request specify the request
+ * and reply lengths. Requests that arrive together are answered with one write.
  *
- * This module is the server's program, too. It prints its port.
+ * This module is also the server's entry point. The server prints its port.
  */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
@@ -12,26 +12,26 @@ import { createServer as createTlsServer } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { createClientCredentials } from '../../../impl/identity/certificate.ts';
 import { ServerProcess } from '../serverProcess.ts';
-import type { Target } from './storeLoad.ts';
+import type { LoadTarget } from './storeLoad.ts';
 
 const PROGRAM = fileURLToPath(import.meta.url);
 
 /**
- * Starts the server, for messages of this length or else as long as those of the hash table. `prefix` is a
- * command that runs it in its place.
+ * Starts the server. `frameBytes` defaults to the lengths of the hash table's messages. `prefix` is a wrapper command,
+ * such as `taskset`.
  */
 export async function startEcho(
   useTls: boolean,
   frameBytes?: number,
   prefix: readonly string[] = [],
-): Promise<Target> {
+): Promise<LoadTarget> {
   const server = new ServerProcess([PROGRAM, `${useTls}`], {}, prefix);
-  await server.printed('\n');
+  await server.waitForOutput('\n');
   return { type: 'echo', port: Number(server.stdout), useTls, frameBytes, pids: [server.pid] };
 }
 
-function answer(socket: Socket): void {
-  /** How long requests and replies are, and how much has come of a request that is not complete. */
+function serveConnection(socket: Socket): void {
+  /** `pending` is the number of bytes received of an incomplete request. */
   let [requestBytes, replyBytes, pending] = [0, 0, 0];
   let replies = Buffer.alloc(0);
   socket.setNoDelay(true);
@@ -49,7 +49,9 @@ function answer(socket: Socket): void {
 if (process.argv[1] === PROGRAM) {
   const useTls = process.argv[2] === 'true';
   const pfx = useTls && Buffer.from((await createClientCredentials(new Date())).pkcs12);
-  const server = pfx ? createTlsServer({ pfx, passphrase: '' }, answer) : createServer(answer);
+  const server = pfx
+    ? createTlsServer({ pfx, passphrase: '' }, serveConnection)
+    : createServer(serveConnection);
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   process.stdout.write(`${(server.address() as AddressInfo).port}\n`);

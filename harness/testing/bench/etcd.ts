@@ -1,34 +1,32 @@
 /**
- * # etcd, as a peer
+ * # etcd as a baseline
  *
- * Three members of Debian's etcd on loopback, and `h2load`, which asks the leader over gRPC with as many
- * connections as there are clients, one request in flight on each. What they store is as long as what ours
- * store.
+ * Runs three members of Debian's etcd on loopback. `h2load` sends gRPC requests to the leader, with one connection per
+ * client and one request in flight on each. Values have the same size as in our benchmarks.
  */
 import { execFile, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { vacantPorts } from '../serverProcess.ts';
+import { freePorts } from '../serverProcess.ts';
 import { field, grpcMessage } from './etcdClient.ts';
 import { isInstalled } from './machine.ts';
 
 const MEMBERS = 3;
-/** How long a cluster may take to have a leader, in milliseconds. */
-const LEADER_MS = 20_000;
+const ELECTION_TIMEOUT_MS = 20_000;
 
-/** Has a number of clients put a value or get it for some seconds; gives the requests a second. Gets are linearizable. */
-export type AskEtcd = (
+/** Runs puts or linearizable gets for `seconds`. Returns the requests per second. */
+export type EtcdLoad = (
   clients: number,
   seconds: number,
   operation?: 'put' | 'get',
 ) => Promise<number>;
 
-/** Starts a cluster with its data in this folder and waits for its leader. Gives nothing if this machine lacks etcd. */
+/** Starts a cluster with its data in `folder` and waits for a leader. Returns `undefined` if etcd is not installed. */
 export async function startEtcdCluster(folder: string) {
   if (!isInstalled('etcd')) return undefined;
-  const ports = await vacantPorts(2 * MEMBERS);
+  const ports = await freePorts(2 * MEMBERS);
   const urls = ports.map((port) => `http://127.0.0.1:${port}`);
   const [clientUrls, peerUrls] = [urls.slice(0, MEMBERS), urls.slice(MEMBERS)];
   const pids = clientUrls.map((url, index) => {
@@ -47,14 +45,14 @@ export async function startEtcdCluster(folder: string) {
     const args = Object.entries(options).map(([key, value]) => `--${key}=${value}`);
     return spawn('etcd', args, { stdio: 'ignore' }).pid ?? 0;
   });
-  return { leader: await leaderAmong(clientUrls), pids };
+  return { leader: await waitForLeader(clientUrls), pids };
 }
 
 /**
- * Starts a cluster for `h2load`, with values of this length. Gives nothing if this machine lacks one of the programs;
- * Debian's packages are `etcd-server` and `nghttp2-client`.
+ * Starts a cluster, and returns a function that runs `h2load` against it. Returns `undefined` if either program is
+ * missing; the Debian packages are `etcd-server` and `nghttp2-client`.
  */
-export async function startEtcd(folder: string, valueBytes: number): Promise<AskEtcd | undefined> {
+export async function startEtcd(folder: string, valueBytes: number): Promise<EtcdLoad | undefined> {
   const cluster = isInstalled('h2load') ? await startEtcdCluster(folder) : undefined;
   if (cluster === undefined) return undefined;
   const key = field(1, Buffer.from('aaa'));
@@ -83,9 +81,13 @@ export async function startEtcd(folder: string, valueBytes: number): Promise<Ask
   };
 }
 
-/** The URL of the member that leads. */
-async function leaderAmong(urls: readonly string[]): Promise<string> {
-  for (const end = performance.now() + LEADER_MS; performance.now() < end; await sleep(200)) {
+/** Returns the leader's URL. */
+async function waitForLeader(urls: readonly string[]): Promise<string> {
+  for (
+    const deadline = performance.now() + ELECTION_TIMEOUT_MS;
+    performance.now() < deadline;
+    await sleep(200)
+  ) {
     for (const url of urls) {
       const response = await fetch(`${url}/v3/maintenance/status`, { method: 'POST', body: '{}' })
         .then((answer) => answer.json() as Promise<Status>)

@@ -9,15 +9,18 @@ import { type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { after } from '../../../impl/rsl/client/storeClient.ts';
 import type { BenchClient } from './storeClients.ts';
 
-/** A field of less than 128 bytes. In the requests of `etcdserverpb`, field 1 is the key, and 2 a value or the end of a range. */
+/**
+ * Encodes a protobuf field of under 128 bytes. In `etcdserverpb` requests, field 1 is the key, and 2 a value or range
+ * end.
+ */
 export const field = (number: number, content: Uint8Array): Buffer =>
   Buffer.concat([Buffer.of((number << 3) | 2, content.length), content]);
 
-const HEADER = 5;
+const HEADER_BYTES = 5;
 
 export function grpcMessage(fields: readonly Buffer[]): Buffer {
   const content = Buffer.concat(fields);
-  const header = Buffer.alloc(HEADER);
+  const header = Buffer.alloc(HEADER_BYTES);
   header.writeUInt32BE(content.length, 1);
   return Buffer.concat([header, content]);
 }
@@ -32,8 +35,8 @@ export async function connectToEtcd(url: string): Promise<BenchClient> {
       'content-type': 'application/grpc',
       te: 'trailers',
     });
-  const call = async (method: string, key: string, ...more: readonly Buffer[]): Promise<void> => {
-    const stream = open(method).end(grpcMessage([field(1, Buffer.from(key)), ...more]));
+  const call = async (method: string, key: string, ...fields: readonly Buffer[]): Promise<void> => {
+    const stream = open(method).end(grpcMessage([field(1, Buffer.from(key)), ...fields]));
     const [trailers] = await once(stream.resume(), 'trailers');
     if (trailers['grpc-status'] !== '0') throw new Error(`etcd: ${trailers['grpc-message']}`);
   };
@@ -45,13 +48,16 @@ export async function connectToEtcd(url: string): Promise<BenchClient> {
       const range = Buffer.concat([field(1, Buffer.from(prefix)), field(2, after(prefix))]);
       stream.write(grpcMessage([field(1, range)]));
       signal.addEventListener('abort', () => stream.close(constants.NGHTTP2_CANCEL));
-      let rest: Buffer = Buffer.alloc(0);
+      let buffered: Buffer = Buffer.alloc(0);
       stream.on('data', (chunk: Buffer) => {
-        rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
-        while (rest.length >= HEADER && rest.length >= HEADER + rest.readUInt32BE(1)) {
-          const end = HEADER + rest.readUInt32BE(1);
-          forEachEvent(rest.subarray(HEADER, end), onChange);
-          rest = rest.subarray(end);
+        buffered = buffered.length === 0 ? chunk : Buffer.concat([buffered, chunk]);
+        while (
+          buffered.length >= HEADER_BYTES
+          && buffered.length >= HEADER_BYTES + buffered.readUInt32BE(1)
+        ) {
+          const end = HEADER_BYTES + buffered.readUInt32BE(1);
+          forEachEvent(buffered.subarray(HEADER_BYTES, end), onChange);
+          buffered = buffered.subarray(end);
         }
       });
       return once(stream, 'data');
@@ -59,16 +65,16 @@ export async function connectToEtcd(url: string): Promise<BenchClient> {
   };
 }
 
-/** Events are field 11 of a `WatchResponse`. Its other fields are numbers, or have a length too. */
+/** Events are field 11 of a `WatchResponse`. All its fields are varints or length-delimited. */
 function forEachEvent(response: Buffer, onEvent: () => void): void {
-  let at = 0;
+  let offset = 0;
   const varint = (): number => {
-    const byte = response.readUInt8(at++);
+    const byte = response.readUInt8(offset++);
     return byte < 128 ? byte : byte - 128 + 128 * varint();
   };
-  while (at < response.length) {
+  while (offset < response.length) {
     const [tag, length] = [varint(), varint()];
-    if (tag % 8 === 2) at += length;
+    if (tag % 8 === 2) offset += length;
     if (tag >> 3 === 11) onEvent();
   }
 }

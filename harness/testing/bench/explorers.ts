@@ -1,12 +1,11 @@
 /**
- * # How fast the explorer explores
+ * # Explorer throughput
  *
- * Distinct states per second of one core, with every invariant and B3 and B4 checked: on the lock,
- * beside the textbook's model of the same system, and on parts of the replicated service. Processor
- * time is counted, not the time on the wall.
+ * Measures distinct states per second of CPU time, with all invariants, B3 and B4 checked: for the lock, compared with
+ * the textbook model of the same system, and for parts of the replicated service.
  *
- * And distinct states per second on the wall: the lock beside spin, and the replicated service with all cores
- * beside one. So nothing else should run.
+ * Also measures distinct states per second of wall time: the lock compared with spin, and the replicated service on all
+ * cores compared with one. The machine should therefore be idle.
  */
 import { execFile } from 'node:child_process';
 import { availableParallelism } from 'node:os';
@@ -24,14 +23,22 @@ import {
 } from '../../services/lock/explorer/model.ts';
 import { loadSystem } from '../../system/load.ts';
 import { CLI } from '../serverProcess.ts';
-import { alternate, beside, type Figure, figure, type Row, row, show } from './figures.ts';
 import { processorTime } from './processors.ts';
 import { spinVerifier } from './spin.ts';
+import {
+  alternate,
+  formatComparison,
+  formatStats,
+  type ReportRow,
+  row,
+  type Stats,
+  summarise,
+} from './stats.ts';
 
 const TARGET = 300_000;
 const RSL_TARGET = 150_000;
-/** How many times as fast two cores should be as one. */
-const FASTER = 1.8;
+/** For two cores, relative to one. */
+const TARGET_SPEEDUP = 1.8;
 
 const RUNS = 5;
 const LARGE = { hosts: 10, epochs: 1_000, compatible: false };
@@ -40,17 +47,18 @@ const SMALL = { hosts: 6, epochs: 20, compatible: false };
 /** In seconds. */
 const wallTime = (): number => performance.now() / 1e3;
 
-/** Explores a model, which must be new, for a model remembers. */
+/** `model` must be a fresh instance, because models cache their results. */
 function statesPerSecond<State, Label>(model: Model<State, Label>, clock = processorTime): number {
   const before = clock();
   const { distinctStates, counterexample, complete } = explore(model);
-  if (counterexample !== undefined || !complete) throw new Error('a model was refused');
+  if (counterexample !== undefined || !complete)
+    throw new Error('the exploration found a violation or was incomplete');
   return distinctStates / (clock() - before);
 }
 
-function inSomeRuns<State, Label>(model: () => Model<State, Label>): Figure {
+function measureModel<State, Label>(model: () => Model<State, Label>): Stats {
   statesPerSecond(model());
-  return figure(Array.from({ length: RUNS }, () => statesPerSecond(model())));
+  return summarise(Array.from({ length: RUNS }, () => statesPerSecond(model())));
 }
 
 /** The first instance of the replicated service with these settings. */
@@ -60,7 +68,9 @@ async function rslInstance(settings: CampaignSettings) {
   return instance;
 }
 
-/** States per second of all instances of the replicated service on the first cores, the command's start included. */
+/**
+ * Explores all RSL instances on the first `cores` cores. Returns states per second, including the command's start-up.
+ */
 async function statesPerSecondOn(cores: number): Promise<number> {
   const command = [process.execPath, CLI, 'explore', 'rsl', '--json', '--no-liveness'];
   const started = wallTime();
@@ -76,14 +86,16 @@ async function statesPerSecondOn(cores: number): Promise<number> {
   return instances.reduce((sum, { distinctStates }) => sum + distinctStates, 0) / seconds;
 }
 
-export async function benchExplorer(): Promise<readonly Row[]> {
-  const large = inSomeRuns(() => lockModel(LARGE));
-  const small = inSomeRuns(() => lockModel(SMALL));
-  const textbook = inSomeRuns(() => textbookModel(instanceRefinement(SMALL), forgedPackets(SMALL)));
-  // Paxos, and the whole with its clients and its timers.
+export async function benchExplorer(): Promise<readonly ReportRow[]> {
+  const large = measureModel(() => lockModel(LARGE));
+  const small = measureModel(() => lockModel(SMALL));
+  const textbook = measureModel(() =>
+    textbookModel(instanceRefinement(SMALL), forgedPackets(SMALL)),
+  );
+  // Paxos alone, and the full service with clients and timers.
   const parts = await Promise.all(['takeover', 'service'].map((part) => rslInstance({ part })));
   const partRows = parts.map((part) =>
-    row(`explore rsl, ${part.name}: the same`, show(inSomeRuns(() => part.model()))),
+    row(`explore rsl, ${part.name}: the same`, formatStats(measureModel(() => part.model()))),
   );
   const { hosts, epochs } = LARGE;
   const spin = spinVerifier(hosts, epochs);
@@ -102,29 +114,29 @@ export async function benchExplorer(): Promise<readonly Row[]> {
   return [
     row(
       'explore lock, 10 hosts, 1,000 epochs: distinct states per second and core, all checks',
-      show(large),
+      formatStats(large),
       `target ${showCount(TARGET)}: ${(large.median / TARGET).toFixed(2)} times`,
     ),
     row(
       'explore lock, 6 hosts, 20 epochs: the same',
-      show(small),
-      `the textbook’s model: ${show(textbook)}`,
+      formatStats(small),
+      `the textbook’s model: ${formatStats(textbook)}`,
     ),
     ...partRows,
     row(
-      `explore lock, ${hosts} hosts, ${showCount(epochs)} epochs: distinct states per second on the wall`,
-      show(rates.lock),
-      `spin: ${typeof spin === 'string' ? spin : show(rates.spin)}`,
+      `explore lock, ${hosts} hosts, ${showCount(epochs)} epochs: distinct states per second of wall time`,
+      formatStats(rates.lock),
+      `spin: ${typeof spin === 'string' ? spin : formatStats(rates.spin)}`,
     ),
     row(
       'explore rsl --part restart --restarts 2, 3 replicas: the same',
-      show(rates.rsl),
+      formatStats(rates.rsl),
       `target ${showCount(RSL_TARGET)}`,
     ),
     row(
       `explore rsl, all instances on ${cores} cores: the same`,
-      show(rates.all),
-      `${beside('on one core', rates.all, rates.one)}, target ${FASTER} on 2 cores`,
+      formatStats(rates.all),
+      `${formatComparison('on one core', rates.all, rates.one)}, target ${TARGET_SPEEDUP} on 2 cores`,
     ),
   ];
 }
@@ -133,8 +145,8 @@ const DESCRIBED_TARGET = 50_000;
 /** Raft and the lease have more states than can be explored. */
 const DESCRIBED_STATES = 1_500_000;
 
-/** Systems that are described in one file, beside the lock's model, in turn. */
-export async function benchDescribedExplorer(): Promise<readonly Row[]> {
+/** Compares single-file system descriptions with the lock's model, in alternating runs. */
+export async function benchDescribedExplorer(): Promise<readonly ReportRow[]> {
   const measurements: Record<string, () => number> = {
     lock: () => statesPerSecond(lockModel(LARGE)),
   };
@@ -146,17 +158,17 @@ export async function benchDescribedExplorer(): Promise<readonly Row[]> {
     if (instance === undefined) throw new Error(`${name} has no instance`);
     measurements[name] = () => {
       const before = processorTime();
-      const found = explore(instance.model(), { maxStates: DESCRIBED_STATES, maxMemory: 2 ** 30 });
-      if (found.counterexample !== undefined) throw new Error(`${name} was refused`);
-      return found.distinctStates / (processorTime() - before);
+      const result = explore(instance.model(), { maxStates: DESCRIBED_STATES, maxMemory: 2 ** 30 });
+      if (result.counterexample !== undefined) throw new Error(`${name} has a violation`);
+      return result.distinctStates / (processorTime() - before);
     };
   }
   const { lock, ...others } = await alternate(measurements, 3);
-  return Object.entries(others).map(([name, found]) =>
+  return Object.entries(others).map(([name, result]) =>
     row(
       `explore ${name}, described in one file: distinct states per second and core`,
-      show(found),
-      `${beside('the built-in lock', found, lock as Figure)}; target ${showCount(DESCRIBED_TARGET)}`,
+      formatStats(result),
+      `${formatComparison('the built-in lock', result, lock as Stats)}; target ${showCount(DESCRIBED_TARGET)}`,
     ),
   );
 }

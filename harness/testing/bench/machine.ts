@@ -1,4 +1,4 @@
-/** # What benchmarks use of the machine, and how they clean up */
+/** # Installed programs, temporary folders and clean-up for benchmarks */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,7 +7,7 @@ import { join } from 'node:path';
 export const isInstalled = (program: string): boolean =>
   spawnSync(program, ['--version']).error === undefined;
 
-/** Folders in this one are not on a disk. */
+/** A RAM-backed file system. */
 export const IN_MEMORY = '/dev/shm';
 
 const folders: string[] = [];
@@ -23,7 +23,7 @@ export function deleteFolders(): void {
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 }
 
-/** Ends the servers and clients that are being measured; gives how many there were. */
+/** Kills all child processes, and returns their number. */
 export function killChildren(): number {
   const list = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8');
   const children = list.split(' ').filter(Boolean);

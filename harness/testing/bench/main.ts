@@ -1,11 +1,11 @@
 /**
  * # `npm run bench`
  *
- * Measures what the project promises to be fast at, each figure beside a peer or a limit measured
- * in the same run, for absolute numbers do not travel from machine to machine.
+ * Measures the project's performance claims. Each result is shown with a baseline or an upper bound from the same run,
+ * because absolute numbers are not comparable between machines.
  *
  *     npm run bench -- sht                  one benchmark
- *     npm run bench -- memory=600           for 600 seconds; its module says what its numbers are
+ *     npm run bench -- memory=600           for 600 seconds; each module documents its arguments
  */
 import { availableParallelism, cpus, release } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,7 +18,6 @@ import { benchDatabaseGrowth, benchDatabaseStarts, benchSameBehaviours } from '.
 import { benchEarlier } from './earlier.ts';
 import { benchExpiry } from './expiry.ts';
 import { benchDescribedExplorer, benchExplorer } from './explorers.ts';
-import type { Bench, Row, Table } from './figures.ts';
 import { benchLeaderLoss } from './leaderLoss.ts';
 import { benchLockServers } from './lockServers.ts';
 import { benchLongValues } from './longValues.ts';
@@ -35,10 +34,11 @@ import { benchRslDisk } from './rslDisk.ts';
 import { benchSearch } from './search.ts';
 import { benchSht } from './sht.ts';
 import { benchShtMove } from './shtMove.ts';
+import type { Benchmark, ReportRow, ReportTable } from './stats.ts';
 import { benchTraces } from './traces.ts';
 import { benchWatching } from './watching.ts';
 
-const BENCHES: Readonly<Record<string, readonly Bench[]>> = {
+const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   anomalies: [benchAnomalies],
   campaign: [benchCampaigns],
   cores: [benchCores],
@@ -70,8 +70,8 @@ const BENCHES: Readonly<Record<string, readonly Bench[]>> = {
   watching: [benchWatching],
 };
 
-/** What a figure depends on besides the code. */
-const machine = (): string =>
+/** Describes the environment, which affects the results. */
+const describeMachine = (): string =>
   [
     new Date().toISOString().slice(0, 10),
     `Node ${process.versions.node}`,
@@ -88,42 +88,42 @@ async function main(): Promise<number> {
     },
     allowPositionals: true,
   });
-  const asked = new Map(
+  const selected = new Map(
     positionals.map((text) => {
       const [name = '', numbers] = text.split('=');
       return [name, numbers === undefined ? [] : numbers.split(',').map(Number)] as const;
     }),
   );
-  const unknown = [...asked.keys()].find((name) => !Object.hasOwn(BENCHES, name));
+  const unknown = [...selected.keys()].find((name) => !Object.hasOwn(BENCHMARKS, name));
   if (unknown !== undefined) {
-    const known = Object.keys(BENCHES).join(', ');
+    const known = Object.keys(BENCHMARKS).join(', ');
     process.stderr.write(`ERROR - there is no benchmark "${unknown}"; choose among: ${known}\n`);
     return 2;
   }
-  const rows: Row[] = [];
-  const tables: Table[] = [];
+  const rows: ReportRow[] = [];
+  const tables: ReportTable[] = [];
   const report = (): string => {
-    const found = { machine: machine(), command: 'npm run bench', rows, tables };
-    return values.json ? `${JSON.stringify(found)}\n` : markdown(found);
+    const result = { machine: describeMachine(), command: 'npm run bench', rows, tables };
+    return values.json ? `${JSON.stringify(result)}\n` : formatMarkdown(result);
   };
-  const interrupted = (signal: StopSignal): void => {
-    process.stderr.write('Interrupted: this is what had been measured\n');
+  const onInterrupt = (signal: StopSignal): void => {
+    process.stderr.write('Interrupted: printing the results so far\n');
     process.stdout.write(report(), () => process.exit(exitCodeOf(signal)));
   };
   process.once('exit', () => {
     killChildren();
     deleteFolders();
   });
-  for (const [name, parts] of Object.entries(BENCHES)) {
-    if (asked.size > 0 && !asked.has(name)) continue;
+  for (const [name, parts] of Object.entries(BENCHMARKS)) {
+    if (selected.size > 0 && !selected.has(name)) continue;
     process.stderr.write(`measuring ${name} …\n`);
     for (const bench of parts) {
-      // Some compute in this thread. Until they are done, a signal without a handler ends them.
-      const measured = bench({ quick: values.quick, numbers: asked.get(name) ?? [] });
-      for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, interrupted);
-      for (const found of await measured) {
-        if ('what' in found) rows.push(found);
-        else tables.push(found);
+      // Some benchmarks block this thread. Handlers are installed afterwards, so that a signal can still kill those.
+      const measured = bench({ quick: values.quick, numbers: selected.get(name) ?? [] });
+      for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, onInterrupt);
+      for (const result of await measured) {
+        if ('what' in result) rows.push(result);
+        else tables.push(result);
       }
       process.removeAllListeners('SIGINT').removeAllListeners('SIGTERM');
       while (killChildren() > 0) await sleep(10);
@@ -136,22 +136,22 @@ async function main(): Promise<number> {
 
 interface Report {
   readonly machine: string;
-  readonly rows: readonly Row[];
-  readonly tables: readonly Table[];
+  readonly rows: readonly ReportRow[];
+  readonly tables: readonly ReportTable[];
 }
-function markdown({ machine, rows, tables }: Report): string {
+function formatMarkdown({ machine, rows, tables }: Report): string {
   const lines = [`Measured on ${machine}. Medians, with the range of the runs.`, ''];
   if (rows.length > 0) {
     const cells = rows.map(({ what, figure, beside }) => [what, figure, beside]);
-    lines.push(...grid(['what', 'figure', 'beside'], cells), '');
+    lines.push(...formatTable(['what', 'figure', 'beside'], cells), '');
   }
   for (const { title, columns, lines: cells } of tables) {
-    lines.push(title, '', ...grid(columns, cells), '');
+    lines.push(title, '', ...formatTable(columns, cells), '');
   }
   return lines.join('\n');
 }
 
-const grid = (
+const formatTable = (
   columns: readonly string[],
   lines: readonly (readonly string[])[],
 ): readonly string[] =>
@@ -160,7 +160,7 @@ const grid = (
 try {
   process.exitCode = await main();
 } catch (error) {
-  // An option that there is not.
+  // An unknown or invalid option.
   if (!`${(error as NodeJS.ErrnoException).code}`.startsWith('ERR_PARSE_ARGS')) throw error;
   process.stderr.write(`ERROR - ${(error as Error).message}\n`);
   process.exitCode = 2;

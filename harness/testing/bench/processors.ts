@@ -1,10 +1,10 @@
 /**
- * # Processors
+ * # CPU pinning and usage
  *
- * Which ones processes run on, and how busy they are, to tell what is the bottleneck.
+ * Pins processes to processors, and measures how busy they are to find the bottleneck.
  *
- * A load is kept to one processor and servers to the others. Otherwise it is up to chance whether both
- * share one. With few requests in flight that makes a difference of four, for then no processor has to be
+ * The load generator is pinned to one processor and the servers to the others. Otherwise they might or might not share
+ * one. With few requests in flight, sharing changes the result by a factor of four, because no processor has to be
  * woken from sleep.
  */
 import { readFileSync } from 'node:fs';
@@ -19,14 +19,14 @@ const processors = availableParallelism();
 
 const canPin = processors > 1 && isInstalled('taskset');
 
-/** The processor of each of several servers: another for each, as long as there are any. */
+/** Assigns processors to servers round-robin, skipping the load generator's. */
 export function serverProcessor(index: number): number {
-  const place = index % (processors - 1);
-  return place < LOAD_PROCESSOR ? place : place + 1;
+  const slot = index % (processors - 1);
+  return slot < LOAD_PROCESSOR ? slot : slot + 1;
 }
 
-/** What to put before a command to keep it to a processor, where this machine can. */
-export const pinned = (processor: number): readonly string[] =>
+/** Returns the command prefix that pins a process, or an empty one if pinning is unavailable. */
+export const pinPrefix = (processor: number): readonly string[] =>
   canPin ? ['taskset', '--cpu-list', `${processor}`] : [];
 
 /** The processor time of this process so far, in seconds. */
@@ -35,18 +35,17 @@ export function processorTime(): number {
   return (user + system) / 1e6;
 }
 
-/** Shares of a processor, for a reader. */
-export const percents = (shares: readonly number[]): readonly string[] =>
+export const formatPercents = (shares: readonly number[]): readonly string[] =>
   shares.map((share) => `${showCount(100 * share)} %`);
 
-/** The system counts in hundredths of a second. */
+/** The kernel counts CPU time in hundredths of a second. */
 const TICKS_PER_SECOND = 100;
 
-/** How long a process has run on processors so far, in seconds; 0 if it has ended. */
+/** Returns a process's CPU time so far, or 0 if it has exited. */
 function processorSeconds(pid: number): number {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    // The name stands in brackets and may contain anything; the 14th and 15th field are meant.
+    // Skip the name, which is in parentheses and may contain anything. Fields 14 and 15 are utime and stime.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
   } catch {
@@ -57,24 +56,24 @@ function processorSeconds(pid: number): number {
 const PERIOD_MS = 100;
 
 /**
- * Watches processes until the function is called that it gives. This tells how long that was, and which
- * share of a processor each process had.
+ * Starts sampling CPU usage. The returned function stops sampling, and returns the elapsed time and each process's
+ * share of a processor.
  */
 export function watchProcessors(
   pids: readonly number[],
 ): () => { readonly seconds: number; readonly shares: readonly number[] } {
   const first = pids.map(processorSeconds);
-  const began = performance.now();
+  const startedAt = performance.now();
   let latest = first;
-  const look = (): void => {
-    // Of a process that has ended, the time that it had before counts.
+  const sample = (): void => {
+    // A process that has exited keeps its last sample.
     latest = pids.map((pid, index) => Math.max(processorSeconds(pid), latest[index] ?? 0));
   };
-  const timer = setInterval(look, PERIOD_MS);
+  const timer = setInterval(sample, PERIOD_MS);
   return () => {
     clearInterval(timer);
-    look();
-    const seconds = (performance.now() - began) / 1000;
+    sample();
+    const seconds = (performance.now() - startedAt) / 1000;
     return {
       seconds,
       shares: latest.map((total, index) => (total - (first[index] ?? 0)) / seconds),

@@ -1,8 +1,8 @@
 /**
- * # Whole programs
+ * # The cost of simulating complete programs
  *
- * What an event of the simulated world costs, beside the same programs on real sockets; and a start of a program,
- * beside that of a process.
+ * Compares the cost of a simulated event with that of the same program on real sockets, and the start of a simulated
+ * program with that of a process.
  */
 import { spawnSync } from 'node:child_process';
 import { symlinkSync, writeFileSync } from 'node:fs';
@@ -14,33 +14,33 @@ import { REPLICA_TRACES } from '../../services/rsl/trace.ts';
 import { serverPrograms } from '../../services/servers/campaign.ts';
 import { Random } from '../../simulation/random.ts';
 import { ROOT } from '../pages.ts';
-import { alternate, beside, type Row, row, show } from './figures.ts';
 import { newFolder } from './machine.ts';
+import { alternate, formatComparison, formatStats, type ReportRow, row } from './stats.ts';
 
 const [RUNS, ROUNDS] = [5, 3_000];
 
-/** Each prints the microseconds of processor time that its rounds took; a round is two events. */
-const timed = (setUp: string, round: string): string => `${setUp}
+/** Returns a program that prints the CPU microseconds that its rounds took. A round is two events. */
+const timedProgram = (setUp: string, round: string): string => `${setUp}
   const began = process.cpuUsage();
   for (let left = ${ROUNDS}; left > 0; left--) { ${round} }
   console.log(Object.values(process.cpuUsage(began)).reduce((a, b) => a + b));
   process.exit();`;
 
-const LISTENS =
+const LISTEN =
   'await new Promise((done) => server.listen(0, done)); const { port } = server.address();';
 
 const EXCHANGES = {
-  'a byte over TCP': timed(
-    `import net from 'node:net'; const server = net.createServer((each) => each.pipe(each)); ${LISTENS} const socket = net.connect(port);`,
+  'a byte over TCP': timedProgram(
+    `import net from 'node:net'; const server = net.createServer((each) => each.pipe(each)); ${LISTEN} const socket = net.connect(port);`,
     "socket.write('x'); await new Promise((done) => socket.once('data', done));",
   ),
-  'fetch from Express': timed(
-    `import express from 'express'; const server = (await import('node:http')).createServer(express().use((_, r) => r.end('ok'))); ${LISTENS}`,
+  'fetch from Express': timedProgram(
+    `import express from 'express'; const server = (await import('node:http')).createServer(express().use((_, r) => r.end('ok'))); ${LISTEN}`,
     "await (await fetch('http://localhost:' + port)).text();",
   ),
 };
 
-export async function benchPrograms(): Promise<readonly Row[]> {
+export async function benchPrograms(): Promise<readonly ReportRow[]> {
   const folder = newFolder();
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   const measure = (name: string, source: string) => {
@@ -61,13 +61,13 @@ export async function benchPrograms(): Promise<readonly Row[]> {
       real: () => spawnSync(process.execPath, [file], { encoding: 'utf8', env: {} }).stdout,
     };
   };
-  const rows: Row[] = [];
+  const rows: ReportRow[] = [];
   for (const [name, source] of Object.entries(EXCHANGES)) {
     const { simulated, real } = measure(name, source);
     const perEvent = (): number => {
-      const began = process.cpuUsage();
+      const startedAt = process.cpuUsage();
       simulated();
-      const { user, system } = process.cpuUsage(began);
+      const { user, system } = process.cpuUsage(startedAt);
       return (user + system) / (2 * ROUNDS);
     };
     const { ours, other } = await alternate(
@@ -78,8 +78,8 @@ export async function benchPrograms(): Promise<readonly Row[]> {
     rows.push(
       row(
         `programs, ${name}: µs of processor time an event`,
-        show(ours),
-        beside('real sockets', ours, other),
+        formatStats(ours),
+        formatComparison('real sockets', ours, other),
       ),
     );
   }
@@ -87,47 +87,51 @@ export async function benchPrograms(): Promise<readonly Row[]> {
     'start',
     "import express from 'express'; express().listen(0).unref();",
   );
-  const lasting = (work: () => unknown) => (): number => {
-    const began = performance.now();
+  const durationOf = (work: () => unknown) => (): number => {
+    const startedAt = performance.now();
     work();
-    return performance.now() - began;
+    return performance.now() - startedAt;
   };
   const { ours, other } = await alternate(
-    { ours: lasting(simulated), other: lasting(real) },
+    { ours: durationOf(simulated), other: durationOf(real) },
     2 * RUNS,
   );
   return [
     ...rows,
-    row('programs: ms to start Express again', show(ours), beside('a process', ours, other)),
+    row(
+      'programs: ms to start Express again',
+      formatStats(ours),
+      formatComparison('a process', ours, other),
+    ),
   ];
 }
 
-/** Minutes of virtual time for a minute of processor time that campaigns of the servers should reach. */
+/** The target ratio of virtual time to CPU time in server campaigns. */
 const TARGET = 10;
 
-/** Behaviours of ten minutes with three servers and ten clients, as campaigns draw them, with all checks. */
-export async function benchServerPrograms(): Promise<readonly Row[]> {
+/** Runs random ten-minute behaviours with three servers and ten clients, with all checks. */
+export async function benchServerPrograms(): Promise<readonly ReportRow[]> {
   const programs = serverPrograms('store', { traces: REPLICA_TRACES, stores: REPLICA_STORES });
   const options = { hosts: 3, settings: { duration: 600_000 } };
   let seed = 0;
   const speed = (): number => {
-    const began = process.cpuUsage();
-    const { judge, refusal } = run(
+    const startedAt = process.cpuUsage();
+    const { judge: checker, refusal: violation } = run(
       programs,
       programs.draw(new Random(++seed), undefined, options),
       seed,
       undefined,
     );
-    if (refusal) throw refusal;
-    const { user, system } = process.cpuUsage(began);
-    return (1_000 * (judge.steps.at(-1)?.time ?? 0)) / (user + system);
+    if (violation) throw violation;
+    const { user, system } = process.cpuUsage(startedAt);
+    return (1_000 * (checker.steps.at(-1)?.time ?? 0)) / (user + system);
   };
   const { ours, other } = await alternate({ ours: speed, other: () => TARGET }, RUNS);
   return [
     row(
       'servers of the store: virtual time for processor time',
-      show(ours),
-      beside('target', ours, other),
+      formatStats(ours),
+      formatComparison('target', ours, other),
     ),
   ];
 }

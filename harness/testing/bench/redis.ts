@@ -1,22 +1,21 @@
 /**
- * # Redis, as a peer
+ * # Redis as a baseline
  *
- * Debian's Redis on a port of loopback of its own, with nothing kept on disk unless wanted, and
- * `redis-benchmark`, which asks it with as many connections as there are clients, and with as many
- * requests in flight on each as is wanted.
+ * Runs Debian's Redis on its own loopback port, by default without persistence. `redis-benchmark` loads it with one
+ * connection per client and a given number of requests in flight on each.
  */
 import { execFile, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { selfSignedFile } from '../selfSigned.ts';
-import { vacantPorts } from '../serverProcess.ts';
-import type { Rate } from './figures.ts';
+import { freePorts } from '../serverProcess.ts';
 import { isInstalled, newFolder } from './machine.ts';
-import { LOAD_PROCESSOR, pinned, SERVER_PROCESSOR, watchProcessors } from './processors.ts';
-import type { Target } from './storeLoad.ts';
+import { LOAD_PROCESSOR, pinPrefix, SERVER_PROCESSOR, watchProcessors } from './processors.ts';
+import type { Throughput } from './stats.ts';
+import type { LoadTarget } from './storeLoad.ts';
 import type { Asked } from './storeSpeakers.ts';
 
-/** Whether this machine has both; Debian's packages are `redis-server` and `redis-tools`. */
+/** True if both programs are installed. The Debian packages are `redis-server` and `redis-tools`. */
 export const hasRedis = (): boolean => ['redis-server', 'redis-benchmark'].every(isInstalled);
 
 interface RedisOptions {
@@ -25,16 +24,16 @@ interface RedisOptions {
   readonly isDurable?: boolean;
 }
 
-type Redis = Extract<Target, { readonly type: 'redis' }>;
+type RedisTarget = Extract<LoadTarget, { readonly type: 'redis' }>;
 
-/** Starts a server and waits until it listens. Gives nothing if this machine lacks Redis. */
+/** Starts a server and waits until it listens. Returns `undefined` if Redis is not installed. */
 export async function startRedis({
   useTls = false,
   isDurable = false,
-}: RedisOptions): Promise<Redis | undefined> {
+}: RedisOptions): Promise<RedisTarget | undefined> {
   if (!hasRedis()) return undefined;
   const directory = newFolder();
-  const [port = 0] = await vacantPorts(1);
+  const [port = 0] = await freePorts(1);
   const options = {
     ...(useTls ? { port: 0, 'tls-port': port, ...(await tlsOptions(directory)) } : { port }),
     bind: '127.0.0.1',
@@ -44,12 +43,12 @@ export async function startRedis({
     appendfsync: 'always',
   };
   const args = Object.entries(options).flatMap(([key, value]) => [`--${key}`, `${value}`]);
-  const [command = '', ...rest] = [...pinned(SERVER_PROCESSOR), 'redis-server', ...args];
+  const [command = '', ...rest] = [...pinPrefix(SERVER_PROCESSOR), 'redis-server', ...args];
   const { stdout, pid = 0 } = spawn(command, rest, { stdio: ['ignore', 'pipe', 'ignore'] });
   for await (const line of createInterface(stdout)) {
     if (line.includes('Ready to accept')) return { type: 'redis', port, useTls, pids: [pid] };
   }
-  throw new Error('redis-server does not listen');
+  throw new Error('redis-server exited before it was ready');
 }
 
 async function tlsOptions(directory: string) {
@@ -62,23 +61,22 @@ async function tlsOptions(directory: string) {
   };
 }
 
-/** What `redis-benchmark` is to do. */
-interface RedisBenchmark extends Asked {
+interface RedisBenchmarkOptions extends Asked {
   readonly clients: number;
   readonly inFlight: number;
   readonly keys: number;
-  /** How many requests in all. */
+  /** The total number of requests. */
   readonly requests: number;
 }
 
-/** Has `redis-benchmark` ask. The shares of a processor are those of the server and of the load. */
+/** Runs `redis-benchmark`. The CPU shares are those of the server, then of the load generator. */
 export async function benchmarkRedis(
-  { pids, port, useTls }: Redis,
-  { operation, valueBytes, clients, inFlight, keys, requests }: RedisBenchmark,
-): Promise<Rate> {
+  { pids, port, useTls }: RedisTarget,
+  { operation, valueBytes, clients, inFlight, keys, requests }: RedisBenchmarkOptions,
+): Promise<Throughput> {
   const numbers = { p: port, c: clients, P: inFlight, r: keys, d: valueBytes, n: requests };
   const [command = '', ...args] = [
-    ...pinned(LOAD_PROCESSOR),
+    ...pinPrefix(LOAD_PROCESSOR),
     ...['redis-benchmark', '-h', '127.0.0.1', '--csv', '-t', operation],
     ...Object.entries(numbers).flatMap(([name, number]) => [`-${name}`, `${number}`]),
     ...(useTls ? ['--tls', '--insecure'] : []),

@@ -1,27 +1,27 @@
-/** # The program that a mutant is patched into to see how soon it is refused */
+/** # The entry point of a patched build that measures how soon a mutant is killed */
 import { search } from '../../search/campaign/search.ts';
 import { campaignAt } from '../../system/system.ts';
 import { systemNamed } from '../mutants/list.ts';
 import type { Mutant } from '../mutants/mutant.ts';
 import { withChange } from '../mutants/testDrivers.ts';
 
-export interface Trial {
+export interface SearchTrialOptions {
   readonly seed: number;
   /** How many behaviours to run at most. */
   readonly runs: number;
   readonly guided: boolean;
 }
 
-export interface Found {
-  readonly isRefused: boolean;
+export interface SearchTrialResult {
+  readonly isKilled: boolean;
   readonly runs: number;
   readonly steps: number;
 }
 
 export async function tryMutant(
   { service: name, level, options = {}, change }: Mutant,
-  { guided, ...trial }: Trial,
-): Promise<Found> {
+  { guided, ...trial }: SearchTrialOptions,
+): Promise<SearchTrialResult> {
   const { system } = await systemNamed(name);
   const request = { options: [options].flat()[0] ?? {}, ...trial, ...(guided && { again: [] }) };
   let [runs, steps] = [0, 0];
@@ -31,7 +31,7 @@ export async function tryMutant(
   )) {
     runs++;
     steps += outcome.seen.steps;
-    if (failed) return { isRefused: true, runs, steps };
+    if (failed) return { isKilled: true, runs, steps };
   }
-  return { isRefused: false, runs, steps };
+  return { isKilled: false, runs, steps };
 }

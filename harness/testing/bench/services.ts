@@ -1,22 +1,21 @@
 /**
  * # Servers and clients as users run them
  *
- * Starts the servers of a store and its load program, and reads from the program's summary how fast clients were
- * answered.
+ * Starts the servers of a store and its load program, and parses throughput and latency from the program's summary.
  */
 import { join } from 'node:path';
 import { CLI, ServerProcess } from '../serverProcess.ts';
 import { type ServiceType, TestService } from '../testService.ts';
 import { newFolder } from './machine.ts';
-import { pinned, serverProcessor } from './processors.ts';
+import { pinPrefix, serverProcessor } from './processors.ts';
 
 export interface ServiceSettings extends NonNullable<Parameters<typeof TestService.create>[2]> {
-  /** How many servers start now, if not all. */
+  /** The number of servers to start now. Defaults to all. */
   readonly started?: number;
   readonly isDurable?: boolean;
-  /** Whether each server is kept to a processor. */
+  /** Whether each server is pinned to a processor. */
   readonly isPinned?: boolean;
-  /** More options of a server by its number, counted from 1. */
+  /** Returns extra options for a server. Servers are numbered from 1. */
   readonly optionsOf?: (number: number, service: TestService) => readonly string[];
 }
 
@@ -29,13 +28,15 @@ export async function startService(type: ServiceType, settings: ServiceSettings 
   const start = async (number: number, file = serviceFile): Promise<ServerProcess> => {
     const data = isDurable ? [`data=${dataOf(number)}`] : [];
     const server = service.start(number, [...data, ...optionsOf(number, service)], {
-      prefix: isPinned ? pinned(serverProcessor(number - 1)) : [],
+      prefix: isPinned ? pinPrefix(serverProcessor(number - 1)) : [],
       serviceFile: file,
     });
-    await server.printed('[[READY]]');
+    await server.waitForOutput('[[READY]]');
     return server;
   };
-  const servers = await Promise.all(Array.from({ length: started }, (_, at) => start(at + 1)));
+  const servers = await Promise.all(
+    Array.from({ length: started }, (_, index) => start(index + 1)),
+  );
   const pids = servers.map(({ pid }) => pid);
   const program = type === 'IronSHT' ? 'sht-client' : 'rsl-kv-client';
   return {
@@ -43,7 +44,7 @@ export async function startService(type: ServiceType, settings: ServiceSettings 
     servers,
     dataOf,
     start,
-    /** For the lean load. */
+    /** The target to pass to `startLoad`. */
     target: { type: type === 'IronSHT' ? 'sht' : 'kv', serviceFile, pids } as const,
     /** Starts the load program with these options; `duration=0` runs until it is stopped. */
     clients: (...options: readonly string[]): ServerProcess =>
@@ -52,12 +53,12 @@ export async function startService(type: ServiceType, settings: ServiceSettings 
   };
 }
 
-/** Waits for the end of clients; gives their requests a second, and the same for a reader with more. */
-export async function figuresOf(
+/** Waits for the load program to exit. Returns its requests per second and a one-line summary. */
+export async function readLoadSummary(
   clients: ServerProcess,
 ): Promise<{ readonly rate: number; readonly text: string }> {
   const { code, stdout, stderr } = await clients.ended;
-  if (code !== 0) throw new Error(`the clients ended with ${code}: ${stderr}${stdout}`);
+  if (code !== 0) throw new Error(`the clients exited with ${code}: ${stderr}${stdout}`);
   const [, rate = ''] = /answered +[\d,]+, ([\d,]+) a second/.exec(stdout) ?? [];
   const [, p99] = /\bp99 ([^,]+)/.exec(stdout) ?? [];
   const [, silence] = /longest silence +(.+?) without/.exec(stdout) ?? [];

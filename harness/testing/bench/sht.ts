@@ -1,34 +1,32 @@
 /**
- * # How fast the hash table is
+ * # Throughput of the hash table
  *
- * One host, and three over which the keys are spread, in memory only, beside Redis and beside a bare
- * echo of messages as long, in the same run and in turn. All are asked by the same lean load, one
- * process that speaks the protocol of each; Redis by its own `redis-benchmark` as well. The load has
- * a core of its own and servers have the others: on a machine with two, three hosts have as much as
- * one, and are measured for what it costs that keys are spread.
+ * Measures one in-memory host, and three that share the keys, in alternating runs with Redis and with a bare echo. One
+ * lean load generator speaks all three protocols; Redis is also measured with `redis-benchmark`. The load generator has
+ * its own core and the servers share the rest. On a two-core machine three hosts therefore have no more CPU than one,
+ * and their result shows the cost of sharding.
  *
- * The two ways to load Redis differ in what they cost, for one is C and the other JavaScript, and in
- * when they ask: with several requests in flight, `redis-benchmark` waits until all are answered,
- * and then asks for as many, where the lean load asks again for what is answered. Both draw from the
- * same keys, which all have values of the length that is asked for.
+ * The two Redis loads differ in cost (C and JavaScript) and in pipelining: `redis-benchmark` waits for all replies
+ * before it sends the next batch, while the lean load sends a new request for each reply. Both sample from the same
+ * keys, whose values all have the requested size.
  *
- * What the hash table is asked and answers is longer than with Redis: messages have numbers, and values their
- * keys. The echo's messages are as long as those with one request.
+ * The hash table's messages are longer than Redis's: they carry sequence numbers, and values include their keys. The
+ * echo's messages are as long as the hash table's with a single request.
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { startEcho } from './echo.ts';
+import { LOAD_PROCESSOR, pinPrefix, SERVER_PROCESSOR } from './processors.ts';
+import { benchmarkRedis, startRedis } from './redis.ts';
+import { startService } from './services.ts';
 import {
   alternate,
   type BenchOptions,
-  type Figure,
-  type Rate,
+  type ReportTable,
   ratio,
-  type Table,
-} from './figures.ts';
-import { LOAD_PROCESSOR, pinned, SERVER_PROCESSOR } from './processors.ts';
-import { benchmarkRedis, startRedis } from './redis.ts';
-import { startService } from './services.ts';
-import { type Measure, SETS, startLoad, type Target } from './storeLoad.ts';
+  type Stats,
+  type Throughput,
+} from './stats.ts';
+import { type BenchWorkload, type LoadTarget, SETS, startLoad } from './storeLoad.ts';
 
 const KEYS = 10_000;
 const HOSTS = 3;
@@ -40,41 +38,41 @@ const PLAIN = {
   times: { warmUpMs: 200, measuredMs: 600 },
 };
 const TLS = { ...PLAIN, values: [100], clients: [1, 50, 200] };
-const FEW = { values: [100], clients: [1, 50], times: { warmUpMs: 100, measuredMs: 250 } };
+const QUICK = { values: [100], clients: [1, 50], times: { warmUpMs: 100, measuredMs: 250 } };
 const RUNS = 3;
 
 export async function benchSht(
   useTls: boolean,
   { quick }: BenchOptions,
-): Promise<readonly Table[]> {
-  const plan = { ...(useTls ? TLS : PLAIN), ...(quick && FEW) };
+): Promise<readonly ReportTable[]> {
+  const plan = { ...(useTls ? TLS : PLAIN), ...(quick && QUICK) };
   const { times } = plan;
-  const all = { ...SETS, ...times, clients: Math.max(...plan.clients) };
-  const load = (target: Target) => startLoad(target, all, KEYS, pinned(LOAD_PROCESSOR));
+  const defaults = { ...SETS, ...times, clients: Math.max(...plan.clients) };
+  const load = (target: LoadTarget) => startLoad(target, defaults, KEYS, pinPrefix(LOAD_PROCESSOR));
   const loadTable = async (count: number) =>
     load((await startService('IronSHT', { count, useSsl: useTls, isPinned: true })).target);
   const [one, three] = [await loadTable(1), await loadTable(HOSTS)];
-  const echo = await load(await startEcho(useTls, undefined, pinned(SERVER_PROCESSOR)));
+  const echo = await load(await startEcho(useTls, undefined, pinPrefix(SERVER_PROCESSOR)));
   const redis = await startRedis({ useTls });
   const redisLoad = redis && (await load(redis));
-  /** Of Redis, to know how many requests take how long. */
+  /** Redis's latest throughput, used to size the `redis-benchmark` run. */
   let latestRate = 10_000;
 
-  const compare = (asked: Omit<Measure, keyof typeof times>) => {
-    const loadRedis = async (measure: typeof one): Promise<Rate> => {
-      const found = await measure(asked);
-      latestRate = found.rate;
-      return found;
+  const compare = (workload: Omit<BenchWorkload, keyof typeof times>) => {
+    const loadRedis = async (measure: typeof one): Promise<Throughput> => {
+      const result = await measure(workload);
+      latestRate = result.rate;
+      return result;
     };
     const requests = () => Math.ceil((latestRate * (times.warmUpMs + times.measuredMs)) / 1000);
     return alternate(
       {
-        one: () => one(asked),
-        three: () => three(asked),
-        echo: () => echo(asked),
+        one: () => one(workload),
+        three: () => three(workload),
+        echo: () => echo(workload),
         redis: redisLoad && (() => loadRedis(redisLoad)),
         benchmark:
-          redis && (() => benchmarkRedis(redis, { ...asked, keys: KEYS, requests: requests() })),
+          redis && (() => benchmarkRedis(redis, { ...workload, keys: KEYS, requests: requests() })),
       },
       RUNS,
     );
@@ -86,8 +84,8 @@ export async function benchSht(
       for (const inFlight of plan.inFlight) {
         for (const clients of plan.clients) {
           const measured = await compare({ operation, valueBytes, clients, inFlight });
-          const what = [`${operation}, ${showCount(valueBytes)} B`, `${clients}`, `${inFlight}`];
-          lines.push([...what, ...cellsOf(measured)]);
+          const labels = [`${operation}, ${showCount(valueBytes)} B`, `${clients}`, `${inFlight}`];
+          lines.push([...labels, ...cellsOf(measured)]);
         }
       }
     }
@@ -114,28 +112,28 @@ const COLUMNS = [
   'ratio, one host',
 ];
 
-interface Measured {
-  readonly one: Figure;
-  readonly three: Figure;
-  readonly echo: Figure;
-  readonly redis: Figure | undefined;
-  readonly benchmark: Figure | undefined;
+interface Results {
+  readonly one: Stats;
+  readonly three: Stats;
+  readonly echo: Stats;
+  readonly redis: Stats | undefined;
+  readonly benchmark: Stats | undefined;
 }
 
-const cellsOf = ({ one, three, redis, echo, benchmark }: Measured): readonly string[] => [
-  show(one),
-  show(three),
-  show(redis),
+const cellsOf = ({ one, three, redis, echo, benchmark }: Results): readonly string[] => [
+  formatCell(one),
+  formatCell(three),
+  formatCell(redis),
   redis ? ratio(one, redis) : '',
   redis ? ratio(three, redis) : '',
-  show(benchmark),
-  show(echo),
+  formatCell(benchmark),
+  formatCell(echo),
   ratio(one, echo),
 ];
 
-function show(figure: Figure | undefined): string {
-  if (figure === undefined) return 'missing';
-  const servers = figure.shares.slice(0, -1).reduce((sum, share) => sum + share, 0);
-  const shares = [servers, figure.shares.at(-1) ?? 0].map((share) => showCount(share * 100));
-  return `${showCount(figure.median)} (${shares.join(', ')} %)`;
+function formatCell(stats: Stats | undefined): string {
+  if (stats === undefined) return 'missing';
+  const servers = stats.shares.slice(0, -1).reduce((sum, share) => sum + share, 0);
+  const shares = [servers, stats.shares.at(-1) ?? 0].map((share) => showCount(share * 100));
+  return `${showCount(stats.median)} (${shares.join(', ')} %)`;
 }

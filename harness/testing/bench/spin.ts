@@ -6,10 +6,12 @@ import { isInstalled, newFolder } from './machine.ts';
 
 const MODEL = fileURLToPath(new URL('../../../../harness/testing/bench/lock.pml', import.meta.url));
 
-/** All states, without the reduction that leaves some out, and no more checks than assertions. */
+/** Disables partial-order reduction, and checks only assertions. */
 const OPTIONS = ['-O2', '-DSAFETY', '-DNOREDUCE', '-w'];
 
-/** Runs its verifier; each run gives the states in a second. Or says which program is missing. */
+/**
+ * Compiles the verifier. Returns a function that measures its states per second, or a message naming a missing program.
+ */
 export function spinVerifier(hosts: number, epochs: number): (() => number) | string {
   const missing = ['spin', 'cc'].find((program) => !isInstalled(program));
   if (missing !== undefined) return `${missing} is not installed`;

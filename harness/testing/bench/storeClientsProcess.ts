@@ -1,22 +1,22 @@
 /**
  * # The process of clients that set, get and watch
  *
- * Connects them, and then follows the orders of its parent; see `storeClients.ts`.
+ * Connects the clients, then executes commands from its parent; see `storeClients.ts`.
  */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import { ChangesForgottenError, type WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
 import { connectToEtcd } from './etcdClient.ts';
-import { figure } from './figures.ts';
-import type { BenchClient, Servers } from './storeClients.ts';
+import { summarise } from './stats.ts';
+import type { BenchClient, ClientTarget } from './storeClients.ts';
 import { SETS } from './storeLoad.ts';
 
 const VALUE = Buffer.alloc(SETS.valueBytes, 'a');
 /** How many keys a load uses: `key/0/` and so on. */
 const KEYS = 1000;
 
-async function connect(servers: Servers): Promise<BenchClient> {
+async function connect(servers: ClientTarget): Promise<BenchClient> {
   if ('leader' in servers) return connectToEtcd(servers.leader);
   const { build, serviceFile } = servers;
   const library: { readonly StoreClient: typeof StoreClient } =
@@ -40,24 +40,24 @@ async function connect(servers: Servers): Promise<BenchClient> {
 }
 
 const clients: BenchClient[] = [];
-const watching: AbortController[] = [];
+const watchControllers: AbortController[] = [];
 let changes = 0;
 let onChange = (): void => {};
 
-const ORDERS = {
-  /** Each client has one request in flight, for a key drawn at random. Gives how many were answered. */
+const COMMANDS = {
+  /** Each client keeps one request for a random key in flight. Returns the number of replies. */
   async load(operation: 'get' | 'set', milliseconds: number): Promise<number> {
-    const end = performance.now() + milliseconds;
-    let answers = 0;
-    const ask = async (client: BenchClient): Promise<void> => {
-      for (; performance.now() < end; answers++)
+    const deadline = performance.now() + milliseconds;
+    let replies = 0;
+    const runClient = async (client: BenchClient): Promise<void> => {
+      for (; performance.now() < deadline; replies++)
         await client[operation](`key/${randomInt(KEYS)}/`, VALUE);
     };
-    await Promise.all(clients.map(ask));
-    return answers;
+    await Promise.all(clients.map(runClient));
+    return replies;
   },
 
-  /** The clients share this many watchers. Each watches the prefix, with its own number for `#`. */
+  /** Spreads `watchers` watchers over the clients. Each watches `prefix`, with `#` replaced by its number. */
   async watch(prefix: string, watchers: number): Promise<void> {
     changes = 0;
     const count = (): void => {
@@ -65,47 +65,53 @@ const ORDERS = {
       onChange();
     };
     for (let number = 0; number < watchers; number++) {
-      const end = new AbortController();
-      watching.push(end);
+      const controller = new AbortController();
+      watchControllers.push(controller);
       await clients[number % clients.length]?.watch(
         prefix.replace('#', `${number}`),
         count,
-        end.signal,
+        controller.signal,
       );
     }
   },
 
-  /** Gives how many changes the watchers have got together. */
+  /** Returns the total number of changes that the watchers received. */
   stopWatching(): number {
-    for (const end of watching.splice(0)) end.abort();
+    for (const controller of watchControllers.splice(0)) controller.abort();
     return changes;
   },
 
-  /** Sets a key that all watch, ten times. Gives after how many milliseconds half and all of them had a change. */
+  /** Sets a watched key ten times. Returns the milliseconds until half, and all, of the watchers were notified. */
   async notify(key: string, watchers: number): Promise<{ median: number; last: number }> {
     const [medians, lasts]: [number[], number[]] = [[], []];
     while (lasts.length < 10) {
       await sleep(100);
-      const [began, delays]: [number, number[]] = [performance.now(), []];
+      const [startedAt, delays]: [number, number[]] = [performance.now(), []];
       const arrived = new Promise<void>((resolve) => {
-        onChange = () => delays.push(performance.now() - began) === watchers && resolve();
+        onChange = () => delays.push(performance.now() - startedAt) === watchers && resolve();
       });
       await Promise.all([clients[0]?.set(key, VALUE), arrived]);
       onChange = () => {};
-      const { median, max } = figure(delays);
+      const { median, max } = summarise(delays);
       medians.push(median);
       lasts.push(max);
     }
-    return { median: figure(medians).median, last: figure(lasts).median };
+    return { median: summarise(medians).median, last: summarise(lasts).median };
   },
 };
 
-export type Orders = typeof ORDERS;
+export type ClientCommands = typeof COMMANDS;
 
 process.once('disconnect', () => process.exit());
-const { servers, count } = JSON.parse(process.argv[2] ?? '') as { servers: Servers; count: number };
+const { servers, count } = JSON.parse(process.argv[2] ?? '') as {
+  servers: ClientTarget;
+  count: number;
+};
 while (clients.length < count) clients.push(await connect(servers));
-process.on('message', async ({ name, args }: { name: keyof Orders; args: [never, never] }) => {
-  process.send?.({ result: await ORDERS[name](...args) });
-});
+process.on(
+  'message',
+  async ({ name, args }: { name: keyof ClientCommands; args: [never, never] }) => {
+    process.send?.({ result: await COMMANDS[name](...args) });
+  },
+);
 process.send?.({});

@@ -7,16 +7,16 @@
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { LiveCheck } from '../../evidence/monitor/liveCheck.ts';
 import { TRACED_SERVICES } from '../../released/builtIn.ts';
+import { startService } from './services.ts';
 import {
   alternate,
   type BenchOptions,
-  beside,
-  type Figure,
-  type Row,
+  formatComparison,
+  formatStats,
+  type ReportRow,
   row,
-  show,
-} from './figures.ts';
-import { startService } from './services.ts';
+  type Stats,
+} from './stats.ts';
 import { SETS, startLoad } from './storeLoad.ts';
 
 const CLIENTS = 50;
@@ -27,7 +27,7 @@ const ASKED = { ...SETS, clients: CLIENTS, warmUpMs: 500, measuredMs: 3_000 };
 /** For how long the monitor reads. */
 const MONITOR_MS = 20_000;
 
-export async function benchTraces({ numbers }: BenchOptions): Promise<readonly Row[]> {
+export async function benchTraces({ numbers }: BenchOptions): Promise<readonly ReportRow[]> {
   const [runs = RUNS] = numbers;
   const recording = await startService('IronRSLKV', {
     optionsOf: (number, service) => [`trace=${service.traceFile(number)}`],
@@ -43,8 +43,8 @@ export async function benchTraces({ numbers }: BenchOptions): Promise<readonly R
   return [
     row(
       `key-value store that records every step, sets a second, ${plural(CLIENTS, 'client')}`,
-      show(measured.traced),
-      `${beside('without', measured.traced, measured.plain)}, target 0.70; `
+      formatStats(measured.traced),
+      `${formatComparison('without', measured.traced, measured.plain)}, target 0.70; `
         + `processor time of the leader for a set: ${timeOf(measured.traced)}, without ${timeOf(measured.plain)}`,
     ),
     row(
@@ -68,5 +68,5 @@ function followed(paths: readonly string[]) {
 }
 
 /** Of the first replica, which leads. */
-const timeOf = ({ shares: [share = 0], median }: Figure): string =>
+const timeOf = ({ shares: [share = 0], median }: Stats): string =>
   `${((1_000_000 * share) / median).toFixed(1)} µs`;

@@ -9,10 +9,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { DEFAULT_LIMITS } from '../../../impl/network/transportLimits.ts';
 import { startEtcdCluster } from './etcd.ts';
-import { type Bench, figure, ratio, show } from './figures.ts';
 import { IN_MEMORY, newFolder } from './machine.ts';
 import { startService } from './services.ts';
-import { microsecondsEach, type Servers, startClients } from './storeClients.ts';
+import { type Benchmark, formatStats, ratio, summarise } from './stats.ts';
+import { type ClientTarget, cpuMicrosecondsPerRequest, startClients } from './storeClients.ts';
 
 const WATCHERS = 1000;
 const WRITERS = 50;
@@ -30,20 +30,20 @@ const PREFIXES = {
   'all keys': 'key/',
 };
 
-async function startSide(name: string, servers: Servers, count: number) {
+async function startSide(name: string, servers: ClientTarget, count: number) {
   const [writers, watchers] = [
     await startClients(servers, WRITERS),
     await startClients(servers, count),
   ];
   const watched = async <Result>(prefix: string | undefined, measure: () => Promise<Result>) => {
-    if (prefix !== undefined) await watchers.order('watch', prefix, WATCHERS);
+    if (prefix !== undefined) await watchers.command('watch', prefix, WATCHERS);
     await sleep(SETTLE_MS);
     const result = await measure();
-    const changes = prefix === undefined ? 0 : await watchers.order('stopWatching');
+    const changes = prefix === undefined ? 0 : await watchers.command('stopWatching');
     await sleep(SETTLE_MS);
     return { ...result, changes };
   };
-  const notify = () => watched('news', () => watchers.order('notify', 'news', WATCHERS));
+  const notify = () => watched('news', () => watchers.command('notify', 'news', WATCHERS));
   const write = (prefix?: string) => watched(prefix, () => writers.load('set', MEASURED_MS));
   await notify();
   await write(PREFIXES['one of the 1,000 keys']);
@@ -58,7 +58,7 @@ async function startSide(name: string, servers: Servers, count: number) {
   return { name, delays, cases, run };
 }
 
-export const benchWatching: Bench = async ({ numbers: [count = CONNECTIONS, times = 5] }) => {
+export const benchWatching: Benchmark = async ({ numbers: [count = CONNECTIONS, times = 5] }) => {
   const etcd = await startEtcdCluster(newFolder(IN_MEMORY));
   const sides = [await startSide('store', (await startService('IronRSLStore')).target, count)];
   if (etcd !== undefined) sides.push(await startSide('etcd', etcd, count));
@@ -69,8 +69,8 @@ export const benchWatching: Bench = async ({ numbers: [count = CONNECTIONS, time
       columns: ['', 'half of them', 'all'],
       lines: sides.map(({ name, delays }) => [
         name,
-        show(figure(delays.map(({ median }) => median))),
-        show(figure(delays.map(({ last }) => last))),
+        formatStats(summarise(delays.map(({ median }) => median))),
+        formatStats(summarise(delays.map(({ last }) => last))),
       ]),
     },
     {
@@ -80,10 +80,10 @@ export const benchWatching: Bench = async ({ numbers: [count = CONNECTIONS, time
         cases.map(({ what, runs }) => [
           name,
           what,
-          show(figure(runs)),
-          ratio(figure(runs), figure(cases[0]?.runs ?? runs)),
-          show(figure(runs.map((run) => microsecondsEach(run, 3)))),
-          show(figure(runs.map(({ changes }) => (1000 * changes) / MEASURED_MS))),
+          formatStats(summarise(runs)),
+          ratio(summarise(runs), summarise(cases[0]?.runs ?? runs)),
+          formatStats(summarise(runs.map((run) => cpuMicrosecondsPerRequest(run, 3)))),
+          formatStats(summarise(runs.map(({ changes }) => (1000 * changes) / MEASURED_MS))),
         ]),
       ),
     },

@@ -17,13 +17,13 @@ export const stores = once((seed) => {
   for (let count = 0; count < RUNS; count++) {
     const run = new StoreRun(seed * RUNS + count);
     run.failures = count % 3 === 0 ? 0.02 : 0;
-    run.powerCuts = count % 2 === 0 ? 0.01 : 0;
-    steps += run.wander();
+    run.powerCutRate = count % 2 === 0 ? 0.01 : 0;
+    steps += run.runRandomly();
     run.restart('after a power cut');
     run.failures = 0;
-    run.powerCuts = 0;
-    steps += run.wander();
-    run.rest();
+    run.powerCutRate = 0;
+    steps += run.runRandomly();
+    run.idle();
     for (let damages = 0; damages < 8; damages++) {
       run.opensWith(damaged(run, run.disk.files, run.random.pick(DAMAGE_NAMES)));
     }

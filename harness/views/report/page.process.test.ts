@@ -8,7 +8,7 @@ import type {
   RecordedStep,
 } from '../../evidence/record/record.ts';
 import { browserBundle } from '../../testing/browserBundle.ts';
-import { lostUpdate, Sessions } from '../../testing/sessions.ts';
+import { lostUpdate, SqlSessions } from '../../testing/sessions.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 import { behaviourData } from './behaviourData.ts';
 import type { showBehaviour } from './browser/view.ts';
@@ -244,7 +244,7 @@ test('other pages show several behaviours, and keep their address, keys and colo
 });
 
 test('statements stand side by side and on the lanes of their connections, as text', async () => {
-  const sessions = new Sessions().run(2, `SELECT '${MARKUP}', $1`, `{a: ${MARKUP}}`, [MARKUP]);
+  const sessions = new SqlSessions().run(2, `SELECT '${MARKUP}', $1`, `{a: ${MARKUP}}`, [MARKUP]);
   const behaviour = lostUpdate(sessions).violating('no money is lost');
   for (const hasScripts of [false, true]) {
     const [page, events] = await open({ behaviour }, hasScripts);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { type ServerProcess, vacantPorts } from '../../../harness/testing/serverProcess.ts';
+import { freePorts, type ServerProcess } from '../../../harness/testing/serverProcess.ts';
 import { testFolder } from '../../../harness/testing/testFolder.ts';
 import { TestService } from '../../../harness/testing/testService.ts';
 import { readCredentials } from '../../identity/identity.ts';
@@ -29,12 +29,12 @@ test('an administrator replaces a server, and another one goes on with the numbe
   const survey = await administrator.survey();
   expect(survey.members?.voters).toEqual([0, 1, 2]);
   await servers[0]?.stop();
-  const [port = 0] = await vacantPorts(1);
+  const [port = 0] = await freePorts(1);
   const address = { host: '127.0.0.1', port };
   const files = { outputDir: directory, now: new Date(), keyBits: 2048 };
   const joining = await newcomer(administrator, survey, { address, leaving: 0, ...files });
   const serviceFile = join(directory, `${joining.friendlyName}.service.txt`);
-  await service.start(4, [], { serviceFile }).printed('[[READY]]');
+  await service.start(4, [], { serviceFile }).waitForOutput('[[READY]]');
   const after = await administrator.change({ joining, leaving: 0 });
   expect(after.members).toMatchObject({ number: 2, voters: [1, 2, 3], learners: [], next: 4 });
   expect(administrator.service.servers.map(({ number }) => number)).toEqual([1, 2, 3]);

@@ -20,7 +20,7 @@ const u64 = (value: number): Uint8Array => {
 
 describe('a request', () => {
   test('waits for its turn while as many as may be are in flight', async () => {
-    const { ask, client, sentNow, timers } = scene({ inFlight: 2 });
+    const { request: ask, client, sentNow, timers } = scene({ inFlight: 2 });
     const answers = ask(5);
     expect(sentNow()).toEqual(['0: 0 1']);
     expect([client.inFlight, client.waiting]).toEqual([2, 3]);
@@ -31,15 +31,15 @@ describe('a request', () => {
 
   test('waits while the connection has no room, and goes out in its order', () => {
     const { replicas, sentNow, submit } = scene();
-    replicas.fill(0, true);
+    replicas.setFull(0, true);
     submit(4);
     expect(sentNow()).toEqual(['0: 0']);
-    replicas.fill(0, false);
+    replicas.setFull(0, false);
     expect(sentNow()).toEqual(['0: 1 2 3']);
   });
 
   test('that is new is not sent while a server is connected that does not know it', async () => {
-    const { ask, replicas, sentNow, timers, warmUp } = scene();
+    const { request: ask, replicas, sentNow, timers, warmUp } = scene();
     const upgrade = (server: number) =>
       replicas.deliverHello(server, { parameters: { requestsversion: 2 } });
     const isNew = { requestsVersion: 2 };
@@ -70,12 +70,12 @@ describe('a request', () => {
   });
 
   test('fails when a later one was answered, after a moment in which its reply may come', async () => {
-    const { ask, client, replicas, timers, warmUp } = scene();
+    const { request: ask, client, replicas, timers, warmUp } = scene();
     await warmUp();
     replicas.setLeader(undefined);
     const [early, lost, late] = ask(3);
-    replicas.babble(0, replyMessage(3, 'third'));
-    replicas.babble(1, replyMessage(1, 'first'));
+    replicas.inject(0, replyMessage(3, 'third'));
+    replicas.inject(1, replyMessage(1, 'first'));
     expect([await early, await late]).toEqual(['first', 'third']);
     timers.pass(99);
     expect(client.inFlight).toBe(1);
@@ -92,12 +92,12 @@ describe('a request', () => {
   ])(
     'fails when only the length of its reply is told, %i, and the next one works',
     async (length, why) => {
-      const { ask, client, replicas, warmUp } = scene();
+      const { request: ask, client, replicas, warmUp } = scene();
       await warmUp();
       replicas.setLeader(undefined);
       const [lost, next] = ask(2);
-      replicas.babble(0, Buffer.concat([12, 1, length].map(u64)));
-      replicas.babble(0, replyMessage(2, 'next'));
+      replicas.inject(0, Buffer.concat([12, 1, length].map(u64)));
+      replicas.inject(0, replyMessage(2, 'next'));
       const error = (await lost) as ReplyUnavailableError;
       expect(error).toBeInstanceOf(ReplyUnavailableError);
       expect(error.message).toBe(
@@ -110,7 +110,7 @@ describe('a request', () => {
   );
 
   test('fails when its time is up, and says whom it asked and who is away', async () => {
-    const { ask, replicas, timers } = scene({ timeout: 900, retry: 500, inFlight: 1 });
+    const { request: ask, replicas, timers } = scene({ timeout: 900, retry: 500, inFlight: 1 });
     replicas.setLeader(undefined);
     replicas.disconnect(2);
     const [sent, waiting] = ask(2);
@@ -127,7 +127,7 @@ describe('a request', () => {
   });
 
   test('that is aborted is not sent any more, and its number is not used again', async () => {
-    const { ask, replicas, sentNow, submit, warmUp } = scene({ inFlight: 2 });
+    const { request: ask, replicas, sentNow, submit, warmUp } = scene({ inFlight: 2 });
     await warmUp();
     const stop = new AbortController();
     const [sent, , waiting] = ask(3, { signal: stop.signal });
@@ -145,7 +145,7 @@ describe('a request', () => {
   });
 
   test('fails when the client is closed, and so does every later one', async () => {
-    const { ask, client, timers } = scene({ inFlight: 1 });
+    const { request: ask, client, timers } = scene({ inFlight: 1 });
     const answers = ask(2);
     client.close();
     client.close();
@@ -157,7 +157,7 @@ describe('a request', () => {
   });
 
   test('fails at once when no server accepts the client, unless it was sent', async () => {
-    const { ask, replicas } = scene({ inFlight: 1, timeout: 1000 });
+    const { request: ask, replicas } = scene({ inFlight: 1, timeout: 1000 });
     const [sent, waiting] = ask(2);
     replicas.rejectClient('it is full');
     const refused = {
@@ -188,14 +188,14 @@ describe('a request', () => {
 
 test('a reply to what was not sent yet is none', () => {
   const { client, replicas, submit } = scene();
-  replicas.fill(0, true);
+  replicas.setFull(0, true);
   submit(2);
-  replicas.babble(0, replyMessage(1, 'x'));
+  replicas.inject(0, replyMessage(1, 'x'));
   expect(client.counters).toMatchObject({ malformedReplies: 1, replies: 0 });
 });
 
 test('what is no reply is counted, and nothing else comes of it', async () => {
-  const { ask, client, replicas, timers } = scene();
+  const { request: ask, client, replicas, timers } = scene();
   const [answer] = ask(1);
   const proper = replyMessage(0, 'x');
   const wrong = [
@@ -207,7 +207,7 @@ test('what is no reply is counted, and nothing else comes of it', async () => {
     Buffer.concat([Buffer.alloc(8), proper.subarray(8)]),
     Buffer.alloc(24, 0xff),
   ];
-  for (const message of wrong) replicas.babble(0, message);
+  for (const message of wrong) replicas.inject(0, message);
   expect(client.counters).toMatchObject({ malformedReplies: wrong.length, replies: 0 });
   timers.pass(100);
   expect(await answer).toBe(replyTo('0'));

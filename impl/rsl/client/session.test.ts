@@ -55,11 +55,11 @@ describe('whom a client asks', () => {
   });
 
   test('is everybody soon when another server answers and the leader is silent', async () => {
-    const { ask, client, replicas, timers, warmUp } = scene();
+    const { request: ask, client, replicas, timers, warmUp } = scene();
     await warmUp();
     replicas.pause(0, true);
     const answers = ask(2);
-    replicas.babble(1, replyMessage(1, 'by another leader'));
+    replicas.inject(1, replyMessage(1, 'by another leader'));
     replicas.setLeader(1);
     expect(await answers[0]).toBe('by another leader');
     timers.pass(200);
@@ -78,7 +78,7 @@ describe('whom a client asks', () => {
   test.each([1, 2])(
     'is the new leader %i alone, also where all replicas answer',
     async (leader) => {
-      const { ask, client, replicas, sentNow, submit, timers, warmUp } = scene({}, true);
+      const { request: ask, client, replicas, sentNow, submit, timers, warmUp } = scene({}, true);
       await warmUp(20);
       replicas.disconnect(0);
       replicas.setLeader(leader);
@@ -98,7 +98,7 @@ describe('whom a client asks', () => {
   );
 
   test('is a new member, and no longer one that was removed', async () => {
-    const { ask, client, replicas, sentNow, submit, timers, warmUp } = scene();
+    const { request: ask, client, replicas, sentNow, submit, timers, warmUp } = scene();
     await warmUp();
     replicas.setLeader(undefined);
     const [answer] = ask(1);
@@ -118,7 +118,7 @@ describe('whom a client asks', () => {
   });
 
   test('is the next leader soon when the one before is replaced, however often', async () => {
-    const { ask, client, replicas, timers } = scene();
+    const { request: ask, client, replicas, timers } = scene();
     for (let first = 0; first < 20; first++) {
       replicas.reconfigure([first, first + 1, first + 2]);
       replicas.connect(first + 2);
@@ -157,7 +157,7 @@ describe('whom a client asks', () => {
   });
 
   test('keeps its connection, however silent it is, while another answers', async () => {
-    const { ask, replicas, timers } = scene({ inFlight: 1 });
+    const { request: ask, replicas, timers } = scene({ inFlight: 1 });
     replicas.pause(0, true);
     replicas.pause(2, true);
     replicas.setLeader(1);
@@ -178,7 +178,7 @@ describe('whom a client asks', () => {
     replicas.setLeader(undefined);
     submit(1);
     for (let each = 0; each < 100; each++) {
-      replicas.move(0);
+      replicas.recordProgress(0);
       timers.pass(900);
     }
     expect(client.counters).toMatchObject({ retries: 0, resent: 0 });

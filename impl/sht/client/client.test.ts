@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { VirtualTimers } from '../../../harness/simulation/virtualTimers.ts';
 import {
   HOST_NAMES,
-  type RunningOptions,
   RunningShtHosts,
+  type RunningShtOptions,
 } from '../../../harness/testing/runningShtHosts.ts';
-import { ME, shtClientScene } from '../../../harness/testing/shtClientScene.ts';
+import { CLIENT_ID, shtClientFixture } from '../../../harness/testing/shtClientFixture.ts';
 import type { RequestError } from '../../client/errors.ts';
 import { MAX_STATUS_RANGES } from '../messages.ts';
 import { COMPATIBLE } from '../parameters.ts';
@@ -17,8 +17,8 @@ describe.each([
   ['support batches', true],
   ['run an earlier release', false],
 ])('a client of a hash table whose hosts %s', (_, supportsBatches) => {
-  const setUp = (options: ShtClientOptions = {}, running: RunningOptions = {}) =>
-    shtClientScene(options, { takesAsks: supportsBatches, ...running });
+  const setUp = (options: ShtClientOptions = {}, running: RunningShtOptions = {}) =>
+    shtClientFixture(options, { supportsBatches, ...running });
 
   test('sets, gets and deletes', async () => {
     const { get, set } = setUp();
@@ -101,7 +101,7 @@ describe.each([
     const timers = new VirtualTimers();
     const hosts = new RunningShtHosts(timers);
     const knownHosts = HOST_NAMES.slice(0, 2);
-    const client = ShtClient.over(knownHosts, hosts.network(ME), timers);
+    const client = ShtClient.over(knownHosts, hosts.network(CLIENT_ID), timers);
     const settings = { inFlight: 9, inFlightBytes: 1000, retry: 100 };
     const administrator = new ShtHosts(knownHosts, hosts.network('ad'), timers, settings);
     timers.pass(1);
@@ -130,19 +130,19 @@ describe.each([
 });
 
 describe('a client of a hash table whose hosts are in compatible mode', () => {
-  const setUp = (options: ShtClientOptions = {}, running: RunningOptions = {}) =>
-    shtClientScene(options, { parameters: COMPATIBLE, ...running });
+  const setUp = (options: ShtClientOptions = {}, running: RunningShtOptions = {}) =>
+    shtClientFixture(options, { parameters: COMPATIBLE, ...running });
 
   test('sends one request at a time', async () => {
     const { timers, hosts, client, settled } = setUp();
     const gets = Array.from({ length: 9 }, (_, key) => settled(client.get(key)));
     while (client.unsettled > 0) {
-      expect(hosts.numbersSent.length).toBeLessThanOrEqual(hosts.effects.length + 1);
+      expect(hosts.seqnosSent.length).toBeLessThanOrEqual(hosts.effects.length + 1);
       timers.pass(1);
       await Promise.resolve();
     }
     await Promise.all(gets);
-    expect(hosts.numbersSent).toHaveLength(9);
+    expect(hosts.seqnosSent).toHaveLength(9);
   });
 
   test('caches the owners of individual keys', async () => {
@@ -190,8 +190,8 @@ describe('a client of a hash table whose hosts are in compatible mode', () => {
     const lost = settled(client.set(4, Buffer.from('x')));
     const next = settled(client.set(6, Buffer.from('y')));
     while (hosts.effects.length === 0) timers.pass(1);
-    hosts.connectionsOf(ME).disconnect(0);
-    hosts.connectionsOf(ME).connect(0);
+    hosts.connectionsOf(CLIENT_ID).disconnect(0);
+    hosts.connectionsOf(CLIENT_ID).connect(0);
     expect(await lost).toMatchObject({ name: 'AnswerLostError', fate: 'unknown' });
     expect(await next).toBeUndefined();
     expect(await get(4)).toBe('x');
@@ -201,7 +201,7 @@ describe('a client of a hash table whose hosts are in compatible mode', () => {
 });
 
 test('a client rejects keys and values of the wrong type or range', async () => {
-  const { client, get } = shtClientScene();
+  const { client, get } = shtClientFixture();
   for (const value of ['five', [5], null, new Uint16Array(5), new ArrayBuffer(5)]) {
     await expect(client.set(5, value as never)).rejects.toThrow(/^A value must be bytes/);
     await expect(client.submit(value as never)).rejects.toThrow(TypeError);

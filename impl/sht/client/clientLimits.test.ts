@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { RunningOptions } from '../../../harness/testing/runningShtHosts.ts';
-import { ME, shtClientScene } from '../../../harness/testing/shtClientScene.ts';
+import type { RunningShtOptions } from '../../../harness/testing/runningShtHosts.ts';
+import { CLIENT_ID, shtClientFixture } from '../../../harness/testing/shtClientFixture.ts';
 import type { RequestError } from '../../client/errors.ts';
 import type { ShtClientOptions } from './client.ts';
 
@@ -8,8 +8,8 @@ describe.each([
   ['support batches', true],
   ['run an earlier release', false],
 ])('a client under load or faults, with hosts that %s', (_, supportsBatches) => {
-  const setUp = (options: ShtClientOptions = {}, running: RunningOptions = {}) =>
-    shtClientScene(options, { takesAsks: supportsBatches, ...running });
+  const setUp = (options: ShtClientOptions = {}, running: RunningShtOptions = {}) =>
+    shtClientFixture(options, { supportsBatches, ...running });
 
   test('limits the requests in flight per host, and the total number of requests', async () => {
     const { timers, hosts, client, settled } = setUp({ inFlight: 3, maxRequests: 5 });
@@ -20,7 +20,7 @@ describe.each([
       fate: 'never sent',
     });
     timers.pass(100);
-    expect(hosts.numbersSent).toEqual([1, 2, 3]);
+    expect(hosts.seqnosSent).toEqual([1, 2, 3]);
     hosts.pause(0, false);
     for (const each of pending) expect(await settled(each)).toBeUndefined();
   });
@@ -75,9 +75,9 @@ describe.each([
     const { timers, hosts, client, settled } = setUp({ retry: 1_000_000 });
     const sets = Array.from({ length: 20 }, (_, key) => client.set(key, Buffer.from(`${key}`)));
     timers.pass(5); // Some requests have arrived, but no answers.
-    hosts.connectionsOf(ME).disconnect(0);
+    hosts.connectionsOf(CLIENT_ID).disconnect(0);
     timers.pass(50);
-    hosts.connectionsOf(ME).connect(0);
+    hosts.connectionsOf(CLIENT_ID).connect(0);
     for (const each of sets) expect(await settled(each)).toBeUndefined();
     expect(hosts.effects.length).toBe(20);
     expect(client.counters).toMatchObject({ retries: 0, connectionsLost: 1 });
@@ -88,8 +88,8 @@ describe.each([
     const { timers, hosts, client, settled } = setUp({}, { parameters: { maxResent: 2 } });
     const sets = Array.from({ length: 9 }, (_, key) => client.set(key, Buffer.from(`${key}`)));
     timers.pass(11);
-    hosts.connectionsOf(ME).disconnect(0);
-    hosts.connectionsOf(ME).connect(0);
+    hosts.connectionsOf(CLIENT_ID).disconnect(0);
+    hosts.connectionsOf(CLIENT_ID).connect(0);
     const more = client.get(1);
     const before = timers.now();
     for (const each of sets) await settled(each);
@@ -104,23 +104,23 @@ describe.each([
     const pending = settled(client.get(1));
     const words = [0, 1, 0, 8, 99]; // A rejection with a reason that this release does not know.
     hosts
-      .connectionsOf(ME)
-      .babble(0, Buffer.concat(words.map((word) => Buffer.from([0, 0, 0, 0, 0, 0, 0, word]))));
+      .connectionsOf(CLIENT_ID)
+      .inject(0, Buffer.concat(words.map((word) => Buffer.from([0, 0, 0, 0, 0, 0, 0, word]))));
     expect(await pending).toMatchObject({ name: 'AnswerLostError', fate: 'unknown' });
   });
 
   test('acknowledges answers, so that hosts can drop them', async () => {
     const { timers, hosts, client, get } = setUp();
     for (let key = 0; key < 200; key++) await get(key);
-    expect(hosts.hosts[0]?.peers.get(ME)?.unacked.length).toBeLessThanOrEqual(64);
+    expect(hosts.hosts[0]?.peers.get(CLIENT_ID)?.unacked.length).toBeLessThanOrEqual(64);
     timers.pass(200);
-    expect(hosts.hosts[0]?.peers.get(ME)?.unacked.length).toBe(0);
+    expect(hosts.hosts[0]?.peers.get(CLIENT_ID)?.unacked.length).toBe(0);
     const acks = hosts.sent.filter(({ message }) => message?.type === 'ack').length;
     expect(acks).toBeLessThan(30);
     await get(1);
     client.close();
     timers.pass(20);
-    expect(hosts.hosts[0]?.peers.get(ME)?.unacked.length).toBe(0);
+    expect(hosts.hosts[0]?.peers.get(CLIENT_ID)?.unacked.length).toBe(0);
   });
 
   test('gets large values without ever waiting for a retry', async () => {
@@ -139,14 +139,14 @@ describe.each([
     hosts.pause(0, true);
     void settled(client.set(1, Buffer.from('x')));
     for (let round = 0; round < 100; round++) {
-      hosts.connectionsOf(ME).move(0);
+      hosts.connectionsOf(CLIENT_ID).recordProgress(0);
       timers.pass(900);
     }
     expect(client.counters).toMatchObject({ retries: 0, resent: 0 });
-    expect(hosts.connectionsOf(ME).renewals).toBe(0);
+    expect(hosts.connectionsOf(CLIENT_ID).renewals).toBe(0);
     timers.pass(1000);
     expect(client.counters).toMatchObject({ retries: 1, resent: 1 });
     timers.pass(20_000);
-    expect(hosts.connectionsOf(ME).renewals).toBeGreaterThan(0);
+    expect(hosts.connectionsOf(CLIENT_ID).renewals).toBeGreaterThan(0);
   });
 });

@@ -119,7 +119,7 @@ class Cluster {
     const parameters = { ...base, maxResent, maxUnacked: neverAgain ? 1024 : maxUnacked };
     this.hosts = new RunningShtHosts(this.timers, {
       parameters,
-      takesAsks: supportsBatches,
+      supportsBatches,
       delay,
       seed,
       neverAgain,
@@ -155,10 +155,10 @@ class Cluster {
         this.hosts.pause(event.host, event.paused);
         break;
       case 'fill':
-        this.hosts.connectionsOf(CLIENT_ID).fill(event.host, event.full);
+        this.hosts.connectionsOf(CLIENT_ID).setFull(event.host, event.full);
         break;
       case 'babble':
-        this.hosts.connectionsOf(CLIENT_ID).babble(event.host, event.message);
+        this.hosts.connectionsOf(CLIENT_ID).inject(event.host, event.message);
         break;
     }
   }
@@ -167,7 +167,7 @@ class Cluster {
   heal(): void {
     for (const [number] of HOST_NAMES.entries()) {
       this.hosts.pause(number, false);
-      this.hosts.connectionsOf(CLIENT_ID).fill(number, false);
+      this.hosts.connectionsOf(CLIENT_ID).setFull(number, false);
       this.hosts.connectionsOf(CLIENT_ID).connect(number);
     }
     for (let round = 0; round < 100; round++) this.timers.pass(1000);

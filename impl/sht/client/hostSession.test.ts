@@ -87,7 +87,7 @@ describe('a client whose identity was used before', () => {
     // Deliver an old answer twice. A duplicate is normally acknowledged immediately.
     const [old] = running.hosts[0]?.peers.get(ME)?.unacked ?? [];
     for (let round = 0; round < 2; round++) {
-      if (old) running.connectionsOf(ME).babble(0, marshal(old));
+      if (old) running.connectionsOf(ME).inject(0, marshal(old));
       timers.pass(1);
     }
     expect(await request(hosts, 0, getRequest(3n))).toMatchObject({ type: 'reply' });

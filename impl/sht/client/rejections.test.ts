@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ME, shtClientScene as setUp } from '../../../harness/testing/shtClientScene.ts';
+import { CLIENT_ID, shtClientFixture as setUp } from '../../../harness/testing/shtClientFixture.ts';
 import type { RequestError } from '../../client/errors.ts';
 
 const MIB = 1024 * 1024;
@@ -8,7 +8,7 @@ const TOO_LONG = Buffer.alloc(3 * MIB);
 describe('a value that is too long', () => {
   test('is not sent if the host has announced its limit', async () => {
     const { hosts, client, get, set } = setUp();
-    hosts.connectionsOf(ME).deliverHello(0, { parameters: { valuebytes: 10 } });
+    hosts.connectionsOf(CLIENT_ID).deliverHello(0, { parameters: { valuebytes: 10 } });
     await expect(client.set(1, Buffer.alloc(11))).rejects.toMatchObject({
       name: 'RefusedError',
       fate: 'never sent',
@@ -40,8 +40,8 @@ describe('a value that is too long', () => {
     const { hosts, client, settled, timers } = setUp({ retry: 1_000_000 });
     const answer = settled(client.set(2, Buffer.alloc(MIB - 100)));
     for (let round = 0; round < 20; round++) {
-      hosts.connectionsOf(ME).disconnect(0);
-      hosts.connectionsOf(ME).connect(0);
+      hosts.connectionsOf(CLIENT_ID).disconnect(0);
+      hosts.connectionsOf(CLIENT_ID).connect(0);
     }
     timers.pass(100);
     expect(await answer).toBeUndefined();
@@ -55,7 +55,7 @@ describe('when a host rejects the client', () => {
     expect(await get(100)).toBeUndefined();
     hosts.pause(0, true);
     const [sent, waiting] = [settled(client.get(1)), settled(client.get(2))];
-    hosts.connectionsOf(ME).deliverHello(0, { refusal: 'it is full' });
+    hosts.connectionsOf(CLIENT_ID).deliverHello(0, { refusal: 'it is full' });
     const rejected = {
       name: 'ClientRefusedError',
       fate: 'never sent',
@@ -65,8 +65,8 @@ describe('when a host rejects the client', () => {
     expect(await settled(client.get(3))).toMatchObject(rejected);
     expect(await get(100)).toBeUndefined();
     hosts.pause(0, false);
-    hosts.connectionsOf(ME).deliverHello(0, {});
-    hosts.connectionsOf(ME).connect(0);
+    hosts.connectionsOf(CLIENT_ID).deliverHello(0, {});
+    hosts.connectionsOf(CLIENT_ID).connect(0);
     expect(await sent).toBeUndefined();
     expect(await get(3)).toBeUndefined();
   });
@@ -76,10 +76,10 @@ describe('when a host rejects the client', () => {
     const first = client.set(1, Buffer.from('x')).catch((error: RequestError) => error);
     timers.pass(0);
     expect(hosts.sent.at(-1)?.message).toMatchObject({ type: 'ask', seqno: 1 });
-    hosts.connectionsOf(ME).deliverHello(0, { refusal: 'it is full' });
+    hosts.connectionsOf(CLIENT_ID).deliverHello(0, { refusal: 'it is full' });
     expect(await first).toMatchObject({ name: 'ClientRefusedError', fate: 'not executed' });
-    hosts.connectionsOf(ME).deliverHello(0, {});
-    hosts.connectionsOf(ME).connect(0);
+    hosts.connectionsOf(CLIENT_ID).deliverHello(0, {});
+    hosts.connectionsOf(CLIENT_ID).connect(0);
     expect([await get(1), await set(2, 'y'), await get(2)]).toEqual([undefined, undefined, 'y']);
     expect(client.counters).toMatchObject({ resent: 0, retries: 0 });
   });
@@ -89,10 +89,10 @@ describe('when a host rejects the client', () => {
     const first = settled(client.set(1, Buffer.from('x')));
     while (hosts.effects.length === 0) timers.pass(1);
     // The host's answer is lost.
-    hosts.connectionsOf(ME).disconnect(0);
-    hosts.connectionsOf(ME).deliverHello(0, { refusal: 'there are too many clients' });
-    hosts.connectionsOf(ME).deliverHello(0, {});
-    hosts.connectionsOf(ME).connect(0);
+    hosts.connectionsOf(CLIENT_ID).disconnect(0);
+    hosts.connectionsOf(CLIENT_ID).deliverHello(0, { refusal: 'there are too many clients' });
+    hosts.connectionsOf(CLIENT_ID).deliverHello(0, {});
+    hosts.connectionsOf(CLIENT_ID).connect(0);
     expect(await first).toBeUndefined();
     expect([await set(1, 'y'), await get(1)]).toEqual([undefined, 'y']);
   });

@@ -37,7 +37,7 @@ test.each(SERVICES)('terms mean what the packets of $replicas say', (config) => 
   const packets: Packet<Message>[] = [];
   simulate(rslProtocol(config), 3, 600, {
     act: ({ step }) => packets.push(...step.sends),
-    hear: (packet) => packets.push(packet),
+    onExternalPacket: (packet) => packets.push(packet),
   });
   const replicas = replicasOf(config.replicas);
   const ghost = ghostOf(packets, {

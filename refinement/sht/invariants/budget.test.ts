@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
 import { clausesOf, untestedClauses } from '../../../harness/testing/clauses.ts';
-import { HOSTS, host, PARAMETERS, type Parts, table } from '../../../harness/testing/shtHosts.ts';
-import { brokenBy, peerWith, says } from '../../../harness/testing/shtScenes.ts';
+import {
+  HOSTS,
+  type HostOverrides,
+  host,
+  PARAMETERS,
+  table,
+} from '../../../harness/testing/shtHosts.ts';
+import { peerWith, singlePacket, violationsOfStep } from '../../../harness/testing/shtScenes.ts';
 import type { Host } from '../../../protocol/sht/host.ts';
 import { ALL_KEYS } from '../../../protocol/sht/keys.ts';
 import type { Content } from '../../../protocol/sht/messages.ts';
@@ -18,9 +24,13 @@ const FULL = table([1n, 'a'], [2n, 'b']);
 const OVERFULL = table([1n, 'a'], [2n, 'b'], [3n, '']);
 
 /** Host b with this message waiting. */
-const waiting = (src: string, content: Content, parts: Parts = {}): Host =>
+const waiting = (src: string, content: Content, parts: HostOverrides = {}): Host =>
   host(
-    { received: says(src, 'b', 1, content), peers: new Map([[src, peerWith(1, 0)]]), ...parts },
+    {
+      received: singlePacket(src, 'b', 1, content),
+      peers: new Map([[src, peerWith(1, 0)]]),
+      ...parts,
+    },
     BUDGET,
   );
 
@@ -36,7 +46,7 @@ test.each([
   [undefined, 'a table shrinks', waiting('x', SET, { table: OVERFULL }), OVERFULL.with(1n, ''), {}],
   [undefined, 'the budget is met', waiting('x', SET), FULL, {}],
 ])('%s: %s', (failedClause, _, before, stored, parts) => {
-  const violations = brokenBy(before, { ...before, table: stored, ...parts });
+  const violations = violationsOfStep(before, { ...before, table: stored, ...parts });
   expect(violations.filter((each) => each.startsWith('S30'))).toEqual(
     failedClause === undefined ? [] : [`S30: ${failedClause}`],
   );

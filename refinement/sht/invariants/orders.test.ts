@@ -1,23 +1,23 @@
 import { expect, test } from 'vitest';
 import {
   COMPATIBLE,
+  type HostOverrides,
   host,
   PARAMETERS,
-  type Parts,
   table,
 } from '../../../harness/testing/shtHosts.ts';
 import {
-  brokenBy,
-  brokenIn,
-  but,
   delegation,
   MOVING,
   peerWith,
-  plus,
-  type Scene,
-  says,
+  type ShtScene,
+  singlePacket,
   testClauses,
-  told,
+  violationsIn,
+  violationsOfStep,
+  withHost,
+  withPackets,
+  withSent,
 } from '../../../harness/testing/shtScenes.ts';
 import { assign } from '../../../protocol/sht/delegationMap.ts';
 import { clearPending, type Host } from '../../../protocol/sht/host.ts';
@@ -28,16 +28,17 @@ const order = (low: bigint, high: bigint, recipient = 'b'): ShardCommand => ({
   range: { low, high },
   recipient,
 });
-const withOrders = (...orders: readonly ShardCommand[]): Scene => but(MOVING, 'a', { orders });
+const withOrders = (...orders: readonly ShardCommand[]): ShtScene =>
+  withHost(MOVING, 'a', { orders });
 
 /** Host a, which begins with all keys. */
-const hostA = (parts: Parts = {}): Host =>
+const hostA = (parts: HostOverrides = {}): Host =>
   host(parts, PARAMETERS, { administrators: ['admin'], aliases: new Map([['bee', 'b']]) }, 'a');
 
 /** Host a with this message waiting. */
-const waiting = (content: Content, src = 'admin', parts: Parts = {}): Host =>
+const waiting = (content: Content, src = 'admin', parts: HostOverrides = {}): Host =>
   hostA({
-    received: says(src, 'a', 1, content),
+    received: singlePacket(src, 'a', 1, content),
     peers: new Map([[src, peerWith(1, 0)]]),
     ...parts,
   });
@@ -87,18 +88,22 @@ testClauses(new URL('./orders.ts', import.meta.url), [
   [
     'S21',
     'only clients ask',
-    plus(MOVING, { src: 'a', dst: 'b', msg: { type: 'ask', seqno: 1, arrived: 0, requests: [] } }),
+    withPackets(MOVING, {
+      src: 'a',
+      dst: 'b',
+      msg: { type: 'ask', seqno: 1, arrived: 0, requests: [] },
+    }),
   ],
   [
     'S21',
     'hosts are sent nothing but delegations',
-    told(MOVING, 'b', 'c', { type: 'reply', key: 1n, value: '' }),
+    withSent(MOVING, 'b', 'c', { type: 'reply', key: 1n, value: '' }),
   ],
-  ['S21', 'keys are delegated to another host', told(MOVING, 'a', 'x', delegation(40n, 41n))],
+  ['S21', 'keys are delegated to another host', withSent(MOVING, 'a', 'x', delegation(40n, 41n))],
   [
     'S21',
     'a redirect leads to another host',
-    told(MOVING, 'c', 'y', { type: 'redirect', key: 1n, owner: 'c' }),
+    withSent(MOVING, 'c', 'y', { type: 'redirect', key: 1n, owner: 'c' }),
   ],
   ['S23', 'an order was given by an administrator', [hostA(), ORDERED]],
   ['S23', 'an order was given by an administrator', acceptStep(order(10n, 20n), 'x')],
@@ -126,7 +131,7 @@ testClauses(new URL('./orders.ts', import.meta.url), [
 
 test('a host may have several orders, for different keys', () => {
   const several = withOrders(order(KEY_ZERO, 10n), order(30n, 31n, 'c'), order(31n, 32n));
-  expect(brokenIn(several)).toEqual([]);
+  expect(violationsIn(several)).toEqual([]);
 });
 
 test('an order may be accepted, executed in chunks, and completed', () => {
@@ -139,13 +144,13 @@ test('an order may be accepted, executed in chunks, and completed', () => {
     [halfDone, afterDelegating({ ...halfDone, orders: [] }, 15n, 20n)],
     [ORDERED, afterDelegating(hostA(), 10n, 20n)],
   ] as const) {
-    expect(brokenBy(before, after)).toEqual([]);
+    expect(violationsOfStep(before, after)).toEqual([]);
   }
 });
 
 test('a host adopts what exceeds its limits, and discards what strangers delegate', () => {
   const forged = waiting(delegation(10n, 20n), 'x');
-  expect(brokenBy(ARRIVED, ADOPTED)).toEqual([]);
-  expect(brokenBy(ARRIVED, { ...ARRIVED, resentAt: 1 })).toEqual([]);
-  expect(brokenBy(forged, clearPending(forged))).toEqual([]);
+  expect(violationsOfStep(ARRIVED, ADOPTED)).toEqual([]);
+  expect(violationsOfStep(ARRIVED, { ...ARRIVED, resentAt: 1 })).toEqual([]);
+  expect(violationsOfStep(forged, clearPending(forged))).toEqual([]);
 });

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { host, PARAMETERS, type Parts, table } from '../../../harness/testing/shtHosts.ts';
+import { type HostOverrides, host, PARAMETERS, table } from '../../../harness/testing/shtHosts.ts';
 import {
-  brokenBy,
-  brokenIn,
   MOVING,
   peerWith,
-  says,
+  singlePacket,
   testClauses,
-  told,
+  violationsIn,
+  violationsOfStep,
+  withSent,
 } from '../../../harness/testing/shtScenes.ts';
 import { clearPending, type Host, sendTo } from '../../../protocol/sht/host.ts';
 import { KEY_INF, KEY_ZERO } from '../../../protocol/sht/keys.ts';
@@ -36,7 +36,7 @@ const order = (low: bigint, high: bigint, recipient = 'b'): ShardCommand => ({
 /** Host a with this message of client x waiting. */
 const waiting = (
   content: Content,
-  parts: Parts = {},
+  parts: HostOverrides = {},
   administrator = 'x',
   parameters = PARAMETERS,
 ): Host =>
@@ -45,7 +45,7 @@ const waiting = (
       delegationMap: MAP,
       table: table([1n, ''], [2n, ''], [25n, '']),
       orders: [order(20n, 30n)],
-      received: says('x', 'a', 1, content),
+      received: singlePacket('x', 'a', 1, content),
       peers: new Map([['x', peerWith(1, 0)]]),
       ...parts,
     },
@@ -80,7 +80,7 @@ const status = (wrong: Partial<Status>): [Host, Host] =>
   replyStep(waiting(STATUS_REQUEST), { ...STATUS, ...wrong });
 
 const ORIGINAL = { ...PARAMETERS, compatible: true };
-const compatibleHost = (content: Content, parts: Parts = {}): Host =>
+const compatibleHost = (content: Content, parts: HostOverrides = {}): Host =>
   waiting(content, { orders: [], ...parts }, 'x', ORIGINAL);
 
 const SAMPLES = 'samples are distinct keys of the table, at most as many as requested';
@@ -96,8 +96,8 @@ testClauses(new URL('./statusReplies.ts', import.meta.url), [
     'S25',
     'only administrators are told keys',
     {
-      ...told(MOVING, 'a', 'x', { ...STATUS, orders: [] }),
-      hosts: told(MOVING, 'a', 'x', { ...STATUS, orders: [] }).hosts.map((h) => ({
+      ...withSent(MOVING, 'a', 'x', { ...STATUS, orders: [] }),
+      hosts: withSent(MOVING, 'a', 'x', { ...STATUS, orders: [] }).hosts.map((h) => ({
         ...h,
         constants: { ...h.constants, administrators: ['admin'] },
       })),
@@ -128,9 +128,9 @@ const violationsForAnswers = (...contents: readonly Content[]): readonly string[
   const before = host({ delegationMap: MAP }, PARAMETERS, {}, 'a');
   const requests = [{ type: 'set', key: 1n, value: 'v' }, GET] as const;
   const msg: Message = { type: 'ask', seqno: 1, arrived: 0, requests };
-  const answers = contents.map((content, index) => says('a', 'x', index + 1, content));
+  const answers = contents.map((content, index) => singlePacket('a', 'x', index + 1, content));
   const peers = new Map([['x', peerWith(2, 0, ...answers)]]);
-  return brokenBy(before, { ...before, peers }, { src: 'x', dst: 'a', msg });
+  return violationsOfStep(before, { ...before, peers }, { src: 'x', dst: 'a', msg });
 };
 
 test('batched answers are checked like replies', () => {
@@ -157,12 +157,12 @@ test('a host replies, unless it has no sequence number left', () => {
     replyStep(waiting(GET, exhausted)),
     replyStep(compatibleHost({ type: 'set', key: 1n, value: 'x' })),
   ]) {
-    expect(brokenBy(before, after)).toEqual([]);
+    expect(violationsOfStep(before, after)).toEqual([]);
   }
 });
 
 test('every client may receive key samples if there are no administrators', () => {
-  expect(brokenIn(told(MOVING, 'a', 'x', STATUS))).toEqual([]);
+  expect(violationsIn(withSent(MOVING, 'a', 'x', STATUS))).toEqual([]);
 });
 
 const fullHost = (content: Content): Host =>
@@ -199,7 +199,7 @@ const REJECTIONS: readonly (readonly [before: Host, reasons: readonly RejectionR
 const OTHER_OPTIONS: RejectionReason = 'the recipient was started with other options';
 
 const reasonApplies = (before: Host, reason: RejectionReason): boolean =>
-  !brokenBy(...replyStep(before, { type: 'refusal', reason })).includes(
+  !violationsOfStep(...replyStep(before, { type: 'refusal', reason })).includes(
     'S28: the reason of a refusal is true',
   );
 
@@ -212,7 +212,7 @@ test.each(REJECTIONS)(
     expect(isRejected).toBe(reasons.length > 0);
     if (!isRejected) return;
     const { state } = refuse.step(before, { now: 0, choice: undefined });
-    expect(brokenBy(before, state)).toEqual([]);
+    expect(violationsOfStep(before, state)).toEqual([]);
   },
 );
 
@@ -234,7 +234,7 @@ test.each([KEY_ZERO, 0n, 9n, 10n, 19n, 20n, KEY_INF])('a status from %s on is tr
     for (const samples of [0, 2, 9]) {
       const before = waiting({ type: 'statusRequest', from, samples }, { delegationMap });
       const { state } = sendStatus.step(before, { now: 0, choice: undefined });
-      expect(brokenBy(before, state)).toEqual([]);
+      expect(violationsOfStep(before, state)).toEqual([]);
     }
   }
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { client, decoded, hex, server, withoutProtocol } from '../../../testing/wire.ts';
+import { client, decodeChecked, hex, server, withoutProtocol } from '../../../testing/wire.ts';
 import { CAPABILITY, EXTENSION, packet } from './mariadbPackets.ts';
 
 const uint32 = (value: number) => Buffer.from(Uint32Array.of(value).buffer);
@@ -50,7 +50,13 @@ describe.each([0, CAPABILITY.deprecateEof])('with the capabilities %d', (flags) 
     packet(5, flags ? Buffer.of(0xfe, 0, 0, status, 0, 0, 0) : Buffer.of(0xfe, 0, 0, status, 0));
   const lines = (...turns: (typeof HANDSHAKE)[]) =>
     withoutProtocol(
-      decoded('mariadb', HANDSHAKE, login(flags, EXTENSION.cacheMetadata), server(ok()), ...turns),
+      decodeChecked(
+        'mariadb',
+        HANDSHAKE,
+        login(flags, EXTENSION.cacheMetadata),
+        server(ok()),
+        ...turns,
+      ),
     );
 
   test('several results are summed up, and an empty string does not end the rows', () => {
@@ -111,11 +117,11 @@ describe.each([0, CAPABILITY.deprecateEof])('with the capabilities %d', (flags) 
 });
 
 const lines = (...turns: (typeof HANDSHAKE)[]) =>
-  withoutProtocol(decoded('mariadb', HANDSHAKE, login(0), server(ok()), ...turns));
+  withoutProtocol(decodeChecked('mariadb', HANDSHAKE, login(0), server(ok()), ...turns));
 
 test('a login shows no password, and encryption ends the decoding', () => {
   expect(
-    decoded(
+    decodeChecked(
       'mariadb',
       HANDSHAKE,
       login(0),
@@ -130,7 +136,9 @@ test('a login shows no password, and encryption ends the decoding', () => {
     'protocol: authentication',
     'push: ERROR 1045: denied',
   ]);
-  expect(decoded('mariadb', HANDSHAKE, login(CAPABILITY.ssl)).at(-1)).toMatch(/is encrypted$/);
+  expect(decodeChecked('mariadb', HANDSHAKE, login(CAPABILITY.ssl)).at(-1)).toMatch(
+    /is encrypted$/,
+  );
   expect(lines(client(query("create user a identified by 'secret'")))).toEqual([
     "> create user a identified by '***'",
   ]);

@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest';
-import { client, decoded, feed, hex, server, withoutProtocol } from '../../../testing/wire.ts';
+import {
+  client,
+  decodeChecked,
+  feed,
+  hex,
+  server,
+  withoutProtocol,
+} from '../../../testing/wire.ts';
 import { PostgresDecoder } from './postgresDecoder.ts';
 import { integer, message } from './postgresMessages.ts';
 
@@ -30,7 +37,8 @@ const LOGIN = [
   client(startup()),
   server(message('R', int4(0)), message('K', int4(77), hex('00000001')), ready()),
 ];
-const lines = (...turns: typeof LOGIN) => withoutProtocol(decoded('postgres', ...LOGIN, ...turns));
+const lines = (...turns: typeof LOGIN) =>
+  withoutProtocol(decodeChecked('postgres', ...LOGIN, ...turns));
 
 test('a login shows the user and no password, also with the long keys of version 3.2', () => {
   const turns = [
@@ -42,7 +50,7 @@ test('a login shows the user and no password, also with the long keys of version
     server(message('R', int4(0)), message('K', int4(77), Buffer.alloc(32)), ready()),
     client(message('Q', "alter role app password 'it''s secret' valid until 'infinity'")),
   ];
-  expect(decoded('postgres', ...turns)).toEqual([
+  expect(decodeChecked('postgres', ...turns)).toEqual([
     'protocol: request for encryption',
     'protocol: no encryption',
     'protocol: login as app',
@@ -57,16 +65,19 @@ test('a login shows the user and no password, also with the long keys of version
 });
 
 test('cancellation, encryption and replication have only protocol events', () => {
-  expect(decoded('postgres', client(message('', int4(80_877_102), int4(77), int4(1))))).toEqual([
-    'protocol: cancel the statement of session 77',
-  ]);
   expect(
-    decoded('postgres', client(message('', int4(80_877_103))), server('S'), client(startup())).at(
-      -1,
-    ),
+    decodeChecked('postgres', client(message('', int4(80_877_102), int4(77), int4(1)))),
+  ).toEqual(['protocol: cancel the statement of session 77']);
+  expect(
+    decodeChecked(
+      'postgres',
+      client(message('', int4(80_877_103))),
+      server('S'),
+      client(startup()),
+    ).at(-1),
   ).toBe('protocol: not decoded from here on: the connection is encrypted');
   expect(
-    decoded(
+    decodeChecked(
       'postgres',
       client(startup('replication', 'true'), message('Q', 'START_REPLICATION 0/1')),
       server(message('W', hex('000000')), message('d', 'w...'), message('d', 'k...')),

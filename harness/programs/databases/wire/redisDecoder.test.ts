@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { client, decoded, feed, hex, server } from '../../../testing/wire.ts';
+import { client, decodeChecked, feed, hex, server } from '../../../testing/wire.ts';
 import { RedisDecoder } from './redisDecoder.ts';
 import { encodedCommand as command } from './resp.ts';
 import { sha1 } from './sha1.ts';
@@ -9,11 +9,11 @@ import { sha1 } from './sha1.ts';
 const crlf = (text: string) => `${text.replaceAll('|', '\r\n')}\r\n`;
 /** Each `|` is the end of a line. */
 const lines = (commands: string, replies: string) =>
-  decoded('redis', client(crlf(commands)), server(crlf(replies))).filter((l) => l[0] !== '>');
+  decodeChecked('redis', client(crlf(commands)), server(crlf(replies))).filter((l) => l[0] !== '>');
 
 test('commands are arrays or lines, and their words are quoted where that is needed', () => {
   expect(
-    decoded(
+    decodeChecked(
       'redis',
       client(command('set', 'a b', '', hex('ff00'), '{"a":1}', 'x'.repeat(300_000), 'last')),
       client("\r\n*0\r\nget \"a\\x41\\n\" 'it\\'s'\n"),
@@ -29,7 +29,7 @@ test.each([
   ['acl setuser ann on >secret', 'ACL setuser ann on ***'],
   ['migrate h 1 k 0 5 auth2 ann secret', 'MIGRATE h 1 k 0 5 auth2 ann ***'],
 ])('%s hides its password', (typed, shown) => {
-  expect(decoded('redis', client(crlf(typed)))).toEqual([`> ${shown}`]);
+  expect(decodeChecked('redis', client(crlf(typed)))).toEqual([`> ${shown}`]);
 });
 
 test.each([
@@ -48,10 +48,9 @@ test.each([
 
 test('attributes are skipped', () => {
   const attribute = '|1\r\n+key\r\n*1\r\n:0\r\n';
-  expect(decoded('redis', client('a\n'), server(`${attribute}*1\r\n${attribute}:5\r\n`))).toEqual([
-    '> A',
-    'ok: [5]',
-  ]);
+  expect(
+    decodeChecked('redis', client('a\n'), server(`${attribute}*1\r\n${attribute}:5\r\n`)),
+  ).toEqual(['> A', 'ok: [5]']);
 });
 
 test('only a transaction that was begun is committed or rolled back', () => {
@@ -140,13 +139,13 @@ test('each part of a reply with statistics is volatile, and its text is not', ()
 
 test("a replica's connection has one event", () => {
   expect(
-    decoded('redis', client('replconf capa eof\npsync ? -1\n'), server('$EOF:x\r\nREDIS')),
+    decodeChecked('redis', client('replconf capa eof\npsync ? -1\n'), server('$EOF:x\r\nREDIS')),
   ).toEqual(['protocol: replication']);
 });
 
 test('a script is shown by its start, also when it is called by its hash', () => {
   const script = `--[[\n  Moves a job.\n]]${'\nlocal a = 1'.repeat(1000)}`;
-  const [sent, called, unknown] = decoded(
+  const [sent, called, unknown] = decodeChecked(
     'redis',
     client(command('eval', script, '0'), command('evalsha', sha1(Buffer.from(script)), '0')),
     client(command('evalsha', 'abc', '0')),

@@ -33,7 +33,7 @@ export function situations(
   const senders = [...service.refinement.protocol.hosts, 'mallory', 'client1'];
   let stepCount = 0;
   simulate(service, seed, steps, {
-    hear: (packet) => sent.push(packet),
+    onExternalPacket: (packet) => sent.push(packet),
     act({ step: { state, sends } }) {
       sent.push(...sends);
       if (stepCount++ % 5 !== 0) return;

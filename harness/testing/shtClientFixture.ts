@@ -1,29 +1,27 @@
-/**
- * # A client of the hash table, its hosts, and somebody who has keys moved
- *
- * What a test of clients needs to say what a client does.
- */
+/** # A fixture for SHT client tests: a client, its hosts, and an administrator that moves keys */
 import type { RequestError } from '../../impl/client/errors.ts';
 import { ShtClient, type ShtClientOptions } from '../../impl/sht/client/client.ts';
 import { ShtHosts, sendShardCommand } from '../../impl/sht/client/hosts.ts';
 import { type Bound, shardCommand } from '../../impl/sht/client/messages.ts';
 import { VirtualTimers } from '../simulation/virtualTimers.ts';
-import { HOST_NAMES, type RunningOptions, RunningShtHosts } from './runningShtHosts.ts';
+import { HOST_NAMES, RunningShtHosts, type RunningShtOptions } from './runningShtHosts.ts';
 
-/** The client. */
-export const ME = '01';
+export const CLIENT_ID = '01';
 
-export function shtClientScene(options: ShtClientOptions = {}, running: RunningOptions = {}) {
+export function shtClientFixture(
+  options: ShtClientOptions = {},
+  hostOptions: RunningShtOptions = {},
+) {
   const timers = new VirtualTimers();
-  const hosts = new RunningShtHosts(timers, running);
-  const client = ShtClient.over(HOST_NAMES, hosts.network(ME), timers, options);
+  const hosts = new RunningShtHosts(timers, hostOptions);
+  const client = ShtClient.over(HOST_NAMES, hosts.network(CLIENT_ID), timers, options);
   const settings = { inFlight: 9, inFlightBytes: 1000, retry: 100 };
   const administrator = new ShtHosts(HOST_NAMES, hosts.network('ad'), timers, settings);
-  timers.pass(30); // Hosts have been connected, and have told their numbers.
-  /** Lets time pass until a request is settled. */
+  timers.pass(30); // Long enough for the hosts to connect and report their sequence numbers.
+  /** Advances time until `request` settles. */
   const settled = async <T>(request: Promise<T>): Promise<T | RequestError> => {
     let isSettled = false;
-    const ended = request
+    const result = request
       .catch((error: RequestError) => error)
       .finally(() => {
         isSettled = true;
@@ -34,7 +32,7 @@ export function shtClientScene(options: ShtClientOptions = {}, running: RunningO
       await Promise.resolve();
       await Promise.resolve();
     }
-    return ended;
+    return result;
   };
   const get = async (key: bigint | number) => {
     const value = await settled(client.get(key));
@@ -42,11 +40,11 @@ export function shtClientScene(options: ShtClientOptions = {}, running: RunningO
   };
   const set = (key: bigint | number, value: string | undefined) =>
     settled(client.set(key, value === undefined ? undefined : Buffer.from(value)));
-  /** Has a host give a range to another. */
+  /** Moves a key range from one host to another. */
   const move = (low: Bound, high: Bound, from: number, to: number): void => {
-    const order = shardCommand({ low, high }, HOST_NAMES[to] ?? '');
-    void sendShardCommand(administrator, from, order, 60_000).then((answer) => {
-      if (answer.type === 'refusal') throw new Error(`the order is refused: ${answer.reason}`);
+    const command = shardCommand({ low, high }, HOST_NAMES[to] ?? '');
+    void sendShardCommand(administrator, from, command, 60_000).then((reply) => {
+      if (reply.type === 'refusal') throw new Error(`the command was rejected: ${reply.reason}`);
     });
     timers.pass(1000);
   };
