@@ -2,22 +2,22 @@
  * Chain replication (van Renesse and Schneider, 2004). Updates enter at the *head* of a chain of servers and are passed
  * on to its *tail*, which answers queries. All but one server may fail, and no majority is needed.
  *
- * The price is what it assumes: channels that are reliable and keep their order, and a master that knows for sure when
- * a server has failed. Here a server sends its whole history to a new successor; the paper sends only what the tail has
- * not acknowledged.
+ * In return it assumes reliable FIFO channels, and a master that detects failures without error. Here a server sends
+ * its entire history to a new successor. In the paper it sends only the updates that the tail has not yet
+ * acknowledged.
  *
  *     npx ironfleet explore harness/examples/chain.ts
  *     npx ironfleet explore harness/examples/chain.ts --wrong query-at-head
  */
 import { defineSystem } from 'ironfleet/harness';
 
-/** How many updates a history has at most. */
+/** The maximum number of updates in a history. */
 const UPDATES = 2;
 
 const isPrefix = (short: readonly string[], long: readonly string[]) =>
   short.every((update, position) => update === long[position]);
 
-const after = (server: string, chain: readonly string[]) => chain[chain.indexOf(server) + 1];
+const successorOf = (server: string, chain: readonly string[]) => chain[chain.indexOf(server) + 1];
 
 /** The histories of the servers that have not failed, from head to tail. */
 const histories = (servers: readonly { state: { isUp: boolean; history: readonly string[] } }[]) =>
@@ -72,7 +72,7 @@ export default defineSystem({
             if (!isUp || chain[0] !== me || history.length === UPDATES) return;
             const written = `${me}'s ${history.length + 1}`;
             update({ history: [...history, written] });
-            send(after(me, chain) ?? [], {
+            send(successorOf(me, chain) ?? [], {
               type: 'update',
               position: history.length,
               update: written,
@@ -81,7 +81,7 @@ export default defineSystem({
         },
       },
       timers: {
-        // The message stands for a failure detector that is never wrong.
+        // The message models a perfect failure detector.
         fail({ roles, send, update }) {
           update({ isUp: false });
           send(roles.master, { type: 'failed' });
@@ -91,13 +91,13 @@ export default defineSystem({
         update({ state: { isUp, chain, history }, message, me, send, update }) {
           if (!isUp || message.position < history.length) return;
           update({ history: [...history, message.update] });
-          send(after(me, chain) ?? [], message);
+          send(successorOf(me, chain) ?? [], message);
         },
         chain({ state, settings, message: { chain }, me, send, update }) {
           if (!state.isUp) return;
           update({ chain });
-          const successor = after(me, chain);
-          if (successor === after(me, state.chain) || settings.wrong === 'no-resend') return;
+          const successor = successorOf(me, chain);
+          if (successor === successorOf(me, state.chain) || settings.wrong === 'no-resend') return;
           for (const [position, written] of state.history.entries()) {
             send(successor ?? [], { type: 'update', position, update: written });
           }
@@ -108,16 +108,14 @@ export default defineSystem({
 
   initially: ({ roles }) => roles.server.some(({ state }) => state.fate === 'lasts'),
   spec: {
-    // The world sees what a query would return.
+    // The abstract state is the result that a query would return.
     view: ({ roles, settings }) =>
       histories(roles.server).at(settings.wrong === 'query-at-head' ? 0 : -1) ?? [],
     next: { 'an update that a query has returned stays': (then, now) => isPrefix(then, now) },
   },
   invariants: {
     'each server has a prefix of what its predecessor has': ({ roles }) =>
-      histories(roles.server).every((history, at, all) =>
-        isPrefix(history, all[at - 1] ?? history),
-      ),
+      histories(roles.server).every((history, i, all) => isPrefix(history, all[i - 1] ?? history)),
   },
   eventually: {
     'all updates reach the tail': ({ roles }) => histories(roles.server).at(-1)?.length === UPDATES,

@@ -1,17 +1,17 @@
 /**
  * An observed-remove set (Shapiro, Preguiça, Baquero and Zawirski, 2011): a shopping cart whose replicas accept changes
- * without asking each other. It is a conflict-free replicated data type, a CRDT.
+ * without coordination. It is a conflict-free replicated data type, a CRDT.
  *
- * Each addition has a tag of its own. A removal names the tags that its replica has seen, so a concurrent addition wins.
- * Replicas send each other their whole state and merge by union, which gives the same in any order and any number of
- * times. So the network may do anything: the replicas *converge* once it delivers.
+ * Each addition has a unique tag. A removal names the tags that its replica has seen, so a concurrent addition wins.
+ * Replicas exchange their full state and merge by union, which is commutative, associative and idempotent. So the
+ * network may lose, duplicate and reorder messages: the replicas *converge* once it delivers them.
  *
  *     npx ironfleet explore harness/examples/crdt.ts
  *     npx ironfleet explore harness/examples/crdt.ts --wrong no-tombstones
  */
 import { defineSystem } from 'ironfleet/harness';
 
-/** Items do not affect each other, so one shows all. */
+/** Items are independent of each other, so one is enough. */
 const ITEMS = ['milk'];
 
 /** How many changes each replica makes. */
@@ -24,7 +24,7 @@ interface Cart {
   readonly removed: ReadonlySet<string>;
 }
 
-/** The tags of the additions that count; only those of an item, if one is given. */
+/** The tags of the additions that have not been removed, optionally filtered by item. */
 const tagsIn = ({ added, removed }: Cart, item?: string) =>
   [...added.keys()].filter(
     (tag) => !removed.has(tag) && (item ?? added.get(tag)) === added.get(tag),
@@ -52,7 +52,7 @@ export default defineSystem({
   initial({ set }) {
     set('change', [0, 100]);
     const cart: Cart = { added: new Map(), removed: new Set() };
-    // `tookOut` has the tags that this replica has removed itself. It is there only for the invariant.
+    // `tookOut` is ghost state for the invariant: the tags that this replica itself has removed.
     return { cart, changes: 0, tookOut: new Set<string>() };
   },
 
@@ -85,8 +85,8 @@ export default defineSystem({
   on: {
     merge({ state: { cart }, settings: { wrong }, message, update }) {
       const known = wrong === 'first-wins' ? [...cart.added.values()] : [];
-      const news = [...message.added].filter(([, item]) => !known.includes(item));
-      const added = new Map([...cart.added, ...news]);
+      const additions = [...message.added].filter(([, item]) => !known.includes(item));
+      const added = new Map([...cart.added, ...additions]);
       update({ cart: { added, removed: new Set([...cart.removed, ...message.removed]) } });
     },
   },

@@ -1,24 +1,24 @@
 /**
  * A lock with a time to live, and a resource that only its holder should write to. A holder can pause for any time, and
- * its write can be late. So each lock has a number, the *fencing token*, and the resource refuses old ones.
+ * its write can be late. So each lock has a number, the *fencing token*, and the resource rejects old ones.
  *
  * Host `a` is the store, `b` and `c` take the lock once each, and `d` is the resource. No host reads a clock: the lock
  * may expire at any step, which is how a pause or a slow network looks to its holder.
  *
- *     npx ironfleet explore harness/examples/fencing.ts                    all that can happen
+ *     npx ironfleet explore harness/examples/fencing.ts                    all behaviours
  *     npx ironfleet explore harness/examples/fencing.ts --wrong no-token   what happens with a wrong rule
  *     npx ironfleet explore harness/examples/fencing.ts --help             all wrong rules
  */
 import { defineSystem } from 'ironfleet/harness';
 
 interface State {
-  /** Of the store: its revision, whether the lock is held, and all holders in order. */
+  /** Store: its revision, whether the lock is held, and all holders in order. */
   readonly revision: number;
   readonly isLocked: boolean;
   readonly holders: readonly string[];
-  /** Of a client: the token of its lock, or 0. */
+  /** Client: the token of its lock, or 0. */
   readonly token: number;
-  /** Of the resource: the highest token that it has accepted, and who wrote last. */
+  /** Resource: the highest token that it has accepted, and the last writer. */
   readonly highest: number;
   readonly writer: string;
 }
@@ -55,14 +55,14 @@ export default defineSystem({
         if (hosts.slice(1, -1).includes(me) && token === 0) send(hosts[0], { type: 'acquire' });
       },
     },
-    // The store cannot tell whether a silent holder has crashed or only paused.
+    // The store cannot distinguish a crashed holder from a paused one.
     expire: {
       after: 100,
       do({ state: { revision, isLocked }, update }) {
         if (isLocked) update({ revision: revision + 1, isLocked: false });
       },
     },
-    // A check that it still holds the lock would not help: it can pause right after the check.
+    // Checking that it still holds the lock would not help: the client can pause right after the check.
     work: {
       after: 100,
       do({ hosts, state: { token }, send }) {
@@ -80,7 +80,7 @@ export default defineSystem({
     granted({ message: { token }, update }) {
       update({ token });
     },
-    // The resource compares the token and writes in one step. An equal token is that of the same holder.
+    // The resource compares the token and writes atomically. An equal token belongs to the same holder.
     write({ settings: { wrong }, state: { highest }, message: { token }, from, update }) {
       if (token < highest && wrong !== 'no-token') return;
       update({ highest: token, writer: from });
@@ -88,7 +88,7 @@ export default defineSystem({
   },
 
   spec: {
-    // The world sees the last writer, and its place in the order of holders.
+    // The abstract state: the last writer, and its position among the holders, counted from 1.
     view({ hosts }) {
       const writer = hosts.at(-1)?.state.writer ?? '';
       return { writer, place: hosts[0].state.holders.indexOf(writer) + 1 };

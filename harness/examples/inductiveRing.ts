@@ -19,7 +19,7 @@ interface Hosts {
 /** The host that receives the token in a round. */
 const receiver = ({ hosts }: Hosts, round: number) =>
   hosts[(round + hosts.length - 1) % hosts.length];
-/** The round that is not over yet. */
+/** The current round: the highest that any host has reached. */
 const current = ({ hosts }: Hosts) => Math.max(...hosts.map(({ state }) => state.round));
 
 export default defineSystem({

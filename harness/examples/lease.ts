@@ -3,7 +3,7 @@
  * first host lends the right to write, and keeps the disk.
  *
  * The holder and the lender measure the time by their own clocks, which drift apart. So the holder counts from
- * when it asked, and the lender from when it lent, which is later, and a little longer.
+ * its request. The lender counts from the grant, which is later, and also waits a little longer.
  *
  *     npx ironfleet campaign harness/examples/lease.ts                 random behaviours
  *     npx ironfleet campaign harness/examples/lease.ts --wrong drift   clocks that drift further than allowed
@@ -54,7 +54,7 @@ export default defineSystem({
       set('work', 50);
       if (now >= until) return;
       update({ lines: lines + 1 });
-      // Between looking at the clock and writing, no time may pass.
+      // No time may pass between reading the clock and writing.
       if (wrong === 'pause') update({ isWriting: true });
       else send(hosts[0], { type: 'write', lease, line: lines });
     },
@@ -84,7 +84,7 @@ export default defineSystem({
   },
 
   spec: {
-    // The world sees the latest lease.
+    // The abstract state is the number of the latest lease.
     view: ({ hosts: [lender] }) => lender.state.lease,
     next: { 'leases follow one another': (before, after) => after === before + 1 },
     packets: {

@@ -1,11 +1,11 @@
 /**
- * How the members of a replicated service can be changed while it runs, and why just so.
+ * Changing the membership of a running replicated service, and why each part of the rule is needed.
  *
  *     npx ironfleet explore harness/examples/membership.ts                       the right rule
  *     npx ironfleet explore harness/examples/membership.ts --wrong past-window   a wrong one, and what it leads to
  *
  * The rule is explained in `harness/search/explorer/models/membership.ts`. Each wrong rule overrides one of its methods, and is
- * explored in a smallest instance that shows the harm.
+ * explored in a minimal instance that has a counterexample.
  */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { ExploredInstance } from '../search/explorer/exploration.ts';
@@ -97,8 +97,8 @@ class WhenProposed extends MembershipModel {
     const proposals = s.proposals[ballot] ?? [];
     return super.knownTo(ballot, s).map((history) => {
       const end = proposals.indexOf(undefined, history.length);
-      const own = proposals.slice(history.length, end < 0 ? undefined : end);
-      return [...history, ...own.flatMap((proposal) => proposal?.value ?? [])];
+      const proposed = proposals.slice(history.length, end < 0 ? undefined : end);
+      return [...history, ...proposed.flatMap((proposal) => proposal?.value ?? [])];
     });
   }
 }
@@ -127,12 +127,12 @@ class FormerVoters extends MembershipModel {
   }
 }
 
-class TwoAtOnce extends MembershipModel {
+class OverlappingChanges extends MembershipModel {
   override configurations(history: LogPrefix): readonly MemberConfiguration[] {
     const last = history.findLastIndex((value) => typeof value === 'string');
     const isReplaced = (operation: number): boolean =>
       operation < last && last < operation + this.instance.window;
-    return super.configurations(history.map((value, at) => (isReplaced(at) ? 0 : value)));
+    return super.configurations(history.map((value, i) => (isReplaced(i) ? 0 : value)));
   }
 }
 
@@ -163,7 +163,7 @@ class LeftTooSoon extends Truncation {
   }
 }
 
-/** Wrong rules: what they say, and the model of each. */
+/** The wrong rules, each with its description and model. */
 export const WRONG: Readonly<
   Record<string, readonly [about: string, MembershipModel | Truncation]>
 > = {
@@ -184,7 +184,7 @@ export const WRONG: Readonly<
   'former-voters': ['votes of former members are counted', new FormerVoters(HANDOVER)],
   'two-at-once': [
     'a second change takes the place of one that does not count yet',
-    new TwoAtOnce(TWO_CHANGES),
+    new OverlappingChanges(TWO_CHANGES),
   ],
   'past-window': ['a leader proposes before it can know the members', new PastWindow(HANDOVER)],
   'lost-disk': ['a replica comes back without its promises', new LostDisk(NO_CHANGE)],
@@ -223,8 +223,8 @@ const system: System = {
       if (wrong === undefined) {
         return Object.entries(RIGHT).map(([name, model]) => instance(name, [], model));
       }
-      const found = WRONG[String(wrong)];
-      if (found !== undefined) return [instance(String(wrong), [found[0]], found[1])];
+      const rule = WRONG[String(wrong)];
+      if (rule !== undefined) return [instance(String(wrong), [rule[0]], rule[1])];
       const names = Object.keys(WRONG).join(', ');
       throw new UsageError(`There is no wrong rule "${wrong}"; give one of ${names}`);
     },

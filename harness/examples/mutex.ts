@@ -32,7 +32,7 @@ export default defineSystem({
 
   initial: ({ hosts }) => ({
     clock: 1,
-    /** The time of each host's open request; 0 if it has none. */
+    /** The timestamp of each host's pending request; 0 if it has none. */
     requests: Object.fromEntries(hosts.map((host) => [host, 0])),
     acks: new Set<string>(),
     isCritical: false,

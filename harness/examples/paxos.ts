@@ -5,7 +5,7 @@
  * They vote in *ballots*, which are numbered. The leader of a ballot proposes one value, and each host may
  * vote for it. A value is *chosen* when a *quorum* has voted for it in one ballot: more than half of the
  * hosts. Leaders do not wait for each other, so there may be several ballots at a time. All must choose the
- * same value. So a leader first asks for promises:
+ * same value. So a leader first collects promises:
  *
  *     leader of ballot 2                 another host
  *       lead      ---- prepare 2 ---->     promises to vote in no ballot below 2,
@@ -18,7 +18,7 @@
  *
  * Here each host leads one ballot. Real ones try higher and higher ballots until a value is chosen.
  *
- *     npx ironfleet explore harness/examples/paxos.ts                       all that can happen
+ *     npx ironfleet explore harness/examples/paxos.ts                       all behaviours
  *     npx ironfleet explore harness/examples/paxos.ts --wrong lowest-vote   what happens with a wrong rule
  *     npx ironfleet explore harness/examples/paxos.ts --help                all wrong rules
  */
@@ -36,7 +36,7 @@ interface State {
   /** It has promised to vote in no ballot below this one. */
   readonly promised: number;
   readonly votes: readonly Vote[];
-  /** Who has promised the ballot that it leads, each with its last vote. */
+  /** The hosts that have promised this host's ballot, each with its last vote. */
   readonly promises: ReadonlyMap<string, Vote>;
 }
 
@@ -75,7 +75,7 @@ export default defineSystem({
     accept: { ballot: 'number', value: 'string' },
   },
 
-  // There are no votes before ballot 1. So its leader need not ask, and begins with all promises.
+  // There are no votes before ballot 1. So its leader skips phase 1, and starts with all promises.
   initial: ({ me, hosts }): State => ({
     leads: hosts.indexOf(me) + 1,
     wants: ['blue', 'red', 'green'][hosts.indexOf(me)] ?? me,
@@ -89,7 +89,7 @@ export default defineSystem({
     wrong === 'forgotten-promise' ? ['votes'] : ['promised', 'votes'],
 
   actions: {
-    // Phase 1a: a host begins its ballot. It is the first to promise, and asks the others.
+    // Phase 1a: a host starts its ballot. It promises first, and requests promises from the others.
     lead({ me, others, state: { leads, promised, votes }, send, update }) {
       if (leads <= promised) return;
       update({ promised: leads, promises: new Map([[me, votes.at(-1) ?? NO_VOTE]]) });
@@ -149,7 +149,7 @@ export default defineSystem({
     show: (values) => values.join(' and ') || 'nothing',
   },
 
-  // What a campaign should have seen, or it has not tested much.
+  // Coverage goals: a campaign that never reaches them has not tested much.
   sometimes: {
     'a value is chosen': ({ hosts }) => chosen(hosts).length > 0,
     'hosts vote for different values': ({ hosts }) =>

@@ -3,7 +3,7 @@
  * its coordinator fails. Each resource manager has an *instance* of Paxos, which chooses whether it has prepared. The
  * transaction commits if all have.
  *
- * A manager proposes its own vote in ballot 0. If it is slow, the leader tries ballot 1 in its place. The leader has no
+ * A manager proposes its own vote in ballot 0. If it is slow, the leader tries ballot 1 on its behalf. The leader has no
  * state but the messages that it collects, as in the TLA+ specification, for which TLC counts 1,321,761 states.
  *
  *     npx ironfleet explore harness/examples/paxosCommit.ts
@@ -16,7 +16,7 @@ type Vote = 'prepared' | 'aborted';
 const VOTES = ['prepared', 'aborted'] as const;
 const BALLOTS = [0, 1];
 
-/** What an acceptor knows of an instance at first. It has voted in no ballot. */
+/** An acceptor's initial state for an instance: it has voted in no ballot. */
 const NOT_VOTED = { promised: 0, votedIn: -1, vote: 'aborted' as Vote };
 
 const majority = ({ length }: readonly string[]) => Math.floor(length / 2) + 1;
@@ -101,8 +101,8 @@ export default defineSystem({
           do({ roles, choose, quorum, send }) {
             const vote = choose(VOTES);
             for (const of of vote === 'aborted' ? [choose(roles.manager)] : roles.manager) {
-              const like = { type: 'phase2b', of, ballot: choose(BALLOTS), vote } as const;
-              if (quorum(majority(roles.acceptor), like).length === 0) return;
+              const filter = { type: 'phase2b', of, ballot: choose(BALLOTS), vote } as const;
+              if (quorum(majority(roles.acceptor), filter).length === 0) return;
             }
             const outcome = vote === 'prepared' ? 'committed' : 'aborted';
             send(roles.manager, { type: 'decision', outcome });
@@ -117,7 +117,7 @@ export default defineSystem({
     next: {
       'a manager that has committed or aborted stays so': (before, after) =>
         before.every(
-          (phase, at) => phase === 'working' || phase === 'prepared' || after[at] === phase,
+          (phase, i) => phase === 'working' || phase === 'prepared' || after[i] === phase,
         ),
       'a manager commits only if all have prepared, and none aborts': (_, after) =>
         !after.includes('committed')

@@ -12,7 +12,7 @@
  */
 import { defineSystem } from 'ironfleet/harness';
 
-/** A command of a client. The entry with which a leader begins its term has no client. */
+/** A client's command. The no-op entry with which a leader starts its term has no client. */
 export interface Entry {
   readonly term: number;
   readonly client?: string | undefined;
@@ -24,7 +24,7 @@ export interface State {
   readonly votedFor: string | undefined;
   readonly log: readonly Entry[];
   readonly role: 'follower' | 'candidate' | 'leader';
-  /** Who has voted for this candidate. */
+  /** The hosts that have voted for this candidate. */
   readonly votes: ReadonlySet<string>;
   /** How many entries of this leader's log each follower has, as far as the leader knows. */
   readonly match: ReadonlyMap<string, number>;
@@ -32,19 +32,19 @@ export interface State {
   readonly commit: number;
 }
 
-/** Random, so that one host mostly stands for election before the others do. */
+/** The election timeout is randomised, so that one host normally becomes a candidate before the others. */
 const ELECTION = [500, 1000] as const;
 const HEARTBEAT = 100;
-/** How many entries a message has at most. */
+/** The maximum number of entries in a message. */
 export const MOST = 10;
 
 const termAt = (log: readonly Entry[], length: number) =>
   length > 0 ? (log[length - 1]?.term ?? 0) : 0;
 
-const position = (log: readonly Entry[], at: number) =>
-  log.slice(0, at + 1).filter(({ client }) => client !== undefined).length;
+const position = (log: readonly Entry[], index: number) =>
+  log.slice(0, index + 1).filter(({ client }) => client !== undefined).length;
 
-/** The state of a host once it has heard of a term: in a new one it follows, and has not voted. */
+/** A host's state after it sees `term`. In a newer term it is a follower, and has not voted. */
 const inTerm = (term: number, state: State): State =>
   term > state.term ? { ...state, term, role: 'follower', votedFor: undefined } : state;
 
@@ -95,7 +95,7 @@ export default defineSystem({
     wrong === 'forgotten-vote' ? ['term', 'log'] : ['term', 'votedFor', 'log'],
 
   timers: {
-    // No leader was heard for some time, so the host asks to be elected in a new term.
+    // Election timeout: no leader has been in contact, so the host becomes a candidate in a new term.
     election({ state: { role, term, log }, me, others, set, send, update }) {
       set('election', ELECTION);
       if (role === 'leader') return;
@@ -103,7 +103,7 @@ export default defineSystem({
       const [length, lastTerm] = [log.length, termAt(log, log.length)];
       send(others, { type: 'requestVote', term: term + 1, length, lastTerm });
     },
-    // The leader sends each follower the next entries that it lacks, or none, to show that the leader lives.
+    // The leader sends each follower the next entries that it lacks. An empty message shows that the leader is alive.
     heartbeat({ state: { role, term, log, match, commit }, others, set, send }) {
       if (role !== 'leader') return;
       set('heartbeat', HEARTBEAT);
@@ -121,10 +121,10 @@ export default defineSystem({
       if (role !== 'leader') return;
       const known = state.log.findIndex((entry) => entry.client === from && entry.id === id);
       const log = known < 0 ? [...state.log, { term, client: from, id }] : state.log;
-      const at = known < 0 ? state.log.length : known;
+      const index = known < 0 ? state.log.length : known;
       update({ log });
-      if (at < commit || wrong === 'early-answer')
-        send(from, { type: 'answer', id, position: position(log, at) });
+      if (index < commit || wrong === 'early-answer')
+        send(from, { type: 'answer', id, position: position(log, index) });
     },
     requestVote({ state, settings: { wrong }, message, from, set, send, update }) {
       const { term, length, lastTerm } = message;
@@ -143,19 +143,19 @@ export default defineSystem({
       const votes = new Set([...state.votes, from]);
       update({ votes });
       if (2 * votes.size <= hosts.length) return;
-      // This entry lets a leader commit those of earlier terms. The wrong rule does without.
-      const own = wrong === 'earlier-term' ? [] : [{ term, id: 0 }];
-      update({ role: 'leader', match: new Map(), log: [...state.log, ...own] });
+      // The no-op lets a leader commit entries of earlier terms. The wrong rule omits it.
+      const noop = wrong === 'earlier-term' ? [] : [{ term, id: 0 }];
+      update({ role: 'leader', match: new Map(), log: [...state.log, ...noop] });
       set('heartbeat', 0);
     },
     append({ state, settings: { wrong }, message, from, set, send, update }) {
       const { term, prev, prevTerm, entries } = message;
       if (term < state.term || termAt(state.log, prev) !== prevTerm) return;
       set('election', ELECTION);
-      // A late message may have less than the host. Only entries that contradict it are cut off.
+      // A delayed message may have fewer entries than the host. Truncate the log only on a conflict.
       const differs = entries.some(({ term: of }, i) => termAt(state.log, prev + i + 1) !== of);
-      const cuts = differs || wrong === 'late-append';
-      const log = cuts ? [...state.log.slice(0, prev), ...entries] : state.log;
+      const truncates = differs || wrong === 'late-append';
+      const log = truncates ? [...state.log.slice(0, prev), ...entries] : state.log;
       const length = prev + entries.length;
       const commit = Math.max(state.commit, Math.min(message.commit, length));
       update({ ...inTerm(term, state), role: 'follower', log, commit });
@@ -167,19 +167,19 @@ export default defineSystem({
       if (length < log.length) set('heartbeat', 0);
       const match = new Map([...state.match, [from, Math.max(length, state.match.get(from) ?? 0)]]);
       const lengths = [log.length, ...match.values()].sort((a, b) => b - a);
-      const most = lengths[Math.floor(hosts.length / 2)] ?? 0;
+      const replicated = lengths[Math.floor(hosts.length / 2)] ?? 0;
       // Another leader may still replace an entry of an earlier term, unless one of this term follows it.
-      const counts = termAt(log, most) === term || wrong === 'earlier-term';
-      const commit = counts ? Math.max(most, state.commit) : state.commit;
+      const canCommit = termAt(log, replicated) === term || wrong === 'earlier-term';
+      const commit = canCommit ? Math.max(replicated, state.commit) : state.commit;
       update({ match, commit });
-      for (const [at, { client, id }] of log.slice(state.commit, commit).entries())
+      for (const [index, { client, id }] of log.slice(state.commit, commit).entries())
         if (client !== undefined)
-          send(client, { type: 'answer', id, position: position(log, state.commit + at) });
+          send(client, { type: 'answer', id, position: position(log, state.commit + index) });
     },
   },
 
   spec: {
-    // The world sees the longest log that any host knows, or ever knew, to be committed.
+    // The abstract state is the longest log that any host knows, or ever knew, to be committed.
     view: ({ hosts }, before: readonly Entry[] = []) =>
       hosts.reduce(
         (longest, { state: { log, commit } }) =>

@@ -1,7 +1,7 @@
 /**
- * The Raft that runs: the class below keeps its own state and sends real bytes. Each of its steps is compared
- * with the description in `raft.ts`, from which it has only the messages. What the description calls `durable` is
- * on disk before a message leaves; after a crash the host is given it again.
+ * An implementation of Raft: the class below keeps its own state and sends real bytes. Each step is checked against
+ * the description in `raft.ts`, with which it shares only the messages. The description's `durable` fields are
+ * on disk before a message is sent, and are passed to the constructor after a crash.
  *
  *     npx ironfleet campaign harness/examples/raftHost.ts
  */
@@ -20,21 +20,21 @@ export class RaftHost implements RunningHost {
   votes = new Set<string>();
   match = new Map<string, number>();
   commit = 0;
-  readonly #place: Place;
+  readonly #context: Place;
 
-  constructor(place: Place, kept: Partial<State> = {}) {
-    this.#place = place;
-    this.term = kept.term ?? 0;
-    this.votedFor = kept.votedFor;
-    this.log = [...(kept.log ?? [])];
+  constructor(context: Place, durable: Partial<State> = {}) {
+    this.#context = context;
+    this.term = durable.term ?? 0;
+    this.votedFor = durable.votedFor;
+    this.log = [...(durable.log ?? [])];
   }
 
   start(world: World): void {
-    this.#waitForLeader(world);
+    this.#resetElectionTimer(world);
   }
 
   timer(name: string, world: World): void {
-    if (name === 'election') this.#stand(world);
+    if (name === 'election') this.#startElection(world);
     else this.#replicate(world);
   }
 
@@ -59,17 +59,17 @@ export class RaftHost implements RunningHost {
     }
   }
 
-  #waitForLeader(world: World): void {
+  #resetElectionTimer(world: World): void {
     world.set('election', [500, 1000]);
   }
 
-  #stand(world: World): void {
-    this.#waitForLeader(world);
+  #startElection(world: World): void {
+    this.#resetElectionTimer(world);
     if (this.role === 'leader') return;
-    this.#enter(this.term + 1);
+    this.#enterTerm(this.term + 1);
     this.role = 'candidate';
-    this.votedFor = this.#place.me;
-    this.votes = new Set([this.#place.me]);
+    this.votedFor = this.#context.me;
+    this.votes = new Set([this.#context.me]);
     const { term, log } = this;
     const request = {
       type: 'requestVote',
@@ -77,10 +77,10 @@ export class RaftHost implements RunningHost {
       length: log.length,
       lastTerm: this.#termAt(log.length),
     } as const;
-    for (const host of this.#place.others) this.#send(world, host, request);
+    for (const host of this.#context.others) this.#send(world, host, request);
   }
 
-  #enter(term: number): void {
+  #enterTerm(term: number): void {
     if (term <= this.term) return;
     this.term = term;
     this.role = 'follower';
@@ -89,18 +89,18 @@ export class RaftHost implements RunningHost {
 
   #requestVote(from: string, message: Message & { type: 'requestVote' }, world: World): void {
     const { term, length, lastTerm } = message;
-    this.#enter(term);
+    this.#enterTerm(term);
     const mine = this.#termAt(this.log.length);
     const isOlder = lastTerm < mine || (lastTerm === mine && length < this.log.length);
     if (term < this.term || isOlder || (this.votedFor ?? from) !== from) return;
     this.votedFor = from;
-    this.#waitForLeader(world);
+    this.#resetElectionTimer(world);
     this.#send(world, from, { type: 'vote', term });
   }
 
   #vote(from: string, world: World): void {
     this.votes.add(from);
-    if (2 * this.votes.size <= this.#place.hosts.length) return;
+    if (2 * this.votes.size <= this.#context.hosts.length) return;
     this.role = 'leader';
     this.match.clear();
     this.log.push({ term: this.term, id: 0 });
@@ -109,16 +109,16 @@ export class RaftHost implements RunningHost {
 
   #command(client: string, id: number, world: World): void {
     if (this.role !== 'leader') return;
-    const at = this.log.findIndex((entry) => entry.client === client && entry.id === id);
-    if (at < 0) this.log.push({ term: this.term, client, id });
-    else if (at < this.commit) this.#answer(at, world);
+    const i = this.log.findIndex((entry) => entry.client === client && entry.id === id);
+    if (i < 0) this.log.push({ term: this.term, client, id });
+    else if (i < this.commit) this.#answer(i, world);
   }
 
   #replicate(world: World): void {
     if (this.role !== 'leader') return;
     world.set('heartbeat', 100);
     const { term, log, commit } = this;
-    for (const host of this.#place.others) {
+    for (const host of this.#context.others) {
       const prev = this.match.get(host) ?? 0;
       const prevTerm = this.#termAt(prev);
       this.#send(world, host, {
@@ -135,11 +135,11 @@ export class RaftHost implements RunningHost {
   #append(from: string, message: Message & { type: 'append' }, world: World): void {
     const { term, prev, prevTerm, entries, commit } = message;
     if (term < this.term || this.#termAt(prev) !== prevTerm) return;
-    this.#enter(term);
+    this.#enterTerm(term);
     this.role = 'follower';
-    this.#waitForLeader(world);
-    const same = entries.findIndex((entry, i) => this.#termAt(prev + i + 1) !== entry.term);
-    if (same >= 0) this.log.splice(prev + same, Number.POSITIVE_INFINITY, ...entries.slice(same));
+    this.#resetElectionTimer(world);
+    const diff = entries.findIndex((entry, i) => this.#termAt(prev + i + 1) !== entry.term);
+    if (diff >= 0) this.log.splice(prev + diff, Number.POSITIVE_INFINITY, ...entries.slice(diff));
     const length = prev + entries.length;
     this.commit = Math.max(this.commit, Math.min(commit, length));
     this.#send(world, from, { type: 'appended', term, length });
@@ -149,15 +149,15 @@ export class RaftHost implements RunningHost {
     if (length < this.log.length) world.set('heartbeat', 0);
     this.match.set(from, Math.max(length, this.match.get(from) ?? 0));
     const lengths = [this.log.length, ...this.match.values()].sort((a, b) => b - a);
-    const most = lengths[Math.floor(this.#place.hosts.length / 2)] ?? 0;
-    if (this.#termAt(most) !== this.term) return;
-    while (this.commit < most) this.#answer(this.commit++, world);
+    const replicated = lengths[Math.floor(this.#context.hosts.length / 2)] ?? 0;
+    if (this.#termAt(replicated) !== this.term) return;
+    while (this.commit < replicated) this.#answer(this.commit++, world);
   }
 
-  #answer(at: number, world: World): void {
-    const { client, id } = this.log[at] ?? {};
+  #answer(i: number, world: World): void {
+    const { client, id } = this.log[i] ?? {};
     if (client === undefined || id === undefined) return;
-    const position = this.log.slice(0, at + 1).filter((entry) => entry.client !== undefined).length;
+    const position = this.log.slice(0, i + 1).filter((entry) => entry.client !== undefined).length;
     this.#send(world, client, { type: 'answer', id, position });
   }
 
@@ -173,7 +173,7 @@ export class RaftHost implements RunningHost {
 export default defineSystem({
   ...raft.description,
   implementation: {
-    create: (place, kept) => new RaftHost(place, kept),
+    create: (context, durable) => new RaftHost(context, durable),
     state: ({ term, votedFor, log, role, votes, match, commit }) => ({
       term,
       votedFor,

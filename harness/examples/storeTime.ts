@@ -5,7 +5,7 @@
  * Host `a` also stands for the log: it executes requests in one order, and sends each result to `b`. Both hosts may
  * believe that they lead, and make ticks.
  *
- *     npx ironfleet explore harness/examples/storeTime.ts                     all that can happen
+ *     npx ironfleet explore harness/examples/storeTime.ts                     all behaviours
  *     npx ironfleet explore harness/examples/storeTime.ts --wrong own-clock   what happens with a wrong rule
  *     npx ironfleet explore harness/examples/storeTime.ts --help              all wrong rules
  */
@@ -26,7 +26,7 @@ interface State {
   readonly offset: number | undefined;
 }
 
-/** The key as the world sees it, and the real time at which it was written or expired. */
+/** The abstract state: the key's status, and the real time at which it was written or expired. */
 interface View {
   readonly key: 'absent' | 'written' | 'gone';
   readonly at: number;
@@ -63,14 +63,14 @@ export default defineSystem({
       send(others, { type: 'written' });
     },
 
-    // A new leader goes on from the store's time as it finds it. The time without a leader is not counted.
+    // A new leader continues from the store's current time. Time without a leader is not counted.
     lead({ me, hosts, settings: { wrong }, state: { time, offset }, now, update }) {
       if (offset !== undefined || wrong === 'own-clock') return;
       const wallClockError = me === hosts[0] ? 0 : TTL;
       update({ offset: wrong === 'wall-clock' ? -wallClockError : now - time });
     },
 
-    // A leader tells the log how much time has passed by its clock, and whether it had seen the write by then.
+    // A leader submits a tick: how much time has passed by its clock, and whether it had seen the write by then.
     makeTick({ hosts, state: { time, key, offset }, now, send }) {
       if (offset === undefined || now - offset <= time) return;
       send(hosts[0], { type: 'tick', from: time, to: now - offset, seen: key !== 'absent' });

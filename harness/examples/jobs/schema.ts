@@ -1,4 +1,4 @@
-/** Makes the database with which every behaviour begins. */
+/** Creates the database with which every behaviour starts. */
 import { PGlite } from '@electric-sql/pglite';
 
 const db = await PGlite.create('./pgdata');

@@ -1,4 +1,4 @@
-/** A worker, as it runs in production. After an error it ends, and its supervisor starts it again. */
+/** A worker, as it runs in production. It exits on an error, and its supervisor restarts it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 
@@ -10,7 +10,7 @@ const db = new pg.Client({
 });
 await db.connect();
 
-/** Takes a job for a second. If its worker dies, another one gets the job after that time. */
+/** Leases a job for a second. If its worker dies, another one gets the job after that time. */
 const LEASE = `update jobs set leased_until = now() + '1 second' where id = (
   select id from jobs where not done and leased_until < now() order by id limit 1
 ) returning id`;
