@@ -11,33 +11,33 @@ import { scenario } from './scenario.ts';
 
 const CHECKERS = { traces: REPLICA_TRACES, stores: REPLICA_STORES };
 
-const ALL = ['server1', 'server2', 'server3'];
-const fault = (kind, program, at, lasts, by = 0) => ({ kind, program, at, for: lasts, by });
+const ALL_SERVERS = ['server1', 'server2', 'server3'];
+const fault = (kind, program, at, duration, by = 0) => ({ kind, program, at, for: duration, by });
 const call = (client, at, op, key) => ({ client, at, op, key });
 
-/** For each bug a behaviour of the store that shows it, and what its refusal says. */
-const SHOWN = {
+/** For each bug, a behaviour of the store that reproduces it, and the expected violation. */
+const REPRODUCTIONS = {
   'a server that waits for its lease takes SIGTERM for a failure': {
     trace: false,
     faults: [fault('powerCut', 'server1', 100, 100), fault('stop', 'server1', 1_000, 100)],
-    says: /after SIGTERM a server ends with exit code 0[\s\S]*its host failed: SIGTERM/,
+    expected: /after SIGTERM a server ends with exit code 0[\s\S]*its host failed: SIGTERM/,
   },
   'relayed requests count as those of the server that relays them': {
     healsAt: 1_000,
     calls: [100, 200].flatMap((at) =>
       ['relayed1', 'relayed2'].map((each) => call(each, at, 'set', '1')),
     ),
-    says: /B4.*receiveRequest[\s\S]*received only after it was sent/,
+    expected: /B4.*receiveRequest[\s\S]*received only after it was sent/,
   },
   'a replica that is started again does without its backup': {
     calls: [call('redis1', 100, 'set', '1'), call('operator', 200, 'restore')],
-    // Between its first manifest and its first state.
-    faults: ALL.map((server, at) => ({
+    // Crash after the server writes its first manifest and before its first snapshot.
+    faults: ALL_SERVERS.map((server, index) => ({
       ...fault('crash', server, 200, 100),
-      atWrite: 40 + 3 * at,
+      atWrite: 40 + 3 * index,
       fromStart: true,
     })),
-    says: /differ in their state|B7/,
+    expected: /differ in their state|B7/,
   },
   'a restored store goes on from the revision of its backup': {
     ...{ trace: false, healsAt: 3_000 },
@@ -45,7 +45,7 @@ const SHOWN = {
       call('operator', 1_000, 'restore'),
       ...[500, 1_200, 1_300, 1_400, 2_500, 3_000].map((at) => call('library1', at, 'watch')),
     ],
-    says: /B7[\s\S]*about +the revisions/,
+    expected: /B7[\s\S]*about +the revisions/,
   },
   'a scan skips keys that begin with the last one of a part': {
     ...{ trace: false, healsAt: 1_000 },
@@ -53,43 +53,47 @@ const SHOWN = {
       ...['1', '10', '100'].map((key) => call('redis1', 100, 'set', key)),
       call('redis1', 200, 'scan'),
     ],
-    says: /B7.*range[\s\S]*about +100/,
+    expected: /B7.*range[\s\S]*about +100/,
   },
   'a Redis command is submitted again when its reply is late': {
     calls: [call('redis1', 2_100, 'increment', '20')],
-    faults: ALL.map((server) => fault('slowDisk', server, 2_000, 200, 1_200)),
-    says: /B7[\s\S]*as if redis1's increment 20 .* had been executed twice/,
+    faults: ALL_SERVERS.map((server) => fault('slowDisk', server, 2_000, 200, 1_200)),
+    expected: /B7[\s\S]*as if redis1's increment 20 .* had been executed twice/,
   },
   'the disk does not wait for its flush': {
     calls: [call('library1', 600, 'set', '1')],
-    faults: ALL.flatMap((server) => [
+    faults: ALL_SERVERS.flatMap((server) => [
       fault('slowDisk', server, 500, 300, 1_000),
       fault('powerCut', server, 700, 100),
     ]),
-    says: /B5.*restart|The store is damaged/,
+    expected: /B5.*restart|The store is damaged/,
   },
   'rsl-admin does not wait for servers that start': {
     ...{ tls: true, trace: false },
     calls: [call('operator', 1_000, 'replace')],
-    faults: ALL.map((server) => fault('powerCut', server, 100, 100)),
-    says: /exit code 2: ERROR - The members of Main cannot change/,
+    faults: ALL_SERVERS.map((server) => fault('powerCut', server, 100, 100)),
+    expected: /exit code 2: ERROR - The members of Main cannot change/,
   },
   'rsl-admin waits for a leader that an idle service does not replace': {
-    // With this seed server2 is switched off first. Then server1 hands over to it, before the change counts.
+    // With this seed server2 is stopped first. Then server1 hands over to it, before the change takes effect.
     ...{ tls: true, trace: false, seed: 9, option: 'window=256' },
     calls: [call('operator', 300, 'replace')],
     faults: [fault('crash', 'server3', 400, 100), fault('stop', 'server1', 1_200, 100)],
-    says: /operator replace server2 by server4\s+✗ every call ends/,
+    expected: /operator replace server2 by server4\s+✗ every call ends/,
   },
 };
 
-function refusalOf({ faults = [], calls = [], seed = 1, healsAt = 6_000, ...others }, mains) {
-  const { tls = false, trace = true, option = 'window=8' } = others;
+function violationOf(
+  { faults = [], calls = [], seed = 1, healsAt = 6_000, ...options },
+  mainModules,
+) {
+  const { tls = false, trace = true, option = 'window=8' } = options;
   const config = scenario.parse({
     ...{ latency: 1, healsAt, faults, calls: calls.map((each, id) => ({ ...each, id })) },
     setup: { servers: 3, tls, data: true, trace, option },
   });
-  return run(serverPrograms('store', CHECKERS, mains), config, seed, undefined).refusal?.message;
+  return run(serverPrograms('store', CHECKERS, mainModules), config, seed, undefined).refusal
+    ?.message;
 }
 
 const BUILDS = {
@@ -97,22 +101,22 @@ const BUILDS = {
   client: new PatchedBuild('harness/services/servers/scripts/client.js'),
 };
 
-function refusalWith(patch, behaviour) {
+function violationWithPatch(patch, behaviour) {
   const main = /^impl\/(?:rsl\/client\/store|store\/lock)/.test(patch.file) ? 'client' : 'cli';
   return BUILDS[main].with([patch], async (url) =>
-    refusalOf(behaviour, { [main]: fileURLToPath(url) }),
+    violationOf(behaviour, { [main]: fileURLToPath(url) }),
   );
 }
 
 test.for(Object.entries(SERVER_BUGS))(
-  'refused, and allowed without it: %s',
+  'reports a violation with the bug, and none without it: %s',
   async ([name, patch]) => {
-    expect(refusalOf(SHOWN[name])).toBeUndefined();
-    expect(await refusalWith(patch, SHOWN[name])).toMatch(SHOWN[name].says);
+    expect(violationOf(REPRODUCTIONS[name])).toBeUndefined();
+    expect(await violationWithPatch(patch, REPRODUCTIONS[name])).toMatch(REPRODUCTIONS[name].says);
   },
 );
 
-/** One behaviour shows all bugs of time, watches and locks. */
+/** A single behaviour that reproduces all bugs in expiry, watches and locks. */
 const TIMED = {
   ...{ trace: false, healsAt: 1_500 },
   calls: [
@@ -134,9 +138,9 @@ const TIMED = {
 };
 
 const [EARLY, LATE] = [/B7.*expiry of/, /a key is gone within 100 ms/];
-const SAYS = {
+const EXPECTED_VIOLATIONS = {
   'time is taken from the wall clock': EARLY,
-  'time is taken from a client': /has taken the tick of a client/,
+  'time is taken from a client': /has accepted a tick from a client/,
   'a new leader begins at 0': LATE,
   'a new leader counts time that it has not seen': EARLY,
   'a timer starts at the stale time': /B7/,
@@ -150,22 +154,22 @@ const SAYS = {
     /the fencing token that \w+ got for lock "18"\s+expected +\d+\s+actual +1\n/,
 };
 
-test('times to live, a watch and a lock are allowed through a change of the leader', () => {
-  expect(refusalOf(TIMED)).toBeUndefined();
+test('times to live, a watch and a lock survive a leader change without a violation', () => {
+  expect(violationOf(TIMED)).toBeUndefined();
 });
 
-test.for(Object.entries(STORE_BUGS))('refused: %s', async ([name, patch]) => {
-  expect(await refusalWith(patch, TIMED)).toMatch(SAYS[name]);
+test.for(Object.entries(STORE_BUGS))('detects the bug: %s', async ([name, patch]) => {
+  expect(await violationWithPatch(patch, TIMED)).toMatch(EXPECTED_VIOLATIONS[name]);
 });
 
-test('the traces are allowed where a server that was down gets a 1a of a new member', () => {
+test('the traces are valid when a server that was down receives a 1a from a new member', () => {
   const sets = [100, 3_000, 4_500].map((at) => call('library1', at, 'set', '1'));
   const faults = [
     fault('crash', 'server2', 200, 2_600),
     ...['server1', 'server3'].map((server) => fault('crash', server, 2_790, 2_000)),
   ];
   expect(
-    refusalOf({ tls: true, calls: [call('operator', 300, 'replace'), ...sets], faults, seed: 6 }),
+    violationOf({ tls: true, calls: [call('operator', 300, 'replace'), ...sets], faults, seed: 6 }),
   ).toBeUndefined();
 });
 
@@ -175,7 +179,7 @@ test.for([
   [['store', '--duration', '2h'], '--duration must be from 100ms to 1h'],
   [['kv', '--level', 'impl'], 'kv cannot be run at the level "impl", only at: program'],
   [['lock', '--duration', '1s'], '--duration does not apply to the level impl'],
-])('campaign %j is wrong usage', async ([args, message]) => {
+])('campaign %j is a usage error', async ([args, message]) => {
   expect(await ironfleet('campaign', ...args)).toMatchObject({
     code: 2,
     stderr: expect.stringContaining(message),

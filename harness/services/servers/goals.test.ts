@@ -5,11 +5,11 @@ import { campaignAt } from '../../system/system.ts';
 const store = campaignAt(await loadSystem('store'), 'program');
 const DISK_FULL = 'a server stops because its disk is full';
 
-test('a campaign without options demands every goal', () => {
+test('a campaign without options requires every goal', () => {
   expect(store.never?.({})).toEqual([]);
 });
 
-test('options rule out the goals that need what they leave out', () => {
+test('options rule out the goals that need an excluded fault, task or server', () => {
   const never = store.never?.({ hosts: 1, settings: { faults: 'powerCut', tasks: 'restore' } });
   expect(never).toEqual(
     expect.arrayContaining([DISK_FULL, 'a server is replaced', 'requests are relayed']),

@@ -1,8 +1,8 @@
 /**
- * # What the clients of servers saw
+ * # Client histories of server campaigns
  *
- * Their calls, in the messages of the service, whichever way they took. A scan has no single moment: it says of each key
- * whether that had a value at some time while it ran.
+ * Translates each call into the messages of the service, whichever kind of client made it. A scan is not atomic: for
+ * each key it reports whether the key had a value at some time during the scan.
  */
 import { getRequest, replyTo, setRequest } from '../../../impl/sht/client/messages.ts';
 import { KeyValueCalls } from '../../../refinement/rsl/histories/keyValue.ts';
@@ -15,78 +15,80 @@ import {
   type StoreRequest,
 } from '../../../spec/apps/storeMessages.ts';
 import type { Calls, Encoded, Made } from '../../programs/history.ts';
-import type { Reply, Request } from './scripts/script.ts';
-import { KEYS, type Served } from './served.ts';
+import { KEYS, type ServiceDeployment } from './deployments.ts';
+import type { ScriptReply, ScriptRequest } from './scripts/script.ts';
 
 const STATUS = encodeRequest({ type: 'status' });
 
 /**
- * A restored service has a history of its own, which begins with that of the first one up to the backup. It also has all
- * later revisions and tokens that the first one gave, because its own must be higher. No
- * server's clock runs more than `fastest` times as fast as time.
+ * Returns one history for each service. That of a restored service starts with the first service's history up to the
+ * backup. It also includes all revisions and tokens that the first service issued later, because the restored service
+ * must exceed them. `fastest` is the maximum rate of any server's clock relative to real time.
  */
 export function histories(
-  { type, operations }: Served,
-  all: readonly Made[],
+  { type, operations }: ServiceDeployment,
+  allCalls: readonly Made[],
   fastest: number,
 ): readonly Calls[] {
   if (operations.length === 0) return [];
-  const isTable = type === 'IronSHT';
-  const of = (service: string): readonly Made<Request>[] =>
-    (all as readonly Made<Request>[]).filter(({ request }) => request.service === service);
-  const [main, restored] = [of('Main'), of('Restored')];
-  const backup = all.find(({ request }) => Object(request).op === 'backup');
+  const isSht = type === 'IronSHT';
+  const callsTo = (service: string): readonly Made<ScriptRequest>[] =>
+    (allCalls as readonly Made<ScriptRequest>[]).filter(
+      ({ request }) => request.service === service,
+    );
+  const [main, restored] = [callsTo('Main'), callsTo('Restored')];
+  const backup = allCalls.find(({ request }) => Object(request).op === 'backup');
   const { began: from = 0, ended: to = 0 } = backup ?? {};
-  const saved = main
+  const backedUp = main
     .filter(({ began }) => began <= to)
-    .map(({ ended = to, ...made }) => (ended < from ? { ...made, ended } : made));
+    .map(({ ended = to, ...rest }) => (ended < from ? { ...rest, ended } : rest));
   const lost = main.filter(
     ({ began, request }) => began > to && request.op === 'message' && request.value === STATUS,
   );
-  return [main, ...(restored.length > 0 ? [[...saved, ...lost, ...restored]] : [])].map(
+  return [main, ...(restored.length > 0 ? [[...backedUp, ...lost, ...restored]] : [])].map(
     (calls) => ({
       newModel: () =>
         type === 'IronRSLStore'
           ? new StoreCalls(1 / fastest)
-          : new (isTable ? HashTableCalls : KeyValueCalls)(),
-      calls: calls.flatMap(isTable ? ofTable : ofStore),
+          : new (isSht ? HashTableCalls : KeyValueCalls)(),
+      calls: calls.flatMap(isSht ? encodeShtCall : encodeStoreCall),
     }),
   );
 }
 
-function ofTable(made: Made<Request>): Encoded {
-  const { op, key, value } = made.request;
+function encodeShtCall(call: Made<ScriptRequest>): Encoded {
+  const { op, key, value } = call.request;
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
-  const having = (found: unknown) =>
+  const setTo = (found: unknown) =>
     setRequest(BigInt(key), typeof found === 'string' ? Buffer.from(found) : undefined);
-  const request = op === 'get' ? getRequest(BigInt(key)) : having(op === 'set' && value);
-  // A reply says what the key has now.
-  const reply = replyTo(op === 'get' ? having(made.reply) : request, { type: 'done' });
+  const request = op === 'get' ? getRequest(BigInt(key)) : setTo(op === 'set' && value);
+  // A reply carries the key's current value.
+  const reply = replyTo(op === 'get' ? setTo(call.reply) : request, { type: 'done' });
   return {
-    made,
+    made: call,
     request: text(request),
-    reply: made.ended === undefined ? undefined : text(reply),
+    reply: call.ended === undefined ? undefined : text(reply),
   };
 }
 
-const ofStore = (made: Made<Request>): readonly Encoded[] =>
-  made.request.op === 'message'
+const encodeStoreCall = (call: Made<ScriptRequest>): readonly Encoded[] =>
+  call.request.op === 'message'
     ? [
         {
-          made,
-          request: made.request.value,
-          reply: made.ended === undefined ? undefined : `${made.reply}`,
+          made: call,
+          request: call.request.value,
+          reply: call.ended === undefined ? undefined : `${call.reply}`,
         },
       ]
-    : messagesOf(made.request, made.reply as Reply).map(([request, reply]) => ({
-        made,
+    : messagesOf(call.request, call.reply as ScriptReply).map(([request, reply]) => ({
+        made: call,
         request: encodeRequest(request),
-        reply: made.ended === undefined ? undefined : encodeReply(reply),
+        reply: call.ended === undefined ? undefined : encodeReply(reply),
       }));
 
 function messagesOf(
-  { op, key, value, ttl }: Request,
-  reply: Reply,
+  { op, key, value, ttl }: ScriptRequest,
+  reply: ScriptReply,
 ): (readonly [StoreRequest, StoreReply])[] {
   const set = { type: 'set', key, value } as const;
   const expire = { type: 'expire', key, ttl: ttl ?? 0 } as const;

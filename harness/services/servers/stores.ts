@@ -1,4 +1,4 @@
-/** # The two replicated stores, as systems whose servers campaigns run. Their hosts and their protocol are those of RSL. */
+/** # The two replicated stores, as systems for server campaigns. They use the hosts and protocol of RSL. */
 import type { System } from '../../system/system.ts';
 import { REPLICA_STORES } from '../rsl/stores.ts';
 import { REPLICA_TRACES } from '../rsl/trace.ts';

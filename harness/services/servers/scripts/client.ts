@@ -1,81 +1,81 @@
-/** # A client: makes its calls at their times, each in its own way */
+/** # The client script: performs the scheduled calls of one client, through the interface of its kind */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Shell } from '../../../programs/world/shell.ts';
-import type { Call } from '../scenario.ts';
 import {
   CLIENTS,
+  type ClientKind,
+  type ClientOperation,
   DIRECTORY_FILE,
-  type Directory,
   KEYS,
-  type Operation,
   PREFIX,
   SERVICES,
+  type ServiceDirectory,
   serviceFile,
-  type Way,
-} from '../served.ts';
+} from '../deployments.ts';
+import type { ScheduledCall } from '../scenario.ts';
 import type { Coordination } from './coordination.ts';
-import type { Connection } from './library.ts';
+import type { ScriptConnection } from './library.ts';
 import {
-  ask,
+  checkExitCode,
   commandOf,
-  NotExecuted,
+  httpGet,
+  NotExecutedError,
   pick,
-  type Request,
-  requireCode,
-  type Script,
-  told,
-  until,
-  untilDone,
+  recordCall,
+  retryUntilSuccess,
+  type ScriptConfig,
+  type ScriptRequest,
+  sleepUntil,
 } from './script.ts';
 
-/** A call is left out if the client was held up for this long after its time, in milliseconds. */
-const LATE_MS = 2_000;
+/** A call is skipped if the client is this far behind schedule. */
+const MAX_CALL_DELAY_MS = 2_000;
 
-/** A key is gone this long after its time, if nothing is wrong; and after the packets that ticks take. */
-const [LATEST_MS, PACKETS] = [100, 6];
+/** Without faults, a key expires within this delay, plus the latency of the packets that ticks need. */
+const [MAX_EXPIRY_DELAY_MS, TICK_PACKETS] = [100, 6];
 
-/** A client reads a key before and after its time, if its time to live is at most this. */
-const AWAITED_MS = 1_000;
+/** If a key's time to live is at most this, the client reads the key before and after it expires. */
+const MAX_AWAITED_TTL_MS = 1_000;
 
-export async function main(script: Script, shell: Shell): Promise<void> {
+export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
   await new Promise((done) => {
     process.once('SIGHUP', done);
     setTimeout(done, script.healsAt);
   });
-  const client = new Client(script, shell, CLIENTS[shell.name] ?? 'library');
+  const client = new ScriptedClient(script, shell, CLIENTS[shell.name] ?? 'library');
   process.on('SIGHUP', () => client.readDirectory());
   let pending: Promise<unknown> = Promise.resolve();
   for (const call of script.calls) {
-    if (!call.together) await Promise.all([pending, until(call.at)]);
-    const isLate = performance.now() > call.at + LATE_MS && call.at < script.healsAt;
-    if (!isLate) pending = Promise.all([pending, client.make(call)]);
+    if (!call.together) await Promise.all([pending, sleepUntil(call.at)]);
+    const isLate = performance.now() > call.at + MAX_CALL_DELAY_MS && call.at < script.healsAt;
+    if (!isLate) pending = Promise.all([pending, client.perform(call)]);
   }
   await pending;
   await Promise.all(client.background);
-  // A library that is closed leaves nothing open, so the script ends by itself.
+  // A closed library client leaves no handles open, so the script exits by itself.
   client.close();
 }
 
-export class Client {
+export class ScriptedClient {
   /** Calls that later ones do not wait for. */
   readonly background: Promise<unknown>[] = [];
-  readonly #script: Script;
+  readonly #script: ScriptConfig;
   readonly #shell: Shell;
-  readonly #way: Way;
+  readonly #kind: ClientKind;
   #directory = directory();
-  #connection: Promise<Connection> | undefined;
-  #open: Connection | undefined;
+  #connection: Promise<ScriptConnection> | undefined;
+  #open: ScriptConnection | undefined;
   #coordination: Promise<Coordination> | undefined;
-  /** For Redis: the server, if it is not left to chance, and that of the connection. */
-  readonly #fixed: string | undefined;
+  /** Redis only: the server to use instead of a random one, and the server of the current connection. */
+  readonly #pinnedServer: string | undefined;
   #server: string | undefined;
 
-  constructor(script: Script, shell: Shell, way: Way, server?: string) {
-    [this.#script, this.#shell, this.#way, this.#fixed] = [script, shell, way, server];
+  constructor(script: ScriptConfig, shell: Shell, kind: ClientKind, server?: string) {
+    [this.#script, this.#shell, this.#kind, this.#pinnedServer] = [script, shell, kind, server];
   }
 
-  /** A library finds new members by itself. */
+  /** Reconnects only if the service has changed: a library client discovers new members by itself. */
   readDirectory(): void {
     const { service } = this.#directory;
     this.#directory = directory();
@@ -90,37 +90,47 @@ export class Client {
     [this.#connection, this.#open, this.#coordination] = [undefined, undefined, undefined];
   }
 
-  /** A probe shows that the client is served again: it is repeated until it is answered. */
-  async make({ op, key = '', id, bytes = 0, at, ttl }: Call): Promise<void> {
-    const way = this.#way;
-    if (way === 'stranger')
-      return (await import('./stranger.ts')).disturb(this.#script.served, this.#directory);
-    const [value, began] = [`v${id}`.padEnd(bytes, '.'), performance.now()];
+  /** Performs a call. The final probe shows that the service has recovered, so it is retried until it is answered. */
+  async perform({ op, key = '', id, bytes = 0, at, ttl }: ScheduledCall): Promise<void> {
+    const kind = this.#kind;
+    if (kind === 'stranger')
+      return (await import('./stranger.ts')).sendInvalidInput(this.#script.served, this.#directory);
+    const [value, startedAt] = [`v${id}`.padEnd(bytes, '.'), performance.now()];
     if (op === 'watch' || op === 'lock' || op === 'tick') {
-      const made = async (): Promise<void> => {
+      const execute = async (): Promise<void> => {
         const coordination = await this.#coordinate();
         await (op === 'lock' ? coordination.lock(ttl ?? 0) : coordination[op](value));
       };
-      this.background.push(told(this.#shell, [op, ttl && `for ${ttl} ms`], { op }, made));
+      this.background.push(recordCall(this.#shell, [op, ttl && `for ${ttl} ms`], { op }, execute));
       return;
     }
     if (op !== 'probe') {
-      const isAnswered = await this.request(op as Operation, key, op === 'get' ? '' : value, ttl);
-      if (isAnswered && op === 'set' && ttl !== undefined && ttl <= AWAITED_MS)
-        this.background.push(this.#readAroundTheEnd(key, value, began + 0.9 * ttl, ttl));
+      const isAnswered = await this.request(
+        op as ClientOperation,
+        key,
+        op === 'get' ? '' : value,
+        ttl,
+      );
+      if (isAnswered && op === 'set' && ttl !== undefined && ttl <= MAX_AWAITED_TTL_MS)
+        this.background.push(this.#readAroundExpiry(key, value, startedAt + 0.9 * ttl, ttl));
       return;
     }
-    const probe = () => (way === 'monitor' ? this.#monitor() : this.#read(KEYS[0] ?? ''));
+    const probe = () => (kind === 'monitor' ? this.#monitor() : this.#read(KEYS[0] ?? ''));
     const isLast = at >= this.#script.healsAt;
-    await told(this.#shell, ['a probe'], { op }, isLast ? () => untilDone(probe) : probe);
+    await recordCall(
+      this.#shell,
+      ['a probe'],
+      { op },
+      isLast ? () => retryUntilSuccess(probe) : probe,
+    );
   }
 
-  async #readAroundTheEnd(key: string, value: string, early: number, ttl: number): Promise<void> {
+  async #readAroundExpiry(key: string, value: string, early: number, ttl: number): Promise<void> {
     const { slowest, latency } = this.#script;
-    const late = performance.now() + slowest * (ttl + LATEST_MS) + PACKETS * latency;
-    await until(early);
+    const late = performance.now() + slowest * (ttl + MAX_EXPIRY_DELAY_MS) + TICK_PACKETS * latency;
+    await sleepUntil(early);
     await this.request('get', key);
-    await until(late);
+    await sleepUntil(late);
     await this.request('get', key, value);
   }
 
@@ -135,87 +145,94 @@ export class Client {
 
   /** Sets a key with a time to live, and reads until it is gone. */
   async awaitExpiry(key: string): Promise<void> {
-    const [value, began, ttl] = [`last at ${performance.now()}`, performance.now(), 100];
+    const [value, startedAt, ttl] = [`last at ${performance.now()}`, performance.now(), 100];
     if (!(await this.request('set', key, value, ttl))) throw new Error('no reply');
-    await this.#readAroundTheEnd(key, value, began + 0.9 * ttl, ttl);
-    while ((await this.#open?.store?.get(key)) !== undefined) await sleep(LATEST_MS);
+    await this.#readAroundExpiry(key, value, startedAt + 0.9 * ttl, ttl);
+    while ((await this.#open?.store?.get(key)) !== undefined) await sleep(MAX_EXPIRY_DELAY_MS);
   }
 
-  /** Reads until it has each value. */
+  /** Reads each key, retrying until it is answered. */
   async readAll(keys: readonly string[]): Promise<void> {
-    for (const key of keys) await untilDone(() => this.#read(key));
+    for (const key of keys) await retryUntilSuccess(() => this.#read(key));
   }
 
   async #read(key: string): Promise<void> {
     if (!(await this.request('get', key))) throw new Error('no reply');
   }
 
-  /** Gives whether it was answered. */
-  async request(op: Operation, key: string, value = '', ttl?: number): Promise<boolean> {
+  /** Sends a request. Returns whether it was answered. */
+  async request(op: ClientOperation, key: string, value = '', ttl?: number): Promise<boolean> {
     const { service, resp } = this.#directory;
-    if (this.#way === 'redis' && resp.length === 0) return true;
+    if (this.#kind === 'redis' && resp.length === 0) return true;
     if (this.#open?.isLost) this.close();
-    if (this.#way === 'redis' && !this.#connection) this.#server = this.#fixed ?? pick(resp);
-    const writes = op === 'set' || op === 'create';
+    if (this.#kind === 'redis' && !this.#connection)
+      this.#server = this.#pinnedServer ?? pick(resp);
+    const isWrite = op === 'set' || op === 'create';
     const words = [
       op,
       key,
-      writes && value,
+      isWrite && value,
       ttl && `for ${ttl} ms`,
       this.#server && `at ${this.#server}`,
     ];
-    const request: Request = { op, key, value: writes || op === 'get' ? value : '', ttl, service };
-    return told(this.#shell, words, request, async () => {
+    const request: ScriptRequest = {
+      op,
+      key,
+      value: isWrite || op === 'get' ? value : '',
+      ttl,
+      service,
+    };
+    return recordCall(this.#shell, words, request, async () => {
       const connecting = this.#connected();
       const used = this.#connection;
       return (await connecting).execute(request).catch((error) => {
-        if (this.#way === 'redis' && this.#connection === used) this.close();
+        if (this.#kind === 'redis' && this.#connection === used) this.close();
         throw error;
       });
     });
   }
 
-  async #connected(): Promise<Connection> {
+  async #connected(): Promise<ScriptConnection> {
     this.#connection ??= this.#connect();
     const used = this.#connection;
     const connection = await used.catch((error: Error) => {
       if (this.#connection === used) this.close();
-      throw new NotExecuted(error.message);
+      throw new NotExecutedError(error.message);
     });
     if (this.#connection === used) this.#open = connection;
     return connection;
   }
 
-  async #connect(): Promise<Connection> {
-    const [{ served }, { service }, way] = [this.#script, this.#directory, this.#way];
-    if (way === 'shell') return { execute: (request) => this.#command(request), close() {} };
-    if (way === 'redis') {
+  async #connect(): Promise<ScriptConnection> {
+    const [{ served }, { service }, kind] = [this.#script, this.#directory, this.#kind];
+    if (kind === 'shell') return { execute: (request) => this.#runCommand(request), close() {} };
+    if (kind === 'redis') {
       const { connectRedis } = await import('./redis.ts');
       return connectRedis(this.#server ?? '', SERVICES[service].resp);
     }
     const { connectLibrary } = await import('./library.ts');
-    return connectLibrary(served, serviceFile(served, service), way === 'relay');
+    return connectLibrary(served, serviceFile(served, service), kind === 'relay');
   }
 
-  async #command({ op, key, value, service }: Request) {
+  async #runCommand({ op, key, value, service }: ScriptRequest) {
     const { served, cli } = this.#script;
     const [verb, ...rest] =
       op === 'scan' ? ['list', PREFIX] : op === 'get' ? [op, key, '--json'] : [op, key, value];
     const args = [served.shell ?? '', verb ?? '', serviceFile(served, service), ...rest];
-    const ended = await this.#shell.run(this.#shell.name, commandOf(cli, args));
-    requireCode(ended, NO_VALUE);
-    if (op === 'scan') return ended.stdout.map((line) => line.replace(/\t.*/, ''));
-    return op === 'get' ? (JSON.parse(ended.stdout.join('')).value ?? undefined) : undefined;
+    const result = await this.#shell.run(this.#shell.name, commandOf(cli, args));
+    checkExitCode(result, NO_VALUE);
+    if (op === 'scan') return result.stdout.map((line) => line.replace(/\t.*/, ''));
+    return op === 'get' ? (JSON.parse(result.stdout.join('')).value ?? undefined) : undefined;
   }
 
   async #monitor(): Promise<void> {
     const { service, http } = this.#directory;
     const [server, path] = [pick(http), pick(['/livez', '/readyz', '/status', '/metrics']) ?? ''];
-    if (server !== undefined) await ask(server, SERVICES[service].http, path);
+    if (server !== undefined) await httpGet(server, SERVICES[service].http, path);
   }
 }
 
 /** The exit code of a `get` that finds no value. */
 const NO_VALUE = 4;
 
-const directory = (): Directory => JSON.parse(readFileSync(DIRECTORY_FILE, 'utf8'));
+const directory = (): ServiceDirectory => JSON.parse(readFileSync(DIRECTORY_FILE, 'utf8'));

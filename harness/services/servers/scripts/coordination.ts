@@ -1,4 +1,4 @@
-/** # Watches and locks of a library client. Their calls are recorded as those of a real program are. */
+/** # Watches and locks of a library client. Their calls are recorded in the same way as in a real program. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ServersOutdatedError } from '../../../../impl/client/errors.ts';
 import type { StoreClient } from '../../../../impl/rsl/client/storeClient.ts';
@@ -10,11 +10,11 @@ import {
 } from '../../../../spec/apps/storeMessages.ts';
 import { RecordedStore } from '../../../evidence/history/recordedStore.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
-import { LOCK, PREFIX, type ServiceName } from '../served.ts';
-import { below, told, Unexpected } from './script.ts';
+import { type DeployedServiceName, LOCK, PREFIX } from '../deployments.ts';
+import { randomBelow, recordCall, UnexpectedError } from './script.ts';
 
-/** How often a holder asks whether it holds the lock, and a watcher whether it may begin; in milliseconds. */
-const LOOK_MS = 100;
+/** The polling interval of a holder that checks its lock, and of a wait for the watcher. */
+const POLL_MS = 100;
 
 const INVALID = encodeReply({ type: 'invalid' });
 
@@ -23,18 +23,18 @@ const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin
 export class Coordination {
   readonly #store: RecordedStore;
   readonly #shell: Shell;
-  /** While it watches: the revision of the latest change. */
-  #seen: number | undefined;
+  /** The revision of the latest change seen, or `undefined` while not watching. */
+  #lastRevision: number | undefined;
   #watching: Promise<unknown> | undefined;
 
-  constructor(store: StoreClient, shell: Shell, service: ServiceName) {
+  constructor(store: StoreClient, shell: Shell, service: DeployedServiceName) {
     const record: ConstructorParameters<typeof RecordedStore>[1]['record'] = (_, request, submit) =>
       new Promise((resolve, reject) => {
         const value = latin1(request);
         const decoded = decodeRequest(value);
         const lock = decoded && lockCallOf(decoded);
         const words = lock ? showLockRequest(lock).split(' ') : ['the message', decoded?.type];
-        void told(shell, words, { op: 'message', key: '', value, service }, () => {
+        void recordCall(shell, words, { op: 'message', key: '', value, service }, () => {
           const reply = submit(request);
           reply.then(resolve, reject);
           return reply.then(latin1);
@@ -47,10 +47,10 @@ export class Coordination {
   /** Begins to watch, until the client is closed. A second call waits until the watcher has seen a new write. */
   async watch(value: string): Promise<void> {
     this.#watching ??= this.#watch();
-    if (this.#seen === undefined) return;
+    if (this.#lastRevision === undefined) return;
     const before = await this.#store.revision();
     await this.#store.set(`${PREFIX}9`, value);
-    while (this.#seen !== undefined && this.#seen <= before) await sleep(LOOK_MS);
+    while (this.#lastRevision !== undefined && this.#lastRevision <= before) await sleep(POLL_MS);
   }
 
   async #watch(): Promise<void> {
@@ -58,42 +58,43 @@ export class Coordination {
     while (!closed.aborted) {
       try {
         const since = await this.#store.revision();
-        this.#seen = since;
-        this.#note(`watches from revision ${since}`);
+        this.#lastRevision = since;
+        this.#log(`watches from revision ${since}`);
         for await (const { type, key, revision } of this.#store.watch({ prefix: PREFIX, since })) {
-          this.#seen = revision;
-          this.#note(`sees ${key} ${type} at revision ${revision}`);
+          this.#lastRevision = revision;
+          this.#log(`sees ${key} ${type} at revision ${revision}`);
         }
       } catch (error) {
         if (!(closed.aborted || error instanceof ServersOutdatedError)) {
           const [clause, detail] = ['a watch goes on until its client is closed', [`${error}`]];
           this.#shell.tell({ type: 'refused', clause, detail });
         }
-        this.#note(`cannot watch: ${Object(error).message}`);
+        this.#log(`cannot watch: ${Object(error).message}`);
       }
     }
-    this.#seen = undefined;
+    this.#lastRevision = undefined;
   }
 
   /** Holds the lock for up to twice its time to live. */
   async lock(ttl: number): Promise<void> {
     const lock = await this.#store.lock(LOCK, { ttl, signal: AbortSignal.timeout(3 * ttl) });
-    this.#note(`holds the lock with token ${lock.token}`);
-    for (let turns = below((2 * ttl) / LOOK_MS); turns >= 0; turns--) {
-      await sleep(LOOK_MS);
-      if (!lock.isHeld) return this.#note('has lost the lock');
+    this.#log(`holds the lock with token ${lock.token}`);
+    for (let polls = randomBelow((2 * ttl) / POLL_MS); polls >= 0; polls--) {
+      await sleep(POLL_MS);
+      if (!lock.isHeld) return this.#log('has lost the lock');
     }
     await lock.release();
   }
 
-  /** Only servers may move the time. */
+  /** Checks that the store rejects a client's tick: only servers may advance the time. */
   async tick(): Promise<void> {
     const tick = encodeManagement({ type: 'tick', from: 0, to: 60_000, seen: 0 });
     const reply = await this.#store.client.submit(Buffer.from(tick, 'latin1'));
-    if (latin1(reply) !== INVALID) throw new Unexpected('the store has taken the tick of a client');
+    if (latin1(reply) !== INVALID)
+      throw new UnexpectedError('the store has accepted a tick from a client');
   }
 
-  #note(text: string): void {
+  #log(text: string): void {
     this.#shell.tell({ type: 'note', text });
   }
 }

@@ -1,13 +1,13 @@
-/** # Requests by the client libraries */
+/** # Executes requests through the client libraries */
 import { KvClient } from '../../../../impl/rsl/client/keyValueClient.ts';
 import { StoreClient } from '../../../../impl/rsl/client/storeClient.ts';
 import { ShtClient } from '../../../../impl/sht/client/client.ts';
-import { PREFIX, type Served } from '../served.ts';
-import type { Reply, Request } from './script.ts';
+import { PREFIX, type ServiceDeployment } from '../deployments.ts';
+import type { ScriptReply, ScriptRequest } from './script.ts';
 
-export interface Connection {
-  execute(request: Request): Promise<Reply>;
-  /** Whether the server has closed it. A library connects again by itself. */
+export interface ScriptConnection {
+  execute(request: ScriptRequest): Promise<ScriptReply>;
+  /** True if the server has closed the connection. A library client reconnects by itself. */
   readonly isLost?: boolean;
   readonly store?: StoreClient;
   close(): void;
@@ -16,44 +16,49 @@ export interface Connection {
 const textOf = (value: Uint8Array | string | undefined): string | undefined =>
   value === undefined ? value : Buffer.from(value).toString();
 
-/** Its requests have no time limit, so a reply that never comes is noticed. */
+/** Requests have no timeout, so that the checker notices a reply that never arrives. */
 export async function connectLibrary(
-  { type }: Served,
+  { type }: ServiceDeployment,
   file: string,
   relay: boolean,
-): Promise<Connection> {
+): Promise<ScriptConnection> {
   const options = { timeout: Number.POSITIVE_INFINITY, relay };
   if (type === 'IronSHT') {
     const table = await ShtClient.connect(file, options);
-    return { execute: (request) => ofTable(table, request), close: () => table.close() };
+    return { execute: (request) => executeOnTable(table, request), close: () => table.close() };
   }
   const store = await (type === 'IronRSLKV' ? KvClient : StoreClient).connect(file, options);
   return {
-    ...{ execute: (request) => ofStore(store, request), close: () => store.close() },
+    ...{ execute: (request) => executeOnStore(store, request), close: () => store.close() },
     ...(store instanceof StoreClient && { store }),
   };
 }
 
-async function ofTable(table: ShtClient, { op, key, value }: Request): Promise<Reply> {
+async function executeOnTable(
+  table: ShtClient,
+  { op, key, value }: ScriptRequest,
+): Promise<ScriptReply> {
   if (op === 'get') return textOf(await table.get(BigInt(key)));
   await table.set(BigInt(key), op === 'set' ? Buffer.from(value) : undefined);
   return undefined;
 }
 
-async function ofStore(
+async function executeOnStore(
   store: KvClient | StoreClient,
-  { op, key, value, ttl }: Request,
-): Promise<Reply> {
+  { op, key, value, ttl }: ScriptRequest,
+): Promise<ScriptReply> {
   if (op === 'get') return textOf(await store.get(key));
   if (op === 'delete') return store.delete(key);
   if (store instanceof KvClient) return void (await store.set(key, value));
   if (op === 'set') return store.set(key, value, { ttl });
   if (op === 'expire') return store.expire(key, ttl ?? 0);
   if (op === 'persist') return store.persist(key);
-  if (op === 'ttl') return store.ttl(key).then((left) => (left === Infinity ? -1 : left));
+  if (op === 'ttl')
+    return store.ttl(key).then((remaining) => (remaining === Infinity ? -1 : remaining));
   if (op === 'create') return store.compareAndSet(key, undefined, value);
   if (op === 'increment') return Number(await store.execute({ type: 'add', key, amount: 1n }));
   const keys: string[] = [];
-  for await (const [found] of store.list({ prefix: PREFIX, keysOnly: true })) keys.push(`${found}`);
+  for await (const [listedKey] of store.list({ prefix: PREFIX, keysOnly: true }))
+    keys.push(`${listedKey}`);
   return keys;
 }

@@ -1,25 +1,30 @@
 /**
- * # Requests as a Redis client makes them
+ * # A minimal Redis client
  *
- * Libraries for Redis send a command again whose reply was lost, which may execute it twice. This client never does, so
- * whatever happens twice is the server's doing. Like a connection in a pool, it stays open until it is used next.
+ * Redis libraries resend a command whose reply was lost, which may execute it twice. This client never resends, so any
+ * duplicate execution is the server's fault. Like a pooled connection, it stays open until its next use.
  */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { PREFIX } from '../served.ts';
-import type { Connection } from './library.ts';
-import { NotExecuted, type Reply, type Request, Unexpected } from './script.ts';
+import { PREFIX } from '../deployments.ts';
+import type { ScriptConnection } from './library.ts';
+import {
+  NotExecutedError,
+  type ScriptReply,
+  type ScriptRequest,
+  UnexpectedError,
+} from './script.ts';
 
-type Answer = string | number | undefined | Error | Answer[];
+type RespReply = string | number | undefined | Error | RespReply[];
 
 const KEEP_ALIVE_MS = 5_000;
 
-export async function connectRedis(host: string, port: number): Promise<Connection> {
+export async function connectRedis(host: string, port: number): Promise<ScriptConnection> {
   const socket = connect({ host, port, allowHalfOpen: true })
     .setKeepAlive(true, KEEP_ALIVE_MS)
     .setEncoding('latin1');
   await once(socket, 'connect');
-  const send = commandsOver(socket);
+  const send = createSender(socket);
   return {
     execute: (request) => execute(send, request),
     get isLost() {
@@ -29,81 +34,85 @@ export async function connectRedis(host: string, port: number): Promise<Connecti
   };
 }
 
-type Send = (...words: readonly string[]) => Promise<Answer>;
+type Send = (...words: readonly string[]) => Promise<RespReply>;
 
-function commandsOver(socket: Socket): Send {
-  const waiting: ((answer: Answer) => void)[] = [];
+function createSender(socket: Socket): Send {
+  const pending: ((reply: RespReply) => void)[] = [];
   let unread = '';
   socket.on('data', (text: string) => {
     unread += text;
     for (let next = parse(unread, 0); next !== undefined; next = parse(unread, 0)) {
       unread = unread.slice(next.end);
-      const settle = waiting.shift();
-      if (settle === undefined) throw new Unexpected(`no command has asked for ${next.answer}`);
-      settle(next.answer);
+      const settle = pending.shift();
+      if (settle === undefined)
+        throw new UnexpectedError(`a reply arrived with no command pending: ${next.reply}`);
+      settle(next.reply);
     }
   });
   socket.on('error', () => {});
   for (const event of ['end', 'close']) {
     socket.on(event, () => {
-      for (const settle of waiting.splice(0)) settle(new Error('the connection is lost'));
+      for (const settle of pending.splice(0)) settle(new Error('the connection is lost'));
     });
   }
   return async (...words) => {
-    if (!socket.readable) throw new NotExecuted('the connection was closed before');
+    if (!socket.readable) throw new NotExecutedError('the connection was already closed');
     socket.write(
       `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`,
     );
-    const answer = await new Promise<Answer>((settle) => waiting.push(settle));
-    if (answer instanceof Error) throw answer;
-    return answer;
+    const reply = await new Promise<RespReply>((settle) => pending.push(settle));
+    if (reply instanceof Error) throw reply;
+    return reply;
   };
 }
 
-/** Nothing if it has not come whole. */
-function parse(text: string, start: number): { answer: Answer; end: number } | undefined {
+/** Parses the RESP reply at `start`. Returns `undefined` if it is incomplete. */
+function parse(text: string, start: number): { reply: RespReply; end: number } | undefined {
   let end = text.indexOf('\r\n', start) + 2;
   if (end === 1) return undefined;
   const [type, line] = [text[start], text.slice(start + 1, end - 2)];
   const count = Number(line);
-  if (type === '+' || type === ':') return { answer: type === '+' ? line : count, end };
+  if (type === '+' || type === ':') return { reply: type === '+' ? line : count, end };
   if (type === '-')
-    return { answer: new (/not (?:be )?executed/.test(line) ? NotExecuted : Error)(line), end };
-  if (type !== '$' && type !== '*') throw new Unexpected(`${type}${line} is no reply of Redis`);
-  if (count < 0) return { answer: undefined, end };
+    return { reply: new (/not (?:be )?executed/.test(line) ? NotExecutedError : Error)(line), end };
+  if (type !== '$' && type !== '*')
+    throw new UnexpectedError(`${type}${line} is not a valid RESP reply`);
+  if (count < 0) return { reply: undefined, end };
   if (type === '$')
     return text.length < end + count + 2
       ? undefined
-      : { answer: text.slice(end, end + count), end: end + count + 2 };
-  const answer: Answer[] = [];
-  while (answer.length < count) {
+      : { reply: text.slice(end, end + count), end: end + count + 2 };
+  const reply: RespReply[] = [];
+  while (reply.length < count) {
     const next = parse(text, end);
     if (next === undefined) return undefined;
-    answer.push(next.answer);
+    reply.push(next.reply);
     ({ end } = next);
   }
-  return { answer, end };
+  return { reply, end };
 }
 
-async function execute(send: Send, { op, key, value, ttl }: Request): Promise<Reply> {
+async function execute(send: Send, { op, key, value, ttl }: ScriptRequest): Promise<ScriptReply> {
   if (op === 'get') return (await send('GET', key)) as string | undefined;
   if (op === 'set') return void (await send('SET', key, value, ...(ttl ? ['PX', `${ttl}`] : [])));
   if (op === 'expire') return (await send('PEXPIRE', key, `${ttl}`)) === 1;
   if (op === 'persist') return (await send('PERSIST', key)) === 1;
   if (op === 'ttl')
-    return send('PTTL', key).then((left) => (left === -2 ? undefined : Number(left)));
+    return send('PTTL', key).then((remaining) =>
+      remaining === -2 ? undefined : Number(remaining),
+    );
   if (op === 'delete') return (await send('DEL', key)) === 1;
   if (op === 'create') return (await send('SETNX', key, value)) === 1;
   if (op === 'increment') return (await send('INCR', key)) as number;
   const keys: string[] = [];
   let cursor = '0';
   do {
-    const part = (await send('SCAN', cursor, 'MATCH', `${PREFIX}*`, 'COUNT', '2')) as [
+    const page = (await send('SCAN', cursor, 'MATCH', `${PREFIX}*`, 'COUNT', '2')) as [
       string,
       string[],
     ];
-    [cursor] = part;
-    keys.push(...part[1]);
+    [cursor] = page;
+    keys.push(...page[1]);
   } while (cursor !== '0');
   return keys;
 }

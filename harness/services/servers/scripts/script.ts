@@ -1,112 +1,113 @@
-/** # What the scripts of clients and of the operator share. They run in the simulated world. */
+/** # Types and helpers for the client and operator scripts, which run in the simulated world */
 import { randomInt } from 'node:crypto';
 import { get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, HOME } from '../../../programs/world/messages.ts';
 import type { Ended } from '../../../programs/world/program.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
-import type { Call, Setup } from '../scenario.ts';
-import type { Operation, Served, ServiceName } from '../served.ts';
+import type { ClientOperation, DeployedServiceName, ServiceDeployment } from '../deployments.ts';
+import type { ScheduledCall, ServerSetup } from '../scenario.ts';
 
-export interface Script {
-  readonly served: Served;
-  readonly setup: Setup;
+export interface ScriptConfig {
+  readonly served: ServiceDeployment;
+  readonly setup: ServerSetup;
   /** The main module of `ironfleet`. */
   readonly cli: string;
-  readonly calls: readonly Call[];
-  /** The clients that the operator tells of changes, and when the last fault is over. */
+  readonly calls: readonly ScheduledCall[];
+  /** The clients that the operator notifies of changes, and the time at which the last fault ends. */
   readonly clients: readonly string[];
   readonly healsAt: number;
   /** Whether any client uses times to live. */
   readonly isTimed: boolean;
-  /** By which factor the slowest clock is slow, and how long a packet may take. */
+  /** The factor by which the slowest clock is slow, and the maximum latency of a packet. */
   readonly slowest: number;
   readonly latency: number;
 }
 
-/** A request for data, as histories have it. */
-export interface Request {
-  readonly op: Operation | 'message';
+/** A data request, as recorded in histories. */
+export interface ScriptRequest {
+  readonly op: ClientOperation | 'message';
   readonly key: string;
-  /** What is written; the bytes of a `message`; for a `get`, the value whose time is over. */
+  /** The value to write, the bytes of a `message`, or for a `get` the value that should have expired. */
   readonly value: string;
   readonly ttl?: number | undefined;
-  readonly service: ServiceName;
+  readonly service: DeployedServiceName;
 }
 
 /** A value or none; whether a key was deleted or created; a sum; or the keys of a scan. */
-export type Reply = string | undefined | boolean | number | readonly string[];
+export type ScriptReply = string | undefined | boolean | number | readonly string[];
 
-/** The failure of a request of which the product says that it was not executed. */
-export class NotExecuted extends Error {}
+/** A request failed, and is known not to have been executed. */
+export class NotExecutedError extends Error {}
 
-/** What the product must not do at any time. It ends the behaviour. */
-export class Unexpected extends Error {
+/** The system under test did something that no fault excuses. This ends the behaviour. */
+export class UnexpectedError extends Error {
   override readonly name = 'Unexpected';
 }
 
-/** In the world, chance comes from the seed. */
-export const below = (count: number): number => randomInt(Math.max(1, count));
-export const pick = <Item>(items: readonly Item[]): Item | undefined => items[below(items.length)];
+/** Deterministic: in the simulated world, randomness is derived from the seed. */
+export const randomBelow = (count: number): number => randomInt(Math.max(1, count));
+export const pick = <Item>(items: readonly Item[]): Item | undefined =>
+  items[randomBelow(items.length)];
 
 export const commandOf = (file: string, args: readonly string[]): Command => ({
   ...{ file, args },
   ...{ env: {}, folder: HOME },
 });
 
-/** Throws unless it has done its work, or has one of the exit codes that say why not. */
-export function requireCode({ code, stderr }: Ended, ...expected: readonly number[]): void {
+/** Throws unless the command exited with 0 or one of the `expected` codes. */
+export function checkExitCode({ code, stderr }: Ended, ...expected: readonly number[]): void {
   if (code === 0 || expected.includes(code ?? -1)) return;
-  const Failure = code === 1 || code === undefined ? Error : Unexpected;
+  const Failure = code === 1 || code === undefined ? Error : UnexpectedError;
   throw new Failure(`exit code ${code}: ${stderr.join(' ')}`);
 }
 
-/** After a failure a client or an operator tries again this much later, in milliseconds. */
-const AGAIN_MS = 1_000;
+const RETRY_MS = 1_000;
 
-export async function untilDone<Result>(attempt: () => Promise<Result>): Promise<Result> {
+export async function retryUntilSuccess<Result>(attempt: () => Promise<Result>): Promise<Result> {
   for (;;) {
     try {
       return await attempt();
     } catch (error) {
       if (isBug(error)) throw error;
-      await sleep(AGAIN_MS);
+      await sleep(RETRY_MS);
     }
   }
 }
 
 const isBug = (error: unknown): boolean =>
-  [Unexpected, TypeError, RangeError, ReferenceError].some((type) => error instanceof type)
+  [UnexpectedError, TypeError, RangeError, ReferenceError].some((type) => error instanceof type)
   || Object(error).name === 'UnexpectedReplyError';
 
-/** Waits for a time of the world. No fault reaches the clocks of scripts. */
-export const until = (time: number): Promise<void> => sleep(Math.max(0, time - performance.now()));
+/** Sleeps until the given simulated time. Faults never affect the clocks of scripts. */
+export const sleepUntil = (time: number): Promise<void> =>
+  sleep(Math.max(0, time - performance.now()));
 
-const SHOWN = 24;
-const short = (value: unknown): string => {
+const MAX_SHOWN_LENGTH = 24;
+const abbreviate = (value: unknown): string => {
   const text = Array.isArray(value) ? value.join(' ') : String(value ?? 'nothing');
-  return text.length > SHOWN && !Array.isArray(value)
+  return text.length > MAX_SHOWN_LENGTH && !Array.isArray(value)
     ? `${text.slice(0, 8)} (${text.length} bytes)`
     : text;
 };
 
-let calls = 0;
+let callCount = 0;
 
-/** Tells the judge of a call, and of how it ends. Gives whether it was answered. */
-export async function told(
+/** Executes a call, and reports its start and outcome to the checker. Returns whether it was answered. */
+export async function recordCall(
   shell: Shell,
   words: readonly unknown[],
-  request: Request | { readonly op: string },
-  make: () => Promise<unknown>,
+  request: ScriptRequest | { readonly op: string },
+  execute: () => Promise<unknown>,
 ): Promise<boolean> {
-  const [call, text] = [++calls, words.filter(Boolean).map(short).join(' ')];
+  const [call, text] = [++callCount, words.filter(Boolean).map(abbreviate).join(' ')];
   shell.tell({ type: 'call', call, value: request, text });
   try {
-    const value = await make();
+    const value = await execute();
     const result =
       (value === undefined && request.op !== 'get') || request.op === 'message'
         ? 'is done'
-        : `gives ${short(value)}`;
+        : `gives ${abbreviate(value)}`;
     shell.tell({ type: 'reply', call, value, text: `${text} ${result}` });
     return true;
   } catch (error) {
@@ -118,21 +119,21 @@ export async function told(
         detail,
       });
     }
-    const hadNoEffect = error instanceof NotExecuted || /^n/.test(Object(error).fate ?? '');
+    const hadNoEffect = error instanceof NotExecutedError || /^n/.test(Object(error).fate ?? '');
     shell.tell({ type: 'failure', call, text: `${text}: ${Object(error).message}`, hadNoEffect });
     return false;
   }
 }
 
-/** Gives the body. Throws unless the status is 200. */
-export const ask = (host: string, port: number, path: string): Promise<string> =>
+/** Returns the response body. Throws unless the status is 200. */
+export const httpGet = (host: string, port: number, path: string): Promise<string> =>
   new Promise((resolve, reject) => {
     const signal = AbortSignal.timeout(5_000);
     get({ host, port, path, signal, agent: false }, (response) => {
       response.toArray().then((chunks) => {
         const body = Buffer.concat(chunks).toString();
         if (response.statusCode === 200) resolve(body);
-        else reject(new Error(`${path} of ${host} says ${response.statusCode}: ${body}`));
+        else reject(new Error(`${path} of ${host} returned ${response.statusCode}: ${body}`));
       }, reject);
     }).on('error', reject);
   });

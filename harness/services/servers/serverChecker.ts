@@ -1,9 +1,10 @@
 /**
- * # What is checked of servers
+ * # The checks of a server campaign
  *
- * While they run: a server ends only when it is told to or its disk is full, and then in good order; every call ends
- * soon after the last fault, and succeeds if there has been none for a while. In the end: their traces, what clients
- * saw, and their data, by the checkers that real servers have.
+ * During the run: a server exits only on SIGTERM or when its disk is full, and then gracefully. Every call completes
+ * soon after the last fault, and succeeds if there has been no fault for a while.
+ *
+ * After the run: the traces, client histories and data are verified by the same checkers as those of real servers.
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,53 +22,53 @@ import {
 } from '../../programs/world/messages.ts';
 import { GoalTracker } from '../../simulation/goalTracker.ts';
 import type { HistoryCheckStats } from '../../simulation/historyRecorder.ts';
-import { type Checkers, checkData, checkTraces, type Evidence } from './evidence.ts';
-import { goalsOf } from './goals.ts';
-import { histories } from './histories.ts';
-import { Lateness } from './lateness.ts';
-import type { Scenario } from './scenario.ts';
-import type { Request } from './scripts/script.ts';
 import {
   CLIENTS,
   DIRECTORY_FILE,
-  type Directory,
   LAST_UPGRADE,
   OPERATOR,
-  type Served,
-} from './served.ts';
+  type ServiceDeployment,
+  type ServiceDirectory,
+} from './deployments.ts';
+import { checkData, checkTraces, type Evidence, type FileCheckers } from './evidence.ts';
+import { ExpiryCheck } from './expiryCheck.ts';
+import { goalsOf } from './goals.ts';
+import { histories } from './histories.ts';
+import type { ServerScenario } from './scenario.ts';
+import type { ScriptRequest } from './scripts/script.ts';
 import { clockRates } from './timeScenario.ts';
 
 /**
- * How long a service has after the last fault, in milliseconds. After a power cut a server waits 10 s for its own lease,
- * and leaders and connections are tried again after pauses that have grown meanwhile.
+ * The time that a service has to recover after the last fault. After a power cut a server waits 10 s for its own lease,
+ * and the back-off of elections and connections has grown meanwhile.
  */
 const RECOVERY_MS = 30_000;
 
-/** Earlier releases end with this line if their own name does not resolve at their start. This release waits. */
+/** Earlier releases exit with this line if their own name does not resolve at startup. This release waits. */
 const NO_SUCH_HOST = /^ERROR - Cannot listen on server\d+: no such host/;
 
-export class ServerJudge extends Judge {
-  readonly #served: Served;
-  readonly #scenario: Scenario;
-  readonly #checkers: Checkers;
+export class ServerChecker extends Judge {
+  readonly #served: ServiceDeployment;
+  readonly #scenario: ServerScenario;
+  readonly #checkers: FileCheckers;
   readonly #pending = new Map<string, Made>();
   readonly #faults: Fault[] = [];
-  readonly #lateness = new Lateness();
-  /** When the latest fault is over, or a server has started or ended. */
-  #troubledUntil = 0;
-  /** When a call began or ended last, and the clients that still run. */
-  #lastCall = 0;
+  readonly #expiry = new ExpiryCheck();
+  /** The end of the latest fault, or the latest start or exit of a server. */
+  #disruptedUntil = 0;
+  /** When a call last started or completed, and the clients that are still running. */
+  #lastCallAt = 0;
   readonly #clients = new Set<string>();
   #isOver = false;
-  /** Whether some member has a release without times to live. */
+  /** True if a member runs a release that does not support times to live. */
   #hasOldMember: boolean;
-  /** An upgrade may end the traces. */
+  /** An upgrade may stop tracing. */
   #isTraced: boolean;
   #checked: Record<string, number> = {};
-  #testimony: HistoryCheckStats | undefined;
+  #historyStats: HistoryCheckStats | undefined;
   readonly #goals: GoalTracker<[line: string]>;
 
-  constructor(served: Served, scenario: Scenario, checkers: Checkers) {
+  constructor(served: ServiceDeployment, scenario: ServerScenario, checkers: FileCheckers) {
     super();
     [this.#served, this.#scenario, this.#checkers] = [served, scenario, checkers];
     const { trace, earlier } = scenario.setup;
@@ -81,8 +82,8 @@ export class ServerJudge extends Judge {
     if (fault) this.#faults.push(fault);
     if (action === 'start' && program in CLIENTS) this.#clients.add(program);
     if (fault || (action.endsWith('start') && program.startsWith('server')))
-      this.#troubledUntil = Math.max(this.#troubledUntil, time + (fault?.for ?? 0));
-    this.#lateness.take(step);
+      this.#disruptedUntil = Math.max(this.#disruptedUntil, time + (fault?.for ?? 0));
+    this.#expiry.onStep(step);
     super.take(step);
   }
 
@@ -90,51 +91,56 @@ export class ServerJudge extends Judge {
     const { program, time } = step;
     const text = 'text' in output ? `${program} ${output.text}` : '';
     this.#goals.evaluate(text);
-    if (output.type === 'exit') this.#exit(step, output);
+    if (output.type === 'exit') this.#checkExit(step, output);
     if (output.type === 'line' && text.includes('goes on without recording')) {
       if (this.#isTraced && !text.includes('is of an earlier release'))
         throw this.refuseProgram('a server records every step', []);
       this.#isTraced = false;
     }
     if (text.endsWith(LAST_UPGRADE)) this.#hasOldMember = false;
-    if (this.#hasOldMember && text.includes(' watches from revision ')) throw this.#refuseEarly();
+    if (this.#hasOldMember && text.includes(' watches from revision '))
+      throw this.#prematureRequestViolation();
     if (!('call' in output)) return;
-    this.#lastCall = time;
+    this.#lastCallAt = time;
     const name = `${program} ${output.call}`;
-    const [made, pending] = [this.calls.get(name), this.#pending.get(name)];
-    if (output.type === 'call' && made) this.#pending.set(name, made);
+    const [call, pending] = [this.calls.get(name), this.#pending.get(name)];
+    if (output.type === 'call' && call) this.#pending.set(name, call);
     else this.#pending.delete(name);
     const { op, ttl } = Object(pending?.request);
     const isNew = ttl !== undefined || op === 'persist' || op === 'ttl';
-    if (this.#hasOldMember && isNew && output.type === 'reply') throw this.#refuseEarly();
-    if (output.type === 'reply' && made) this.#checkLateness(made as Made<Request>);
+    if (this.#hasOldMember && isNew && output.type === 'reply')
+      throw this.#prematureRequestViolation();
+    if (output.type === 'reply' && call) this.#checkExpiry(call as Made<ScriptRequest>);
     if (output.type !== 'failure') return;
     if (output.hadNoEffect) this.calls.delete(name);
-    // A lock gives up its own requests, and its client gives up waiting.
+    // These may fail without a fault: a lock aborts its own requests, and its client times out waiting.
     if (op === 'message' || op === 'lock') return;
-    // The operator sees that new requests are served after an upgrade.
+    // The operator checks that the new request types are served after an upgrade.
     if (isNew && this.#scenario.setup.earlier) return;
-    if (pending && this.#timeOf(pending) > this.#troubledUntil + RECOVERY_MS)
-      throw this.#unserved('a call succeeds while nothing is wrong', pending, output.text);
+    if (pending && this.#timeOf(pending) > this.#disruptedUntil + RECOVERY_MS)
+      throw this.#livenessViolation('a call succeeds while nothing is wrong', pending, output.text);
   }
 
-  #refuseEarly(): Error {
+  #prematureRequestViolation(): Error {
     return this.refuseProgram('no new request is executed before all servers are upgraded', []);
   }
 
-  #checkLateness(read: Made<Request>): void {
-    const calls = this.calls as ReadonlyMap<string, Made<Request>>;
-    const isInTime = this.#lateness.isInTime(read, calls, (made) => this.#timeOf(made));
+  #checkExpiry(read: Made<ScriptRequest>): void {
+    const calls = this.calls as ReadonlyMap<string, Made<ScriptRequest>>;
+    const isInTime = this.#expiry.isInTime(read, calls, (call) => this.#timeOf(call));
     if (isInTime) this.#goals.evaluate('judge sees that a key is gone in time');
     if (isInTime !== false) return;
-    throw this.#unserved('a key is gone within 100 ms of its time while nothing is wrong', read);
+    throw this.#livenessViolation(
+      'a key is gone within 100 ms of its time while nothing is wrong',
+      read,
+    );
   }
 
-  #exit({ program, time }: Step, { code, signal, isAsked, file, detail }: Exit): void {
+  #checkExit({ program, time }: Step, { code, signal, isAsked, file, detail }: Exit): void {
     this.#clients.delete(program);
     this.#isOver ||= program === OPERATOR;
     if (!program.startsWith('server')) return;
-    const had = (...kinds: readonly FaultKind[]): boolean =>
+    const hadFault = (...kinds: readonly FaultKind[]): boolean =>
       this.#faults.some(
         (fault) =>
           fault.program === program
@@ -143,19 +149,19 @@ export class ServerJudge extends Judge {
       );
     if (code === undefined && signal === undefined)
       throw this.refuseProgram('a server has no uncaught error', detail);
-    const isInOrder = isAsked && (code === 0 || signal === 'SIGTERM');
-    const isExcused = signal
-      ? had('pause', 'slow', 'slowDisk')
-      : (code === 1 || code === 2) && had('fullDisk');
+    const isGraceful = isAsked && (code === 0 || signal === 'SIGTERM');
+    const isCausedByFault = signal
+      ? hadFault('pause', 'slow', 'slowDisk')
+      : (code === 1 || code === 2) && hadFault('fullDisk');
     const { earlier } = this.#scenario.setup;
-    const isKnown =
+    const isKnownOldBug =
       earlier !== undefined
       && file === realpathSync(earlier)
       && code === 2
-      && had('dns')
+      && hadFault('dns')
       && NO_SUCH_HOST.test(this.lastLines(program, 1).join());
-    if (isInOrder || isExcused || isKnown) {
-      this.#troubledUntil = Math.max(this.#troubledUntil, time);
+    if (isGraceful || isCausedByFault || isKnownOldBug) {
+      this.#disruptedUntil = Math.max(this.#disruptedUntil, time);
       return;
     }
     const clause = isAsked
@@ -170,12 +176,12 @@ export class ServerJudge extends Judge {
   reach(time: number): number | undefined {
     if (this.#isOver) return undefined;
     const isOverdue = (since: number): boolean =>
-      time > Math.max(since, this.#troubledUntil) + RECOVERY_MS;
-    const late = [...this.#pending.values()].find((each) => isOverdue(this.#timeOf(each)));
-    if (late) throw this.#unserved('every call ends once the network works', late);
-    if (this.#pending.size > 0 || !isOverdue(Math.max(this.#scenario.healsAt, this.#lastCall)))
+      time > Math.max(since, this.#disruptedUntil) + RECOVERY_MS;
+    const overdue = [...this.#pending.values()].find((each) => isOverdue(this.#timeOf(each)));
+    if (overdue) throw this.#livenessViolation('every call ends once the network works', overdue);
+    if (this.#pending.size > 0 || !isOverdue(Math.max(this.#scenario.healsAt, this.#lastCallAt)))
       return Number.POSITIVE_INFINITY;
-    // The operator waits for the clients to end.
+    // The operator is waiting for the clients to exit.
     const [host = OPERATOR] = this.#clients;
     const failed = 'a program ends when it has closed its client';
     throw new LivenessViolation({ host, step: this.steps.length, action: 'wait' }, { failed });
@@ -185,10 +191,10 @@ export class ServerJudge extends Judge {
     return this.steps[began]?.time ?? 0;
   }
 
-  #unserved(clause: string, made: Made, failure?: string): LivenessViolation {
+  #livenessViolation(clause: string, call: Made, failure?: string): LivenessViolation {
     const now = this.steps.at(-1)?.time ?? 0;
-    const refusal = new LivenessViolation(
-      { host: made.client, step: this.steps.length, action: made.text ?? '' },
+    const violation = new LivenessViolation(
+      { host: call.client, step: this.steps.length, action: call.text ?? '' },
       { failed: clause },
     );
     const servers = [...new Set(this.steps.map(({ program }) => program))]
@@ -196,19 +202,19 @@ export class ServerJudge extends Judge {
       .sort();
     const errors = this.steps.flatMap(({ program, output }) =>
       output.flatMap((each) =>
-        program === made.client && each.type === 'failure' ? [each.text] : [],
+        program === call.client && each.type === 'failure' ? [each.text] : [],
       ),
     );
     const error = failure ?? errors.at(-1);
-    refusal.story = [
-      `called    at ${showCount(Math.round(this.#timeOf(made)))} ms; it is ${showCount(Math.round(now))} ms now`,
-      `recovery  began at ${showCount(Math.round(this.#troubledUntil))} ms`,
+    violation.story = [
+      `called    at ${showCount(Math.round(this.#timeOf(call)))} ms; it is ${showCount(Math.round(now))} ms now`,
+      `recovery  began at ${showCount(Math.round(this.#disruptedUntil))} ms`,
       ...(error === undefined ? [] : [`error     ${error}`]),
-      'The servers printed last:',
+      'Last output of the servers:',
       ...servers.flatMap((name) => this.lastLines(name, 2).map((line) => `  ${name}: ${line}`)),
     ].map((line) => `    ${line}`);
-    this.causes = [made.began];
-    return refusal;
+    this.causes = [call.began];
+    return violation;
   }
 
   finish(filesOf: (machine: string) => SavedFiles): void {
@@ -222,26 +228,26 @@ export class ServerJudge extends Judge {
     // Shrinking ends behaviours early.
     if (!this.#isOver) return;
     const { fastest } = clockRates(this.#faults);
-    for (const seen of histories(this.#served, [...this.calls.values()], fastest)) {
-      const { calls: count, undecided } = this.checkHistory(seen);
-      const before = this.#testimony ?? { calls: 0, undecided: 0 };
-      this.#testimony = { calls: before.calls + count, undecided: before.undecided + undecided };
+    for (const history of histories(this.#served, [...this.calls.values()], fastest)) {
+      const { calls: count, undecided } = this.checkHistory(history);
+      const before = this.#historyStats ?? { calls: 0, undecided: 0 };
+      this.#historyStats = { calls: before.calls + count, undecided: before.undecided + undecided };
     }
     if (!this.#scenario.setup.data) return;
-    // What the operator did while there were faults may have led to data that is refused.
+    // The operator's tasks during faults are possible causes of invalid data.
     this.causes = [...this.calls.values()]
-      .filter((made) => made.client === OPERATOR && this.#timeOf(made) <= this.#scenario.healsAt)
+      .filter((call) => call.client === OPERATOR && this.#timeOf(call) <= this.#scenario.healsAt)
       .map(({ began }) => began);
     const { files, bytes } = filesOf(OPERATOR);
     const [, , start, end] = files.find(([path]) => path.endsWith(DIRECTORY_FILE)) ?? [];
     checkData(
       evidence,
-      JSON.parse(Buffer.from(bytes.subarray(start, end)).toString()) as Directory,
+      JSON.parse(Buffer.from(bytes.subarray(start, end)).toString()) as ServiceDirectory,
     );
   }
 
   summary(): Summary {
-    const testimony = this.#testimony;
+    const testimony = this.#historyStats;
     return { checked: this.#checked, sometimes: this.#goals.met, promise: 'kept', testimony };
   }
 }

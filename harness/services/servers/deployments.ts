@@ -1,4 +1,4 @@
-/** # The built-in services as they are deployed: their commands, files and ports, and who uses them */
+/** # Deployments of the built-in services: their commands, files, ports and clients */
 
 export const OPERATIONS = [
   'get',
@@ -12,19 +12,19 @@ export const OPERATIONS = [
   'ttl',
 ] as const;
 /** `create` sets a key that has no value. */
-export type Operation = (typeof OPERATIONS)[number];
+export type ClientOperation = (typeof OPERATIONS)[number];
 
-/** What only a library client of the store does; see `scripts/coordination.ts`. */
+/** Operations that only a library client of the store has; see `scripts/coordination.ts`. */
 export const COORDINATION = ['watch', 'lock', 'tick'] as const;
 
-/** What an operator does while clients go on. */
+/** Tasks that the operator performs while clients are running. */
 export const TASKS = ['replace', 'restore', 'move', 'upgrade'] as const;
-export type Task = (typeof TASKS)[number];
+export type OperatorTask = (typeof TASKS)[number];
 
-/** How a client reaches the service. A monitor asks at `http=`, and a stranger sends what is no request. */
-export type Way = 'library' | 'relay' | 'redis' | 'shell' | 'monitor' | 'stranger';
+/** How a client reaches the service. A monitor polls the `http=` port, and a stranger sends malformed input. */
+export type ClientKind = 'library' | 'relay' | 'redis' | 'shell' | 'monitor' | 'stranger';
 
-export const CLIENTS: Readonly<Record<string, Way>> = {
+export const CLIENTS: Readonly<Record<string, ClientKind>> = {
   ...{ library1: 'library', library2: 'library', relayed1: 'relay', relayed2: 'relay' },
   ...{ redis1: 'redis', redis2: 'redis', redis3: 'redis' },
   ...{ shell: 'shell', monitor: 'monitor', stranger: 'stranger' },
@@ -32,19 +32,19 @@ export const CLIENTS: Readonly<Record<string, Way>> = {
 
 export const OPERATOR = 'operator';
 
-/** What it tells the judge before it stops the last server of an earlier release. */
+/** The operator reports this to the checker before it stops the last server of an earlier release. */
 export const LAST_UPGRADE = 'upgrades the last server';
 
-export interface Served {
+export interface ServiceDeployment {
   readonly type: string;
-  /** The command of a server, its own options to choose from, and the command for one request. */
+  /** The server's command, the server options to choose from, and the command that sends one request. */
   readonly server: string;
   readonly options: readonly string[];
   readonly shell?: string;
-  readonly ways: readonly Way[];
-  /** One that is named twice is twice as frequent. */
-  readonly operations: readonly Operation[];
-  readonly tasks: readonly Task[];
+  readonly clientKinds: readonly ClientKind[];
+  /** An operation that is listed twice is twice as frequent. */
+  readonly operations: readonly ClientOperation[];
+  readonly tasks: readonly OperatorTask[];
 }
 
 const READS_AND_WRITES = ['get', 'get', 'set', 'set', 'set', 'delete'] as const;
@@ -53,14 +53,14 @@ const KEY_VALUE = {
   ...{ server: 'rsl-kv-server', shell: 'kv' },
   // A change of members takes as many round trips as the window is long.
   options: ['window=8', 'window=8', 'window=32', 'window=256'],
-  ways: ['library', 'relay', 'redis', 'shell', 'monitor', 'stranger'],
+  clientKinds: ['library', 'relay', 'redis', 'shell', 'monitor', 'stranger'],
   tasks: ['replace', 'restore'],
 } as const;
 
-export const SERVED = {
+export const DEPLOYMENTS = {
   lock: {
     ...{ type: 'IronLock', server: 'lock-server', options: ['hold=50ms', 'hold=500ms'] },
-    ...{ ways: ['monitor', 'stranger'], operations: [], tasks: [] },
+    ...{ clientKinds: ['monitor', 'stranger'], operations: [], tasks: [] },
   },
   kv: { ...KEY_VALUE, type: 'IronRSLKV', operations: READS_AND_WRITES },
   store: {
@@ -75,17 +75,17 @@ export const SERVED = {
       tasks: ['move'],
     },
   },
-} as const satisfies Readonly<Record<string, Served>>;
+} as const satisfies Readonly<Record<string, ServiceDeployment>>;
 
-/** Numbers, so that all stores take them. Some begin with others, and scans ask for those that begin with `PREFIX`. */
+/** Keys are numeric, so that all stores accept them. Some are prefixes of others. Scans use `PREFIX`. */
 export const PREFIX = '1';
 export const KEYS = ['1', '10', '100', '11', '110', '12', '120', '13'];
 /** Keys that only get values with a time to live, and the name of the lock. */
-export const LEASED = ['14', '15', '16', '17'];
+export const TTL_KEYS = ['14', '15', '16', '17'];
 export const LOCK = '18';
 export const COUNTERS = ['20', '21'];
 
-/** After a fault, keys may be late for this many milliseconds: a server waits so long for the reply to its last tick. */
+/** After a fault, keys may expire this much too late: it is how long a server waits for the reply to its last tick. */
 export const SETTLING_MS = 2_000;
 
 /** The service with which a behaviour begins, and that into which its backup is restored. */
@@ -93,22 +93,25 @@ export const SERVICES = {
   Main: { port: 4001, resp: 6379, http: 4201 },
   Restored: { port: 4002, resp: 6380, http: 4202 },
 } as const;
-export type ServiceName = keyof typeof SERVICES;
+export type DeployedServiceName = keyof typeof SERVICES;
 
 export const serverNames = (count: number): readonly string[] =>
-  Array.from({ length: count }, (_, at) => `server${at + 1}`);
+  Array.from({ length: count }, (_, index) => `server${index + 1}`);
 
-export const serviceFile = ({ type }: Served, service: ServiceName): string =>
+export const serviceFile = ({ type }: ServiceDeployment, service: DeployedServiceName): string =>
   `${service}.${type}.service.txt`;
 
-export const keyFile = ({ type }: Served, service: ServiceName, whose: string): string =>
-  `${service}.${type}.${whose}.private.txt`;
+export const keyFile = (
+  { type }: ServiceDeployment,
+  service: DeployedServiceName,
+  owner: string,
+): string => `${service}.${type}.${owner}.private.txt`;
 
-export const dataFolder = (service: ServiceName): string => `${service}.data`;
+export const dataFolder = (service: DeployedServiceName): string => `${service}.data`;
 
-/** What clients know of the deployment. The operator changes it, and tells them by SIGHUP. */
-export interface Directory {
-  readonly service: ServiceName;
+/** The clients' view of the deployment. The operator updates it, and notifies them with SIGHUP. */
+export interface ServiceDirectory {
+  readonly service: DeployedServiceName;
   readonly servers: readonly string[];
   /** The servers that have these ports; an earlier release may not. */
   readonly resp: readonly string[];

@@ -1,38 +1,38 @@
 /**
- * # A key is gone soon after its time
+ * # Checks that keys expire promptly
  *
- * That is promised only while a leader serves. So it is checked where no fault is near, and no server has had anything to
- * tell, such as that it has started or that another one leads.
+ * Prompt expiry is guaranteed only while a leader is serving. So it is checked only in quiet periods: no recent fault,
+ * and no recent output from a server, such as a startup message or a change of leader.
  */
 import type { Made } from '../../programs/history.ts';
 import type { Step } from '../../programs/world/messages.ts';
-import type { Request } from './scripts/script.ts';
-import { SETTLING_MS } from './served.ts';
+import { SETTLING_MS } from './deployments.ts';
+import type { ScriptRequest } from './scripts/script.ts';
 
-export class Lateness {
-  /** From this time on nothing is wrong, as far as is known yet. */
+export class ExpiryCheck {
+  /** The start of the current quiet period. */
   #quietFrom = SETTLING_MS;
 
-  take({ program, time, fault, output }: Step): void {
+  onStep({ program, time, fault, output }: Step): void {
     // Wall clocks must not matter, and drift is allowed for.
     const isFault = fault !== undefined && fault.kind !== 'jump' && fault.kind !== 'drift';
-    const tells = output.some(({ type }) => type === 'line' || type === 'exit');
-    if (!program.startsWith('server') || !(isFault || tells)) return;
+    const hasOutput = output.some(({ type }) => type === 'line' || type === 'exit');
+    if (!program.startsWith('server') || !(isFault || hasOutput)) return;
     this.#quietFrom = Math.max(this.#quietFrom, time + (fault?.for ?? 0) + SETTLING_MS);
   }
 
   /**
-   * Of a read that was made when the key that `value` was written to had to be gone: whether it was. Nothing if that
-   * cannot be demanded.
+   * Checks a read that was made after its `value` had to have expired. Returns whether it had, or `undefined` if the
+   * guarantee does not apply.
    */
   isInTime(
-    read: Made<Request>,
-    all: ReadonlyMap<string, Made<Request>>,
-    timeOf: (made: Made) => number,
+    read: Made<ScriptRequest>,
+    callsByName: ReadonlyMap<string, Made<ScriptRequest>>,
+    timeOf: (call: Made) => number,
   ): boolean | undefined {
     const { key, value, op } = read.request;
     if (op !== 'get' || value === '') return undefined;
-    const calls = [...all.values()];
+    const calls = [...callsByName.values()];
     const set = calls.find(({ request }) => request.op === 'set' && request.value === value);
     const isExtended = calls.some(
       ({ request, ended = Number.POSITIVE_INFINITY }) =>
