@@ -13,7 +13,7 @@ import { clausesOf } from '../harness/testing/clauses.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 
 const STEPS = 400;
-/** The number of behaviours in which violations are counted, and the number after which the test gives up. */
+/** The number of behaviours in which violations are counted, and the maximum number that the test runs. */
 const COUNTED_BEHAVIOURS = 25;
 const MAX_BEHAVIOURS = 1_000;
 

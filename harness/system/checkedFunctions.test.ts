@@ -86,5 +86,5 @@ test.each([
 
 test('a view is no promise', () => {
   const spec = { view: async () => 0, next: {} };
-  expect(said({ spec })).toContain('it returns a promise, and must give a view at once');
+  expect(said({ spec })).toContain('it returns a promise, and must return the view synchronously');
 });

@@ -3,7 +3,7 @@
  *
  * A checked service runs an implementation and the pure application that specifies it side by side (B6). Both get the
  * same requests; their replies and their serialized states must have the same bytes. It is itself a service, so tests
- * and the replicas of a campaign can run it in place of the implementation.
+ * and the replicas of a campaign can run it instead of the implementation.
  *
  * A snapshot must contain the state at the time it was requested, even if more requests are handled before its last
  * chunk is read. A service must not modify a request, or a reply that it has returned, because other code shares these

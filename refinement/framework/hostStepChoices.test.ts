@@ -9,19 +9,28 @@ import { type HostRefinement, HostStepChecker, type ObservedIo } from './hostSte
 let enumerations = 0;
 
 /** Nondeterministically picks a number, stores it, and sends it to either host. */
-const guess: LocalAction<PingHost, number, { readonly received: number; readonly dst: string }> = {
+const guess: LocalAction<
+  PingHost,
+  number,
+  { readonly highestReceived: number; readonly dst: string }
+> = {
   name: 'guess',
   takes: 'nothing',
   readsClock: false,
   choices: () => {
     enumerations++;
-    return ['a', 'b'].flatMap((dst) => [1, 2, 3].map((received) => ({ received, dst })));
+    return ['a', 'b'].flatMap((dst) =>
+      [1, 2, 3].map((highestReceived) => ({ highestReceived, dst })),
+    );
   },
   guard: (h, { choice }) =>
-    clause('it is a guess', choice.received > h.highestReceived && choice.received !== 2),
-  step: (h, { choice: { received, dst } }) => ({
-    state: { ...h, highestReceived: received },
-    sends: [{ src: h.me, dst, msg: received }],
+    clause(
+      'it is a guess',
+      choice.highestReceived > h.highestReceived && choice.highestReceived !== 2,
+    ),
+  step: (h, { choice: { highestReceived, dst } }) => ({
+    state: { ...h, highestReceived },
+    sends: [{ src: h.me, dst, msg: highestReceived }],
   }),
 };
 
@@ -30,29 +39,29 @@ const refinement: HostRefinement<PingHost, PingHost, number> = {
   read: ([first = 0]) => first,
   readAsImpl: ([first = 0]) => first,
   invalid: 0,
-  compare: (impl, { highestReceived: received }) =>
-    impl.highestReceived === received
+  compare: (impl, { highestReceived }) =>
+    impl.highestReceived === highestReceived
       ? undefined
-      : { path: '.heard', expected: received, actual: impl.highestReceived },
+      : { path: '.highestReceived', expected: highestReceived, actual: impl.highestReceived },
 };
 const checker = new HostStepChecker(refinement);
 
 const BEFORE: PingHost = { me: 'a', pingsSent: 0, highestReceived: 0, lastReceivedAt: 0 };
 
-const check = (received: number, dst: string, msg = received, before = BEFORE) => {
+const check = (highestReceived: number, dst: string, msg = highestReceived, before = BEFORE) => {
   const io: readonly ObservedIo[] = [{ type: 'send', dst, bytes: Uint8Array.of(msg) }];
   const location = { host: 'a', step: 0, action: 'guess' };
-  return checker.check(location, 'a', before, io, { ...BEFORE, highestReceived: received });
+  return checker.check(location, 'a', before, io, { ...BEFORE, highestReceived });
 };
 
 describe('a step of a nondeterministic action', () => {
   test.each([
     [1, 'a'],
     [3, 'b'],
-  ])('passes if some choice explains it: %i to %s', (received, dst) => {
-    const { step } = check(received, dst);
-    expect(step.state.highestReceived).toBe(received);
-    expect(step.sends).toEqual([{ src: 'a', dst, msg: received }]);
+  ])('passes if some choice explains it: %i to %s', (highestReceived, dst) => {
+    const { step } = check(highestReceived, dst);
+    expect(step.state.highestReceived).toBe(highestReceived);
+    expect(step.sends).toEqual([{ src: 'a', dst, msg: highestReceived }]);
   });
 
   test.each([
@@ -72,11 +81,18 @@ describe('a step of a nondeterministic action', () => {
       'the host sends the packets that the protocol sends',
       'packets[0].msg',
     ],
-    ['its new state', 3, 'a', 1, 'the host reaches the state that the protocol reaches', '.heard'],
+    [
+      'its new state',
+      3,
+      'a',
+      1,
+      'the host reaches the state that the protocol reaches',
+      '.highestReceived',
+    ],
   ])(
     'is reported against the first enabled choice if none explains %s',
-    (_, received, dst, msg, clauseName, path) => {
-      const violation = catchViolation(() => check(received, dst, msg));
+    (_, highestReceived, dst, msg, clauseName, path) => {
+      const violation = catchViolation(() => check(highestReceived, dst, msg));
       expect([violation.boundary, violation.clause]).toEqual(['B1', clauseName]);
       expect(violation.difference?.path).toBe(path);
       expect([1, 'a']).toContain(violation.difference?.expected);
@@ -93,7 +109,9 @@ describe('a step of a nondeterministic action', () => {
       ...refinement,
       choiceOf: ({ action, before, sends, impl }) => {
         expect([action, before]).toEqual(['guess', BEFORE]);
-        return sends[0]?.dst === 'b' ? { received: impl.highestReceived, dst: 'b' } : undefined;
+        return sends[0]?.dst === 'b'
+          ? { highestReceived: impl.highestReceived, dst: 'b' }
+          : undefined;
       },
     });
     const checkWithChoiceOf = (dst: string, msg: number) => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { clause } from '../../spec/framework/verdict.ts';
-import { firstBroken, invariantCheck, withCheck } from './invariantCheck.ts';
+import { findViolation, invariantCheck, withCheck } from './invariantCheck.ts';
 
 const evaluated: string[] = [];
 const invariant = (number: string, holds: (n: number, limit: number) => boolean) => {
@@ -25,7 +25,7 @@ test.each([
   (n, number, expected) => {
     evaluated.length = 0;
     const because = number === undefined ? undefined : [{ failed: `${number} holds` }];
-    expect(firstBroken(CHECK, n, 10)).toEqual(because && { failed: number, because });
+    expect(findViolation(CHECK, n, 10)).toEqual(because && { failed: number, because });
     expect(evaluated).toEqual(expected);
   },
 );
@@ -35,6 +35,6 @@ test('a registered fast check is used for its own table only', () => {
   const table = withCheck({ X1: (n: number) => clause('no', n > 0) }, (n) =>
     n > 0 ? undefined : violation,
   );
-  expect(firstBroken(invariantCheck(table), 0)).toBe(violation);
-  expect(firstBroken(invariantCheck({ ...table }), 0)).toEqual(violation);
+  expect(findViolation(invariantCheck(table), 0)).toBe(violation);
+  expect(findViolation(invariantCheck({ ...table }), 0)).toEqual(violation);
 });

@@ -41,7 +41,7 @@ export function invariantCheck<Subject extends readonly unknown[]>(
   return (FAST_CHECKS.get(invariants) as InvariantCheck<Subject> | undefined) ?? check;
 }
 
-export const firstBroken = <Subject extends readonly unknown[]>(
+export const findViolation = <Subject extends readonly unknown[]>(
   invariants: InvariantCheck<Subject>,
   ...subject: Subject
 ): Violation | undefined => invariants(...subject);

@@ -111,9 +111,9 @@ describe('the system monitor reports a violation for', () => {
   test.each(VIOLATIONS)('%s', (_, clauseName, run) => {
     const monitor = pingMonitor();
     monitor.take(0, 'greet');
-    const { boundary, clause: violated, place } = catchViolation(() => run(monitor));
+    const { boundary, clause: violated, place: location } = catchViolation(() => run(monitor));
     expect(`${boundary} ${violated}`).toBe(clauseName);
-    expect(place.step).toBe(1);
+    expect(location.step).toBe(1);
   });
 
   test('an initial state that the specification does not allow', () => {
@@ -142,22 +142,24 @@ describe('the system monitor reports a violation for', () => {
   test("the host's invariant first, if a step also violates the specification", () => {
     const monitor = pingMonitor({
       spec: ({ packets }) => 2 * packets.length,
-      stepInvariants: { G1: () => clause('few greet', mismatch('greetings', 0, 1, 'at most')) },
+      stepInvariants: {
+        G1: () => clause('few pings are sent', mismatch('pings', 0, 1, 'at most')),
+      },
     });
     expect(
       catchViolation(() => monitor.take(1, 'greet'))
         .message.split('\n')
         .slice(1),
     ).toEqual([
-      ...['  ✗ G1', '    ✗ few greet'],
-      ...['    at        greetings', '    expected  at most 0', '    actual    1'],
+      ...['  ✗ G1', '    ✗ few pings are sent'],
+      ...['    at        pings', '    expected  at most 0', '    actual    1'],
       '    also ✗    the specification allows the step: there is one greeting more',
     ]);
   });
 
   test('a packet that contradicts the specification, regardless of its sender', () => {
-    const correspondence: PingRefinement['correspondence'] = ({ msg }, { pings: greetings }) =>
-      clause('the number is within the count', msg <= greetings);
+    const correspondence: PingRefinement['correspondence'] = ({ msg }, { pings }) =>
+      clause('the number is within the count', msg <= pings);
     const monitor = pingMonitor({ correspondence });
     monitor.take(0, 'greet');
     const violation = catchViolation(() =>

@@ -95,13 +95,14 @@ describe('the system monitor evaluates', () => {
         },
         hostInvariants: {
           X: (h, { ghost }, host) =>
-            record(`${h.me}${host} greeted ${h.pingsSent} of ${ghost.pings}`),
+            record(`${h.me}${host} pingsSent ${h.pingsSent} of ${ghost.pings}`),
         },
         stepInvariants: {
-          X: (h, after) => record(`${h.me} greeted ${h.pingsSent}→${after.pingsSent}`),
+          X: (h, after) => record(`${h.me} pingsSent ${h.pingsSent}→${after.pingsSent}`),
         },
         restartInvariants: {
-          X: (h, after) => record(`${h.me} heard ${h.highestReceived}→${after.highestReceived}`),
+          X: (h, after) =>
+            record(`${h.me} highestReceived ${h.highestReceived}→${after.highestReceived}`),
         },
         systemInvariants: {
           X: ({ states }) => record(`all ${states.map((h) => h.pingsSent).join('')}`),
@@ -115,7 +116,7 @@ describe('the system monitor evaluates', () => {
 
   test('only the invariants that a step can affect, after applying the entire step', () => {
     const { monitor, evaluated } = recordingMonitor();
-    expect(evaluated()).toEqual(['a0 greeted 0 of 0', 'b1 greeted 0 of 0', 'all 00']);
+    expect(evaluated()).toEqual(['a0 pingsSent 0 of 0', 'b1 pingsSent 0 of 0', 'all 00']);
     const twoSends = {
       state: { ...initialHost('a'), pingsSent: 1 },
       sends: [HELLO, pingPacket('a', 'b', 2)],
@@ -123,9 +124,9 @@ describe('the system monitor evaluates', () => {
     monitor.act(0, 'greet', undefined, twoSends);
     // A step of the specification may change what is true of any host.
     expect(evaluated()).toEqual([
-      'a greeted 0→1',
-      'a0 greeted 1 of 1',
-      'b1 greeted 0 of 1',
+      'a pingsSent 0→1',
+      'a0 pingsSent 1 of 1',
+      'b1 pingsSent 0 of 1',
       'all 10',
       'agrees 1 of 2',
       'packet 1 of 2, 10',
@@ -133,10 +134,10 @@ describe('the system monitor evaluates', () => {
       'packet 2 of 2, 10',
     ]);
     monitor.take(1, 'hear', HELLO);
-    expect(evaluated()).toEqual(['b greeted 0→0', 'b1 greeted 0 of 1', 'all 10']);
+    expect(evaluated()).toEqual(['b pingsSent 0→0', 'b1 pingsSent 0 of 1', 'all 10']);
     monitor.take(1, 'echo', HELLO);
     expect(evaluated()).toEqual([
-      'b1 greeted 0 of 1',
+      'b1 pingsSent 0 of 1',
       'all 10',
       'agrees 1 of 3',
       'packet 1 of 3, 10',
@@ -157,7 +158,7 @@ describe('the system monitor evaluates', () => {
     monitor.take(0, 'hear', pingPacket('mallory', 'a', 3));
     evaluated();
     monitor.restart(0);
-    expect(evaluated()).toEqual(['a heard 3→0', 'a0 greeted 1 of 1', 'all 10']);
+    expect(evaluated()).toEqual(['a highestReceived 3→0', 'a0 pingsSent 1 of 1', 'all 10']);
     expect(monitor.states[0]?.highestReceived).toBe(0);
   });
 
@@ -179,8 +180,8 @@ describe('the system monitor evaluates', () => {
     evaluated();
     monitor.checkAll();
     expect(evaluated()).toEqual([
-      'a0 greeted 1 of 1',
-      'b1 greeted 0 of 1',
+      'a0 pingsSent 1 of 1',
+      'b1 pingsSent 0 of 1',
       'all 10',
       'sample of 1',
     ]);

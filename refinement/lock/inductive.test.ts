@@ -6,7 +6,7 @@ import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { Log } from '../../spec/framework/log.ts';
 import { clause, forAll, type Verdict } from '../../spec/framework/verdict.ts';
 import { next, type State } from '../../spec/lock/service.ts';
-import { firstBroken, invariantCheck } from '../framework/invariantCheck.ts';
+import { findViolation, invariantCheck } from '../framework/invariantCheck.ts';
 import { RESTART } from '../framework/systemRefinement.ts';
 import { invariants } from './invariants.ts';
 import { advanceService, corresponds } from './service.ts';
@@ -67,13 +67,13 @@ function tryAll(instance: Instance, laws: Laws = LAWS): Findings {
   for (const history of historiesOf(ring, longest)) {
     const s: State = { hosts: new Set(ring), history: Log.of(...history) };
     const packets = packetsOf(ring, longest).filter(
-      (packet) => !firstBroken(laws.packet, packet, { ghost: s }),
+      (packet) => !findViolation(laws.packet, packet, { ghost: s }),
     );
     const candidates = ring.map((me) =>
-      statesOf(me, instance).filter((h) => !firstBroken(laws.host, h, { ghost: s })),
+      statesOf(me, instance).filter((h) => !findViolation(laws.host, h, { ghost: s })),
     );
     for (const hosts of product(candidates)) {
-      if (firstBroken(laws.system, { states: hosts, ghost: s })) continue;
+      if (findViolation(laws.system, { states: hosts, ghost: s })) continue;
       findings.states++;
       hosts.forEach((h, index) => {
         const steps = [...everyStepOf(h, actions, packets)];
@@ -117,10 +117,10 @@ function check(
   const whole = { states, ghost: t };
   return (
     (t === s ? undefined : next(s, t))
-    ?? firstBroken(laws.step, hosts[index] as Host, step.state)
-    ?? forAll(states, (h) => firstBroken(laws.host, h, whole))
-    ?? firstBroken(laws.system, whole)
-    ?? forAll(step.sends, (packet) => firstBroken(laws.packet, packet, whole))
+    ?? findViolation(laws.step, hosts[index] as Host, step.state)
+    ?? forAll(states, (h) => findViolation(laws.host, h, whole))
+    ?? findViolation(laws.system, whole)
+    ?? forAll(step.sends, (packet) => findViolation(laws.packet, packet, whole))
   );
 }
 

@@ -17,7 +17,7 @@ import type { Replica } from '../../protocol/rsl/replica.ts';
 import { counter } from '../../spec/apps/counter.ts';
 import { difference } from '../../spec/framework/difference.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
-import { firstBroken, invariantCheck } from '../framework/invariantCheck.ts';
+import { findViolation, invariantCheck } from '../framework/invariantCheck.ts';
 import { ghostOf } from './ghost.ts';
 import { invariants } from './invariants.ts';
 
@@ -115,10 +115,10 @@ test('the invariants that are asked now and then see what was wrong before', () 
   const step = { state: before, sends: [] };
   ghost.act({ host: 0, action: 'idle', before, packet: undefined, step });
   for (const [place, state] of states.entries()) {
-    const refusal = firstBroken(invariantCheck(hostInvariants), state, { states, ghost }, place);
+    const refusal = findViolation(invariantCheck(hostInvariants), state, { states, ghost }, place);
     expect(refusal).toBeUndefined();
   }
-  expect(firstBroken(invariantCheck(sampledInvariants), { states, ghost })?.failed).toBe('R22');
+  expect(findViolation(invariantCheck(sampledInvariants), { states, ghost })?.failed).toBe('R22');
 });
 
 describe.each(SERVICES)('a service of $replicas', (config) => {
@@ -135,13 +135,13 @@ describe.each(SERVICES)('a service of $replicas', (config) => {
     expect(difference(monitor.spec, ghost.history.state)).toBeUndefined();
     const whole = { states: monitor.states, ghost };
     for (const packet of sent) {
-      expect(firstBroken(invariantCheck(packetInvariants), packet, whole)).toBeUndefined();
+      expect(findViolation(invariantCheck(packetInvariants), packet, whole)).toBeUndefined();
       expect(corresponds(packet, ghost)).toBeUndefined();
     }
     for (const [host, state] of monitor.states.entries()) {
-      expect(firstBroken(invariantCheck(hostInvariants), state, whole, host)).toBeUndefined();
+      expect(findViolation(invariantCheck(hostInvariants), state, whole, host)).toBeUndefined();
     }
-    expect(firstBroken(invariantCheck(sampledInvariants), whole)).toBeUndefined();
+    expect(findViolation(invariantCheck(sampledInvariants), whole)).toBeUndefined();
   });
 });
 

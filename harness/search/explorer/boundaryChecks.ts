@@ -1,5 +1,8 @@
 /** # The explorer's checks, labelled with their boundaries */
-import { firstBroken, type InvariantCheck } from '../../../refinement/framework/invariantCheck.ts';
+import {
+  findViolation,
+  type InvariantCheck,
+} from '../../../refinement/framework/invariantCheck.ts';
 import type { SystemRefinement } from '../../../refinement/framework/systemRefinement.ts';
 import { BOUNDARIES } from '../../../refinement/framework/violation.ts';
 import type { Verdict } from '../../../spec/framework/verdict.ts';
@@ -16,7 +19,7 @@ export const atBoundary = (boundary: string, violation: Verdict): Verdict =>
 export const checkInvariants = <Subject extends readonly unknown[]>(
   invariants: InvariantCheck<Subject>,
   ...subject: Subject
-): Verdict => atBoundary(B3, firstBroken(invariants, ...subject));
+): Verdict => atBoundary(B3, findViolation(invariants, ...subject));
 
 /** Checks that going from `before` to `after` is a step or a stutter of the specification. */
 export function checkSpecStep<Spec>(

@@ -5,7 +5,7 @@
  * every host, and the global state. Checks that share a name, such as R7, count as one invariant.
  */
 import {
-  firstBroken,
+  findViolation,
   invariantCheck,
   type NamedInvariants,
 } from '../../../refinement/framework/invariantCheck.ts';
@@ -71,9 +71,11 @@ export class InvariantTable<State, Message, Ghost, Spec> {
     this.#allHold = ({ hosts: states, sent, ghost }) => {
       const globalState = { states, ghost };
       return (
-        sent.every((packet) => firstBroken(packets, packet, globalState) === undefined)
-        && states.every((state, host) => firstBroken(hosts, state, globalState, host) === undefined)
-        && firstBroken(systems, globalState) === undefined
+        sent.every((packet) => findViolation(packets, packet, globalState) === undefined)
+        && states.every(
+          (state, host) => findViolation(hosts, state, globalState, host) === undefined,
+        )
+        && findViolation(systems, globalState) === undefined
       );
     };
     for (const name of Object.keys(this.#stepInvariants)) {

@@ -32,7 +32,7 @@ export function buildViolation(
   machine: PrintableMachine,
   failure: FailedPartition,
 ): HistoryViolation {
-  const { table, clients, partition, law, row, rows = [] } = failure;
+  const { table, clients, partition, law: clauseName, row, rows = [] } = failure;
   const op = table.op[row] as number;
   const completed = table.completed[row] as number;
   const answered = table.completed.filter((time) => time < completed).length;
@@ -44,7 +44,7 @@ export function buildViolation(
       action: machine.showRequest(op),
       about: partition,
     },
-    { failed: law },
+    { failed: clauseName },
     [
       `    answer    ${machine.showReply(op)}`,
       `    before    ${answered === 1 ? '1 other call was' : `${answered} other calls were`} answered here`,
@@ -117,11 +117,13 @@ function formatCalls(
     return `    ${time}  ${clientNames[index]?.padEnd(nameWidth)}  ${callText}`;
   });
   const heading =
-    rows.length === 1 ? 'This call is in no order' : `These ${rows.length} calls are in no order`;
+    rows.length === 1
+      ? 'This call cannot be linearized'
+      : `These ${rows.length} calls cannot be linearized`;
   return [
     `  ${[heading, ...qualifiers].join(', ')}:`,
     ...lines.slice(0, rows.length),
-    ...(writers.length === 0 ? [] : ['  What they saw had been written by:']),
+    ...(writers.length === 0 ? [] : ['  The values that they read were written by:']),
     ...lines.slice(rows.length),
   ];
 }

@@ -64,7 +64,7 @@ export class CallChoices {
     this.#machine = machine;
     this.#stateIndex = stateIndex;
     this.#remaining = remaining;
-    if (!stateIndex.areComplete) this.#goals = new GoalStates(timeline, machine);
+    if (!stateIndex.allOverwrite) this.#goals = new GoalStates(timeline, machine);
   }
 
   /** Sets the current configuration. */
@@ -86,7 +86,7 @@ export class CallChoices {
     const { ops, events, completedAt } = this.#timeline;
     const first = ~(events[this.#limit] as number);
     const isGood = (call: number): boolean =>
-      this.#canBeNext(call) && this.#canBeOverwritten(this.#stateIndex.gives[call] as number);
+      this.#canBeNext(call) && this.#canBeOverwritten(this.#stateIndex.produces[call] as number);
     if (this.#machine.step(this.#state, ops[first] as number) !== ILLEGAL) {
       return isGood(first) ? first : undefined;
     }
@@ -153,7 +153,8 @@ export class CallChoices {
     const op = this.#opOf(choice);
     const isTarget = isLegal ? op === goal : this.#machine.enables(op, goal);
     if (choice < 0) return isTarget ? 3 : 5;
-    if (this.#canBeOverwritten(this.#stateIndex.gives[choice] as number)) return isTarget ? 0 : 1;
+    if (this.#canBeOverwritten(this.#stateIndex.produces[choice] as number))
+      return isTarget ? 0 : 1;
     return isTarget ? 2 : 4;
   }
 
@@ -163,7 +164,7 @@ export class CallChoices {
     const until = stateIndex.requiredBy(state, this.#limit);
     return (
       until === NEVER
-      || this.#pending.filter((call) => stateIndex.gives[call] === state).length > 1
+      || this.#pending.filter((call) => stateIndex.produces[call] === state).length > 1
       || stateIndex.producedAt(state, this.#limit) < until
       || stateIndex.mayBeProduced(state, until, (kind) => this.#remaining.usedOf(kind))
     );
@@ -172,10 +173,10 @@ export class CallChoices {
   /** Determines whether the current state is required again before it could be restored. */
   #lookAhead(): void {
     const stateId = this.#stateId;
-    const { wants: requires, gives: produces } = this.#stateIndex;
+    const { requires, produces } = this.#stateIndex;
     this.#requiringCalls = [];
     this.#mustKeepState = false;
-    if (stateId === NO_STATE || !this.#stateIndex.areComplete) return;
+    if (stateId === NO_STATE || !this.#stateIndex.allOverwrite) return;
     for (const call of this.#pending) {
       if (produces[call] === stateId) {
         this.#requiringCalls = [];
@@ -230,7 +231,7 @@ export class CallChoices {
   }
 
   #opOf(choice: number): number {
-    const { ops, unknown: unanswered } = this.#timeline;
+    const { ops, unanswered } = this.#timeline;
     return (choice >= 0 ? ops[choice] : unanswered[~choice]?.op) as number;
   }
 }

@@ -43,7 +43,7 @@ export class GoalStates {
   #goalTexts: readonly { readonly required: string; readonly common: number }[] | undefined;
 
   constructor(timeline: Timeline, machine: SequentialMachine) {
-    const { ops, kinds, unknown: unanswered } = timeline;
+    const { ops, kinds, unanswered } = timeline;
     this.#timeline = timeline;
     this.#machine = machine;
     const answered = [...ops.keys()].filter((call) => kinds[call] === -1);
@@ -103,8 +103,8 @@ export class GoalStates {
 
   /** True if a call other than `next` may produce, in time, a state from which the required one is reachable. */
   #mayBeProduced(goal: number, next: number): boolean {
-    const { ops, invokedAt, completedAt, unknown: unanswered } = this.#timeline;
-    const { pending, place, usedOf } = this.#remaining;
+    const { ops, invokedAt, completedAt, unanswered } = this.#timeline;
+    const { pending, place: position, usedOf } = this.#remaining;
     const until = completedAt[goal] as number;
     const helps = (op: number): boolean => {
       const produced = this.#producedBy(op);
@@ -116,7 +116,7 @@ export class GoalStates {
       if ((since[usedOf(kind)] ?? NEVER) < until && helps(op)) return true;
     }
     let visited = 0;
-    for (const call of this.#invokedAfter(this.#producingCalls, place)) {
+    for (const call of this.#invokedAfter(this.#producingCalls, position)) {
       if ((invokedAt[call] as number) > until) return false;
       if (visited++ === MAX_VISITED_WRITES || helps(ops[call] as number)) return true;
     }

@@ -31,7 +31,7 @@ export function orderOf(
     call < 0 ? fullTimeline.events.length : (fullTimeline.completedAt[call] as number) - 1;
   const prefix = prefixTable(fullTimeline, table, machine, end);
   const timeline = new Timeline(anonymise(prefix, machine));
-  const { rows, events, unknown: unanswered } = timeline;
+  const { rows, events, unanswered } = timeline;
   const result = findOrder(timeline, machine, limits);
   if (result.verdict !== 'order') return undefined;
   const used = new Int32Array(unanswered.length);

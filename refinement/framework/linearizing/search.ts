@@ -91,7 +91,7 @@ class Search {
     this.#state = machine.initial;
   }
 
-  run({ patience, looks: maxVisits, isOver }: SearchLimits): OrderSearchResult {
+  run({ patience: stallBudget, looks: maxVisits, isOver }: SearchLimits): OrderSearchResult {
     let visits = 0;
     let steps = 0;
     let lastProgress = 0;
@@ -105,7 +105,7 @@ class Search {
         this.#farthest = this.#limit;
         lastProgress = visits;
       }
-      if (visits > maxVisits || visits - lastProgress > patience) return this.#result('unsure');
+      if (visits > maxVisits || visits - lastProgress > stallBudget) return this.#result('unsure');
       if (++steps % POLL_INTERVAL === 0 && isOver?.()) return this.#result('unsure');
       if (isFirst || this.#markVisited()) this.#branch();
     } while (this.#choose());
@@ -194,7 +194,7 @@ class Search {
   #apply(choice: number): void {
     const before = this.#state;
     this.#remaining.take(choice);
-    const { ops, unknown: unanswered } = this.#timeline;
+    const { ops, unanswered } = this.#timeline;
     const op = choice >= 0 ? ops[choice] : unanswered[~choice]?.op;
     this.#state = this.#machine.step(before, op as number);
     this.#stateBeforeUnanswered = choice >= 0 ? NO_UNANSWERED : before;

@@ -16,29 +16,29 @@ export const NEVER = 0x7fff_ffff;
 
 export class StateIndex {
   /** For each call, the id of the state that it requires, and of the state that it produces; −1 for none. */
-  readonly wants: Int32Array;
-  readonly gives: Int32Array;
+  readonly requires: Int32Array;
+  readonly produces: Int32Array;
   /** For each state, the kinds of unanswered calls that produce it. */
-  readonly givers: readonly (readonly number[])[];
+  readonly producers: readonly (readonly number[])[];
   /**
    * True if all calls overwrite or are read-only. Otherwise several calls together may lead to a state, and this index
    * cannot be used for pruning.
    */
-  readonly areComplete: boolean;
+  readonly allOverwrite: boolean;
   readonly #timeline: Timeline;
   readonly #ids = new Map<number, number>();
   readonly #requiringCalls: readonly CallPositions[];
   readonly #producingCalls: readonly CallPositions[];
 
   constructor(timeline: Timeline, machine: SequentialMachine) {
-    const { ops, kinds, unknown: unanswered, calls, invokedAt, completedAt } = timeline;
+    const { ops, kinds, unanswered, calls, invokedAt, completedAt } = timeline;
     this.#timeline = timeline;
-    this.wants = new Int32Array(calls).fill(NO_STATE);
-    this.gives = new Int32Array(calls).fill(NO_STATE);
+    this.requires = new Int32Array(calls).fill(NO_STATE);
+    this.produces = new Int32Array(calls).fill(NO_STATE);
     for (const [call, op] of ops.entries()) {
       if (kinds[call] !== -1) continue;
-      this.wants[call] = this.#intern(machine.wants(op));
-      if (!machine.observes(op)) this.gives[call] = this.#intern(machine.gives(op));
+      this.requires[call] = this.#intern(machine.wants(op));
+      if (!machine.observes(op)) this.produces[call] = this.#intern(machine.gives(op));
     }
     const producedByKind = unanswered.map(({ op }) => this.#intern(machine.gives(op)));
     const perState = <T>(make: () => T): T[] => Array.from(this.#ids.values(), make);
@@ -47,14 +47,14 @@ export class StateIndex {
     const producers = perState((): number[] => []);
     for (let call = calls - 1; call >= 0; call--) {
       const [invoked, completed] = [invokedAt[call] as number, completedAt[call] as number];
-      requiringCalls[this.wants[call] as number]?.addEarlier(invoked, completed);
-      producingCalls[this.gives[call] as number]?.addEarlier(invoked, completed);
+      requiringCalls[this.requires[call] as number]?.addEarlier(invoked, completed);
+      producingCalls[this.produces[call] as number]?.addEarlier(invoked, completed);
     }
     for (const [kind, stateId] of producedByKind.entries()) producers[stateId]?.push(kind);
     this.#requiringCalls = requiringCalls;
     this.#producingCalls = producingCalls;
-    this.givers = producers;
-    this.areComplete = allOverwrite(machine, ops);
+    this.producers = producers;
+    this.allOverwrite = allOverwrite(machine, ops);
   }
 
   /** Returns the id of a state, or -1 if no call requires or produces it. */
@@ -80,8 +80,8 @@ export class StateIndex {
    * have already taken effect.
    */
   mayBeProduced(state: number, before: number, used: (kind: number) => number): boolean {
-    for (const kind of this.givers[state] ?? []) {
-      const since = this.#timeline.unknown[kind]?.since[used(kind)];
+    for (const kind of this.producers[state] ?? []) {
+      const since = this.#timeline.unanswered[kind]?.since[used(kind)];
       if (since !== undefined && since < before) return true;
     }
     return false;

@@ -80,9 +80,9 @@ class Sweep {
     this.#timeline = timeline;
     this.#machine = machine;
     this.#stateIndex = new StateIndex(timeline, machine);
-    if (!this.#stateIndex.areComplete) this.#goals = new GoalStates(timeline, machine);
+    if (!this.#stateIndex.allOverwrite) this.#goals = new GoalStates(timeline, machine);
     this.#limits = limits;
-    this.#invokedByKind = new Int32Array(timeline.unknown.length);
+    this.#invokedByKind = new Int32Array(timeline.unanswered.length);
     this.#configurations = Array.from(new Set(states), (state) => ({ state, done: [], used: [] }));
   }
 
@@ -178,10 +178,10 @@ class Sweep {
 
   /** The calls, or `~kind`, that may take effect next and are needed. They need not be legal. */
   #candidates({ state, done, used }: SweepConfiguration): readonly number[] {
-    const { ops, completedAt, unknown: unanswered } = this.#timeline;
+    const { ops, completedAt, unanswered } = this.#timeline;
     const machine = this.#machine;
     const earliest = new Map<number, number>();
-    const { areComplete: allOverwrite, wants: requires } = this.#stateIndex;
+    const { allOverwrite, requires } = this.#stateIndex;
     const usable = new Set<number>(allOverwrite ? [] : unanswered.keys());
     for (const call of this.#pending) {
       if (done.includes(call)) continue;
@@ -203,7 +203,7 @@ class Sweep {
   }
 
   #producersOf(state: number): readonly number[] {
-    return this.#stateIndex.givers[state] as readonly number[];
+    return this.#stateIndex.producers[state] as readonly number[];
   }
 
   #hasUnused(kind: number, used: readonly number[]): boolean {
@@ -243,7 +243,7 @@ class Sweep {
   }
 
   #opOf(next: number): number {
-    const { ops, unknown: unanswered } = this.#timeline;
+    const { ops, unanswered } = this.#timeline;
     return (next >= 0 ? ops[next] : unanswered[~next]?.op) as number;
   }
 
@@ -267,8 +267,8 @@ class Sweep {
     let until = stateIndex.requiredBy(stateId, this.#position);
     for (const call of this.#pending) {
       if (call === next || done.includes(call)) continue;
-      if (stateIndex.gives[call] === stateId) return false;
-      if (stateIndex.wants[call] !== stateId) continue;
+      if (stateIndex.produces[call] === stateId) return false;
+      if (stateIndex.requires[call] !== stateId) continue;
       until = Math.min(until, this.#timeline.completedAt[call] as number);
     }
     return (

@@ -38,7 +38,7 @@ export class Timeline {
   /** The positions of each call's invocation and reply. A missing reply is positioned after all events. */
   readonly invokedAt: Int32Array;
   readonly completedAt: Int32Array;
-  readonly unknown: readonly UnansweredKind[];
+  readonly unanswered: readonly UnansweredKind[];
   /** The kind of each unanswered call, and −1 for answered calls. */
   readonly kinds: Int32Array;
 
@@ -61,7 +61,7 @@ export class Timeline {
     this.completedAt = new Int32Array(count).fill(this.events.length);
     this.#interleave(table, byCompletion);
     this.kinds = new Int32Array(count).fill(-1);
-    this.unknown = this.#groupUnanswered();
+    this.unanswered = this.#groupUnanswered();
   }
 
   /** The row of the call whose reply is at this position. */

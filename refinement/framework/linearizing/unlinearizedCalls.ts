@@ -21,7 +21,7 @@ export class UnlinearizedCalls {
   readonly #trail: number[] = [];
 
   constructor(timeline: Timeline, stateIndex: StateIndex) {
-    const { events, kinds, unknown: unanswered } = timeline;
+    const { events, kinds, unanswered } = timeline;
     this.#timeline = timeline;
     this.#stateIndex = stateIndex;
     this.#used = new Int32Array(unanswered.length);
@@ -111,8 +111,8 @@ export class UnlinearizedCalls {
     pending: readonly number[],
     limit: number,
   ): readonly number[] {
-    const { unknown: unanswered, ops } = this.#timeline;
-    const { areComplete: allOverwrite, givers: producers, wants: requires } = this.#stateIndex;
+    const { unanswered, ops } = this.#timeline;
+    const { allOverwrite, producers, requires } = this.#stateIndex;
     if (unanswered.length === 0) return [];
     if (!allOverwrite) {
       const changes = ({ op }: UnansweredKind): boolean => machine.step(state, op) !== state;
@@ -137,7 +137,7 @@ export class UnlinearizedCalls {
   }
 
   #isAvailable(kind: number, limit: number): boolean {
-    const since = this.#timeline.unknown[kind]?.since[this.#used[kind] as number];
+    const since = this.#timeline.unanswered[kind]?.since[this.#used[kind] as number];
     return since !== undefined && since < limit;
   }
 

@@ -124,10 +124,10 @@ describe('what clients of a key-value store see is refused', () => {
     about     x
     answer    "1"
     before    2 other calls were answered here
-  These 2 calls are in no order, whatever was before them:
+  These 2 calls cannot be linearized, from any earlier state:
     2 – 3  b  set "2": done
     4 – 5  c  get: "1"
-  What they saw had been written by:
+  The values that they read were written by:
     0 – 1  a  set "1": done`,
       ['a', 0, 1, set('1'), done],
       ['b', 2, 3, set('2'), done],
@@ -135,7 +135,7 @@ describe('what clients of a key-value store see is refused', () => {
     ],
     [
       'if an update is lost',
-      `These 2 calls are in no order, whatever was before them:
+      `These 2 calls cannot be linearized, from any earlier state:
     0 – 1  a  set "1": done
     2 – 3  b  get: no value`,
       ['a', 0, 1, set('1'), done],
@@ -143,23 +143,23 @@ describe('what clients of a key-value store see is refused', () => {
     ],
     [
       'if a value is read that was never written',
-      `This call is in no order, whatever another did:
+      `This call cannot be linearized, whatever another did:
     0 – 1  b  get: "7"`,
       ['a', 0, 1, set('1'), done],
       ['b', 2, 3, get, found('7')],
     ],
     [
       'if a value is read before it is written',
-      'This call is in no order',
+      'This call cannot be linearized',
       ['b', 0, 1, get, found('1')],
       ['a', 2, 3, set('1'), done],
     ],
     [
       'if two clients see it go back',
-      `These 2 calls are in no order, whatever was before them, whatever another did:
+      `These 2 calls cannot be linearized, from any earlier state, whatever another did:
     3 – 4  b  get: "2"
     5 – 6  c  get: "1"
-  What they saw had been written by:
+  The values that they read were written by:
     0 – 1  a  set "1": done
     2 – 9  a  set "2": done`,
       ['a', 0, 1, set('1'), done],
@@ -176,7 +176,7 @@ describe('what clients of a key-value store see is refused', () => {
     ],
     [
       'if a write of unknown fate is to have taken effect before it was made',
-      'This call is in no order',
+      'This call cannot be linearized',
       ['b', 0, 1, get, found('1')],
       ['a', 2, NEVER, set('1')],
     ],
@@ -195,7 +195,7 @@ describe('what clients of a key-value store see is refused', () => {
     ],
     [
       'if a store is too full for a value that is no longer than the one before',
-      `These 2 calls are in no order, whatever was before them:
+      `These 2 calls cannot be linearized, from any earlier state:
     0 – 1  a  set "22": done
     2 – 3  b  set "é": the store is full`,
       ['a', 0, 1, set('22'), done],
@@ -214,7 +214,7 @@ describe('what clients of a key-value store see is refused', () => {
     about     x
     answer    the store is full
     before    3 other calls were answered here
-  This call is in no order:
+  This call cannot be linearized:
     0 – 1  b  set "1": the store is full`,
       ['a', 0, 1, set('22'), done],
       ['a', 2, 3, get, found('22')],
@@ -275,7 +275,7 @@ describe('what clients of a counter see', () => {
     about     the counter
     answer    1
     before    1 other call was answered here
-  These 2 calls are in no order:
+  These 2 calls cannot be linearized:
     0 – 5  a  increment: 1
     1 – 6  b  increment: 1`,
       ['a', 0, 5, inc, u64(1)],

@@ -106,10 +106,10 @@ describe('a hash table history is a violation', () => {
     about     key 5
     answer    "1"
     before    2 other calls were answered here
-  These 2 calls are in no order, whatever was before them:
+  These 2 calls cannot be linearized, from any earlier state:
     2 – 3  b  set "2": done
     4 – 5  c  get: "1"
-  What they saw had been written by:
+  The values that they read were written by:
     0 – 1  a  set "1": done`,
       ['a', 0, 1, set('1'), replied('1')],
       ['b', 2, 3, set('2'), replied('2')],
@@ -117,7 +117,7 @@ describe('a hash table history is a violation', () => {
     ],
     [
       'if a key that moved has lost its value',
-      `These 2 calls are in no order, whatever was before them:
+      `These 2 calls cannot be linearized, from any earlier state:
     0 – 1  a  set "1": done
     2 – 3  b  get: no value`,
       ['a', 0, 1, set('1'), replied('1')],
@@ -140,13 +140,13 @@ describe('a hash table history is a violation', () => {
     ],
     [
       'if a get returns a value that was never set',
-      'This call is in no order, whatever another did',
+      'This call cannot be linearized, whatever another did',
       ['a', 0, 1, set('1'), replied('1')],
       ['b', 2, 3, get, replied('7')],
     ],
     [
       'if a rejected set took effect',
-      'This call is in no order',
+      'This call cannot be linearized',
       ['a', 0, 1, set('1'), rejected],
       ['b', 2, 3, get, replied('1')],
     ],

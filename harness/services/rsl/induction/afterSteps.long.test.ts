@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { firstBroken, invariantCheck } from '../../../../refinement/framework/invariantCheck.ts';
+import { findViolation, invariantCheck } from '../../../../refinement/framework/invariantCheck.ts';
 import { RESTART, type SystemStep } from '../../../../refinement/framework/systemRefinement.ts';
 import type { Ghost } from '../../../../refinement/rsl/ghost.ts';
 import type { Verdict } from '../../../../spec/framework/verdict.ts';
@@ -31,14 +31,14 @@ function checkIncrementally(
     (s === t ? undefined : refinement.next(s, t))
     ?? (action === RESTART
       ? undefined
-      : firstBroken(invariantCheck(refinement.stepInvariants), systemStep.before, step.state))
+      : findViolation(invariantCheck(refinement.stepInvariants), systemStep.before, step.state))
     ?? firstViolation(s === t ? [host] : globalState.states.keys(), (index) =>
-      firstBroken(hosts, globalState.states[index] as Replica, globalState, index),
+      findViolation(hosts, globalState.states[index] as Replica, globalState, index),
     )
-    ?? firstBroken(invariantCheck(refinement.systemInvariants), globalState)
+    ?? findViolation(invariantCheck(refinement.systemInvariants), globalState)
     ?? firstViolation(
       newPackets(before.sent, step.sends),
-      (sent) => refinement.correspondence(sent, ghost) ?? firstBroken(packets, sent, globalState),
+      (sent) => refinement.correspondence(sent, ghost) ?? findViolation(packets, sent, globalState),
     )
   );
 }
